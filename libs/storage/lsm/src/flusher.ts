@@ -141,8 +141,8 @@ export class Flusher {
     const segments = this.#uncommittedSegments;
     const { position, owner } = sealed;
     const added = segments.map(({ metadata }) => metadata);
-    // Segments and the manifest number their formats separately. `owner.format` is the segment
-    // format. Segments of format 2 need manifest format 3, so the edit raises the manifest to it.
+    // Segments of format 2 (`owner.format`) need a manifest of format 3, so the edit raises the
+    // manifest's format.
     const edit = {
       removed: [],
       added,

@@ -139,9 +139,9 @@ export class LsmEngine {
     };
     const live = await LiveSegments.open({ ...options, caches });
     const engine = new LsmEngine(options, caches, live);
-    // The constructor has just read `watermark` from the owner's stored state. That state says that
-    // revisions from `watermark` on can be read. The manifest says that history was dropped up to
-    // `historyFrom`. The two are consistent only if `watermark` is at least `historyFrom`.
+    // `watermark` is the oldest readable revision according to the owner's stored state, which the
+    // constructor has just read. According to the manifest, history was dropped up to
+    // `historyFrom`. A lower watermark would promise revisions that no longer exist.
     if (live.watermark >= recovered.historyFrom) return engine;
     await engine.discard();
     const detail = `history was dropped up to revision ${recovered.historyFrom}, but the state is older`;
@@ -482,9 +482,9 @@ export class LsmEngine {
   }
 
   /**
-   * Puts the settings from `#readOwnerState` into effect. They are read when a memtable is sealed,
-   * but must not take effect before the state that they come from is on disk. So this method runs
-   * after that memtable's flush, and when the engine is opened.
+   * Puts the settings from `#readOwnerState` into effect. The settings are read when a memtable is
+   * sealed, but must not take effect until that memtable is on disk. So this method runs after each
+   * flush, and when the engine is opened.
    */
   #applyOwnerState(durable: OwnerState): void {
     this.#liveSegments.watermark = durable.watermark;
@@ -503,9 +503,9 @@ export class LsmEngine {
    */
   #readOwnerState(): OwnerState {
     const ownerSettings = ownerState(this.#options.keys, (key) => this.get(key));
-    // Encryption needs segment format 2. Both are normally used only from a certain feature level
-    // on, so that older releases can read the files until then. But a new cluster takes writes
-    // before its level rises, and would store them unencrypted. So a store that was created with an
+    // Encryption, and the segment format 2 that it needs, normally wait for a certain feature
+    // level, so that older releases can still read the files. But a new cluster takes writes before
+    // its level rises, and would store them unencrypted. So a store that was created with an
     // encryption key encrypts from the start: no older release has to read it. Such a store is
     // recognized by having no plaintext segment.
     const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);

@@ -74,8 +74,8 @@ export class LsmStore {
 
   /** Opens the store. Rejects with `SegmentError`, `ManifestError` or `DiskError` if that fails. */
   static async open(options: LsmStoreOptions): Promise<LsmStore> {
-    // The engine needs its error handler before the store exists, so the handler is swapped once it
-    // does.
+    // The engine needs an error handler before the store exists. The store's own handler is swapped
+    // in below.
     const fatalHandler = { current: options.onFatal };
     const onFatal = (error: Error): void => fatalHandler.current(error);
     const {

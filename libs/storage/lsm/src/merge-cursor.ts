@@ -63,15 +63,14 @@ export class MergeCursor implements Cursor {
   }
 
   /**
-   * Moves to the next key. If `skippedPrefixBytes` is positive, also skips all keys whose first `skippedPrefixBytes`
-   * bytes equal those of the current key. A reverse merge ignores `skippedPrefixBytes`.
+   * Moves to the next key. If `skippedPrefixBytes` is positive, also skips all keys that share that
+   * many leading bytes with the current key. A reverse merge ignores `skippedPrefixBytes`.
    */
   next(skippedPrefixBytes = 0): void {
     const skipLength = this.#reverse ? 0 : skippedPrefixBytes;
-    // The heap's root holds the current key. Other runs on that key must advance too. They are
-    // recognized by comparing their key with the root's, so the root advances last. Checking the
-    // root's children (indexes 1 and 2) is enough, since the second entry in heap order is always
-    // in one of them.
+    // First advance the other runs that are on the current key. The heap's root goes last, because
+    // it holds the key that they are compared with. Checking the root's children (indexes 1 and 2)
+    // is enough, because the next entry in order is always one of them.
     for (;;) {
       if (this.#mustAdvance(1, skipLength)) this.#advance(1, skipLength);
       else if (this.#mustAdvance(2, skipLength)) this.#advance(2, skipLength);

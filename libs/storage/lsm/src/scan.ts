@@ -51,16 +51,18 @@ export class PairCursor {
   }
 
   /**
-   * Returns the next pair, valid until the next call, and skips tombstones. When ascending, a
-   * positive `skippedPrefixBytes` also skips all keys whose first `skippedPrefixBytes` bytes equal
-   * those of the key returned last. At the end, closes the cursor and returns undefined.
+   * Returns the next pair that is not a tombstone. The pair is valid until the next call. At the
+   * end, closes the cursor and returns undefined.
+   *
+   * In an ascending scan, a positive `skippedPrefixBytes` also skips all keys that share that many
+   * leading bytes with the previous key.
    */
   next(skippedPrefixBytes: number): CursorEntry | undefined {
     if (this.#isClosed) return undefined;
     assert(this.#hold.isCurrent(), 'a scan must not continue after a write');
     const merged = this.#merged;
-    // On the first call, `merged` is already on its first entry. A prefix length beyond the end of
-    // the last key skips nothing.
+    // On the first call, `merged` is already on its first entry. A prefix longer than the previous
+    // key skips nothing.
     if (this.#hasBegun)
       merged.next(skippedPrefixBytes > merged.entry.keyLength ? 0 : skippedPrefixBytes);
     this.#hasBegun = true;
@@ -96,9 +98,9 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
 }
 
 /**
- * A pair whose value is loaded from a value file on first access. As a class, all pairs share one
- * getter. With an object literal, V8 would allocate a getter for each pair in the old generation,
- * which only a full GC frees.
+ * A pair whose value is loaded from a value file on first access. A class is used so that all pairs
+ * share one getter. With an object literal, V8 would allocate a getter for each pair in the old
+ * generation, which only a full GC frees.
  */
 class SeparatedPair implements KeyValue {
   readonly key: Uint8Array;

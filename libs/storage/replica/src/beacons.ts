@@ -84,8 +84,8 @@ export class Beacons {
   }
 
   /**
-   * Called when the state may have changed between marks. `#publishIfDue` detects a change itself,
-   * and uses its argument only if there is none.
+   * Called when the state may have changed between marks. `#publishIfDue` checks for a change, and
+   * applies the long interval only to an unchanged state.
    */
   onStateChanged(): void {
     this.#publishIfDue(UNCHANGED_INTERVAL_MS);

@@ -53,8 +53,8 @@ export class CatchUp {
   /** The number of consecutive rounds in which the needed entry was already compacted. */
   #compactedRounds = 0;
   /**
-   * Epoch of the archive, from the leader's latest mark (commit announcement). 0: there is none.
-   * Undefined: no mark has come yet.
+   * The archive's epoch, from the leader's latest mark (commit announcement). 0 if there is no
+   * archive, and undefined before the first mark.
    */
   #archiveEpoch: number | undefined;
   archiveReads = 0;
@@ -174,8 +174,8 @@ export class CatchUp {
   }
 
   /**
-   * Ends a round in which no source had the needed entry. `lowestFirstIndex` is the earliest start of the logs
-   * that have compacted the entry away, if any.
+   * Ends a round in which no source had the needed entry. If some logs have compacted that entry
+   * away, `lowestFirstIndex` is the lowest index at which one of them begins.
    *
    * One such round is not enough to request a snapshot: a consensus process that has just started
    * may have the entry, but not yet know that it is committed. And rounds do not count before the

@@ -101,8 +101,8 @@ const SLICE_LIMITS = { pairs: 10_000, bytes: 1024 * 1024 };
  */
 const NO_HISTORY_SLICE_LIMITS = { pairs: 250, bytes: 64 * 1024 };
 /**
- * The oldest part of the retained history is not compared: it could be dropped before the sum is
- * complete. That part is 1 / `SKIPPED_HISTORY_DIVISOR` of the history.
+ * The oldest 1 / `SKIPPED_HISTORY_DIVISOR` of the retained history is not compared, because it
+ * could be dropped before the sum is complete.
  */
 const SKIPPED_HISTORY_DIVISOR = 8;
 /** A peer's timeout is `PEER_TIMEOUT_MS` plus `PEER_TIMEOUT_FACTOR` times the duration of the last local checksum. */
@@ -397,10 +397,11 @@ export class Comparison {
       if (received?.frame.sender.name !== node) return undefined;
       const { body } = received;
       if (body.kind === 'sum') return `${body.pairs} ${body.hash}`;
-      // A peer that has stopped serving for lack of a majority counts as differing from all other
-      // storages, so a unique text stands in for its checksum. But if the peer stopped before this
-      // storage started, the peer counts as silent: an operator has restarted this storage to keep
-      // its data (invariant 3).
+      // A 'no-majority' reply comes from a peer that has stopped serving. There are two cases:
+      //   - The peer stopped after this storage started. It counts as differing from all other
+      //     storages, so a unique text stands in for its checksum.
+      //   - The peer stopped earlier. It counts as silent, because an operator has restarted this
+      //     storage to keep the data here (invariant 3).
       const hasStoppedSinceOurStart =
         body.kind === 'no-majority' && clock.monotonicMs() - body.sinceMs > this.#startedAtMs;
       return hasStoppedSinceOurStart ? `none with ${node}` : undefined;

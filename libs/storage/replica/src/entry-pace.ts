@@ -22,11 +22,12 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * After a slow entry, the keys of up to this many further entries are read ahead.
+ * After a slow entry, a countdown starts at this value. Keys are read ahead until it reaches 0. An
+ * entry normally lowers the countdown by 1.
  *
- * Reading ahead wastes up to 25% of the time if the keys are already cached, so it ends sooner in
- * that case. An entry that needed no file read lowers the countdown by its number of commands,
- * instead of by 1. So reading ahead ends after ten such entries of 100 commands.
+ * Reading ahead wastes up to 25% of the time if the keys are already cached. So an entry that
+ * needed no file read lowers the countdown by its number of commands. Ten such entries of 100
+ * commands end it.
  */
 const READ_AHEAD_ENTRIES = 1_000;
 
@@ -117,8 +118,8 @@ export class EntryPace {
   #readAhead(entry: LogEntry, machine: StateMachine, startMs: number): boolean {
     try {
       const { chain } = entry;
-      // Compare by chain, not by identity: the same entry may have arrived both by broadcast and by
-      // a pull.
+      // The same entry may arrive as two objects, by broadcast and by a pull, so compare by chain.
+      // Unlike with `#decoded`, a wrong match is harmless here.
       if (this.#pendingReadAhead?.chain !== chain) {
         const content = contentOf(entry);
         this.#decoded = { entry, content };

@@ -128,8 +128,8 @@ export class ReadServer {
   }
 
   #readKey(read: ReadOperation): ReadAnswer {
-    // On the wire, revision 0 means "latest". A gateway in this thread passes reads without
-    // encoding them, so 0 is normalized here.
+    // Revision 0 means "latest". Check for it here, because reads from a gateway in this thread do
+    // not pass through the decoder.
     const at = read.atRevision === 0 ? undefined : read.atRevision;
     const found = this.#replica.stateMachine().get(read.namespace, read.key, at);
     switch (found.kind) {

@@ -31,7 +31,10 @@ export interface RecoveryOptions {
   readonly clusterTag: () => number | undefined;
   /** Returns the leader's latest mark. */
   readonly marked: () => Mark | undefined;
-  /** The first entry of the log that a consensus process or the archive still has. Undefined when none of them reports. */
+  /**
+   * Returns the index of the oldest log entry that a consensus process or the archive still has.
+   * Undefined if none of them answers.
+   */
   readonly firstIndex: () => Promise<LogIndex | undefined>;
   /**
    * Ends waiting reads and the transfer of snapshots from this storage: their requesters have to
@@ -52,11 +55,11 @@ export interface RecoveryOptions {
 }
 
 /**
- * If a rebuild follows the previous one within this time, it first pauses for the same time. So a
- * failing disk does not cause rebuilds in a tight loop.
+ * A rebuild that starts within 10 s of the previous one first pauses for 10 s, so that a failing
+ * disk does not cause rebuilds in a tight loop.
  */
 const REBUILD_PAUSE_MS = 10_000;
-/** Rounds in which a fenced storage asks for a snapshot before it pulls the log. */
+/** How many times a fenced storage tries to get a snapshot before it pulls the log. */
 const SNAPSHOT_TRIES_BEFORE_LOG = 2;
 
 export class Recovery {
@@ -200,8 +203,8 @@ export class Recovery {
 
   /**
    * Asks for snapshots until the data is replaced. Falls back to pulling the log only after
-   * `SNAPSHOT_TRIES_BEFORE_LOG` rounds, because a storage that has just started has not yet heard the beacons of
-   * possible sources.
+   * `SNAPSHOT_TRIES_BEFORE_LOG` tries, because a storage that has just started has not yet heard
+   * the beacons of possible sources.
    */
   async #replaceFencedData(why: Error): Promise<void> {
     const { store, firstIndex, onFailure } = this.#options;

@@ -5,9 +5,11 @@
  * broadcast), and lost entries are pulled. The leader announces its commit index in "marks", and
  * storages report their state in "beacons". The replica sends write outcomes to the gateways that
  * chose it as their "home". For that, a live entry comes with "routes", which name the gateway and
- * the home of each batch. It serves reads and outcome queries once it has applied the entries that
- * they depend on. It acknowledges nothing and decides nothing. While its data cannot be trusted,
- * `Fence` says what it may do, and `Recovery` replaces the data.
+ * the home of each batch.
+ *
+ * The replica serves reads and outcome queries once it has applied the entries that they depend on.
+ * It acknowledges nothing and decides nothing. While its data cannot be trusted, `Fence` says what
+ * it may do, and `Recovery` replaces the data.
  *
  * Invariants
  *   1. Entries are applied in log order, each once. Entries already applied are dropped; those
@@ -269,9 +271,9 @@ export class Replica {
     );
     this.#beacons.start();
     this.#started = true;
-    // Handle failures from before the start. `store.damage` was found while opening the store, or
-    // is the reason of a fence from an earlier run. The store then holds untrusted data, unless it
-    // is empty (applied index 0).
+    // Handle failures from before the start. `store.damage` is set if damage was found while
+    // opening the store, or if an earlier run fenced the replica. The store then holds untrusted
+    // data, unless it is empty (applied index 0).
     if (this.#earlyFailure !== undefined) this.failed(this.#earlyFailure);
     else if (store.damage !== undefined) this.#fenceOff(store.damage, store.applied.index > 0);
     else this.#beacons.publish();
@@ -404,8 +406,8 @@ export class Replica {
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
       // The entry is applied already, perhaps because it was pulled before this live message
-      // arrived. A pulled entry has no routes, which say which gateway gets the outcomes of each
-      // batch. So its outcomes were kept, and can be sent now.
+      // arrived. A pulled entry has no routes, so its outcomes could not be sent and were kept.
+      // Send them now.
       const keptOutcomes = this.#pulledOutcomes.take(live.entry);
       if (keptOutcomes !== undefined) this.#sendOutcomes(live.routes, keptOutcomes);
       return;
@@ -472,9 +474,11 @@ export class Replica {
   }
 
   /**
-   * Whether the replica accepts entries, and may read its store. False while its cluster is unknown
-   * or another cluster claims this node, while the store holds untrusted data or is being replaced,
-   * and after a stop. Serving reads needs more: see `#isServing`.
+   * Whether the replica accepts entries, and may read its store. Serving reads needs more: see
+   * `#isServing`. False in these cases:
+   *   - The replica's cluster is unknown, or another cluster claims this node.
+   *   - The store holds untrusted data, or is being replaced.
+   *   - The replica has stopped.
    */
   get #acceptsEntries(): boolean {
     const belongsToCluster = !this.#hasForeignData && this.#clusterTag !== undefined;
@@ -499,8 +503,8 @@ export class Replica {
   }
 
   /**
-   * Whether this storage serves and can receive requests. Beacons use the control lane, so they are
-   * sent even when no request can arrive.
+   * Whether this storage serves and can receive requests. Requests use the data lane, which may be
+   * down while beacons still go out on the control lane.
    */
   get #isAvailable(): boolean {
     return this.#isServing && this.#options.lanes.data.status === 'connected';
@@ -582,9 +586,8 @@ export class Replica {
       }
       this.#apply(next);
     }
-    // The loop has ended because the store is stalled, or because `#acceptsEntries` is false. Wait for a
-    // stalled store, unless a wait is already pending. If `#acceptsEntries` is false, there is no need to
-    // wait: `Recovery` resumes applying.
+    // Wait for the stalled store, unless a wait is already pending. If the loop ended because
+    // `#acceptsEntries` is false, no wait is needed: `Recovery` resumes applying.
     if (this.#isWaitingForStore || !this.#acceptsEntries) return;
     this.#isWaitingForStore = true;
     store
@@ -597,9 +600,9 @@ export class Replica {
   }
 
   /**
-   * Applies one entry, and returns the result, which has the outcomes of its batches.
-   * (`store.applied`, in contrast, is a log position.) Returns undefined if the entry was not
-   * applied. For a pulled entry, `node` is the consensus process that sent it.
+   * Applies one entry, and returns the result, which has the outcomes of its batches. Returns
+   * undefined if the entry was not applied. For a pulled entry, `node` is the consensus process
+   * that sent it.
    */
   #apply({ entry, routes }: PendingEntry, node?: NodeId): Applied | undefined {
     const { featureLevel } = this.#stateMachine;
@@ -613,9 +616,9 @@ export class Replica {
       return undefined;
     }
     this.#updateCounters(entry, applied, startMs);
-    // The entry monitor detects entries whose work is so heavy that they crash the process. If the
-    // process exits for any reason before a heavy entry is durable, the monitor blames that entry.
-    // This entry was applied without a crash, so if it was heavy, make it durable at once.
+    // Make a heavy entry durable at once. The entry monitor looks for entries that are so heavy
+    // that they crash the process. Until this entry is durable, the monitor would blame it for any
+    // exit.
     if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.failed(error));
     }
@@ -660,9 +663,9 @@ export class Replica {
     this.counters.entriesRefused += 1;
     this.#buffer.clear();
     const { chain } = this.#options.store.applied;
-    // The local data is at fault once two consensus nodes, or the only one, have sent a mismatching
-    // entry. Only entries pulled from consensus count: for a live or archived entry, `node` is
-    // undefined.
+    // The local data is at fault once two consensus nodes have sent a mismatching entry. In a
+    // cluster of one node, one is enough. Only entries pulled from consensus count: for a live or
+    // archived entry, `node` is undefined.
     const isLocalDataAtFault =
       node !== undefined &&
       this.#mismatchingNodes.recordMismatch(node, chain, this.#consensusPulls.nodes.length);

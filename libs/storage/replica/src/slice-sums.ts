@@ -27,7 +27,10 @@ const STEP_MS = 1;
 /** The share of the thread's time that one checksum may use: 1 %. */
 const THREAD_SHARE = 0.01;
 const PAUSE_MS_MIN = 10;
-/** The longest pause after a step. A step may be slow only because the machine was busy with other work. */
+/**
+ * Pauses grow with the duration of a step. They are capped, because a step may have been slow only
+ * because the machine was busy.
+ */
 const PAUSE_MS_MAX = 1_000;
 /** Maximum number of concurrent checksums: one for each member of a large cluster, including this one. */
 const SUMS_MAX = 8;
@@ -95,7 +98,7 @@ export class SliceSums {
       };
       if (index <= served.appliedPosition().index) done(/* isReached */ true);
       // Only wait for the entry (revision 0 adds no condition). Do not ask the replica to pull it,
-      // because it may not exist yet.
+      // because the entry may not exist yet.
       else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done))
         done(/* isReached */ false);
     });

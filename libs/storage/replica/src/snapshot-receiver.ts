@@ -7,7 +7,7 @@
  *   1. A snapshot is installed only if it ends above what this storage has applied, and consensus
  *      has confirmed the snapshot's chain.
  *   2. One piece is in memory at a time. Every file is verified before any becomes live.
- *   3. Received pieces are kept for the next attempt, from any source.
+ *   3. Received pieces are kept for the next attempt, even if that uses another source.
  *   4. A large snapshot is not installed if the log entries after it were compacted away during the
  *      transfer. Instead, the same source is asked for a newer snapshot, and only the additional
  *      files are fetched. Installing first would mean fetching everything again, because a transfer
@@ -264,8 +264,7 @@ export class SnapshotReceiver {
   /**
    * Checks the snapshot's chain against the newest mark, or against the log of any consensus
    * process. A log that lacks the snapshot's last entry can still confirm the chain through the
-   * next entry: hashing that entry onto the snapshot's chain must give the chain that the log has
-   * for it.
+   * next entry: the snapshot's chain, extended by the next entry, must equal that entry's chain.
    */
   async #confirmChain(position: LogPosition): Promise<void> {
     const { pulls, marked: latestMark } = this.#options;

@@ -44,8 +44,8 @@ export interface SegmentRow {
   readonly rawBytes?: number;
   readonly newestRevision?: number;
   /**
-   * The files of large values that the segment refers to, each as its id and the number of bytes
-   * referred to: `12:4096 13:70000`.
+   * The files that hold the segment's large values, as in `12:4096 13:70000`. Each item is a file's
+   * id and the number of its bytes that the segment uses.
    */
   readonly valueFiles?: string;
   /** In format 4: the wrapped data key in base64. Empty if the file is plain text. */

@@ -40,8 +40,8 @@ export interface LsmStoreOptions {
    */
   readonly onGarbage?: (() => void) | undefined;
   /**
-   * Called in two cases: when an fsync or a commit has failed, and the process must stop; and when
-   * damaged data is found. `LsmStore.isDamage` recognizes the second case.
+   * Called when an fsync or a commit has failed, after which the process must stop. Also called
+   * when damaged data is found, with an error that `LsmStore.isDamage` recognizes.
    */
   readonly onFatal: (error: Error) => void;
 }

@@ -192,8 +192,8 @@ function emptyDatabase(): Uint8Array {
  * then a type code for each column. The id has type 0 (NULL), because SQLite stores it as the rowid
  * instead. A blob of n bytes has type 2n + 12.
  *
- * The blob fills what the header leaves of the payload, but the header's length depends on the
- * blob's type code, a varint. So header lengths are tried until one fits.
+ * The two lengths depend on each other: the blob is the payload minus the header, and the header
+ * contains the blob's type code as a varint. So header lengths are tried until one fits.
  */
 export function recordHeader(payloadBytes: number): readonly number[] {
   for (let length = 3; ; length++) {

@@ -18,9 +18,9 @@
  * uncompressed size, and the LSM engine's u32 checksum of the uncompressed bytes. A block whose two
  * sizes are equal is stored uncompressed.
  *
- * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). With 1, each
- * block, each part and the directory is encrypted after compression, and followed by a tag of 16
- * bytes, which its stored size does not count.
+ * Encryption is 0 (none, and the salt is 0) or 1 (AES-256-GCM, `segment-cipher.ts`). The blocks,
+ * the parts and the directory are encrypted one by one, after compression. Each is followed by a
+ * tag of 16 bytes, which is not included in the stored size.
  */
 import { compressionOf, SegmentPart, type Compression } from '@kvstore/lsm';
 import { ByteReader, ByteWriter, crc32c, DecodeError } from '@kvstore/std';
@@ -43,7 +43,7 @@ const PARTS: readonly number[] = [SegmentPart.index, SegmentPart.filter, Segment
 
 export interface SegmentHeader {
   readonly compression: Compression;
-  /** Absent if the file is plain text. */
+  /** Absent if the file is not encrypted. */
   readonly salt?: Uint8Array | undefined;
   readonly directoryAt: number;
   readonly blocks: number;

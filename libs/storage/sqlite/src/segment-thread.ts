@@ -51,8 +51,7 @@ export class SegmentThread {
   #closed = false;
   /**
    * A build pauses now and then, to leave CPU time for requests. This control turns the pauses off
-   * (`unthrottle()`) and on again (`end()`). The control's state is in shared memory, which the
-   * worker receives in the task's `hurry` field. Each merge has a separate control.
+   * (`unthrottle()`) and on again (`end()`). Each merge has a separate control.
    */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
@@ -71,8 +70,7 @@ export class SegmentThread {
     options: SegmentOptions,
     secret?: Uint8Array,
   ): Promise<readonly BuiltSegment[]> {
-    // The task's field `hurry` is not a flag. It is the shared memory from which the worker reads
-    // the control's state.
+    // The shared memory from which the worker reads the control's state.
     const hurry = this.#buildControl.shared;
     const result = await this.#enqueue({ kind: 'build', memtable, options, secret, hurry });
     if (result.kind === 'built') return result.segments;
@@ -123,8 +121,9 @@ export class SegmentThread {
   }
 
   /**
-   * Resolves when the workers have ended. Unfinished tasks fail. A worker is asked to end and not
-   * terminated: stopping a thread within a call into SQLite can crash the whole process.
+   * Resolves when the workers have ended. Unfinished tasks fail. A worker is asked to end instead
+   * of being terminated, because stopping a thread within a call into SQLite can crash the whole
+   * process.
    */
   async close(): Promise<void> {
     this.#buildControl.cancel();
@@ -135,7 +134,7 @@ export class SegmentThread {
   }
 
   #threadOf(part: number): SegmentThread {
-    // After `close`, start no new worker: the task goes to this thread, which rejects it.
+    // After `close`, start no new worker: the task goes to this instance, which rejects it.
     if (part === 0 || this.#closed) return this;
     const partThread = this.#threadsByPart.get(part) ?? new SegmentThread();
     this.#threadsByPart.set(part, partThread);

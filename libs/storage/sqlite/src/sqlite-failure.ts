@@ -32,10 +32,11 @@ interface ErrorMapping {
 /**
  * The first matching pattern applies.
  *
- * When the disk fails a read (EIO), SQLite reports one of the specific codes that are mapped to
- * `IO` below. Any other `SQLITE_IOERR` on a read therefore has another cause, and is taken as a
- * lack of resources. For a write, SQLite's code does not show whether the disk has failed. So such
- * a write counts as `IO` (data may be lost), even if the probe then succeeds.
+ * If the disk fails a read (EIO), SQLite reports a specific code, which is mapped to `IO` below.
+ * Any other `SQLITE_IOERR` on a read is taken as a lack of resources.
+ *
+ * On a write, the code does not show whether the disk has failed and data is lost. So there the
+ * same errors count as `IO`, even if the probe succeeds.
  */
 const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', asks: false },

@@ -37,7 +37,7 @@ import { unreferencedFiles } from './value-wear.ts';
 
 /**
  * From this urgency on, a compaction runs without pauses, because writers may soon have to wait for
- * it. An urgency of 2 means that a level has twice the size at which its compaction is due.
+ * it. An urgency of 2 means that a level is twice as large as its threshold for compaction.
  */
 const URGENCY_WITHOUT_PAUSES = 2;
 
@@ -136,10 +136,10 @@ export class Compactor {
   }
 
   /**
-   * Queues data keys that were re-encrypted under another master key. The compactor commits them to
-   * the manifest between compactions. If the caller did that itself, a concurrent compaction that
-   * moves a segment to another level could commit stale metadata, and so undo the re-encryption of
-   * that segment's data key.
+   * Queues data keys that were rewrapped (re-encrypted under another master key). The compactor
+   * commits them to the manifest between compactions. A commit during a compaction could be undone:
+   * a compaction that moves a segment would write back the segment's old metadata, with the old
+   * data key.
    */
   queueRewrappedKeys(keys: RewrappedKeys): void {
     this.#pendingRewrappedKeys.add(keys);

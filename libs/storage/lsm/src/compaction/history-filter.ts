@@ -6,8 +6,9 @@
  * revision. A change is a change-log entry, keyed by revision.
  *
  * The watermark is the oldest readable revision. Changes up to it are dropped. A read needs the
- * newest version at or before its revision, so of a key's versions up to the watermark, only the
- * newest is kept. The versions of a key are adjacent, newest first.
+ * newest version at or before its revision, so each user key keeps its newest version at or below
+ * the watermark: the "reference version". Older versions are dropped. The versions of a user key
+ * are adjacent, newest first.
  *
  * If no lower level has older data, the merge also drops tombstones (entries with a negative
  * `valueLength`) and removals (versions that record the deletion of a user key).
@@ -34,17 +35,12 @@ export class HistoryFilter {
   readonly #watermark: number;
   /** Whether no lower level has older data. */
   readonly #isLowest: boolean;
-  /**
-   * The key length of the "reference version": the newest version at or below the watermark of the
-   * user key that is being filtered. Older versions of that user key follow the reference, and are
-   * dropped.
-   */
+  /** The key length of the last reference version. */
   #referenceKeyLength = 0;
   /**
-   * How many leading bytes the current key shares with the key of the reference version. If they
-   * share all but the revision, both are versions of one user key. The reference's key need not be
-   * kept to compute this: because keys are sorted, the number is the lowest `shared` that
-   * `classifyEntry` has received since the reference.
+   * How many leading bytes the current key shares with the reference version's key. If they differ
+   * only in the revision, both belong to one user key. Keys arrive in order, so this number is the
+   * minimum of the `shared` arguments since the reference.
    */
   #sharedWithReference = 0;
 

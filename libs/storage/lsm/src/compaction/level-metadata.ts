@@ -67,7 +67,10 @@ export class LevelMetadata {
     return next;
   }
 
-  /** Segments of `level` between the first and the last key of `segments`, up to a clean cut. */
+  /**
+   * Returns the segments in `level` that overlap the key range of `segments`. The result is
+   * extended to a clean cut.
+   */
   overlapped(level: number, segments: Segments): Segments {
     const levelSegments = this.#mergeableIn(level);
     const { first, last } = this.#stemRangeOf(segments);
@@ -123,7 +126,7 @@ export class LevelMetadata {
     // In every level but 0, change records must be in segments of their own, and only a merge
     // separates them.
     if (segments.some((segment) => endsWithChanges(segment, this.#keyRules))) return false;
-    // The segments must not overlap each other either, as those of level 0 may.
+    // The segments must not overlap each other either. Only level 0 allows that.
     const ranges = segments.map((segment) => this.#stemRangeOf([segment]));
     ranges.sort((a, b) => compareBytes(a.first, b.first));
     let last: Uint8Array | undefined;

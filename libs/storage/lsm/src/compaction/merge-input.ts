@@ -10,9 +10,9 @@
  * The rest of the key and the value follow. A "restart" is an entry that stores its whole key. A
  * block ends with the u32 offsets of its restarts, and their count.
  *
- * Blocks are used only after their checksum was verified. If the layout is still invalid,
- * SEGMENT_CORRUPT is thrown: every length is checked, keys must ascend, and the restarts and the
- * last key of a segment must be where the segment writer puts them. The first key is not checked
+ * A block's checksum is verified before use, and its layout is checked as it is read. Every length
+ * must be valid, and keys must ascend. The restarts and a segment's last key must be where the
+ * segment writer puts them. A violation throws SEGMENT_CORRUPT. The first key is not checked
  * against the segment's metadata. Each step goes forward in its block, so damage cannot cause an
  * infinite loop.
  *

@@ -1,4 +1,4 @@
-/** What a compaction asks a worker thread to do, as plain data. */
+/** The tasks that a compaction gives to a worker thread, as plain data. */
 import type { KeyRules } from '../key-rules.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentOptions } from '../segment/segment-writer.ts';
@@ -49,8 +49,8 @@ export interface MergeTask {
   readonly worn: readonly SegmentMetadata[];
   readonly keys: KeyRules;
   /**
-   * The oldest revision that can be read in the durable state. Versions and changes that no read at
-   * or after this revision needs are dropped.
+   * The oldest revision that can be read in the durable state. The merge drops the versions and
+   * changes that only reads of older revisions would need.
    */
   readonly watermark: number;
   /**

@@ -6,8 +6,8 @@
  * Entries are compared by offset-value codes (see `merge-input.ts`). A code describes a key
  * relative to an earlier key: the length of their shared prefix, and the next byte. For example,
  * relative to "cab", the key "cat" is (2, "t"), packed into one number. If two codes are relative
- * to the same key, the lower code sorts first. Of equal keys, the newest run's comes first, and the
- * others get the code `DUPLICATE`.
+ * to the same key, the lower code sorts first. If several runs have the same key, the newest run
+ * wins, and the others get the code `DUPLICATE`.
  *
  * The n runs are the leaves n to 2n-1 of a binary tree. A run's leaf is n + its `age`, which is 0
  * for the newest run. Each inner node, 1 to n-1, stores the loser of its match, with a code
@@ -83,8 +83,8 @@ export class MergeTree {
  */
 function winsMatch(a: MergeInput, b: MergeInput): boolean {
   const code = a.code;
-  // If the codes differ, the loser's code needs no update: its key departs from the winner's at the
-  // same byte as from the earlier key.
+  // If the codes differ, the loser's code stays valid: its key shares the same prefix with the
+  // winner's key as with the earlier key.
   if (code !== b.code) return code < b.code;
   if (code === DUPLICATE || code === END) return a.age < b.age;
   const { key: left, keyLength: leftLength } = a;

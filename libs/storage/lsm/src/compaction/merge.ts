@@ -28,8 +28,8 @@ export interface MergeSources {
   /** One source per segment of `task.runs`, in the same order. */
   readonly runs: readonly (readonly SegmentSource[])[];
   /**
-   * One source per file of `task.worn`: the value files that are mostly garbage, whose live values
-   * this merge copies.
+   * One source per file of `task.worn`. A worn file is a value file that is being rewritten: this
+   * merge copies its live values.
    */
   readonly worn: readonly SegmentSource[];
 }
@@ -86,8 +86,9 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     }
     if (until !== undefined && compareSlice(top.key, 0, top.keyLength, until) >= 0) break;
     const sharedWithPrevious = sharedOf(top.code);
-    // Keys may have been dropped since the last write. As keys are sorted, the prefix shared with
-    // the last written key is the shortest one that any two neighbours since then have shared.
+    // Keys may have been dropped since the last one was written. Because keys are sorted,
+    // `sharedWithLastWritten` is the minimum of `sharedWithPrevious` over those dropped keys and
+    // the current key.
     if (sharedWithPrevious < sharedWithLastWritten) sharedWithLastWritten = sharedWithPrevious;
     const verdict = historyFilter.classifyEntry(top, sharedWithPrevious);
     if (verdict === 'keep') {

@@ -7,17 +7,20 @@
  * into use, and so on. So data moves only downwards, and neighbouring levels differ in size by a
  * constant factor.
  *
- * A version is a key's value at one revision. Changes are the records of the change log; below
- * level 0 they have their own segments. For each level, `LevelMetadata.all` lists every segment,
- * and `LevelMetadata.merged` lists those that take part in merges: all except those that hold only
- * changes. Large values are kept in separate value files, to which segments refer. A run is a
- * series of adjacent segments of one level.
+ * Terms
+ *   - version: a key's value at one revision.
+ *   - change: a record of the change log. In levels 1 to 6, changes have their own segments.
+ *   - value file: a separate file of large values, to which segments refer.
+ *   - run: a series of adjacent segments of one level.
+ *
+ * `LevelMetadata.all` lists every segment of each level. `LevelMetadata.merged` lists the segments
+ * that take part in merges, which leaves out those that hold only changes.
  *
  * Invariants
  *   1. A version never moves to a deeper level than an older version of its key. If a key's
  *      versions continue in the following segments, those segments move too (`cleanRun`).
  *   2. `isLowest` means that no segment outside of the compaction has older versions of its keys.
- *   3. The result of a compaction shows in the metadata, so it is not chosen again.
+ *   3. A compaction changes the metadata so that the same compaction is not chosen again.
  */
 import type { KeyRules } from '../key-rules.ts';
 import type { LsmConfig } from '../lsm-config.ts';
@@ -66,8 +69,8 @@ export interface Compaction {
   readonly worn: Segments;
   /**
    * How pressing the compaction is. 1 means that its level has just reached the size at which a
-   * compaction is due, and 2 that the level has twice that size. A value below 1 marks background
-   * cleanup that nothing waits for.
+   * compaction is due, and 2 means that the level has twice that size. A value below 1 marks
+   * background cleanup that nothing waits for.
    */
   readonly urgency: number;
 }
@@ -82,7 +85,7 @@ export type WriteLimit = 'free' | 'slowed' | 'stopped';
  * size of small stores.
  */
 const LEVEL_ZERO_SHARE = 0.4;
-/** A level's target size is that of the next level in use, divided by at most this factor. */
+/** The largest intended size ratio between two neighbouring levels. */
 const LEVEL_RATIO_MAX = 5;
 /** The maximum input that one compaction takes from level 0, in full-size segments. */
 const LEVEL_ZERO_INPUTS_MAX = 64;
@@ -200,8 +203,8 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
 
 /**
  * Chooses the level into which level 0 is merged. Normally that is the first level in use below
- * level 0. If the input overlaps far more than its own size there, the unused level just above is
- * chosen instead.
+ * level 0. If the overlapping segments of that level are much larger than the input, the unused
+ * level just above it is chosen instead.
  */
 function targetLevelForLevelZero(
   levels: LevelMetadata,
@@ -296,7 +299,7 @@ function planMoveOrMerge(
 
 /**
  * Returns the level's last segment if it holds only changes and is less than half full. Every merge
- * from level 0 adds changes, so including that segment avoids many small ones.
+ * from level 0 adds changes, and would otherwise leave one more small segment of them.
  */
 function smallChangeSegment(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
   const last = levels.all[level]?.at(-1);
@@ -306,7 +309,8 @@ function smallChangeSegment(levels: LevelMetadata, level: number, config: LsmCon
 
 /**
  * Picks a segment that is unencrypted or refers to an unencrypted value file. The segment is
- * rewritten within its level, together with those values. Level 0 is merged or moved down first.
+ * rewritten within its level, together with those values. If the segment is in level 0, that level
+ * is merged or moved down instead.
  */
 function pickUnencrypted(
   levels: LevelMetadata,

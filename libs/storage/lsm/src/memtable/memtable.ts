@@ -168,8 +168,8 @@ export class Memtable implements Layer {
    * `prefixLength` bytes of `from`.
    *
    * `filterPrefixLen` is the length of the filter prefix of `from`, or 0 to bypass the hash index.
-   * Pass 0 if the filter prefix is longer than `prefixLength`. A matching key may then have a
-   * different filter prefix than `from`, and the hash index would miss that key.
+   * Pass 0 if the filter prefix is longer than `prefixLength`, or the hash index would miss
+   * matching keys that have another filter prefix.
    */
   first(from: Uint8Array, prefixLength: number, filterPrefixLen: number): Stored | undefined {
     this.#setSearchKey(from);
@@ -279,10 +279,12 @@ export class Memtable implements Layer {
     this.#sharesSearchPrefix(node, this.#searchPrefixLength);
 
   /**
-   * Returns the node of `key`, and inserts one if there is none. The key is compared with the first
-   * node of its filter prefix. An equal key already has that node. A smaller key is a newer
-   * version, which goes right before that node and replaces it in the hash index. For a larger key,
-   * or if the index has no such node, the skip list is searched.
+   * Returns the node of `key`, and inserts one if there is none. The hash index gives `first`, the
+   * first node with the key's filter prefix. There are three cases:
+   *   - The key equals that of `first`: `first` is returned.
+   *   - The key is smaller, so it is a newer version: its node goes right before `first`, and
+   *     replaces `first` in the hash index.
+   *   - The key is larger, or there is no `first`: the skip list is searched.
    */
   #findOrInsert(key: Uint8Array): number {
     this.#setSearchKey(key);
@@ -362,7 +364,8 @@ export class Memtable implements Layer {
     words[at + SHAPE] = (key.length << 4) | height;
     words[at + FILTER_PREFIX_LENGTH] = filterPrefixLen;
     words[at + VALUE_LENGTH] = TOMBSTONE_LENGTH;
-    // Avoids `set`: V8 copies into shared memory byte by byte unless both sides are 8-byte aligned.
+    // Copy the key word by word instead of calling `set`, because V8 copies into shared memory byte
+    // by byte unless both sides are 8-byte aligned.
     const search = this.#searchWords;
     const keyAt = at + LINKS + height;
     for (let word = 0; 4 * word < key.length; word++) words[keyAt + word] = search[word] as number;

@@ -67,15 +67,15 @@ export class BlockWriter {
   }
 
   /**
-   * Adds a copy of an entry. Keys must ascend. `sharedWithLast` is the length of the whole prefix
-   * that the key has in common with the last one, which may be in the block before.
+   * Adds a copy of an entry. Keys must ascend. `sharedWithLast` is the length of the longest prefix
+   * that this key shares with the last key, even if that key is in the previous block.
    */
   append(entry: PlacedEntry, sharedWithLast: number): void {
     const { key, keyLength, valueLength } = entry;
     const last = this.#lastKeyBuffer;
     // A key ascends if it extends the last key, or is greater at the first byte that differs. A key
-    // with no bytes beyond the shared prefix does not ascend, unless it is an empty key that comes
-    // first.
+    // with no bytes beyond the shared prefix is allowed only as the very first key, which may be
+    // empty.
     assert(
       sharedWithLast < keyLength
         ? sharedWithLast >= this.#lastKeyLength ||
@@ -132,7 +132,7 @@ export class BlockWriter {
   }
 }
 
-/** LEB128 of 0..2^32-1: seven bits a byte, low ones first. Returns the offset after it. */
+/** Writes a u32 as LEB128: seven bits per byte, low bits first. Returns the end offset. */
 function putVarint(into: Uint8Array, offset: number, value: number): number {
   let at = offset;
   let rest = value;

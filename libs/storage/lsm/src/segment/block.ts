@@ -3,7 +3,7 @@
  * bytes it shares with the previous entry, and the remaining suffix. Every 16th entry is a
  * "restart", which stores its whole key. The block ends with the offsets of its restarts.
  *
- * The checksum was verified before. If the layout is still invalid, `DecodeError` is thrown. Every
+ * The caller has verified the checksum. A block with an invalid layout throws `DecodeError`. Every
  * length is checked before it is used, and so are the order and spacing of restarts, so a damaged
  * block cannot cause a long walk.
  *
@@ -63,8 +63,8 @@ export class Block {
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
-    // A block ends with a u32 offset for each restart, of which there is at least one, and then
-    // their u32 count.
+    // A block ends with a u32 offset for each restart, followed by their count as a u32. There is
+    // at least one restart.
     if (bytes.length < 8) throw new DecodeError('block too short');
     this.#restartCount = u32At(bytes, bytes.length - 4);
     this.#entriesEnd = bytes.length - 4 - 4 * this.#restartCount;
@@ -173,9 +173,8 @@ export class Block {
   }
 
   /**
-   * Caches a shortcut, and clears the cache when it is full. A limit is needed because scans at
-   * different revisions start their skips at different versions of a key, so every entry could get
-   * a shortcut.
+   * Caches a shortcut, and clears the cache when it is full. Without a limit, every entry could get
+   * a shortcut, because scans at different revisions start skipping at different versions of a key.
    */
   #cacheShortcut(from: number, shortcut: Shortcut): void {
     const shortcuts = (this.#shortcuts ??= new Map<number, Shortcut>());
@@ -294,8 +293,8 @@ export class Block {
   }
 
   /**
-   * Fills `entry` with the result of `#seek(key)`. The prefix shared with the previous entry is
-   * taken from `key`, which has it too.
+   * Fills `entry` with the result of `#seek(key)`. The found entry stores only its key's suffix.
+   * Its prefix equals that of `key`, and is copied from there.
    */
   #fillFoundEntry(key: Uint8Array, entry: CursorEntry): CursorEntry {
     // The arguments of `setKey` are the number of leading bytes to keep, then the source, offset

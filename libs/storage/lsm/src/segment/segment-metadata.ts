@@ -1,6 +1,6 @@
 /**
- * The properties of a segment, which both the manifest and the segment file hold. They are compared
- * when a segment is opened, so an undamaged file in the wrong place is noticed.
+ * The properties of a segment, which both the manifest and the segment file hold. The two copies
+ * are compared when a segment is opened, so an undamaged file in the wrong place is noticed.
  *
  * Properties layout: u16 format version, u8 compression, u64 id, label with u8 length, u8 level,
  * log position (u64 index, u64 term, u64 chain), u64 entries, u64 tombstones, u32 blocks, first and
@@ -172,8 +172,8 @@ export const SegmentPart = {
 export type SegmentPart = (typeof SegmentPart)[keyof typeof SegmentPart];
 
 /**
- * CRC-32C over the segment's id, the number of the block (or `SegmentPart`) and the bytes. So it
- * also fails for an undamaged block in the wrong place.
+ * CRC-32C over the segment's id, the number of the block (or `SegmentPart`) and the bytes.
+ * Including the id and the number detects an undamaged block in the wrong place.
  */
 export function segmentChecksum(segmentId: number, blockOrPart: number, bytes: Uint8Array): number {
   return crc32c(bytes, crc32c(new ByteWriter(12).u64(segmentId).u32(blockOrPart).view()));

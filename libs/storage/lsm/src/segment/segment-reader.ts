@@ -298,8 +298,8 @@ class SegmentCursor implements Cursor {
   }
 
   /**
-   * When ascending, a positive `skipPrefixLength` skips all keys that begin with that many bytes of the
-   * current key.
+   * When ascending, a positive `skipPrefixLength` skips all keys that share the first
+   * `skipPrefixLength` bytes of the current key.
    */
   next(skipPrefixLength = 0): void {
     const blockCursor = this.#blockCursor as Cursor;
@@ -315,8 +315,8 @@ class SegmentCursor implements Cursor {
   }
 
   /**
-   * Skips all keys that share the first `length` bytes of the last key, without opening blocks that
-   * contain only such keys.
+   * Skips all keys that share the first `length` bytes of the current key, without opening blocks
+   * that contain only such keys.
    */
   #skipPrefix(length: number): void {
     const end = prefixEnd(this.entry.key, length);

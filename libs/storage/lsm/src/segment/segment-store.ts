@@ -50,8 +50,9 @@ export interface SegmentStore {
    */
   merge(task: MergeTask): Promise<MergeResult>;
   /**
-   * Deletes the files of segments that the manifest no longer lists and nothing reads. No error if
-   * one is missing. Files that are left behind are removed the next time that the store is opened.
+   * Deletes the segments' files. The segments must no longer be in the manifest or have readers. A
+   * missing file is not an error. Files that are left behind are removed the next time that the
+   * store is opened.
    */
   remove(segments: readonly SegmentMetadata[]): Promise<void>;
   /**
@@ -73,6 +74,6 @@ export interface SegmentStore {
    * with SEGMENT_CORRUPT at the first difference. Skips files that are removed meanwhile.
    */
   verify(segments: readonly SegmentMetadata[]): Promise<void>;
-  /** Stops this store's background work. The sources must be closed by the code that opened them. */
+  /** Stops this store's background work. Each `SegmentSource` must be closed by the code that opened it. */
   close(): Promise<void>;
 }

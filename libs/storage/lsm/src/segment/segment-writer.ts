@@ -64,8 +64,8 @@ export interface SegmentSink {
 }
 
 /**
- * For keys longer than this, the block size grows with the key length. The block index holds two
- * keys per block, so this keeps it small.
+ * For keys longer than this, the block size grows with the key length. Larger blocks keep the block
+ * index small, because the index holds two keys per block.
  */
 const SHORT_KEY_BYTES = 256;
 
@@ -187,9 +187,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Adds the size of the entry's value to the byte count of the value file that holds it, and
-   * returns that size. Returns 0 for a value stored inline. This class also writes value files
-   * (`VALUE_LEVEL`), and then counts every value under the id of the file being written.
+   * Adds the size of the entry's value to `#bytesByValueFile`, and returns that size. Returns 0 for
+   * a value stored inline in a segment. If the file being written is itself a value file
+   * (`VALUE_LEVEL`), every value counts under this file's id.
    */
   #countValue(entry: PlacedEntry): number {
     const isValueFile = this.#options.level === VALUE_LEVEL;

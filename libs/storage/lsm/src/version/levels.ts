@@ -128,8 +128,8 @@ export class RunCursor implements Cursor {
   }
 
   /**
-   * When ascending, a positive `skippedPrefixLength` skips all keys that begin with that many bytes of the
-   * current key.
+   * When ascending, a positive `skippedPrefixLength` skips all keys that share that many leading
+   * bytes with the current key.
    */
   next(skippedPrefixLength = 0): void {
     const cursor = this.#cursor as Cursor;

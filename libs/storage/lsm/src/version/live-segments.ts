@@ -162,8 +162,8 @@ export class LiveSegments {
   }
 
   /**
-   * Starts compacting, by applying an empty edit, which computes the write limit and wakes the
-   * compactor. Must be called once, after `watermark` was set.
+   * Starts compacting. Must be called once, after `watermark` was set. The empty edit only computes
+   * the write limit and wakes the compactor.
    */
   start(): void {
     this.#applyChange({ removed: [], added: [] }, new Set(), []);

@@ -82,8 +82,8 @@ export class SuperVersion {
    * `filterPrefix` is how many leading bytes of `from` the Bloom filters cover, or 0.
    */
   newest(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
-    // A match need share only `prefixLength` bytes with `from`. A filter lookup with more bytes
-    // than that could wrongly rule out a match, so the filters are then not used (0).
+    // A match may have only `prefixLength` bytes in common with `from`. A filter that covers more
+    // bytes could wrongly rule that match out, so such a filter is not used (0).
     const usableFilterPrefix = filterPrefix <= prefixLength ? filterPrefix : 0;
     const active = this.active.first(from, prefixLength, usableFilterPrefix);
     if (active !== undefined) return active;
