@@ -95,8 +95,8 @@ export class ArchiveKeys {
       if (key !== undefined && keyring.isCurrentMaster(key)) continue;
       if (reasonToKeep !== undefined) return reasonToKeep;
       const name = this.#streams.nameOf(epoch);
-      // Keep the archiver's current stream if the archiver is going to leave it anyway. A later
-      // call can then delete the stream.
+      // The archiver may still write to this stream. Normally it starts a new stream by itself, and
+      // a later call deletes this one. If it will not, deleting the stream now forces it to.
       const mustWaitForArchiver = epoch >= state.epoch && (await this.#willArchiverMoveOn(key));
       if (mustWaitForArchiver) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);

@@ -1,12 +1,12 @@
 /**
  * Wide ids are lease ids as etcd's API shows them: signed 64-bit integers, which a client may
- * choose. A chosen id is an alias of the lease's own number, which keys and indexes still use.
+ * choose. A chosen id is an alias of the id that the store assigns, which keys and indexes use.
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { WIDE_LEASES_LEVEL } from './feature-level.ts';
 import { readU32 } from './fixed-fields.ts';
 
-/** A number is a lease's own id. A bigint is its wide id, and needs feature level 17. */
+/** The id that the store has assigned (`number`), or a wide id (`bigint`), which needs feature level 17. */
 export type LeaseId = number | bigint;
 
 interface Leased {

@@ -71,7 +71,7 @@ export class QueryResolver {
     }
     const keysOnly = ofEntries.every((name) => WITHOUT_VALUE.has(name));
     const page: ListMessage = await context.run('List', { ...pageArgs, keysOnly });
-    // `markPast` applies `asPast` to the entries that may be outdated.
+    // An outdated entry gets an id of its own, so that it cannot replace the current one in a cache.
     const markPast = await pastMarker(page, args, ofEntries, (keys) =>
       currentVersionsInRange(keys, args, context),
     );

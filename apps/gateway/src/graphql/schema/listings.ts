@@ -103,8 +103,8 @@ type EntryConnection {
   "The store revision at which the data was read."
   revision: BigInt
   """
-  The oldest store revision that can still be read. The key's history goes back to the version that
-  was current at that revision. Set only by the \`history\` query.
+  The oldest store revision that can still be read. Set only by the \`history\` query, whose versions
+  go back to the one that was current at this revision.
   """
   oldest: BigInt
 }

@@ -79,6 +79,7 @@ export class Sender implements StreamSender {
     return this.#queuedBytes > this.#queuedBytesMax;
   }
 
+  /** Whether the connection has a backlog, in which case large responses are queued. */
   get isBackedUp(): boolean {
     return this.#queuedBytes + this.#output.waitingBytes > BACKLOG_BYTES;
   }

@@ -46,9 +46,8 @@ export interface LinksOptions {
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
   /**
-   * Plain links are the unencrypted links that older versions make. `areRefused` says whether this
-   * process refuses them. `listen` sets `peers` to a function that lists the peers with such a
-   * link.
+   * Shared state about plain links, the unencrypted links that older versions make. This file reads
+   * `areRefused`. It also assigns `peers`, so that the caller can list who uses such a link.
    */
   readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;

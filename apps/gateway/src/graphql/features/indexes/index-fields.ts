@@ -15,15 +15,13 @@ extend type Query {
     """
     eq: [String!]
     """
-    Inclusive lower bound for one field of the queried secondary index: the first field for which
-    the \`eq\` argument gives no exact value. For example, with one value in \`eq\`, it bounds the
-    second field. Default: no bound.
+    Inclusive lower bound for the first field of the queried secondary index. If \`eq\` fixes the
+    values of the first N fields, the bound applies to field N + 1. Default: no bound.
     """
     from: String
     """
-    Exclusive upper bound for one field of the queried secondary index: the first field for which
-    the \`eq\` argument gives no exact value. For example, with one value in \`eq\`, it bounds the
-    second field. Default: no bound.
+    Exclusive upper bound for the first field of the queried secondary index. If \`eq\` fixes the
+    values of the first N fields, the bound applies to field N + 1. Default: no bound.
     """
     to: String
     """
