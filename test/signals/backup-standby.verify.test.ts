@@ -47,7 +47,7 @@ test.each(['this version', '0.3.0'])(
     await untilPrinted(
       second,
       'status',
-      /made by node-1; FAILING on node-2: .* lacks .*FAILING on node-3/,
+      /made by node-1; FAILING on node-2: .* does not contain .*FAILING on node-3/,
     );
     expect(await (await fetch(third.metrics)).text()).toContain(
       'kvstore_backup_archive_failing{role="standby"} 1',

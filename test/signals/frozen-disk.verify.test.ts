@@ -68,7 +68,7 @@ describe.each(EACH_LAYOUT)('an idle cluster of %s', (_, flags) => {
     expect(output).toMatch(new RegExp(`node-3 .* ${hostname()} .*has a stalled disk`));
     expect(await kvstore('member list')).toEqual(exits(0, 'has a stalled disk'));
     expect(await kvstore('member can-stop node-3')).toEqual(exits(0, 'yes: node-3'));
-    expect(await kvstore('member remove node-2')).toEqual(exits(3, 'no majority'));
+    expect(await kvstore('member remove node-2')).toEqual(exits(3, 'not a majority'));
     expect(await kvstore('leader transfer node-3')).toEqual(exits(3, 'node-3'));
     await expectEachGatewayToServe(cluster);
     await disk.thaw();
