@@ -196,15 +196,15 @@ test('every operation can be called, by its command and by its name', () => {
 });
 
 test('without a server one line says where it looked, at once', async () => {
-  const nobody = `127.0.0.1:${await freePort()}`;
+  const unusedAddress = `127.0.0.1:${await freePort()}`;
   const begin = performance.now();
-  const { code, out, notices } = kvstore(`get a --endpoints ${nobody}`);
+  const { code, out, notices } = kvstore(`get a --endpoints ${unusedAddress}`);
   expect([code, out]).toEqual([4, '']);
   expect(notices).toMatch(/^kvstore: no server answers at .*kvstore start.*\n$/);
-  expect(notices).toContain(`http://${nobody} (ECONNREFUSED)`);
+  expect(notices).toContain(`http://${unusedAddress} (ECONNREFUSED)`);
   expect(performance.now() - begin).toBeLessThan(9_000);
-  expect(codeOf(`get a --endpoints ${nobody}`)).toBe('UNAVAILABLE');
-  expect(kvstore(`completion words -- get a --endpoints ${nobody} b`)).toMatchObject({
+  expect(codeOf(`get a --endpoints ${unusedAddress}`)).toBe('UNAVAILABLE');
+  expect(kvstore(`completion words -- get a --endpoints ${unusedAddress} b`)).toMatchObject({
     code: 0,
     out: '',
     notices: '',

@@ -97,7 +97,7 @@ export class ValueSchema {
   /**
    * Puts the stripped members back into `changedValue`, but only those that the schema does not know. A
    * member can also be missing from the schema's output because a transform has consumed it, as in
-   * a rename. The two cases are told apart by trial: adding an unknown member to the input leaves
+   * a rename. A trial distinguishes the two cases: adding an unknown member to the input leaves
    * the schema's output unchanged.
    */
   async #restoreUnknownMembers(

@@ -145,9 +145,9 @@ export class Access implements AccessView {
   }
 
   /**
-   * Writes the initial rules to the store. If the store already has rules, the condition `replaces:
-   * 0` rejects the write, and the stored ones are loaded. The outcome has the revision to load: in
-   * `access` on success, and in `actualVersion` on rejection.
+   * Writes the initial rules to the store. If the store already has rules, the condition
+   * `replaces: 0` rejects the write, and the stored ones are loaded. The outcome has the revision to
+   * load: in `access` on success, and in `actualVersion` on rejection.
    */
   async #storeInitial(client: RulesClient, document: Uint8Array): Promise<void> {
     const command = {
