@@ -408,11 +408,11 @@ test.each<[string, Inputs, RegExp]>([
     { files: { 'kvstore.yaml': 'host: a\ncors_origins: *\n' } },
     /at line 2, column 15 \(write "\*" in quotes\)$/,
   ],
-  ['an alias', { files: { 'kvstore.yaml': 'host: &a b\ncluster: *a' } }, /\*a is a YAML alias/],
+  ['an alias', { files: { 'kvstore.yaml': 'host: &a b\ncluster: *a' } }, /line 2 has a YAML alias/],
   [
-    'a wildcard without quotes',
+    'a wildcard without quotes, whose text is not shown',
     { files: { 'kvstore.yaml': 'cors_origins: *.example.com' } },
-    /\*\.example\.com .* in quotes/,
+    /^(?!.*example).*line 1 .* in quotes/,
   ],
   ['broken YAML', { files: { 'kvstore.yaml': 'a: [1' } }, /kvstore\.yaml: /],
   [

@@ -17,9 +17,10 @@ export async function yamlLeaves(
   sections: ReadonlySet<string | undefined>,
 ): Promise<readonly (readonly [string, unknown])[]> {
   // Imported lazily, because most nodes have no file, and the parser costs start time.
-  const { parseDocument, visit } = await import('yaml');
+  const { LineCounter, parseDocument, visit } = await import('yaml');
+  const lineCounter = new LineCounter();
   // Normalize line endings, because the parser does not recognize a lone carriage return as one.
-  const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'));
+  const document = parseDocument(text.replaceAll(/\r\n?/g, '\n'), { lineCounter });
   const fault = document.errors[0];
   if (fault?.code === 'MULTIPLE_DOCS') {
     const line = fault.linePos?.[0].line;
@@ -33,9 +34,11 @@ export async function yamlLeaves(
     throw refused(`${path}: ${message}${hint}`);
   }
   visit(document, {
-    Alias(_key, { source }) {
+    Alias(_key, { range }) {
+      // The alias is not shown, because it may be an unquoted password that begins with `*`.
+      const { line } = lineCounter.linePos(range?.[0] ?? 0);
       throw refused(
-        `${path}: *${source} is a YAML alias, which is not supported: write the value out, or put the text in quotes`,
+        `${path}: line ${line} has a YAML alias (an unquoted *), which is not supported: write the value out, or put the text in quotes`,
       );
     },
   });
