@@ -69,6 +69,7 @@ export async function answerBackupRequest(
   } = service.state;
   // If listing fails, use the last known list. An empty list would claim that there are no backups.
   const list = 'backups' in listOrError ? listOrError : service.lastList;
+  const knownError = error ?? list?.unreadable[0];
   return {
     kind: 'backups',
     target,
@@ -91,11 +92,7 @@ export async function answerBackupRequest(
       trouble: copy.error && toErrorReport(copy.error),
       health: copy.health && healthOf(copy.health),
     },
-    trouble:
-      'message' in listOrError
-        ? listOrError
-        : ((error && toErrorReport(error)) ??
-          (list?.unreadable[0] && toErrorReport(list.unreadable[0]))),
+    trouble: 'message' in listOrError ? listOrError : knownError && toErrorReport(knownError),
   };
 }
 

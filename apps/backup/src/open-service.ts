@@ -112,17 +112,17 @@ export async function openService(
   const { pulls, storages } = feed;
   // Backups are scheduled and dated by the cluster's log time, not by this machine's `clock`.
   const { logClock } = context.client;
-  const feedAndTime = { pulls, marked: latestMark, clock: logClock, timers };
+  const feedOptions = { pulls, marked: latestMark, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(logClock);
-  const reporting = {
+  const jobOptions = {
     jobs,
     onNotice: (notice: BackupNotice) => logBackupNotice(log, notice),
     onFatal: context.onFatal,
   };
   const service: BackupService = new BackupService({
-    ...feedAndTime,
-    ...reporting,
+    ...feedOptions,
+    ...jobOptions,
     target,
     clusterId,
     keys: settings.keys,
@@ -132,7 +132,7 @@ export async function openService(
     location: `${hostname()}:${context.dataPath}`,
     confirmedCommit: () => confirmedCommit(context.client),
     maker: new BackupMaker({
-      ...feedAndTime,
+      ...feedOptions,
       bus: lanes.data,
       frames,
       subjects,
@@ -140,7 +140,8 @@ export async function openService(
       clusterTag,
       version,
       fetchCommitIndex: async () => {
-        // Sync the clock now, because the backup gets its timestamp right after this.
+        // The backup gets its timestamp right after this call, so the clock is synchronized here
+        // too.
         const [nodes] = await Promise.all([
           context.client.status(STATUS_TIMEOUT_MS),
           logClock.sync(),
@@ -163,7 +164,7 @@ export async function openService(
   });
   const restores = new RestoreService({
     features: APPLY_FEATURES,
-    ...reporting,
+    ...jobOptions,
     target,
     clusterId,
     clock,

@@ -40,18 +40,25 @@ export async function serveInThread(): Promise<void> {
   // Resolved when the main thread allows the service to start its jobs.
   const beginSignal = Promise.withResolvers<void>();
   let service: BackupService | undefined;
-  // Besides `begin` and `stop`, the main thread sends two requests: `trouble` asks for the current
-  // error of the backup destination, and the remaining kind asks for this thread's metrics.
   main.on('message', (message: ToBackupThread | ToEveryThread) => {
-    if (message.kind === 'begin') beginSignal.resolve();
-    else if (message.kind === 'stop') start.shutdown.run('the node stops', 0).catch(crash);
-    else if (message.kind === 'trouble') {
-      post({
-        kind: 'answer',
-        id: message.id,
-        result: service && destinationTrouble(service.state),
-      });
-    } else post({ kind: 'answer', id: message.id, result: metrics.families() });
+    switch (message.kind) {
+      case 'begin':
+        beginSignal.resolve();
+        break;
+      case 'stop':
+        start.shutdown.run('the node stops', 0).catch(crash);
+        break;
+      case 'trouble':
+        post({
+          kind: 'answer',
+          id: message.id,
+          result: service && destinationTrouble(service.state),
+        });
+        break;
+      default:
+        // The only other request asks for this thread's metrics.
+        post({ kind: 'answer', id: message.id, result: metrics.families() });
+    }
   });
   const frames = (incarnation: number): FrameCodec => {
     const sender = { role: SenderRole.backup, name, incarnation };

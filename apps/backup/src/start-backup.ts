@@ -184,8 +184,8 @@ export async function serveBackup(context: ServiceStart, options: BackupOptions)
   const codecs = [frames, client.frames];
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
   await options.opened(service);
-  // Fail if another process has this name. The check comes after the app has started, so that two
-  // processes that start together can find each other.
+  // Fail if another process has this name. Two processes that start together find each other only
+  // if both already answer requests, so the check comes after the app has started.
   await claimName(externalBus, frames, subjects, self);
   client.start();
   shutdown.add('client', async () => client.stop());

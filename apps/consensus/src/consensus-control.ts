@@ -30,7 +30,7 @@ export class ConsensusControl {
    * it on in the replies.
    */
   readonly #gatewayBoard = new GatewayBoard();
-  readonly #protections = new ProtectionBoard(systemClock);
+  readonly #protectionBoard = new ProtectionBoard(systemClock);
 
   /** `link` is the address at which other members can open direct links to this process. */
   constructor(consensus: Consensus, context: NodeContext, link?: string) {
@@ -41,9 +41,11 @@ export class ConsensusControl {
   }
 
   /**
-   * Reports this member's identity. A caller that is starting also announces its start, and members
-   * remember each other's starts. If this member remembers a start that the caller's disk does not
-   * record, the reply has that start in `forgotten`: the caller's disk is then an older copy.
+   * Reports this member's identity.
+   *
+   * A caller that is starting also announces its start, and members remember each other's starts.
+   * If this member remembers a start that the caller's disk does not record, that disk is an older
+   * copy. The reply then has the missing start in `forgotten`.
    */
   async hello(request: HelloRequest): Promise<Hello | undefined> {
     const hello = this.self.hello(request);
@@ -79,9 +81,8 @@ export class ConsensusControl {
       // A reseal (re-encryption of the data) arrives as up to three requests: 'check', optionally
       // 'discard-unarchived', and then 'reseal'. So 'check' clears the flag that an earlier reseal
       // may have set.
-      if (encryption === 'check' || encryption === 'discard-unarchived') {
-        this.consensus.sealedData.discardsUnarchived = encryption === 'discard-unarchived';
-      }
+      if (encryption === 'check') this.consensus.sealedData.discardsUnarchived = false;
+      if (encryption === 'discard-unarchived') this.consensus.sealedData.discardsUnarchived = true;
       const state = this.consensus.encryption.handleRequest(encryption);
       return { ...status, encryption: { ...state, plainSecrets: storedSecrets(this.#dataPath) } };
     }
@@ -89,7 +90,7 @@ export class ConsensusControl {
       return { ...status, time: sequencer?.clocks?.exchangeTime(request.clock) };
     if (timesOf !== undefined) return { ...status, times: sequencer?.commits.timesOf(timesOf) };
     if (protection !== undefined)
-      return { ...status, protections: this.#protections.exchange(protection) };
+      return { ...status, protections: this.#protectionBoard.exchange(protection) };
     return {
       ...this.#gatewayBoard.answer(request, status),
       host: hostname(),

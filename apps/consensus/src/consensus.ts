@@ -57,8 +57,8 @@ interface Stores {
 
 const TOKEN_BYTES = 8;
 /**
- * A running consensus never replaces these files, so the data directory check can pin them. It
- * keeps each pinned file open, and notices if a different file appears at that path.
+ * The data directory check keeps each pinned file open, and notices if a different file appears at
+ * its path. That works only for files that a running consensus never replaces.
  */
 const PINNED_FILES = ['hard-state', 'log/durable-mark'];
 

@@ -37,6 +37,8 @@ import type { Sequencer } from '@kvstore/sequencer';
 import { crash, DiskError, type Timer } from '@kvstore/std';
 
 const ENCRYPTION_LEVEL = 9;
+/** Stands for the feature level until a storage has reported one. Real levels start at 1. */
+const UNKNOWN_LEVEL = 0;
 const POLL_MS = 500;
 const REPLY_TIMEOUT_MS = 1_000;
 const RESEAL_MS_MAX = 120_000;
@@ -65,8 +67,8 @@ export class LogEncryption implements SealedData {
   readonly #log: SegmentedLog;
   #frameCodec: FrameCodec | undefined;
   #sequencer: Sequencer | undefined;
-  /** The highest feature level that a storage has reported, or 0 if none has answered. */
-  #featureLevel = 0;
+  /** The highest feature level that a storage has reported. */
+  #featureLevel = UNKNOWN_LEVEL;
   #timer: Timer | undefined;
   #stopped = false;
 
@@ -110,7 +112,8 @@ export class LogEncryption implements SealedData {
   /** Whether the archive must be encrypted. Undefined means that archiving must pause (invariant 3). */
   get encryptsArchive(): boolean | undefined {
     if (this.#featureLevel >= ENCRYPTION_LEVEL) return true;
-    return this.#featureLevel === 0 || this.#log.isEncrypting ? undefined : false;
+    const mustPause = this.#featureLevel === UNKNOWN_LEVEL || this.#log.isEncrypting;
+    return mustPause ? undefined : false;
   }
 
   usage(): SealedUsage {
@@ -155,7 +158,7 @@ export class LogEncryption implements SealedData {
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node is not a member yet';
-    if (this.#featureLevel === 0) {
+    if (this.#featureLevel === UNKNOWN_LEVEL) {
       return this.#context.hasNats === true
         ? 'no storage answers; nats-servers need the permissions of this version'
         : 'no storage answers';
@@ -165,9 +168,9 @@ export class LogEncryption implements SealedData {
     }
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();
-    // Keep the archive's old JetStream streams while the backup service is behind, because they may
-    // hold the only copy of compacted entries. If `deleteStale` is given such a reason to keep the
-    // streams, it deletes nothing.
+    // While the backup service is behind, the archive's old JetStream streams may hold the only
+    // copy of compacted entries. `deleteStale` then gets a reason to keep them, and deletes
+    // nothing.
     const reasonToKeep = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(reasonToKeep);
     // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
@@ -226,8 +229,10 @@ export class LogEncryption implements SealedData {
     const answers = await Promise.all(
       nodes.map((node) => this.#requestStatus<StorageStatus>(SenderRole.storage, node, {})),
     );
-    // 0 stands for no answer. A storage that answers without a level counts as the lowest level, 1.
-    const levels = answers.map((status) => (status === undefined ? 0 : (status.featureLevel ?? 1)));
+    // A storage that answers without a level counts as the lowest level, 1.
+    const levels = answers.map((status) =>
+      status === undefined ? UNKNOWN_LEVEL : (status.featureLevel ?? 1),
+    );
     const level = Math.max(this.#featureLevel, ...levels);
     if (level >= ENCRYPTION_LEVEL && !this.#stopped) await this.#startEncrypting();
     this.#featureLevel = level;

@@ -53,7 +53,7 @@ export class OtherStoreMonitor {
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #isChecking = false;
   /** True once no further check is needed: this store has yielded, or has been in use and so never will. */
-  #isDecided = false;
+  #isDoneChecking = false;
 
   constructor(options: OtherStoreMonitorOptions) {
     this.#options = options;
@@ -63,7 +63,8 @@ export class OtherStoreMonitor {
   onForeignFrame(sender: string): void {
     const { context, alarm } = this.#options;
     alarm.raise(`${sender} is a member of another store than ${context.node}`);
-    if (this.#isChecking || this.#isDecided || !this.#isAlone || !isNodeId(sender)) return;
+    if (this.#isChecking || this.#isDoneChecking || !this.#isOnlyMember || !isNodeId(sender))
+      return;
     if (context.clock.monotonicMs() < this.#nextCheckMs) return;
     this.#isChecking = true;
     this.#yieldIfFoundedByMistake(sender).then(() => {
@@ -72,7 +73,7 @@ export class OtherStoreMonitor {
     }, context.onFatal);
   }
 
-  get #isAlone(): boolean {
+  get #isOnlyMember(): boolean {
     const { context, sequencer } = this.#options;
     const members = replicasOf(sequencer.configuration);
     return members.length === 1 && members[0] === context.node;
@@ -104,11 +105,11 @@ export class OtherStoreMonitor {
     // Stop checking for good if the revision alone shows that this store was used. The key count is
     // ignored here (`keys: 0`), because it can drop to zero again, while the revision never
     // decreases.
-    this.#isDecided = !isUnusedStore({ revision: storage.revision, keys: 0 });
+    this.#isDoneChecking = !isUnusedStore({ revision: storage.revision, keys: 0 });
     // The storage must have applied the whole log, because a pending entry may be a write.
-    const isCurrent = storage.appliedIndex === sequencer.status().lastIndex;
-    if (!isUnusedStore(storage) || !isCurrent || !this.#isAlone) return;
-    this.#isDecided = true;
+    const hasAppliedWholeLog = storage.appliedIndex === sequencer.status().lastIndex;
+    if (!isUnusedStore(storage) || !hasAppliedWholeLog || !this.#isOnlyMember) return;
+    this.#isDoneChecking = true;
     await Promise.all([this.#options.stop(), directory.recordYieldedTo(other)]);
     logYielded(log, node, other);
   }

@@ -39,9 +39,11 @@ export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<bo
   const { sequencer, node, log, shutdown, periodMs = PERIOD_MS } = options;
   let isRemoved = false;
   const check = async (): Promise<boolean> => {
-    const reporter = isRemoved ? undefined : await findRemovalReporter(options);
+    if (isRemoved) return true;
+    const reporter = await findRemovalReporter(options);
     // Test `isRemoved` again, because a concurrent check may have logged the removal meanwhile.
-    if (reporter === undefined || isRemoved) return isRemoved;
+    if (isRemoved) return true;
+    if (reporter === undefined) return false;
     isRemoved = true;
     clearInterval(timer);
     log.event(
@@ -66,7 +68,7 @@ async function findRemovalReporter(options: RemovalMonitorOptions): Promise<Node
   const { sequencer, node, nodes, bus, frames, subjects, self } = options;
   const { voters, outgoing } = sequencer.configuration;
   const others = [...new Set([...nodes, ...voters, ...outgoing])].filter((each) => each !== node);
-  const reporter = await Promise.all(
+  const reporters = await Promise.all(
     others.map(async (other) => {
       const subject = subjects.control('consensus', other, ControlOperation.hello);
       const hello = await requestHello(bus, frames, subject, self.process, REPLY_TIMEOUT_MS);
@@ -76,5 +78,5 @@ async function findRemovalReporter(options: RemovalMonitorOptions): Promise<Node
       return hello?.member?.removed?.includes(node) === true ? other : undefined;
     }),
   );
-  return reporter.find((each) => each !== undefined);
+  return reporters.find((each) => each !== undefined);
 }

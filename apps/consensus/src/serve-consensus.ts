@@ -84,7 +84,7 @@ export async function serveConsensus(
 ): Promise<Sequencer> {
   const { config, memory, log, shutdown } = start;
   // The founding members, from `initial_cluster`.
-  const nodes = initialNodes(config);
+  const foundingNodes = initialNodes(config);
   const name = nodeIdOf(config);
   const { secret, metrics, subjects } = connection;
   const member = await openMember({
@@ -92,7 +92,7 @@ export async function serveConsensus(
     group: GROUP,
     folder: name,
     part: ROLE,
-    nodes,
+    nodes: foundingNodes,
     secret: () => Promise.resolve(secret),
     localTag: connection.localTag,
     lanes,
@@ -107,7 +107,7 @@ export async function serveConsensus(
   const plainLinks = connection.plainLinks ?? (await PlainLinks.open(config.dataDir, name));
   // With NATS, open direct links to the other consensus processes for Raft's messages. Without
   // NATS, the lanes are direct connections already.
-  const linked =
+  const raftTransport =
     nats === undefined
       ? { lanes, link: undefined }
       : await openLinks({
@@ -126,14 +126,14 @@ export async function serveConsensus(
         });
   const context = {
     ...member,
-    lanes: linked.lanes,
+    lanes: raftTransport.lanes,
     hasNats: nats !== undefined,
     ...(leaseBoard && { leaseBoard }),
     ...(storageLanes && { storageLanes }),
   };
   const bus = lanes.control;
   const consensus = await Consensus.open(context, sequencerConfig(config, memory), log);
-  const control = new ConsensusControl(consensus, context, linked.link);
+  const control = new ConsensusControl(consensus, context, raftTransport.link);
   const services = { [ROLE]: { name, frames } };
   const controlServer = await serveControl(control, { bus, subjects, services, log });
   shutdown.add('control', async () => {
@@ -157,7 +157,7 @@ export async function serveConsensus(
   const peerOptions = { bus, frames, subjects, self, log };
   const waitsForInit = config.waitForInit === 'true';
   // For status reports: the nodes with which this one would found a new cluster, if any.
-  consensus.foundsWith = foundsWith(config, name, nodes);
+  consensus.foundsWith = foundsWith(config, name, foundingNodes);
   const { clusterId: storedClusterId, yieldedTo } = context.directory.identity;
   if (yieldedTo !== undefined) {
     logYielded(log, name, yieldedTo);
@@ -168,28 +168,26 @@ export async function serveConsensus(
   }
   // On NATS there is no `peers` list. So a node without a cluster collects node names from bus
   // traffic, in order to ask those nodes whether a cluster exists.
-  const heardNodes =
+  const discovery =
     nats && storedClusterId === undefined
       ? new HeardNodes({ ...peerOptions, node: name })
       : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
   // listens for the marks of an existing cluster.
-  if (heardNodes !== undefined && nodes.every((each) => each === name)) await pause(MARK_LISTEN_MS);
-  // All nodes that can be asked about the cluster: the founders, plus those heard on NATS or,
-  // without NATS, those in `peers`.
-  const knownNodes = [
-    ...new Set([...nodes, ...(nats ? (heardNodes?.nodes ?? []) : peerNodes(config))]),
-  ];
+  if (discovery !== undefined && foundingNodes.every((each) => each === name))
+    await pause(MARK_LISTEN_MS);
+  const furtherNodes = nats ? (discovery?.nodes ?? []) : peerNodes(config);
+  const knownNodes = [...new Set([...foundingNodes, ...furtherNodes])];
   // Found a cluster or join one, unless this disk already belongs to a cluster.
   const clusterId = await foundCluster({
     ...peerOptions,
     context,
     known: knownNodes,
-    heard: heardNodes,
+    heard: discovery,
     waitsForInit,
     consensus,
   });
-  heardNodes?.stop();
+  discovery?.stop();
   // This alarm is raised if a second store with the same name is detected.
   const alarm = OtherStoreAlarm.of(metrics, log);
   consensus.alarm = alarm;
@@ -208,7 +206,7 @@ export async function serveConsensus(
   await takePart({
     ...startRecordOptions,
     configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),
-    nodes,
+    nodes: foundingNodes,
     hardStates,
     timers: context.timers,
     onNotice: (notice) => {

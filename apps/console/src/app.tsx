@@ -15,8 +15,7 @@ import { HOME, sectionsFor, type View } from './views.ts';
 const PERMISSIONS_REFRESH_MS = 5_000;
 
 export function App() {
-  // 'asking': waiting for the store's first answer. 'locked': the login form is shown. A session's
-  // `standing` holds the user's name and permissions.
+  // 'asking': waiting for the store's first answer. 'locked': the login form is shown.
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
   // Split the fragment at its first `?`.
   const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
@@ -166,7 +165,7 @@ interface ViewFrameProps {
   readonly isAsked: boolean;
 }
 
-/** Renders a view. If the URL selected the view (`isAsked`), its heading gets the keyboard focus. */
+/** Renders a view. If the URL selected the view, its heading gets the keyboard focus. */
 function ViewFrame({ view, session, query, isAsked: isSelectedByUrl }: ViewFrameProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {

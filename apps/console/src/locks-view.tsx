@@ -22,10 +22,7 @@ interface Range {
 const PAGES_MAX = 10;
 const FOUND_MAX = 100;
 
-/**
- * `standing` is the user's access, from `WhoAmI`. In the tables, a column title that begins with
- * `#` marks a numeric column.
- */
+/** In the tables, a column title that begins with `#` marks a numeric column. */
 export function LocksView({ session: { kv, standing } }: { session: Session }) {
   const [range, setRange] = useState<Range>(firstRange(standing));
   const found = useLoaded(() => search(kv, range), [kv, range]);
@@ -125,7 +122,8 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
 async function search(kv: KvClient, range: Range) {
   const { namespace } = range;
   const entries: Entry[] = [];
-  let [searched, lastSearchedKey] = [0, range.start ?? ''];
+  let searched = 0;
+  let lastSearchedKey = range.start ?? '';
   let cursor: string | undefined = '';
   let next: string | undefined;
   for (let pages = 0; pages < PAGES_MAX && cursor !== undefined && !next; pages++) {
@@ -135,7 +133,8 @@ async function search(kv: KvClient, range: Range) {
         next = key;
         break;
       }
-      [searched, lastSearchedKey] = [searched + 1, key];
+      searched++;
+      lastSearchedKey = key;
       if (json.lease) entries.push(new Entry({ ...json, key }));
     }
     cursor = page.next_cursor;

@@ -14,10 +14,10 @@ interface UserAccess {
  */
 export function may(access: UserAccess, needed: string, key?: string): boolean {
   if (access.everything_allowed === true) return true;
-  if (key?.startsWith(access.namespace_prefix ?? '') === false) return false;
-  return keyPatternsFor(access, needed).some(
-    (keys) =>
-      key === undefined || (keys.endsWith('*') ? key.startsWith(keys.slice(0, -1)) : key === keys),
+  if (key === undefined) return keyPatternsFor(access, needed).length > 0;
+  if (!key.startsWith(access.namespace_prefix ?? '')) return false;
+  return keyPatternsFor(access, needed).some((pattern) =>
+    pattern.endsWith('*') ? key.startsWith(pattern.slice(0, -1)) : key === pattern,
   );
 }
 
@@ -58,8 +58,9 @@ function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): reado
     const [service, verb, ...keys] = permission.split(':');
     const isNeeded =
       verb === '*' ? needed.startsWith(`${service}:`) : needed === `${service}:${verb}`;
+    if (!isNeeded) return [];
     // Rejoin the pattern, which may itself contain colons.
-    return isNeeded ? keys.join(':') || '*' : [];
+    return keys.join(':') || '*';
   });
 }
 

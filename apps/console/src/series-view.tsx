@@ -27,8 +27,7 @@ export function SeriesView({
   session: Session;
   query: string;
 }) {
-  // The first namespace and the shortest prefix that the user's permissions (`standing`) allow
-  // listing.
+  // The first namespace and the shortest prefix that the user's permissions allow listing.
   const listableKeys = firstRange(standing);
   const shown: PlotSettings = fieldsOf(query, {
     namespace: listableKeys.namespace,
@@ -103,10 +102,7 @@ interface SeriesPlotProps {
   readonly onRange: (range: TimeRange) => void;
 }
 
-/**
- * Loads and plots the series. The flag `isOfUser` gives `Plot` the axes for a user's series, which
- * may cover any period and any range of values.
- */
+/** Loads and plots the series. */
 function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
   // An empty `until` means that the range ends now, so poll for new samples.
   const everyMs = shown.until === '' ? POLL_MS : undefined;

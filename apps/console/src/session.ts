@@ -1,6 +1,6 @@
 /**
- * A console session: the user's API client, and the user's permissions (`standing`). Credentials
- * stay in memory, and are lost when the page closes.
+ * A console session: the user's API client, and the user's permissions. Credentials stay in memory,
+ * and are lost when the page closes.
  */
 import { KvClient, type ReplyOf } from '@kvstore/client';
 import { setStoreTime } from './parts/store-time.ts';

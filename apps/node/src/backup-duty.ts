@@ -100,8 +100,12 @@ export class BackupDuty {
     if (this.isRunning && this.#options.isBlocked())
       this.#blockedSinceMs ??= this.#options.clock.monotonicMs();
     else this.#blockedSinceMs = undefined;
-    if (this.#service !== undefined) await this.#stopServiceIfNeeded(others);
-    else if (this.#shouldStart(others)) {
+    if (this.#service !== undefined) {
+      await this.#stopServiceIfNeeded(others);
+      return;
+    }
+    this.#recordRunner(others.node);
+    if (this.#shouldStart(others)) {
       const { log, startService } = this.#options;
       if (this.#lastRunner !== undefined) {
         log.event('info', 'this node takes over the backups', { node: this.#lastRunner });
@@ -176,35 +180,46 @@ export class BackupDuty {
   }
 
   /**
-   * Whether this node should start the service now. Also updates `#lastRunner` and
-   * `#vacantSinceMs`. The node must be a member of a ready cluster, in which no other node runs the
-   * service or is designated for it. This state must have lasted for the node's start delay, plus
-   * `RESTART_GRACE_MS` if the last runner is still a member.
+   * Tracks for how long the service has been vacant, and returns whether this node should start it
+   * now. The vacancy must have lasted for the node's start delay, plus `RESTART_GRACE_MS` if the
+   * last runner is still a member.
    */
   #shouldStart(others: BackupDuties): boolean {
-    const { node: otherRunner, isRunning: isRunningElsewhere } = others;
-    const { node, named: designatedNode, cluster, clock, log } = this.#options;
-    const isMember = (name?: string): boolean => cluster.members().some((each) => each === name);
-    if (otherRunner !== undefined && otherRunner !== this.#lastRunner && isMember(node)) {
-      log.event('info', 'another node makes the backups, and this one stands by', {
-        node: otherRunner,
-      });
-      this.#lastRunner = otherRunner;
-    }
-    const isReservedForOtherNode = designatedNode !== node && isMember(designatedNode);
-    if (isRunningElsewhere || isReservedForOtherNode || !isMember(node) || !cluster.isReady()) {
+    if (others.isRunning || !this.#isEligible()) {
       this.#vacantSinceMs = undefined;
       return false;
     }
-    const nowMs = clock.monotonicMs();
+    const nowMs = this.#options.clock.monotonicMs();
     this.#vacantSinceMs ??= nowMs;
-    const waitMs = (isMember(this.#lastRunner) ? RESTART_GRACE_MS : 0) + this.#startDelayMs(others);
+    const graceMs = this.#isMember(this.#lastRunner) ? RESTART_GRACE_MS : 0;
+    const waitMs = graceMs + this.#startDelayMs(others);
     return nowMs >= Math.max(this.#vacantSinceMs + waitMs, this.#retryAtMs);
+  }
+
+  /** Whether this node is a member of a ready cluster, in which no other member is designated. */
+  #isEligible(): boolean {
+    const { node, named: designatedNode, cluster } = this.#options;
+    const isReservedForOtherNode = designatedNode !== node && this.#isMember(designatedNode);
+    return !isReservedForOtherNode && this.#isMember(node) && cluster.isReady();
+  }
+
+  /** Remembers which other node runs the service, and logs a change. */
+  #recordRunner(runner: string | undefined): void {
+    const { node, log } = this.#options;
+    if (runner === undefined || runner === this.#lastRunner || !this.#isMember(node)) return;
+    log.event('info', 'another node makes the backups, and this one stands by', { node: runner });
+    this.#lastRunner = runner;
+  }
+
+  #isMember(name: string | undefined): boolean {
+    return this.#options.cluster.members().some((each) => each === name);
   }
 
   async #stopService(): Promise<void> {
     const service = this.#service;
-    [this.#service, this.#vacantSinceMs, this.#lastRunner] = [undefined, undefined, undefined];
+    this.#service = undefined;
+    this.#vacantSinceMs = undefined;
+    this.#lastRunner = undefined;
     await service?.stop();
   }
 }

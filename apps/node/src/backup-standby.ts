@@ -49,10 +49,10 @@ export class BackupStandby {
   }
 
   /**
-   * `isSuspect` forces a test write, and is set when a node has reported trouble with its
-   * destination. Problems go to `onResult`; the promise rejects only on a bug.
+   * `forcesTestWrite` is set when a node has reported trouble with its destination. Problems go to
+   * `onResult`; the promise rejects only on a bug.
    */
-  async checkIfDue(isSuspect: boolean): Promise<void> {
+  async checkIfDue(forcesTestWrite: boolean): Promise<void> {
     const {
       context: { clock },
       onResult,
@@ -63,9 +63,9 @@ export class BackupStandby {
     const expectation = await this.#probes?.readExpectation();
     if (this.#probes && expectation) {
       const { first, copy } = this.#probes;
-      const includesWrite = isSuspect || clock.monotonicMs() >= this.#nextTestWriteAtMs;
-      // The test write stays due while the running service's destination is unknown, because a
-      // probe only lists a destination of which it has no record.
+      const includesWrite = forcesTestWrite || clock.monotonicMs() >= this.#nextTestWriteAtMs;
+      // If a probe has no record of its destination, it only lists the files, and writes nothing.
+      // So while the running service's destination is unknown, the test write stays due.
       if (includesWrite && expectation.inUse)
         this.#nextTestWriteAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
       const trouble =

@@ -23,28 +23,31 @@ export async function becomeMember(
   const beganMs = performance.now();
   for (;;) {
     const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
-    const role = isFailure(list)
-      ? undefined
-      : list.members.find((each) => each.node === node)?.role;
+    if (isFailure(list)) {
+      await pause(PAUSE_MS, undefined, { ref: false });
+      continue;
+    }
+    const role = list.members.find((each) => each.node === node)?.role;
     // Being listed as a voter is not enough. A node that has lost its disk is still listed under
     // its id, but takes no part in Raft. The consensus service logs that case.
     if (role === 'voter' && (await isParticipating(client, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return wasSeenAsNonVoter ? 'joined' : 'member';
     }
-    wasSeenAsNonVoter ||= !isFailure(list) && role !== 'voter';
-    if (!isFailure(list) && role === undefined) {
-      const added = await client.members({ kind: 'add', node }, REQUEST_TIMEOUT_MS);
-      if (isFailure(added)) {
+    if (role !== 'voter') wasSeenAsNonVoter = true;
+    if (role === undefined) {
+      const addResult = await client.members({ kind: 'add', node }, REQUEST_TIMEOUT_MS);
+      if (isFailure(addResult)) {
         // This refusal is permanent: the node's disk or name has belonged to a member before.
-        const isFinal = added.code === 'INVALID_ARGUMENT';
+        const isPermanent = addResult.code === 'INVALID_ARGUMENT';
         // Failures are expected while the node's services are still starting.
-        const isEarly = performance.now() - beganMs < STARTUP_GRACE_MS;
-        if (added.detail !== lastLoggedDetail && (isFinal || !isEarly)) {
-          logRefusal(log, node, added.detail, isFinal);
-          lastLoggedDetail = added.detail;
+        const isStartingUp = performance.now() - beganMs < STARTUP_GRACE_MS;
+        const isWorthLogging = isPermanent || !isStartingUp;
+        if (isWorthLogging && addResult.detail !== lastLoggedDetail) {
+          logRefusal(log, node, addResult.detail, isPermanent);
+          lastLoggedDetail = addResult.detail;
         }
-        if (isFinal) return 'refused';
+        if (isPermanent) return 'refused';
       }
     }
     await pause(PAUSE_MS, undefined, { ref: false });
@@ -63,8 +66,8 @@ async function isParticipating(
   return nodes.find((each) => each.node === node)?.consensus?.clusterId !== undefined;
 }
 
-function logRefusal(log: EventLog, node: NodeId, cause: string, isFinal: boolean): void {
-  if (!isFinal) log.event('info', `${node} has not been added yet`, { cause });
+function logRefusal(log: EventLog, node: NodeId, cause: string, isPermanent: boolean): void {
+  if (!isPermanent) log.event('info', `${node} has not been added yet`, { cause });
   else {
     const remedy = 'keep this data directory, and start a node with another --data-dir and --join';
     log.event('error', `${node} cannot be added`, { cause, remedy });

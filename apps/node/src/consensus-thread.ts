@@ -84,9 +84,11 @@ await runMain(async () => {
     new PortServer(ports.control, mainThreadLanes.control),
   );
   // Imported lazily, so that the NATS client is not loaded without nats-servers.
+  const eventLogModule = nats && (await import('@kvstore/event-log'));
   const archive =
     nats &&
-    new (await import('@kvstore/event-log')).StreamArchive({
+    eventLogModule &&
+    new eventLogModule.StreamArchive({
       connection: nats.data.connection,
       cluster: config.cluster,
       group: GROUP,

@@ -102,28 +102,19 @@ export class NodeBackups {
       named: config.backupNode,
       clock: context.clock,
       cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
-      fetchOtherNodes: async () => (others = await this.#queryMembers()),
-      isBlocked: () => isBlocking(this.#currentTrouble),
-      startService: () => {
-        const host = { nodes: client.memberNames, clusterId: undefined, outside: externalBus };
-        // With `mayEnd`, the process keeps running when the backup thread ends.
-        this.#thread = new BackupThread(serviceStart, { ...context, ...host, mayEnd: true });
-        this.#thread.begin().catch(crash);
-        return this.#thread;
+      fetchOtherNodes: async () => {
+        others = await this.#queryMembers();
+        return others;
       },
+      isBlocked: () => isBlocking(this.#currentTrouble),
+      startService: () => this.#startThread(),
     });
     this.#duty = duty;
     const standbyChecker = new BackupStandby({
       ...this.#options,
       onResult: (result) => this.#onStandbyChecked(result),
     });
-    this.#standbyMetrics.gauge(
-      'kvstore_backup_archive_failing',
-      '1 while this standby node cannot use one of its backup destinations.',
-      () =>
-        this.#currentTrouble === undefined ? undefined : Number(this.#currentTrouble !== 'none'),
-      { role: 'standby' },
-    );
+    this.#registerStandbyMetrics();
     const subscription = externalBus.subscribe(this.#subjectOf(context.node), (message) => {
       if (!frames.receive(message.payload, FrameKind.controlRequest, decodeControl)) return;
       const answer: DutyAnswer = { isRunning: duty.isRunning, trouble: this.#currentTrouble };
@@ -142,13 +133,8 @@ export class NodeBackups {
       await duty.review();
       await this.#pollServiceHealth();
       if (!duty.isRunning && client.notReady === undefined && !isStopped) {
-        // A standby checks its destinations periodically. Make the check include a test write if
-        // this node has a problem, or if the node that runs the service (`others.node`) has one.
-        const isRunnerFailing =
-          others?.troubles?.some(({ node }) => node === others?.node) === true;
-        standbyChecker
-          .checkIfDue(isRunnerFailing || typeof this.#currentTrouble === 'object')
-          .catch(context.onFatal);
+        const forcesTestWrite = runnerHasTrouble(others) || isTrouble(this.#currentTrouble);
+        standbyChecker.checkIfDue(forcesTestWrite).catch(context.onFatal);
       }
       const intervalMs = client.notReady === undefined ? REVIEW_INTERVAL_MS : STARTING_REVIEW_MS;
       await pause(intervalMs, undefined, { ref: false });
@@ -181,18 +167,39 @@ export class NodeBackups {
       : this.#reportedTrouble;
   }
 
+  #startThread(): BackupThread {
+    const { start: serviceStart, context, client, outside: externalBus } = this.#options;
+    const host = { nodes: client.memberNames, clusterId: undefined, outside: externalBus };
+    // With `mayEnd`, the process keeps running when the backup thread ends.
+    this.#thread = new BackupThread(serviceStart, { ...context, ...host, mayEnd: true });
+    this.#thread.begin().catch(crash);
+    return this.#thread;
+  }
+
+  #registerStandbyMetrics(): void {
+    this.#standbyMetrics.gauge(
+      'kvstore_backup_archive_failing',
+      '1 while this standby node cannot use one of its backup destinations.',
+      () =>
+        this.#currentTrouble === undefined ? undefined : Number(this.#currentTrouble !== 'none'),
+      { role: 'standby' },
+    );
+  }
+
   async #pollServiceHealth(): Promise<void> {
     const thread = this.#duty?.isRunning === true ? this.#thread : undefined;
     const answer = await thread?.trouble();
     this.#reportedTrouble = answer ?? this.#reportedTrouble;
-    this.#silentReviews = thread && answer === undefined ? this.#silentReviews + 1 : 0;
+    const isSilent = thread !== undefined && answer === undefined;
+    this.#silentReviews = isSilent ? this.#silentReviews + 1 : 0;
   }
 
   #onStandbyChecked(result: DestinationTrouble | 'none'): void {
     if (this.#duty?.isRunning === true) return;
     const { log } = this.#options.start;
-    const previousTroubleCode =
-      typeof this.#reportedTrouble === 'object' ? this.#reportedTrouble.code : undefined;
+    const previousTroubleCode = isTrouble(this.#reportedTrouble)
+      ? this.#reportedTrouble.code
+      : undefined;
     this.#reportedTrouble = result;
     if (result === 'none') {
       if (previousTroubleCode !== undefined)
@@ -245,7 +252,7 @@ export class NodeBackups {
       ),
       troubles: nodes.flatMap((name, index) => {
         const trouble = answers[index]?.trouble;
-        return typeof trouble === 'object' ? { ...trouble, node: name } : [];
+        return isTrouble(trouble) ? { ...trouble, node: name } : [];
       }),
     };
   }
@@ -259,6 +266,16 @@ function isUsableStandby(answer: DutyAnswer | undefined): boolean {
   return answer?.isRunning === false && !isBlocking(answer.trouble);
 }
 
+/** Whether another node runs the service, and has reported a problem. */
+function runnerHasTrouble(others: OtherNodes | undefined): boolean {
+  const runner = others?.node;
+  return others?.troubles?.some(({ node }) => node === runner) === true;
+}
+
+function isTrouble(state: DutyAnswer['trouble']): state is DestinationTrouble {
+  return typeof state === 'object';
+}
+
 function isBlocking(trouble: DutyAnswer['trouble']): boolean {
-  return typeof trouble === 'object' && trouble.blocksBackups;
+  return isTrouble(trouble) && trouble.blocksBackups;
 }

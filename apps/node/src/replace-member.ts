@@ -59,7 +59,8 @@ export async function replaceMember(options: Replacement): Promise<void> {
   const { lost, membership } = options;
   if (lost === undefined || membership === 'refused') return;
   if (lost === AUTO && membership !== 'joined') return;
-  for (const member of lost === AUTO ? await formerMembers(options) : [lost]) {
+  const lostMembers = lost === AUTO ? await formerMembers(options) : [lost];
+  for (const member of lostMembers) {
     await removeLostMember(member as NodeId, options);
   }
 }
@@ -100,7 +101,8 @@ async function removeLostMember(lost: NodeId, options: Replacement): Promise<voi
       // Warn only if the option names this member (not `auto`), and only in the run in which this
       // node joined. At later starts the option may still be set, although the member was already
       // removed.
-      if (options.lost === lost && membership === 'joined' && attempts === 0) {
+      const isNamedByOption = options.lost === lost;
+      if (isNamedByOption && membership === 'joined' && attempts === 0) {
         log.event('warn', `replace_member has no effect: ${lost} is not a member`, {
           remedy: 'none if it was removed before; otherwise see kvstore member list for its name',
         });

@@ -66,8 +66,8 @@ export async function startNode(
   const consensus = new ConsensusProcess(consensusEntryPoint, start, (subject) =>
     subjects.isShared(subject),
   );
-  // The `outside` lanes skip this thread's subscribers. They are used to detect another process
-  // that runs under this node's name.
+  // The external lanes skip this thread's subscribers. They are used to detect another process that
+  // runs under this node's name.
   const { lanes, outside } = consensus;
   const context = await openMember({
     config,
@@ -191,7 +191,6 @@ export async function startNode(
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
   }
   if (isLaunchedByStart(process.env) || lost !== undefined) {
-    // Lists the other node names that members have tried to reach at this node's address.
     const namesDialedHere = async () => (await consensus.nodes())?.calledHere ?? [];
     becomeMember(client, node, log)
       .then((membership) => replaceMember({ client, node, lost, membership, namesDialedHere, log }))

@@ -76,7 +76,8 @@ export function nextStep({ spec, roster, workload, store: membership }: Observat
   if (membership.kind === 'wait') return membership;
   const { clusterId, leader, members } = membership;
   // A roster without a cluster id accepts any cluster. The id is recorded below.
-  if (clusterId !== (roster.clusterId ?? clusterId)) {
+  const expectedClusterId = roster.clusterId ?? clusterId;
+  if (clusterId !== expectedClusterId) {
     return waiting(
       'OtherCluster',
       `The pods run the cluster ${clusterId}, not ${roster.clusterId}. To accept it and erase the volumes of all nodes that are not its members, remove the key cluster-id from the ConfigMap ${spec.statefulSet}-members.`,
@@ -148,10 +149,10 @@ function start(cluster: Cluster, replica: Replica): Step {
 
 function join(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
-  // Add the node even if it is no longer wanted. An earlier request to add it may still be in
-  // flight, and could otherwise create a member after its pod is gone. Adding the node and then
-  // removing it makes that request harmless, because the cluster never accepts the name of a
-  // removed node again.
+  // The node may no longer be wanted, but an earlier request to add it may still be in flight. If
+  // the slot were simply dropped, that request could create a member whose pod is gone. So the node
+  // is always added, and removed later if need be. A late request is then harmless, because the
+  // cluster never accepts the name of a removed node again.
   if (member === undefined) {
     if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
@@ -171,12 +172,11 @@ function repair(cluster: Cluster, replica: Replica): Step | undefined {
   const { slot, claim, member } = replica;
   // Record the pod's claim if none is recorded yet. Also accept a different claim if the member is
   // healthy, which means that its volume was moved or restored.
-  if (claim && claim.uid !== slot.claim && (slot.claim === undefined || isHealthy(replica))) {
+  const acceptsNewClaim = slot.claim === undefined || isHealthy(replica);
+  if (claim && claim.uid !== slot.claim && acceptsNewClaim) {
     return updateSlot(cluster, replica, { claim: claim.uid });
   }
-  const mustLeave =
-    member === undefined ||
-    (!member.isUp && (needsReplacement(cluster, replica) || isSurplus(cluster, replica)));
+  const mustLeave = member === undefined || (!member.isUp && isUnwanted(cluster, replica));
   return mustLeave ? updateSlot(cluster, replica, { phase: 'leaving' }) : undefined;
 }
 
@@ -213,9 +213,9 @@ function clear(cluster: Cluster, replica: Replica): Step {
   // hold the old node's data, so record it as the claim to delete. Any claim created later belongs
   // to the new node, and must be kept.
   if (claim && slot.claim === undefined) return updateSlot(cluster, replica, { claim: claim.uid });
-  // Clearing is done when a new claim has replaced the old one, or when both claim and pod are
-  // gone.
-  if (claim ? claim.uid !== slot.claim : pod === undefined)
+  const hasNewClaim = claim !== undefined && claim.uid !== slot.claim;
+  const areClaimAndPodGone = claim === undefined && pod === undefined;
+  if (hasNewClaim || areClaimAndPodGone)
     return updateSlot(cluster, replica, { phase: 'starting', claim: undefined });
   if (claim && !claim.isDeleting) return { kind: 'delete-claim', target: claim };
   if (pod && !pod.isDeleting) return { kind: 'delete-pod', target: pod };
@@ -260,9 +260,7 @@ function beginChange(cluster: Cluster): Step {
     );
   }
   if (replicas.length < spec.replicas) return assignNode(cluster, replicas.length, 'starting');
-  const unwanted = replicas.filter(
-    (each) => needsReplacement(cluster, each) || isSurplus(cluster, each),
-  );
+  const unwanted = replicas.filter((each) => isUnwanted(cluster, each));
   const leaving = unwanted.find((each) => !isHealthy(each)) ?? unwanted[0];
   if (leaving !== undefined) {
     if (replicas.length === 1) {
@@ -314,8 +312,8 @@ function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined 
 function waitForOthers(cluster: Cluster, except?: Replica): Waiting | undefined {
   const unhealthy = cluster.replicas.find((each) => each !== except && !isHealthy(each));
   if (unhealthy === undefined) return undefined;
-  if (unhealthy.member?.isUp !== false)
-    return waitForPod(cluster, unhealthy, 'catch up and be available');
+  const isDown = unhealthy.member?.isUp === false;
+  if (!isDown) return waitForPod(cluster, unhealthy, 'catch up and be available');
   return waiting(
     'Degraded',
     `${nameOf(cluster, unhealthy)} is down. If it does not come back, check that pod. If its data is lost, add the node to spec.replace.`,
@@ -326,6 +324,10 @@ function isHealthy({ pod, member }: Replica): boolean {
   return (
     pod?.isAvailable === true && !pod.isDeleting && member?.isVoter === true && member.isCaughtUp
   );
+}
+
+function isUnwanted(cluster: Cluster, replica: Replica): boolean {
+  return needsReplacement(cluster, replica) || isSurplus(cluster, replica);
 }
 
 /**

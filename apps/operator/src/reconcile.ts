@@ -76,30 +76,31 @@ export async function reconcile(
   resources: Resources,
   store: Store,
 ): Promise<Round | undefined> {
-  let seen: Observation | undefined;
+  let observation: Observation | undefined;
   try {
     const { roster, resourceVersion, isPublished } = await resources.readRoster();
     const workload = await resources.readWorkload(roster.slots.length);
     // Only `Waiting` has a `kind`.
     if ('kind' in workload) return { step: workload };
-    seen = { spec, roster, workload, store: await store.read() };
+    observation = { spec, roster, workload, store: await store.read() };
     // Another operator instance may have changed the roster meanwhile. Start over, because a stale
     // roster could make a new pod or claim look like the one to delete.
     if ((await resources.readRoster()).resourceVersion !== resourceVersion) return undefined;
     // An unpublished roster is written before any other step, because pods read their node names
     // from it.
     const step: Step = isPublished
-      ? nextStep(seen)
+      ? nextStep(observation)
       : { kind: 'record', roster, change: 'the pods have their node names' };
-    const veto = step.kind === 'evict-pod' ? await checkCanStop(step.node, seen, store) : undefined;
-    if (veto !== undefined) return { step: veto, seen };
+    const veto =
+      step.kind === 'evict-pod' ? await checkCanStop(step.node, observation, store) : undefined;
+    if (veto !== undefined) return { step: veto, seen: observation };
     if (step.kind !== 'wait' && step.kind !== 'done')
       await execute(step, resourceVersion, resources, store);
-    return { step, seen };
+    return { step, seen: observation };
   } catch (error) {
     if (error instanceof ConflictError) return undefined;
     const reason = error instanceof BudgetError ? 'Progressing' : 'RequestFailed';
-    return { step: waiting(reason, messageOf(error)), seen };
+    return { step: waiting(reason, messageOf(error)), seen: observation };
   }
 }
 
@@ -111,10 +112,10 @@ const CAN_STOP_VOTERS_MIN = 3;
 
 async function checkCanStop(
   node: string,
-  seen: Observation,
+  observation: Observation,
   store: Store,
 ): Promise<Waiting | undefined> {
-  const members = seen.store.kind === 'members' ? seen.store.members : [];
+  const members = observation.store.kind === 'members' ? observation.store.members : [];
   if (members.filter(({ isVoter }) => isVoter).length < CAN_STOP_VOTERS_MIN) return undefined;
   const reasons = await store.reasonsNotToStop(node);
   if (reasons.length === 0) return undefined;

@@ -94,7 +94,7 @@ export function withSlot(roster: Roster, ordinal: number, slot?: Slot): Roster {
     previousNode === undefined || previousNode === slot?.node ? [] : [previousNode];
   return {
     ...roster,
-    slots: roster.slots.toSpliced(ordinal, 1, ...(slot ? [slot] : [])),
+    slots: slot ? roster.slots.toSpliced(ordinal, 1, slot) : roster.slots.toSpliced(ordinal, 1),
     former: [...roster.former, ...retiredNodes].slice(-FORMER_MAX),
   };
 }

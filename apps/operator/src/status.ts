@@ -26,14 +26,10 @@ interface Status {
   readonly conditions: readonly Condition[];
 }
 
-/**
- * Builds the status after one round of reconciliation. `step` is what the operator has decided, and
- * `seen` is what it has observed, if it got that far. `seen.store` is either the membership (kind
- * `members`) or the reason why that could not be read (kind `wait`).
- */
+/** Builds the status after one round of reconciliation. The round has no observation if it failed early. */
 export function statusOf(
   { metadata, spec, status: previousStatus }: KvStoreCluster,
-  { step, seen }: Round,
+  { step, seen: observation }: Round,
   now: Date,
 ): Status {
   const observedGeneration = metadata.generation;
@@ -45,33 +41,34 @@ export function statusOf(
       unchangedCondition?.lastTransitionTime ?? now.toISOString().replace(/\.\d+/, '');
     return { type, status, reason, message, observedGeneration, lastTransitionTime };
   };
-  const store = seen?.store.kind === 'members' ? seen.store : undefined;
-  const failure = seen?.store.kind === 'wait' ? seen.store : undefined;
+  const membership = observation?.store.kind === 'members' ? observation.store : undefined;
+  const membershipFailure = observation?.store.kind === 'wait' ? observation.store : undefined;
   const reason = step.kind === 'wait' ? step.reason : 'Progressing';
   const message = describe(step);
-  const members = seen?.roster.slots.map(({ node, phase }, ordinal) => ({
+  const unavailableStatus = membershipFailure?.reason === 'NoMajority' ? 'False' : 'Unknown';
+  const members = observation?.roster.slots.map(({ node, phase }, ordinal) => ({
     node,
     pod: `${spec.statefulSet}-${ordinal}`,
     phase,
-    caughtUp: store?.members.some((each) => each.node === node && each.isCaughtUp) ?? false,
+    caughtUp: membership?.members.some((each) => each.node === node && each.isCaughtUp) ?? false,
   }));
   return {
     observedGeneration,
     replicas:
-      store?.members.filter(({ isVoter }) => isVoter).length ?? previousStatus?.replicas ?? 0,
-    leader: store?.leader ?? '',
+      membership?.members.filter(({ isVoter }) => isVoter).length ?? previousStatus?.replicas ?? 0,
+    leader: membership?.leader ?? '',
     members: members ?? previousStatus?.members ?? [],
     conditions: [
       step.kind === 'done'
         ? condition('Ready', 'True', 'Reconciled', message)
         : condition('Ready', 'False', reason, message),
-      store
+      membership
         ? condition('Available', 'True', 'Majority', 'A majority of the voters is reachable.')
         : condition(
             'Available',
-            failure?.reason === 'NoMajority' ? 'False' : 'Unknown',
-            failure?.reason ?? reason,
-            failure?.message ?? message,
+            unavailableStatus,
+            membershipFailure?.reason ?? reason,
+            membershipFailure?.message ?? message,
           ),
     ],
   };

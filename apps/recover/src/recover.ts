@@ -41,7 +41,8 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
         : interruptedText(dataDir);
     }
     const survivor = await findSurvivor(dataDir, from);
-    if (isConfirmed && !isMember && options.isInCompose === true && isComposeMember(survivor)) {
+    const needsMemberFlag = options.isInCompose === true && isComposeMember(survivor);
+    if (isConfirmed && needsMemberFlag && !isMember) {
       throw memberFlagRequiredError(composeCommand(survivor.node, flagsOf(options)));
     }
     const buildDir = join(dataDir, UNFINISHED);
@@ -55,9 +56,9 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
       copyOwnership(join(dataDir, survivor.folder), buildDir);
       const folder = isMember ? node : STANDALONE;
       const note = { cluster, node, cluster_id: findings.newClusterId, folder };
-      return (
-        findingsText(options, findings) + doneText(dataDir, await putInPlace(dataDir, note, move))
-      );
+      const report = findingsText(options, findings);
+      const completedNote = await putInPlace(dataDir, note, move);
+      return report + doneText(dataDir, completedNote);
     } finally {
       rmSync(buildDir, { recursive: true, force: true });
     }
@@ -98,30 +99,29 @@ async function build(
         const end = { revision: machine.revision, logTime: machine.logTime };
         const voters = log === undefined ? founders : votersOf(log, survivor);
         const otherVoters = voters.filter((other) => other !== node).toSorted();
-        // No write can be missing if the data is current, the log was replayed, and this node was
-        // the only voter. The voters are known for certain only if the data directory records
-        // `founders`, the nodes that founded the cluster.
-        const hasAllWrites =
-          !isOlderCopy && replay !== undefined && otherVoters.length === 0 && founders.length > 0;
+        // The voters are known for certain only if the data directory records `founders`, the nodes
+        // that founded the cluster.
+        const wasOnlyVoter = otherVoters.length === 0 && founders.length > 0;
+        const hasAllWrites = !isOlderCopy && replay !== undefined && wasOnlyVoter;
         // Skip revisions and ids that the lost writes may have used, because clients may still hold
         // them.
         if (!hasAllWrites) skipLostRevisions(store, machine);
         const { applied: position } = store;
         return {
           survivor,
-          stored: beforeReplay,
-          rest: replay,
+          beforeReplay,
+          replay,
           ...end,
           position,
-          others: otherVoters,
-          isWhole: hasAllWrites,
+          otherVoters,
+          hasAllWrites,
         };
       },
     );
     await log?.close();
     // Remove the copy of the old log, which was needed only for the replay.
     rmSync(join(buildDir, folder), { recursive: true, force: true });
-    const { position, logTime, rest: replay } = findings;
+    const { position, logTime, replay } = findings;
     const end = { position, logTime, epoch: replay?.epoch ?? 0 };
     const newClusterId = await foundCluster(buildDir, survivor, end, keyring);
     for (const directory of ['storage/g0/segments', 'storage/g0', 'storage', 'consensus', '']) {
@@ -174,7 +174,7 @@ function lockAll(dataDir: string): () => void {
   const locks: { release(): void }[] = [];
   const releaseLocks = (): void => locks.forEach((lock) => lock.release());
   try {
-    for (const survivorDir of lockedFolders(dataDir)) locks.push(acquireDirectoryLock(survivorDir));
+    for (const folder of lockedFolders(dataDir)) locks.push(acquireDirectoryLock(folder));
     return releaseLocks;
   } catch (error) {
     releaseLocks();

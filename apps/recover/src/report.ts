@@ -25,27 +25,27 @@ interface State {
 export interface Found extends State {
   readonly survivor: Survivor;
   /** The state of the storage before the log was applied. */
-  readonly stored: State;
+  readonly beforeReplay: State;
   /** The log entries that were applied on top of the storage. Undefined if no log was used. */
-  readonly rest: Applied | undefined;
+  readonly replay: Applied | undefined;
   readonly position: LogPosition;
   /** Other voters of the old cluster. */
-  readonly others: readonly string[];
+  readonly otherVoters: readonly string[];
   /** Whether it is certain that no write is missing. */
-  readonly isWhole: boolean;
+  readonly hasAllWrites: boolean;
   readonly newClusterId: string;
 }
 
-export function findingsText(options: RecoverOptions, found: Found): string {
+export function findingsText(options: RecoverOptions, findings: Found): string {
   const { dataDir, isConfirmed } = options;
-  const { survivor, stored, rest } = found;
+  const { survivor, beforeReplay, replay } = findings;
   const { cluster, node, clusterId, folder } = survivor;
   const id = clusterId === undefined ? '' : ` (${clusterId})`;
   const lines = [
     `${join(dataDir, folder)} has the data of ${node} of cluster ${cluster}${id}`,
-    `  storage         ${stored.logTime === 0 ? 'nothing' : `up to ${stateText(stored)}`}`,
-    `  log             ${logText(found, rest)}`,
-    `  may be missing  ${missingText(found)}`,
+    `  storage         ${beforeReplay.logTime === 0 ? 'nothing' : `up to ${stateText(beforeReplay)}`}`,
+    `  log             ${logText(findings, replay)}`,
+    `  may be missing  ${missingText(findings)}`,
   ];
   if (!isConfirmed) {
     lines.push(
@@ -97,23 +97,23 @@ export function interruptedText(dataDir: string): string {
   ].join('\n');
 }
 
-function logText(found: Found, rest: Applied | undefined): string {
-  if (rest === undefined) return 'not used: writes that only the log had are missing';
-  if (rest.entries === 0) return 'nothing beyond that';
-  const count = rest.entries === 1 ? '1 entry' : `${rest.entries} entries`;
+function logText(findings: Found, replay: Applied | undefined): string {
+  if (replay === undefined) return 'not used: writes that only the log had are missing';
+  if (replay.entries === 0) return 'nothing beyond that';
+  const count = replay.entries === 1 ? '1 entry' : `${replay.entries} entries`;
   return (
-    `${count} beyond that, up to ${stateText(found)}. All are kept: they may have been acknowledged, ` +
+    `${count} beyond that, up to ${stateText(findings)}. All are kept: they may have been acknowledged, ` +
     'though some may be from writes that failed'
   );
 }
 
-function missingText({ others, logTime, survivor, isWhole }: Found): string {
-  if (isWhole) return 'nothing';
+function missingText({ otherVoters, logTime, survivor, hasAllWrites }: Found): string {
+  if (hasAllWrites) return 'nothing';
   // `founders` lists the nodes that founded the cluster. If the data records none, there may be
-  // unknown voters even though `others` is empty.
-  const wasOnlyVoter = others.length === 0 && survivor.founders.length > 0;
+  // unknown voters even though `otherVoters` is empty.
+  const wasOnlyVoter = otherVoters.length === 0 && survivor.founders.length > 0;
   if (wasOnlyVoter) return `writes after ${timeText(logTime)}`;
-  const who = others.length === 0 ? 'the other nodes' : others.join(', ');
+  const who = otherVoters.length === 0 ? 'the other nodes' : otherVoters.join(', ');
   return `writes after ${timeText(logTime)} that ${who} acknowledged without this node`;
 }
 

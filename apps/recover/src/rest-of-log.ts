@@ -19,6 +19,8 @@ import { logIndex, nextChain, revision } from '@kvstore/std';
 
 const READ_BYTES = 1024 * 1024;
 const EMPTY_BODY = new Uint8Array(0);
+/** The value of `EntryKind.opening`, Raft's no-op. */
+const OPENING_ENTRY_KIND = 0;
 
 export interface Applied {
   readonly entries: number;
@@ -72,7 +74,6 @@ export function skipLostRevisions(store: LsmStore, machine: StateMachine): void 
   machine.skipLostEntries(firstNewRevision, idBaseAfter(machine.lastId, randomInt));
   // `skipLostEntries` has advanced the applied index to that of the synthetic entry.
   const index = machine.appliedIndex;
-  // The first 0 is the entry's kind (`EntryKind.opening`, Raft's no-op), and the second is the size
-  // of its body.
-  store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, EMPTY_BODY) }, 0);
+  const entryChain = nextChain(chain, index, term, OPENING_ENTRY_KIND, EMPTY_BODY);
+  store.endEntry({ index, term, chain: entryChain }, EMPTY_BODY.length);
 }

@@ -110,22 +110,11 @@ export async function tryToJoin(
   if (RETRYABLE_STATUSES.has(status)) return { isSilent: status === 0, problem };
   if (status !== 200) throw refusedWith(status, address, problem);
   const invitation = JSON.parse(body) as Invitation;
-  const { node, cluster, inviter, peers, sealed_secret: sealed } = invitation;
+  const { node, cluster, sealed_secret: sealed } = invitation;
   const secret = receiver.open(sealed);
   if (secret === undefined || !isNodeId(node))
     throw joinRefusedError(address, 'its response is malformed');
-  const endpoints = new Map(
-    peers.map((each) => {
-      const [name = '', text = ''] = each.split('=');
-      const endpoint = parseHostPort(text);
-      if (endpoint === undefined) throw joinRefusedError(address, 'its response is malformed');
-      // The inviting node may list itself with a wildcard host. Use the host at which it was just
-      // reached instead.
-      const fallbackHost =
-        name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
-      return [name, { ...endpoint, host: reachableHost(endpoint.host, fallbackHost) }] as const;
-    }),
-  );
+  const endpoints = peerEndpointsOf(invitation, address);
   endpoints.set(node, await chooseOwnEndpoint());
   // Repeat the check of `checkJoin`, because a restore may have put data into the directory during
   // the request.
@@ -137,6 +126,25 @@ export async function tryToJoin(
   // Write this file last, because it marks the join as complete for the next start.
   await writePeers(new NodeDisk(join(dataDir, node)), { cluster, endpoints });
   return undefined;
+}
+
+/** Returns each node's link address. `address` is the URL at which the inviter was reached. */
+function peerEndpointsOf(
+  { inviter, peers }: Invitation,
+  address: string,
+): Map<string, LinkEndpoint> {
+  return new Map(
+    peers.map((each) => {
+      const [name = '', text = ''] = each.split('=');
+      const endpoint = parseHostPort(text);
+      if (endpoint === undefined) throw joinRefusedError(address, 'its response is malformed');
+      // The inviting node may list itself with a wildcard host. Use the host at which it was just
+      // reached instead.
+      const fallbackHost =
+        name === inviter ? withoutBrackets(new URL(address).hostname) : endpoint.host;
+      return [name, { ...endpoint, host: reachableHost(endpoint.host, fallbackHost) }] as const;
+    }),
+  );
 }
 
 /** Throws `StartError` if the local data or configuration rules out joining. */

@@ -50,10 +50,7 @@ export interface StorageOptions {
 
 interface OpenedReplica {
   readonly replica: Replica;
-  /**
-   * The interface through which encryption at rest inspects and re-encrypts the stored files.
-   * "Sealed" means encrypted here, and is unrelated to sealing a memtable.
-   */
+  /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
   readonly sealed: SealedData;
 }
 
@@ -123,6 +120,7 @@ async function openReplica(
   // Each node seals a memtable (closes it for writes) at a different fraction of the configured
   // size, so that the nodes do not all flush at once.
   const memtableFraction = sealShare(node, nodes);
+  const canRebuild = nodes.length > 1;
   let replica: Replica | undefined;
   // The store is opened before the replica exists, and a failure in between is fatal. For a later
   // failure, the replica decides whether the data can be rebuilt from other nodes.
@@ -140,7 +138,7 @@ async function openReplica(
       clock,
       // Damaged data is moved aside and rebuilt from other nodes. A single node cannot rebuild, so
       // it fails instead.
-      setsAside: nodes.length > 1,
+      setsAside: canRebuild,
       // Flushed memtables have become garbage, so run V8's garbage collector.
       onGarbage: () => void collectConcurrently().catch(crash),
       keys: KEY_RULES,
@@ -185,7 +183,7 @@ async function openReplica(
         },
         ...(archive && { archive }),
       });
-    replica = await openOrSetAside(createReplica, store, nodes.length > 1);
+    replica = await openOrSetAside(createReplica, store, canRebuild);
     lockOutFirstRelease(context, replica);
     const manifestPath = join(dataPath, 'storage', group, 'manifest.db');
     // From now on, the check of the data directory reports a fault if the manifest is missing while
@@ -195,28 +193,33 @@ async function openReplica(
     // rebuild.
     return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {
-    if (error instanceof KeyUnavailableError) {
-      throw new StartError(error.code, `storage: ${error.message}`, error.remedy, error);
-    }
-    if (error instanceof FeatureLevelError) {
-      throw new StartError(
-        'DATA_DIR_OF_NEWER_VERSION',
-        `${dataPath} holds data that only a newer version of kvstore can read`,
-        NEWER_VERSION_REMEDY,
-        error,
-      );
-    }
-    if (!(error instanceof ManifestError || error instanceof SegmentError)) throw error;
-    if (error.code === 'UNKNOWN_FORMAT') {
-      throw new StartError('DATA_DIR_OF_NEWER_VERSION', error.message, NEWER_VERSION_REMEDY, error);
-    }
-    throw new StartError(
-      'DATA_DIR_DAMAGED',
-      error.message,
-      'Keep this data directory: it may be the last copy. Restore the file from a copy, restore a backup into another data_dir, or replace this member if a majority of its cluster serves.',
+    throw explainOpenError(error, dataPath);
+  }
+}
+
+/** Converts a known failure to a `StartError` with a remedy. Returns any other error unchanged. */
+function explainOpenError(error: unknown, dataPath: string): unknown {
+  if (error instanceof KeyUnavailableError) {
+    return new StartError(error.code, `storage: ${error.message}`, error.remedy, error);
+  }
+  if (error instanceof FeatureLevelError) {
+    return new StartError(
+      'DATA_DIR_OF_NEWER_VERSION',
+      `${dataPath} holds data that only a newer version of kvstore can read`,
+      NEWER_VERSION_REMEDY,
       error,
     );
   }
+  if (!(error instanceof ManifestError || error instanceof SegmentError)) return error;
+  if (error.code === 'UNKNOWN_FORMAT') {
+    return new StartError('DATA_DIR_OF_NEWER_VERSION', error.message, NEWER_VERSION_REMEDY, error);
+  }
+  return new StartError(
+    'DATA_DIR_DAMAGED',
+    error.message,
+    'Keep this data directory: it may be the last copy. Restore the file from a copy, restore a backup into another data_dir, or replace this member if a majority of its cluster serves.',
+    error,
+  );
 }
 
 /** Checks the codec at startup, because the first compaction that needs it may come days later. */

@@ -13,7 +13,6 @@ type Health = NonNullable<Backups['health']>;
 const POLL_MS = 2_000;
 
 export function BackupsView({ session }: { session: Session }) {
-  // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const { kv, standing } = session;
   // Polls the list of backups. Polling stops if there is no backup service (`isNotSetUp`), because
   // each request would add an error to the gateway's log and metrics.
@@ -100,14 +99,7 @@ export function BackupsView({ session }: { session: Session }) {
           ['#Revision', ({ revision }) => count(revision)],
           ['#Size', (backup) => bytes(backup.bytes)],
           ['Encrypted', ({ encrypted }) => (encrypted ? 'yes' : 'no')],
-          [
-            'Verified',
-            (backup) =>
-              backup.damaged
-                ? 'damaged'
-                : backup.verified_at &&
-                  `${time(backup.verified_at)}${backup.verified_files_only ? ' (files only)' : ''}`,
-          ],
+          ['Verified', verificationText],
           mayChange && [
             'Actions',
             ({ id = '' }) => (
@@ -127,6 +119,12 @@ export function BackupsView({ session }: { session: Session }) {
       {restore && <RestoreProgress of={restore} />}
     </>
   );
+}
+
+function verificationText(backup: NonNullable<Backups['backups']>[number]) {
+  if (backup.damaged) return 'damaged';
+  const note = backup.verified_files_only ? ' (files only)' : '';
+  return backup.verified_at && `${time(backup.verified_at)}${note}`;
 }
 
 function HealthSummary({ name, of }: { name: string; of: Health }) {

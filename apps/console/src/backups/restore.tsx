@@ -82,13 +82,14 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
   );
 }
 
+function describeKeys({ only_namespace: namespace, prefix }: Request): string {
+  if (prefix) return `the keys of ${namespace ?? 'default'} that begin with ${prefix}`;
+  return namespace ? `all keys of ${namespace}` : 'the whole store';
+}
+
 function questionOf(request: Request): string {
-  const { only_namespace: namespace, prefix, backup, replace } = request;
-  const keys = prefix
-    ? `the keys of ${namespace ?? 'default'} that begin with ${prefix}`
-    : namespace
-      ? `all keys of ${namespace}`
-      : 'the whole store';
+  const { backup, replace } = request;
+  const keys = describeKeys(request);
   const point = time(request.time) ?? (backup ? `backup ${backup}` : 'the latest archived state');
   return `Restore ${keys} to ${point}?${replace ? ' The existing keys will be deleted.' : ''}`;
 }

@@ -97,7 +97,7 @@ function Summary({
     Revision: count(status.revision),
     Keys: count(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
     'Requests per second': count(metrics.seconds?.at(-1)?.count),
-    Encryption: encryption && (encryption.complete ? 'on' : encryption.enabled ? 'partial' : 'off'),
+    Encryption: encryption && encryptionLabel(encryption),
     ...(status.mirror && { Role: status.mirror.role }),
     ...(status.mirror?.state && mirrorFacts(status.mirror)),
   };
@@ -111,6 +111,11 @@ function Summary({
       ))}
     </dl>
   );
+}
+
+function encryptionLabel({ complete, enabled }: NonNullable<Encryption>): string {
+  if (complete) return 'on';
+  return enabled ? 'partial' : 'off';
 }
 
 function mirrorFacts({ state, lag, age_ms: ageMs }: NonNullable<Status['mirror']>) {
@@ -242,8 +247,8 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
 }
 
 function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
-  const formatAmount = ({ resource }: Capacity, of: number | undefined) =>
-    resource === 'storage' ? bytes(of) : count(of)?.concat('/s');
+  const formatAmount = ({ resource }: Capacity, amount: number | undefined) =>
+    resource === 'storage' ? bytes(amount) : count(amount)?.concat('/s');
   const thresholdForecast = (
     row: Capacity,
     thresholdPercent: number | undefined,
@@ -283,7 +288,7 @@ function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
  * namespace in place of the node.
  */
 function Quotas({ rows }: { rows: NonNullable<Status['quotas']> }) {
-  const of = (used: string | undefined, limit: string | undefined) =>
+  const formatUsage = (used: string | undefined, limit: string | undefined) =>
     limit === undefined ? used : `${used} of ${limit}`;
   return (
     <Table
@@ -292,10 +297,11 @@ function Quotas({ rows }: { rows: NonNullable<Status['quotas']> }) {
       idOf={({ namespace }) => namespace}
       columns={[
         ['Namespace', ({ namespace }) => namespace],
-        ['#Keys', (row) => of(count(row.used_keys ?? 0), count(row.keys))],
+        ['#Keys', (row) => formatUsage(count(row.used_keys ?? 0), count(row.keys))],
         [
           '#Bytes',
-          (row) => of(bytes((row.used_bytes ?? 0) + (row.upload_bytes ?? 0)), bytes(row.bytes)),
+          (row) =>
+            formatUsage(bytes((row.used_bytes ?? 0) + (row.upload_bytes ?? 0)), bytes(row.bytes)),
         ],
         [
           'Share',

@@ -29,8 +29,8 @@ export function AddIndex({
   session: Session;
   onClose: () => void;
 }) {
-  // `standing` is the user's access. The form starts with the user's first namespace, and the
-  // shortest prefix that the user may list.
+  // The form starts with the user's first namespace, and the shortest prefix that the user may
+  // list.
   const defaultRange = firstRange(standing);
   // One number for each field in the form. `VALUE_NAMES.length` is the most fields that an index
   // can have.

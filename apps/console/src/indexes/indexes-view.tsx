@@ -19,8 +19,6 @@ const POLL_MS = 1_000;
 const LEVELS: Readonly<Record<string, string>> = { ready: 'ok', building: 'warning' };
 
 export function IndexesView({ session, query }: { session: Session; query: string }) {
-  // `session.standing` describes the user's permissions. `firstRange` derives the default namespace
-  // and prefix from them.
   const search = fieldsOf(query, { ...EMPTY_SEARCH, ...firstRange(session.standing) });
   const Content = may(session.standing, 'cluster:read') ? IndexListing : IndexByName;
   return <Content session={session} search={search} />;

@@ -23,20 +23,14 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
   return (
     <pre class="difference" tabIndex={0}>
       {changes.map(({ added, removed, value }, index) => {
-        const [Tag, sign] = added
-          ? (['ins', '+'] as const)
-          : removed
-            ? (['del', '−'] as const)
-            : (['span', ' '] as const);
-        const lines = value
-          .slice(0, -1)
-          .split('\n')
-          .map((line) => `${sign} ${line}`);
-        const shown =
-          added || removed
-            ? lines
-            : collapseUnchanged(lines, index > 0, index < changes.length - 1);
-        return <Tag>{shown.join('\n')}</Tag>;
+        if (added) return <ins>{signedLines('+', value).join('\n')}</ins>;
+        if (removed) return <del>{signedLines('−', value).join('\n')}</del>;
+        const context = collapseUnchanged(
+          signedLines(' ', value),
+          index > 0,
+          index < changes.length - 1,
+        );
+        return <span>{context.join('\n')}</span>;
       })}
     </pre>
   );
@@ -50,6 +44,14 @@ export function Difference({ from, to }: { from: string | undefined; to: string 
 function withFinalNewlines(from: string, to: string): [string, string] {
   const haveFinalNewlines = [from, to].every((text) => text === '' || text.endsWith('\n'));
   return haveFinalNewlines ? [from, to] : [from && `${from}\n`, to && `${to}\n`];
+}
+
+/** Splits a text that ends with a newline into lines, and puts `sign` before each. */
+function signedLines(sign: string, text: string): string[] {
+  return text
+    .slice(0, -1)
+    .split('\n')
+    .map((line) => `${sign} ${line}`);
 }
 
 function collapseUnchanged(

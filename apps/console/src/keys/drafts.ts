@@ -42,7 +42,7 @@ class Drafts {
 const idOf = ({ namespace, key }: Place): string => JSON.stringify([namespace, key]);
 /**
  * Returns the user's name, or undefined if no user has logged in. A token comes without a username,
- * so the name is then taken from the store's `WhoAmI` reply (`standing`).
+ * so the name is then taken from the store's `WhoAmI` reply.
  */
 const userOf = ({ credentials, standing }: Session): string | undefined =>
   credentials && (credentials.username || standing.principal);

@@ -36,7 +36,7 @@ export interface Seen {
 
 /**
  * Reads the key. For a user who may write but not read, reports the key as missing, so that the
- * user can still create it. `standing` is the reply to `WhoAmI`, with the user's permissions.
+ * user can still create it.
  */
 export async function read({ kv, standing }: Session, { namespace, key }: Place): Promise<Seen> {
   if (!may(standing, 'kvstore:read', key) && may(standing, 'kvstore:write', key))
@@ -50,7 +50,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: See
   const draft = drafts.at(place);
   // `entry` is the version that the user opened. `round` counts its reloads, so that dependent
   // views can reload too.
-  const [{ entry, round }, setSeen] = useState({ ...initial, round: 0 });
+  const [{ entry, round }, setOpened] = useState({ ...initial, round: 0 });
   // The key as it was read again after a conflict. Undefined while there is no conflict.
   const [conflict, setConflict] = useState<Seen>();
   const action = useAction();
@@ -79,11 +79,11 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: See
     drafts.set(place, changed.length > 0 ? { ...place, opened: entry, changes } : undefined);
   };
   const refresh = async (): Promise<void> => {
-    const seen = await read(session, place);
+    const reloaded = await read(session, place);
     // Drop the draft only if it is unchanged: during a slow save, the user may have left, come back
     // and continued typing.
     if (drafts.at(place) === draft) drafts.set(place, undefined);
-    setSeen({ ...seen, round: round + 1 });
+    setOpened({ ...reloaded, round: round + 1 });
     setConflict(undefined);
   };
   // Runs a write, which resolves with a notice for the user, and reloads the key. If the write's

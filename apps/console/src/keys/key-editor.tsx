@@ -71,7 +71,6 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
-  // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const mayWrite = may(session.standing, 'kvstore:write', place.key);
   // The stored value as text, or undefined if the value cannot be edited as text.
   const storedAsText = editable.kind === 'text' ? editable : undefined;
@@ -79,9 +78,9 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
     props,
     storedAsText && mayWrite ? text : undefined,
   );
-  const language = hasSchema
-    ? 'JSON'
-    : (languageOf(contentType, place.key) ?? (storedAsText?.isJson ? 'JSON' : undefined));
+  const languageByContent = storedAsText?.isJson ? 'JSON' : undefined;
+  const language = hasSchema ? 'JSON' : (languageOf(contentType, place.key) ?? languageByContent);
+  const isNewAndEmpty = entry === undefined && text === '';
   const syntaxProblem = useMemo(
     () => storedAsText && syntaxError(module, language, text),
     [language, text],
@@ -126,8 +125,8 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
             module={module}
             text={text}
             language={language}
-            error={entry || text ? syntaxProblem : undefined}
-            violation={entry || text ? violation : undefined}
+            error={isNewAndEmpty ? undefined : syntaxProblem}
+            violation={isNewAndEmpty ? undefined : violation}
             notes={[hasSchema && 'has a schema', editable.isOneLine && 'stored on one line']}
             readOnly={!mayWrite || action.isRunning}
             onInput={(text) => edit({ text })}

@@ -145,9 +145,10 @@ export function KeyList({
         )}
         {nextPageStart !== undefined && (
           <button
-            onClick={() =>
-              nextPageStart !== pageStarts.at(-1) && setPageStarts([...pageStarts, nextPageStart])
-            }
+            onClick={() => {
+              const isAlreadyLoading = nextPageStart === pageStarts.at(-1);
+              if (!isAlreadyLoading) setPageStarts([...pageStarts, nextPageStart]);
+            }}
           >
             Next page
           </button>

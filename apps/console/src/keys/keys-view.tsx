@@ -13,7 +13,6 @@ import { KeyEditor } from './key-editor.tsx';
 import { KeyList } from './key-list.tsx';
 
 export function KeysView({ session, query }: { session: Session; query: string }) {
-  // `standing` is the reply to `WhoAmI`: the user's roles and permissions.
   const { kv, standing } = session;
   const listable = listablePrefixes(standing);
   // By default, open the prefix that the user may list. If there are several, open the root, which

@@ -56,8 +56,7 @@ export function SelectionActions({
   const action = useAction();
   const keys = selected.map(({ key }) => key);
   const amount = plural(keys.length, 'key');
-  // Whether the user has the permission for every selected key. `session.standing` holds the user's
-  // permissions.
+  // Whether the user has the permission for every selected key.
   const isAllowed = (needed: string): boolean =>
     keys.length > 0 && keys.every((key) => may(session.standing, needed, key));
   // Deleting also needs the read permission, because the transaction compares the keys' revisions.

@@ -289,8 +289,10 @@ export function Table<Row>({
   children,
 }: TableProps<Row>) {
   const visibleColumns = columns.filter((each) => each !== false);
-  const classOf = (name: string) =>
-    name === 'Actions' ? 'actions' : name.startsWith('#') ? 'number' : undefined;
+  const classOf = (name: string) => {
+    if (name === 'Actions') return 'actions';
+    return name.startsWith('#') ? 'number' : undefined;
+  };
   return (
     <section aria-label={title} class={isStale ? 'stale' : undefined}>
       <h2>{title}</h2>

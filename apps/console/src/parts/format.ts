@@ -46,9 +46,12 @@ export function timeLeft(until: Date | string | undefined): string | undefined {
 }
 
 export function rounded(amount: number): string {
-  return amount.toLocaleString('en', {
-    maximumFractionDigits: amount < 1 ? 2 : amount < 100 ? 1 : 0,
-  });
+  return amount.toLocaleString('en', { maximumFractionDigits: fractionDigitsFor(amount) });
+}
+
+function fractionDigitsFor(amount: number): number {
+  if (amount < 1) return 2;
+  return amount < 100 ? 1 : 0;
 }
 
 /** Sorts by node name, because the store lists members in no particular order. */

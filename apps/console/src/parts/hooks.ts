@@ -35,14 +35,15 @@ export function useLoaded<Value>(
       if (!isEffectActive) return;
       setState((before) => ({ ...before, ...next }));
       hasEverLoaded.current ||= next.error === undefined;
-      if (hasEverLoaded.current || isFinal?.(next.error) !== true) schedulePoll();
+      const stopsPolling = !hasEverLoaded.current && isFinal?.(next.error) === true;
+      if (!stopsPolling) schedulePoll();
     };
     const schedulePoll = (): void => {
       if (everyMs === undefined) return;
-      timer = setTimeout(
-        () => (document.hidden ? schedulePoll() : void poll().catch(reportError)),
-        everyMs,
-      );
+      timer = setTimeout(() => {
+        if (document.hidden) schedulePoll();
+        else poll().catch(reportError);
+      }, everyMs);
     };
     poll().catch(reportError);
     return () => {

@@ -22,7 +22,6 @@ export function schemaLink(id: SchemaId): string {
 }
 
 export function SchemaDetails({ session, id }: { session: Session; id: SchemaId }) {
-  // `standing` is the store's `WhoAmI` reply, against which `may` checks the user's permissions.
   const { kv, standing } = session;
   const { namespace, prefix, version } = id;
   const loaded = useLoaded(() => kv.call('SchemaGet', id), [kv]);

@@ -11,7 +11,6 @@ import type { Session } from '../session.ts';
 import { SchemaDetails, schemaLink } from './schema-details.tsx';
 
 export function SchemasView({ session, query }: { session: Session; query: string }) {
-  // `session.standing` is the reply to `WhoAmI`, which says what the user may access.
   const defaults = { namespace: firstRange(session.standing).namespace, prefix: '', version: '' };
   const { namespace, prefix, version } = fieldsOf(query, defaults);
   if (version === '') return <SchemaList key={query} session={session} namespace={namespace} />;

@@ -85,14 +85,15 @@ function Sizes({
     [],
   );
   if (usage === undefined) return error ? <Problem of={error} /> : <p class="faint">Counting…</p>;
-  const rows = [...usage.groups, ...othersOf(usage)].map(({ name, folder, ...size }) => ({
-    ...size,
-    name,
-    label: name === '' ? '(others)' : name.slice(prefix.length) || name,
-    href: folder
+  const rows = [...usage.groups, ...othersOf(usage)].map(({ name, folder, ...size }) => {
+    const isOthers = name === '';
+    const label = isOthers ? '(others)' : name.slice(prefix.length) || name;
+    const browserTarget = isOthers ? { prefix } : { key: name };
+    const href = folder
       ? usageLink({ namespace, separator, prefix: name })
-      : linkTo({ namespace, separator, ...(name === '' ? { prefix } : { key: name }) }),
-  }));
+      : linkTo({ namespace, separator, ...browserTarget });
+    return { ...size, name, label, href };
+  });
   const tiles = tilesOf(
     rows.map((row) => row.bytes),
     { x: 0, y: 0, width: 100, height: 100 },

@@ -13,7 +13,6 @@ import { firstRange } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { isOutage, useEvents, type Watched } from './events.ts';
 
-/** `standing` is the user's access, from which `firstRange` picks the default namespace and prefix. */
 export function WatchView({
   session: { kv, standing },
   query,

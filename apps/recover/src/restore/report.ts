@@ -33,13 +33,18 @@ export function resultText(restored: RestoredFiles, nodeFlags: readonly string[]
 export function progressReporter(
   output: NodeJS.WriteStream,
 ): RestoreFilesOptions['progress'] & { end(): void } {
-  let [phase, total, shown] = ['', 0, ''];
+  let phase = '';
+  let total = 0;
+  let shown = '';
   const show = (text: string): void => {
     if (output.isTTY && text !== shown) output.write(`\r\u001b[K${text}`);
     shown = text;
   };
   return {
-    begin: (name, phaseTotal = 0) => void ([phase, total] = [name, phaseTotal]),
+    begin: (name, phaseTotal = 0) => {
+      phase = name;
+      total = phaseTotal;
+    },
     update: ({ done = 0 }) => show(`${phase}, ${Math.floor((100 * done) / Math.max(1, total))} %`),
     end: () => show(''),
   };

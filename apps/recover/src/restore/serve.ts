@@ -48,8 +48,8 @@ async function run(
   point: RestorePoint,
   nodeFlags: readonly string[],
 ): Promise<void> {
-  // The argument `false` skips the check that an encrypted store has a backup key. That check is
-  // for making backups.
+  // An encrypted store needs a backup key to make backups. A restore makes none, so skip that
+  // check.
   const destination = destinationOf(config, /* isEncrypted */ false);
   if (destination === undefined) {
     const remedy = 'Set backup_folder or backup_bucket to the value that the old cluster used.';

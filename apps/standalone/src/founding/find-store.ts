@@ -42,10 +42,10 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';
   const hasStore = existsSync(join(dataDir, STANDALONE, 'identity.json'));
-  // `checkJoin` rejects the option `join` on a node that has its own store. Skip that check on the
-  // founder, which is the node that received `kvstore init`. The founder has `join` set like all
-  // other nodes, but runs its own store until they join it. If a node listed in `join` already has
-  // a store, this node does not count as the founder.
+  // `checkJoin` rejects the option `join` on a node that has its own store. But that combination is
+  // normal for the founder, the node that received `kvstore init`: it has `join` set like all other
+  // nodes, and runs its own store until they join it. So the founder skips the check. If a node
+  // listed in `join` already has a store, this node does not count as the founder.
   const isFounder = hasStore && waitsForInit && !(await isStoreElsewhere(config));
   if (!isFounder) checkJoin(config);
   if (config.join !== undefined && !waitsForInit) {
@@ -54,7 +54,8 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   }
   const calls = await ClusterCalls.open(start);
   // `wasExpected` is true if a cluster called during an earlier run.
-  if (hasStore || !(waitsForInit || wasExpected(dataDir))) return { calls };
+  const mustWait = !hasStore && (waitsForInit || wasExpected(dataDir));
+  if (!mustWait) return { calls };
   // If this node receives `kvstore init`, it starts as a standalone node, which rejects
   // cluster-only flags. Reject them now, so that the init cannot fail on them.
   refuseClusterFlags(process.argv);

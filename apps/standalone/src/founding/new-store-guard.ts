@@ -35,7 +35,7 @@ const LOOPBACK_LISTEN_MS = 10_000;
 
 export class NewStoreGuard {
   readonly #start: ServiceStart;
-  readonly #calls: ClusterCalls;
+  readonly #callListener: ClusterCalls;
   #storeUse: () => StoreUse = () => 'replaying';
   #isYielding = false;
   #shouldSetAside = false;
@@ -44,14 +44,14 @@ export class NewStoreGuard {
    * Create the guard before the store is opened. Shutdown steps run in reverse order of
    * registration, so the guard's step then runs after the store has closed.
    */
-  constructor(start: ServiceStart, calls: ClusterCalls) {
+  constructor(start: ServiceStart, callListener: ClusterCalls) {
     this.#start = start;
-    this.#calls = calls;
+    this.#callListener = callListener;
     start.shutdown.add('unused store', async () => {
       if (this.#shouldSetAside) await setStoreAside(resolve(start.config.dataDir));
     });
-    if (calls.isLoopbackWithDefaultPort)
-      setTimeout(() => void calls.close().catch(crash), LOOPBACK_LISTEN_MS).unref();
+    if (callListener.isLoopbackWithDefaultPort)
+      setTimeout(() => void callListener.close().catch(crash), LOOPBACK_LISTEN_MS).unref();
   }
 
   /** Must be called after the storage has started, and before the gateway listens. */
@@ -62,36 +62,34 @@ export class NewStoreGuard {
     this.#start.shutdown.add('use of the store', async () => {
       this.#shouldSetAside = this.#isYielding && storeUse() === 'unused';
     });
-    this.#calls.onCall = (call) => {
+    this.#callListener.onCall = (call) => {
       // The handshake of a call is refused. If `hasStore` is set, the refusal tells the caller that
       // a different store runs at this address.
-      this.#calls.hasStore = storeUse() === 'used';
-      if (this.#calls.hasStore) alarm.raise(describeCall(call));
+      this.#callListener.hasStore = storeUse() === 'used';
+      if (this.#callListener.hasStore) alarm.raise(describeCall(call));
       else if (storeUse() === 'unused') this.#yieldToCluster(call);
     };
   }
 
   /** Never resolves if the store yields to a cluster. */
   async untilSafeToServe(): Promise<void> {
-    const calls = this.#calls;
-    // Wait for the log replay, but only while the listening period lasts (`listenMs` is the time
-    // left). On a full disk the replay may never finish, and the node must open its ports to report
-    // that.
-    while (this.#storeUse() === 'replaying' && calls.listenMs > 0) await pause(POLL_MS);
+    const callListener = this.#callListener;
+    // Wait for the log replay, but only while the listening period lasts. On a full disk the replay
+    // may never finish, and the node must open its ports to report that.
+    while (this.#storeUse() === 'replaying' && callListener.listenMs > 0) await pause(POLL_MS);
     if (this.#storeUse() === 'used') return;
-    if (calls.listenMs > NOTICEABLE_MS) {
-      const seconds = Math.ceil(calls.listenMs / 1_000);
+    if (callListener.listenMs > NOTICEABLE_MS) {
+      const seconds = Math.ceil(callListener.listenMs / 1_000);
       this.#start.log.event(
         'info',
         `this store is empty: it serves in ${seconds} s, unless a cluster calls for a lost member at this address`,
         { remedy: 'none; link_port 0 skips this for a node that never was in a cluster' },
       );
     }
-    // `recent` is the last call, if one has arrived recently. Without one, wait out the listening
-    // period.
-    if (calls.recent === undefined) await pause(calls.listenMs);
-    if (calls.recent !== undefined && this.#storeUse() === 'unused')
-      this.#yieldToCluster(calls.recent);
+    // Unless a call has already arrived, wait out the listening period.
+    if (callListener.recent === undefined) await pause(callListener.listenMs);
+    if (callListener.recent !== undefined && this.#storeUse() === 'unused')
+      this.#yieldToCluster(callListener.recent);
     if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
   }
 

@@ -43,7 +43,7 @@ class StoreWait {
   /** Detects "calls": connection attempts by a cluster that expects one of its members at this address. */
   readonly #callDetector: ClusterCalls | undefined;
   /** Detects data that a restore or a copy puts into the directory during the wait. */
-  readonly #lateData: LateData;
+  readonly #lateDataDetector: LateData;
   readonly #processId = randomUUID();
   /** Resolves when `kvstore init` has decided that this node creates the store, which ends the wait. */
   readonly #initApproved = Promise.withResolvers<true>();
@@ -66,13 +66,16 @@ class StoreWait {
   constructor(startContext: ServiceStart, callDetector: ClusterCalls | undefined) {
     this.#startContext = startContext;
     this.#callDetector = callDetector;
-    this.#lateData = new LateData(resolve(startContext.config.dataDir));
+    this.#lateDataDetector = new LateData(resolve(startContext.config.dataDir));
   }
 
   async run(): Promise<OnFounded | undefined> {
     const server = await WaitingServer.open(this.#startContext, {
       refusal: () => this.#refusal(),
-      init: () => (this.#runningInit ??= this.#runInit()),
+      init: () => {
+        this.#runningInit ??= this.#runInit();
+        return this.#runningInit;
+      },
     });
     let loggedRemedy: string | undefined;
     for (;;) {
@@ -81,8 +84,12 @@ class StoreWait {
         return undefined;
       }
       // Pause before the next poll, and leave the loop as soon as `kvstore init` is approved.
-      if (await Promise.race([this.#initApproved.promise, pause(POLL_INTERVAL_MS, false)])) break;
-      const { cause, remedy } = this.#waitingReason(this.#lateData.check());
+      const isInitApproved = await Promise.race([
+        this.#initApproved.promise,
+        pause(POLL_INTERVAL_MS, false),
+      ]);
+      if (isInitApproved) break;
+      const { cause, remedy } = this.#waitingReason(this.#lateDataDetector.check());
       // Log only when the remedy changes. The cause can change at every poll, because it names the
       // member that called last.
       if (remedy !== loggedRemedy) {
@@ -112,7 +119,8 @@ class StoreWait {
     const { config } = this.#startContext;
     const linkEndpoint = async () => this.#callDetector?.endpoint ?? ownEndpoint(config);
     this.#surveyedNodes = await survey(config);
-    if (hasSeveralStores(this.#surveyedNodes) || this.#lateData.check() !== undefined) return false;
+    if (hasSeveralStores(this.#surveyedNodes) || this.#lateDataDetector.check() !== undefined)
+      return false;
     for (const { kind, address } of this.#surveyedNodes) {
       if (kind !== 'store' || this.#runningInit !== undefined) continue;
       const joinRefusal = await tryToJoin(this.#startContext, address, linkEndpoint);
@@ -146,10 +154,8 @@ class StoreWait {
         process: this.#processId,
         nodes,
         isCalled: this.#callDetector?.recent !== undefined,
-        // `listenMs` is how much longer this node must listen before it can rule out calls from a
-        // cluster.
         isListening: (this.#callDetector?.listenMs ?? 0) > 0,
-        lateData: this.#lateData.check(),
+        lateData: this.#lateDataDetector.check(),
       });
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
@@ -164,7 +170,7 @@ class StoreWait {
   #refusal(): Failure {
     const founding = this.#runningInit !== undefined;
     // Skip the check while founding, because the new files are then this node's own.
-    const lateData = founding ? undefined : this.#lateData.check();
+    const lateData = founding ? undefined : this.#lateDataDetector.check();
     const { cause, remedy } = this.#waitingReason(lateData);
     const node: WaitingNode = {
       process: this.#processId,

@@ -52,7 +52,7 @@ export function storageCapacity(usage: Usage, plan: GrowthPlan): Capacity {
     usage,
     plan,
     horizonDays,
-    growth === undefined ? growth : curve(growth),
+    growth === undefined ? undefined : curve(growth),
   );
 }
 
@@ -74,7 +74,7 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
     start,
     // A start of 0 stays 0. Without the check, a power that overflows would give 0 × Infinity,
     // which is NaN.
-    valueAfter: (days) => start && start * (1 + growth) ** (days / QUARTER_DAYS),
+    valueAfter: (days) => (start === 0 ? 0 : start * (1 + growth) ** (days / QUARTER_DAYS)),
     daysUntil: (value) => (Math.log(value / start) / Math.log1p(growth)) * QUARTER_DAYS,
   });
   const horizonDays = plan.periods * QUARTER_DAYS;
@@ -83,7 +83,7 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
     usage,
     plan,
     horizonDays,
-    growth === undefined ? growth : curve(growth),
+    growth === undefined ? undefined : curve(growth),
   );
 }
 
@@ -98,18 +98,21 @@ function capacityOf(
   horizonDays: number,
   curve: Curve | undefined,
 ): Capacity {
-  const level = used >= critical * limit ? 'critical' : used >= warning * limit ? 'warning' : 'ok';
-  const present = { resource, used, limit, level, warning, critical } as const;
-  if (curve === undefined) return { ...present, horizonDays: Math.round(horizonDays) };
+  let level: Capacity['level'] = 'ok';
+  if (used >= critical * limit) level = 'critical';
+  else if (used >= warning * limit) level = 'warning';
+  const currentUsage = { resource, used, limit, level, warning, critical } as const;
+  if (curve === undefined) return { ...currentUsage, horizonDays: Math.round(horizonDays) };
   const atHorizon = curve.valueAfter(horizonDays);
   // Returns 0 if `value` is reached already, and undefined if it is not reached within the horizon.
   const daysUntil = (value: number): number | undefined => {
     if (curve.start >= value) return 0;
     return atHorizon >= value ? Math.floor(curve.daysUntil(value)) : undefined;
   };
-  const [warningInDays, criticalInDays] = [daysUntil(warning * limit), daysUntil(critical * limit)];
+  const warningInDays = daysUntil(warning * limit);
+  const criticalInDays = daysUntil(critical * limit);
   return {
-    ...present,
+    ...currentUsage,
     horizonDays: Math.round(horizonDays),
     projection: {
       growth: curve.growth,
@@ -127,9 +130,11 @@ function recentDays({ days, nowMs }: Usage, count: number): readonly Day[] {
 
 /** The least-squares slope per day. */
 function slope(days: readonly Day[], valueOf: (day: Day) => number): number {
-  const mean = (of: (day: Day) => number): number =>
-    days.reduce((sum, day) => sum + of(day), 0) / days.length;
+  const mean = (select: (day: Day) => number): number =>
+    days.reduce((sum, day) => sum + select(day), 0) / days.length;
   const [meanMs, meanValue] = [mean(({ atMs }) => atMs), mean(valueOf)];
-  const offset = ({ atMs }: Day): number => (atMs - meanMs) / DAY_MS;
-  return mean((day) => offset(day) * (valueOf(day) - meanValue)) / mean((day) => offset(day) ** 2);
+  const daysFromMean = ({ atMs }: Day): number => (atMs - meanMs) / DAY_MS;
+  const covariance = mean((day) => daysFromMean(day) * (valueOf(day) - meanValue));
+  const variance = mean((day) => daysFromMean(day) ** 2);
+  return covariance / variance;
 }

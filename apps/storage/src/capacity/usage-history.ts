@@ -53,17 +53,19 @@ export class UsageHistory {
   }
 
   /**
-   * Records the measurement `now` for its day. If the clock was set back, the history may already
-   * have later days. Those days are kept, but projections ignore them.
+   * Records a measurement for its day. If the clock was set back, the history may already have
+   * later days. Those days are kept, but projections ignore them.
    */
-  record(now: Day): void {
+  record(measurement: Day): void {
     const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
-    const sameDay = this.#days.find((each) => dayOf(each) === dayOf(now));
-    const earlierDays = this.#days.filter((each) => dayOf(each) < dayOf(now));
-    const laterDays = this.#days.filter((each) => dayOf(each) > dayOf(now)).slice(0, DAYS_MAX);
-    const peakRate = Math.max(now.peakRate, sameDay?.peakRate ?? 0);
+    const sameDay = this.#days.find((each) => dayOf(each) === dayOf(measurement));
+    const earlierDays = this.#days.filter((each) => dayOf(each) < dayOf(measurement));
+    const laterDays = this.#days
+      .filter((each) => dayOf(each) > dayOf(measurement))
+      .slice(0, DAYS_MAX);
+    const peakRate = Math.max(measurement.peakRate, sameDay?.peakRate ?? 0);
     // Keep the last `DAYS_MAX - 1` earlier days, which makes `DAYS_MAX` with today.
-    this.#days = [...earlierDays.slice(1 - DAYS_MAX), { ...now, peakRate }, ...laterDays];
+    this.#days = [...earlierDays.slice(1 - DAYS_MAX), { ...measurement, peakRate }, ...laterDays];
   }
 
   async save(): Promise<void> {
