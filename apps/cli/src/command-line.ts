@@ -152,27 +152,34 @@ function reportError(error: unknown, command: string | undefined, isJson: boolea
     const { details = {} } = error as Partial<KvError>;
     const json = JSON.stringify({ ...details, code, detail: error.message });
     process.stderr.write(`${escapeControls(json)}\n`);
-    if (exitCode === ExitCode.noServer) process.exit();
-    return;
+  } else {
+    notice([error.message.replace(/[.]$/, ''), ...hintsFor(error, command, exitCode)].join('. '));
   }
-  const hints = [
-    error instanceof UsageError &&
-      command !== undefined &&
-      `kvstore ${command} --help shows how it is used`,
-    error instanceof KvError &&
-      exitCode === ExitCode.noServer &&
-      // Give this hint only if no gateway has answered. An error from a gateway has a request id,
-      // and names the cause itself.
-      error.requestId === undefined &&
-      `--endpoints or KVSTORE_ENDPOINTS name the gateways${PLAIN_HTTP_RESET.test(error.message) ? ', with https:// where the store has TLS' : ''}`,
-    KvError.is(error, 'ROUTE_NOT_FOUND') &&
-      'The store may be older than this command: `kvstore status` shows its version',
-    KvError.is(error, 'UNAUTHENTICATED') &&
-      (error.message.startsWith('TLS: ')
-        ? 'Pass your certificate with --cert-file and --key-file'
-        : 'Log in with --user and --password-file, or pass a token with --token-file or KVSTORE_TOKEN_FILE'),
-  ].filter(Boolean);
-  notice([error.message.replace(/[.]$/, ''), ...hints].join('. '));
   // Exit now, or pending requests may keep retrying.
   if (exitCode === ExitCode.noServer) process.exit();
+}
+
+function hintsFor(error: unknown, command: string | undefined, exitCode: number): string[] {
+  const hints: string[] = [];
+  if (error instanceof UsageError && command !== undefined) {
+    hints.push(`kvstore ${command} --help shows how it is used`);
+  }
+  // An error with a request id comes from a gateway, and names the cause itself.
+  if (error instanceof KvError && exitCode === ExitCode.noServer && error.requestId === undefined) {
+    const tlsHint = PLAIN_HTTP_RESET.test(error.message)
+      ? ', with https:// where the store has TLS'
+      : '';
+    hints.push(`--endpoints or KVSTORE_ENDPOINTS name the gateways${tlsHint}`);
+  }
+  if (KvError.is(error, 'ROUTE_NOT_FOUND')) {
+    hints.push('The store may be older than this command: `kvstore status` shows its version');
+  }
+  if (KvError.is(error, 'UNAUTHENTICATED')) {
+    hints.push(
+      error.message.startsWith('TLS: ')
+        ? 'Pass your certificate with --cert-file and --key-file'
+        : 'Log in with --user and --password-file, or pass a token with --token-file or KVSTORE_TOKEN_FILE',
+    );
+  }
+  return hints;
 }

@@ -75,8 +75,8 @@ export function helpOf(command: ClientCommand): string {
   const { name, usage, options = {}, summary, details, operations } = command;
   const comment = summary === undefined ? commentOf(operations[0]) : `${summary}.`;
   const { namespace: _, ...withoutNamespace } = SESSION_OPTIONS;
-  const shared = hasNamespace(command) ? SESSION_OPTIONS : withoutNamespace;
-  const rows = Object.entries({ ...options, ...shared }).map(
+  const sessionOptions = hasNamespace(command) ? SESSION_OPTIONS : withoutNamespace;
+  const rows = Object.entries({ ...options, ...sessionOptions }).map(
     ([option, { value, short, text = '' }]) => {
       const names = short === undefined ? `--${option}` : `-${short}, --${option}`;
       return [value === undefined ? names : `${names} ${value}`, text] as const;
@@ -99,16 +99,16 @@ export function helpOf(command: ClientCommand): string {
 
 export async function runClientCommand(
   command: ClientCommand,
-  line: readonly string[],
+  argv: readonly string[],
 ): Promise<void> {
   const { usage } = command;
   const options = { ...command.options, ...SESSION_OPTIONS };
-  if (asksForHelp(line, options)) {
+  if (asksForHelp(argv, options)) {
     process.stdout.write(helpOf(command));
     return;
   }
-  // A `--` in the usage means that the command accepts a child program to start.
-  const given = readArguments(line, options, usage.includes('-- '));
+  const acceptsProgram = usage.includes('-- ');
+  const given = readArguments(argv, options, acceptsProgram);
   checkWords(usage, given.words, command.wordsAllowedEmpty?.(given));
   if (given.has('namespace') && !hasNamespace(command)) {
     throw new UsageError(
@@ -116,11 +116,12 @@ export async function runClientCommand(
     );
   }
   // `given.program` has the words after `--`: a child program, which then produces the output.
-  if (given.text('output') === 'table' && (command.printsTables === false || given.program[0])) {
+  const printsTable = command.printsTables !== false && !given.program[0];
+  if (given.text('output') === 'table' && !printsTable) {
     throw new UsageError(`-o table has no effect: ${command.name} prints no table here`);
   }
-  // The program is required unless the usage has it in brackets.
-  if (usage.includes(' -- ') && !usage.includes('[--') && given.program.length === 0) {
+  const requiresProgram = usage.includes(' -- ') && !usage.includes('[--');
+  if (requiresProgram && given.program.length === 0) {
     throw new UsageError('the program to start is missing: name it after --');
   }
   refuseUnusedCredentials(given);
@@ -129,6 +130,5 @@ export async function runClientCommand(
   if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
-  // `session.noServer` rejects if no server can be reached, which ends the command.
   await Promise.race([command.run(session, given), session.noServer]);
 }

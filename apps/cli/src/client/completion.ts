@@ -86,23 +86,23 @@ async function wordsFor(
   names: readonly string[],
   commandOf: (words: readonly string[]) => ClientCommand | undefined,
 ): Promise<readonly string[]> {
-  const last = line.at(-1) ?? '';
-  const before = line.slice(0, -1);
+  const partialWord = line.at(-1) ?? '';
+  const previousWords = line.slice(0, -1);
   const matching = (words: readonly string[]): readonly string[] =>
-    [...new Set(words)].filter((word) => word.startsWith(last));
-  if (before.length === 0) return matching(names.map((name) => name.split(' ')[0] ?? ''));
-  const group = names.filter((name) => name.startsWith(`${before[0]} `));
-  if (before.length === 1 && group.length > 0 && last !== '') {
-    const verbs = matching(group.map((name) => name.split(' ')[1] ?? ''));
-    if (verbs.length > 0) return verbs;
-  }
-  const command = commandOf(before);
-  if (command === undefined)
-    return before.length === 1 ? matching(group.map((name) => name.split(' ')[1] ?? '')) : [];
+    [...new Set(words)].filter((word) => word.startsWith(partialWord));
+  if (previousWords.length === 0) return matching(names.map((name) => name.split(' ')[0] ?? ''));
+  const groupCommands = names.filter((name) => name.startsWith(`${previousWords[0]} `));
+  const verbs =
+    previousWords.length === 1
+      ? matching(groupCommands.map((name) => name.split(' ')[1] ?? ''))
+      : [];
+  if (partialWord !== '' && verbs.length > 0) return verbs;
+  const command = commandOf(previousWords);
+  if (command === undefined) return verbs;
   const options: Options = { ...command.options, ...SESSION_OPTIONS };
-  if (last.startsWith('-')) return matching(Object.keys(options).map((name) => `--${name}`));
-  if (!/^\[?(KEY|PREFIX|NAME)/.test(command.usage) || before.includes('--')) return [];
-  return keysFor(last, before);
+  if (partialWord.startsWith('-')) return matching(Object.keys(options).map((name) => `--${name}`));
+  if (!/^\[?(KEY|PREFIX|NAME)/.test(command.usage) || previousWords.includes('--')) return [];
+  return keysFor(partialWord, previousWords);
 }
 
 const TIMEOUT_MS = 500;

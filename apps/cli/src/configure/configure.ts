@@ -132,24 +132,17 @@ function configureOnNats(args: Arguments, outputDir: string, previous?: Machines
   const { natsPort, routePort } = previous ?? { natsPort: 4222, routePort: 6222 };
   const [newLayout, backup] = [args.text('layout'), args.text('backup')];
   const emptyPlan = { founders: [], nodes: {}, gateways: {}, gone: [] };
-  // `placed` adds the machines of the positional `NAME=ADDRESS` arguments, after those of
-  // `--without` are dropped.
-  const natsPlan = placed(
-    withoutMachines(
-      {
-        ...(previous ?? emptyPlan),
-        cluster: clusterNameOf(args, outputDir, previous?.cluster),
-        natsPort: portOf(args.text('nats-port'), natsPort),
-        routePort: portOf(args.text('route-port'), routePort),
-        ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
-        ...(backup !== undefined && { backup }),
-        ...(args.has('token') && { token: true }),
-        ...(args.has('tls') && { tls: true }),
-      },
-      args.all('without'),
-    ),
-    args.words,
-  );
+  const planWithOptions: Machines = {
+    ...(previous ?? emptyPlan),
+    cluster: clusterNameOf(args, outputDir, previous?.cluster),
+    natsPort: portOf(args.text('nats-port'), natsPort),
+    routePort: portOf(args.text('route-port'), routePort),
+    ...(newLayout !== undefined && { layout: layoutOf(newLayout) }),
+    ...(backup !== undefined && { backup }),
+    ...(args.has('token') && { token: true }),
+    ...(args.has('tls') && { tls: true }),
+  };
+  const natsPlan = placed(withoutMachines(planWithOptions, args.all('without')), args.words);
   const { layout = 'services' } = natsPlan;
   return (
     writeMachineFolders(outputDir, natsPlan) +
@@ -200,10 +193,7 @@ function readPreviousRun(outputDir: string): Machines | SecurePlan | undefined {
   }
 }
 
-/**
- * Writes the files of a cluster on NATS, and returns one line to print for each machine. `secret`
- * reads a secret from its file, or generates and stores it if the file is missing.
- */
+/** Writes the files of a cluster on NATS, and returns one line to print for each machine. */
 function writeMachineFolders(outputDir: string, natsPlan: Machines): string {
   const secretsDir = join(outputDir, 'secrets');
   const clusterSecret = secret(join(secretsDir, 'cluster-secret'));

@@ -35,23 +35,20 @@ export const TLS_FILES = { ca: 'ca.crt', cert: 'tls.crt', key: 'tls.key' } as co
 
 type Process = Pick<BusIdentity, 'role' | 'name' | 'gateway'>;
 
-/**
- * Returns the contents of a machine's files, by file name. `machines` describes the whole cluster:
- * its nodes, layout and ports.
- */
+/** Returns the contents of a machine's files, by file name. */
 export function filesOf(
   machine: Machine,
-  machines: Machines,
+  plan: Machines,
   secrets: Secrets,
 ): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
-  for (const process of processesOf(machine, machines)) {
+  for (const process of processesOf(machine, plan)) {
     const command = COMMANDS[process.role];
-    files.set(`${command}.yaml`, optionsYamlOf(process, machine, machines));
+    files.set(`${command}.yaml`, optionsYamlOf(process, machine, plan));
     files.set(`${command}.password`, secrets.password(natsUserName(process)));
   }
   const { node } = machine;
-  if (node !== undefined) files.set('nats.conf', natsConfigOf(node, machines, secrets));
+  if (node !== undefined) files.set('nats.conf', natsConfigOf(node, plan, secrets));
   return files;
 }
 
@@ -103,8 +100,8 @@ const METRICS_PORTS = {
 /** The port on which a node's consensus receives messages from the other nodes. */
 const LINK_PORT = 4300;
 
-function optionsYamlOf(process: Process, { address }: Machine, machines: Machines): string {
-  const { cluster, nodes, natsPort } = machines;
+function optionsYamlOf(process: Process, { address }: Machine, plan: Machines): string {
+  const { cluster, nodes, natsPort } = plan;
   const { role, name } = process;
   const isGateway = role === SenderRole.gateway || role === 'node';
   const hasConsensus = role === SenderRole.consensus || role === 'node';
@@ -116,7 +113,7 @@ function optionsYamlOf(process: Process, { address }: Machine, machines: Machine
   const options = {
     cluster,
     ...nameOption(process),
-    initial_cluster: hasConsensus ? initialClusterOf(name, machines) : Object.keys(nodes),
+    initial_cluster: hasConsensus ? initialClusterOf(name, plan) : Object.keys(nodes),
     cluster_secret_file: 'cluster-secret',
     cluster_secret_also_file: 'cluster-secret-also',
     nats_url: servers.map((host) => `nats://${hostPort(host, natsPort)}`),
@@ -124,8 +121,8 @@ function optionsYamlOf(process: Process, { address }: Machine, machines: Machine
     nats_password_file: `${COMMANDS[role]}.password`,
     metrics_port: METRICS_PORTS[role],
     ...(role === 'node' && { link_port: LINK_PORT, link_host: address }),
-    ...(isGateway && machines.token === true && { auth_token_file: 'auth-token' }),
-    ...(machines.tls === true && {
+    ...(isGateway && plan.token === true && { auth_token_file: 'auth-token' }),
+    ...(plan.tls === true && {
       nats_tls: files,
       ...(isGateway && { tls: files }),
     }),
@@ -154,8 +151,8 @@ const NATS_TLS = {
   caFile: `${INSTALL_DIR}/${TLS_FILES.ca}`,
 };
 
-function natsConfigOf(node: string, machines: Machines, secrets: Secrets): string {
-  const { cluster, nodes, founders, natsPort, routePort } = machines;
+function natsConfigOf(node: string, plan: Machines, secrets: Secrets): string {
+  const { cluster, nodes, founders, natsPort, routePort } = plan;
   // A cluster that was founded with one node, and still has only one, needs no routes.
   const isAlone = founders.length === 1 && Object.keys(nodes).length === 1;
   const servers = Object.entries(nodes).map(([name, host]) => ({
@@ -165,14 +162,14 @@ function natsConfigOf(node: string, machines: Machines, secrets: Secrets): strin
     route: isAlone ? undefined : routePort,
     // Relative to the working directory of nats-server.
     storeDir: 'nats',
-    tls: machines.tls === true ? NATS_TLS : undefined,
+    tls: plan.tls === true ? NATS_TLS : undefined,
   }));
   const clusterConfig: NatsClusterConfig = {
     writtenBy: WRITTEN_BY,
     cluster,
     servers,
-    users: machinesOf(machines)
-      .flatMap((machine) => processesOf(machine, machines))
+    users: machinesOf(plan)
+      .flatMap((machine) => processesOf(machine, plan))
       .map((process) => ({
         ...process,
         cluster,

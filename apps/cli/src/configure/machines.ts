@@ -71,7 +71,8 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
         `${name} has left the cluster permanently: give the new node a new name`,
       );
     }
-    (kind === 'node' ? nodes : gateways)[name] = address;
+    if (kind === 'node') nodes[name] = address;
+    else gateways[name] = address;
   }
   const isNew = machines.founders.length === 0;
   const founders = isNew ? Object.keys(nodes) : machines.founders;
@@ -130,9 +131,8 @@ function validated(machines: Machines): Machines {
   }
   for (const [index, { address, node, gateway }] of all.entries()) {
     const other = all.slice(0, index).find((each) => each.address === address);
-    // A machine goes by the name of its node, or of its gateway if it has no node.
-    const names = [other, { node, gateway }].map((each) => each?.node ?? each?.gateway);
     if (other !== undefined) {
+      const names = [other.node ?? other.gateway, node ?? gateway];
       throw new UsageError(
         `${names.join(' and ')} are both on ${address}: each needs its own machine`,
       );

@@ -39,7 +39,6 @@ export function issueCertificates(
   ];
 }
 
-/** Reads the secret, or generates it. */
 export function secret(path: string, encoding: 'hex' | 'base64' = 'hex'): string {
   const existing = contentOf(path);
   if (existing !== undefined) return decodeLine(Buffer.from(existing));

@@ -72,16 +72,16 @@ const backupNow: ClientCommand = {
       before = await fetchStatus(session);
     }
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
-      // Give up if the existing backups cannot be listed. Without their ids, an old backup could be
-      // mistaken for the new one.
+      // The new backup is recognized by its unknown id. If the existing backups cannot be listed,
+      // an old one could be mistaken for it, so give up.
       throw errorOf(before.trouble);
     }
     const knownIds = new Set(before.entries.map(({ id }) => id));
     await session.kv.call('Backup', {});
-    const made = await pollUntilDone(session, (entries) =>
+    const newBackup = await pollUntilDone(session, (entries) =>
       entries.find(({ id }) => !knownIds.has(id)),
     );
-    await session.output.rows([rowOf(made)]);
+    await session.output.rows([rowOf(newBackup)]);
   },
 };
 
@@ -205,9 +205,9 @@ async function verifyAll(session: Session): Promise<void> {
 }
 
 /**
- * Returns an error that describes the damage, if a repair ran between the two health readings. A
- * failed verification starts a repair, and the repair clears the verification's error. If that
- * happens between two polls, the repair is the only sign of the failure.
+ * A failed verification starts a repair, and the repair clears the verification's error. If both
+ * happen between two polls, the repair is the only sign of the failure. So this function returns an
+ * error that describes the damage if a repair ran between the two health readings.
  */
 function damageRepairedSince(
   before: ServiceStatus['health'],
@@ -237,22 +237,22 @@ function formatHealth({ target, restorable_to: time, backup, trouble }: Destinat
 
 /**
  * Polls until `find` returns the backup that the job has made or verified. If the job ends with
- * neither a result nor an error, `explain` may derive the error from the destination's health.
+ * neither a result nor an error, `explainFailure` may derive the error from the destination's health.
  */
 async function pollUntilDone(
   session: Session,
-  find: (entries: readonly BackupEntry[]) => BackupEntry | undefined,
-  explain: (health: ServiceStatus['health']) => ServiceStatus['trouble'] = () => undefined,
+  findResult: (entries: readonly BackupEntry[]) => BackupEntry | undefined,
+  explainFailure: (health: ServiceStatus['health']) => ServiceStatus['trouble'] = () => undefined,
 ): Promise<BackupEntry> {
   for (let idlePolls = 0; ;) {
     const { entries, running, trouble, health } = await fetchStatus(session);
-    const done = find(entries);
+    const done = findResult(entries);
     if (done !== undefined) return done;
     if (!running && trouble) throw errorOf(trouble);
     // A job may fail and have its error cleared between two polls. Count the idle polls, so as not
     // to wait forever.
     idlePolls = running ? 0 : idlePolls + 1;
-    if (idlePolls === IDLE_POLLS_MAX) throw errorOf(explain(health) ?? UNKNOWN_FAILURE);
+    if (idlePolls === IDLE_POLLS_MAX) throw errorOf(explainFailure(health) ?? UNKNOWN_FAILURE);
     await sleep(POLL_MS);
   }
 }

@@ -3,6 +3,7 @@ import { type Arguments, conflict, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
 import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
+import type { KvClient } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
 import {
   type ClientCommand,
@@ -37,44 +38,18 @@ const call: ClientCommand = {
   summary: 'Runs any operation of the API, with its fields as JSON',
   printsTables: false,
   details: `The reply is printed as JSON. Operations: ${API_OPERATIONS.join(', ')}.`,
-  async run({ kv, output }, line) {
-    const [given = '', text = '{}'] = line.words;
-    const name = API_OPERATIONS.find((each) => each.toLowerCase() === given.toLowerCase());
-    if (name === undefined) {
-      const nearest = nearestName(given, API_OPERATIONS);
-      throw new UsageError(
-        `there is no operation ${given}${nearest === undefined ? '' : `; the nearest is ${nearest}`}`,
-      );
-    }
+  async run({ kv, output }, given) {
+    const [typedName = '', text = '{}'] = given.words;
+    const name = operationNamed(typedName);
     const request = await readObject(text, 'the request');
-    checkRequest(name, request, line);
+    checkRequest(name, request, given);
     // `Watch` streams events, and is handled after this block. Every other operation has one reply.
     if (name !== 'Watch') {
       const reply = await kv.call(name, request);
       if (name === 'Transaction' || name === 'BatchPut') warnOfEmptyPuts(request);
       return output.json(reply);
     }
-    const {
-      namespace,
-      from_revision: fromRevision,
-      previous = false,
-      key,
-      ...range
-    } = request as WatchFields;
-    if (key && (range.prefix || range.start || range.end)) {
-      throw conflict('key', 'prefix, start or end');
-    }
-    if (range.progress_ms)
-      throw new UsageError('progress_ms has no effect: only changes are printed');
-    const store = namespace ? kv.namespace(namespace) : kv;
-    // Appending NUL gives the next possible key, so this range contains only `key`.
-    const keys = key ? { start: key, end: `${key}\0` } : range;
-    const events = store.watch(keys, {
-      previous,
-      omitLarge: true,
-      ...(fromRevision !== undefined && { fromRevision }),
-    });
-    for await (const event of events) {
+    for await (const event of openWatch(kv, request)) {
       const { type, revision } = event;
       const entry = event.type === 'put' ? event.entry.toJSON() : { key: event.key };
       await output.json({
@@ -88,6 +63,32 @@ const call: ClientCommand = {
   },
 };
 
+/** Finds an operation by its name, in upper or lower case. Throws `UsageError` if there is none. */
+function operationNamed(typedName: string): ApiOperation {
+  const name = API_OPERATIONS.find((each) => each.toLowerCase() === typedName.toLowerCase());
+  if (name !== undefined) return name;
+  const nearest = nearestName(typedName, API_OPERATIONS);
+  const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
+  throw new UsageError(`there is no operation ${typedName}${hint}`);
+}
+
+function openWatch(kv: KvClient, request: WatchFields) {
+  const { namespace, from_revision: fromRevision, previous = false, key, ...range } = request;
+  if (key && (range.prefix || range.start || range.end)) {
+    throw conflict('key', 'prefix, start or end');
+  }
+  if (range.progress_ms)
+    throw new UsageError('progress_ms has no effect: only changes are printed');
+  const store = namespace ? kv.namespace(namespace) : kv;
+  // Appending NUL gives the next possible key, so this range contains only `key`.
+  const keys = key ? { start: key, end: `${key}\0` } : range;
+  return store.watch(keys, {
+    previous,
+    omitLarge: true,
+    ...(fromRevision !== undefined && { fromRevision }),
+  });
+}
+
 /**
  * Warns of each put without a value, which is valid but rarely intended. The casts are safe,
  * because the store has already accepted the request.
@@ -99,10 +100,12 @@ function warnOfEmptyPuts(request: object): void {
     ...request,
     ...(request as { readonly transaction?: object }).transaction,
   } as Readonly<Record<string, readonly { readonly type?: string; readonly key: string }[]>>;
-  for (const item of ['entries', 'operations', 'success', 'failure'].flatMap(
+  const items = ['entries', 'operations', 'success', 'failure'].flatMap(
     (name) => lists[name] ?? [],
-  )) {
-    if ((item.type ?? 'put').toLowerCase() !== 'put' || 'value' in item || 'json' in item) continue;
+  );
+  for (const item of items) {
+    const isPut = (item.type ?? 'put').toLowerCase() === 'put';
+    if (!isPut || 'value' in item || 'json' in item) continue;
     notice(
       `warning: the put of ${item.key} has neither "value" nor "json", which empties the key. If that is intended, write "value": ""`,
     );
@@ -125,7 +128,8 @@ function checkRequest(name: ApiOperation, request: object, given: Arguments): vo
     throw conflict(`--namespace ${namespace}`, 'another namespace in the request');
   }
   const { request: schema, routes } = name === 'Watch' ? streamOf(name) : operationOf(name);
-  if (routes[0]?.body === '*' && !routes[0].path.includes('{')) return;
+  const isSentWhollyInBody = routes[0]?.body === '*' && !routes[0].path.includes('{');
+  if (isSentWhollyInBody) return;
   try {
     decodeJson(schema as MessageSchema, request);
   } catch (error) {

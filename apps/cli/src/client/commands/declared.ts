@@ -22,9 +22,9 @@ const NAMES: Partial<Record<ApiOperation, string>> = {
 
 /** The last word of the operation is the verb: `ApiKeyCreate` is `api-key create`. */
 export function nameOf(operation: ApiOperation): string {
-  const positionalFields = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
-  const verb = positionalFields.length > 1 ? positionalFields.pop() : undefined;
-  return NAMES[operation] ?? [positionalFields.join('-'), verb].filter(Boolean).join(' ');
+  const words = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
+  const verb = words.length > 1 ? words.pop() : undefined;
+  return NAMES[operation] ?? [words.join('-'), verb].filter(Boolean).join(' ');
 }
 
 /** Fields that the client sets itself. */
@@ -41,13 +41,10 @@ export function declaredCommand(name: OperationName): ClientCommand {
     ...fields.filter((each) => !inPath(each) && isPositional(each)),
   ];
   const optionFields = fields.filter((field) => !isPositional(field));
-  const documented = positionalFields.map((field) => ({
-    field,
-    text: commentOf(`${request.name}.${field.name}`),
-  }));
-  const details = documented.flatMap(({ field, text }) =>
-    text === '' ? [] : `${placeholderOf(field)}: ${text}`,
-  );
+  const details = positionalFields.flatMap((field) => {
+    const text = commentOf(`${request.name}.${field.name}`);
+    return text === '' ? [] : `${placeholderOf(field)}: ${text}`;
+  });
   return {
     name: nameOf(name),
     usage: positionalFields.map(placeholderOf).join(' '),
@@ -60,8 +57,8 @@ export function declaredCommand(name: OperationName): ClientCommand {
       ]),
     ),
     async run(session, given) {
-      // `--namespace` was already rejected unless the request has the field `namespace` or
-      // `only_namespace`. So a request without the former has the latter.
+      // `runClientCommand` accepts `--namespace` if the request has the field `namespace` or
+      // `only_namespace`. In a generated command, the second field has its own option instead.
       if (given.has('namespace') && !request.byName.has('namespace')) {
         throw new UsageError('--namespace has no effect here: use --only-namespace');
       }
@@ -77,8 +74,8 @@ export function declaredCommand(name: OperationName): ClientCommand {
       // Membership operations nest their result in `members`. Flatten it for printing, and show its
       // warning separately.
       const { members, ...reply } = (await session.kv.call(name, requestFields)) as Row;
-      const { warning, ...listed } = (members ?? {}) as Row;
-      await session.output.document({ ...listed, ...reply });
+      const { warning, ...memberFields } = (members ?? {}) as Row;
+      await session.output.document({ ...memberFields, ...reply });
       if (typeof warning === 'string') notice(warning);
     },
   };

@@ -31,7 +31,8 @@ const add: ClientCommand = {
     'no-wait': { text: 'return after a few seconds, even if the index is not built yet' },
   },
   async run(session, given) {
-    const [{ kv }, [name = '']] = [session, given.words];
+    const { kv } = session;
+    const [name = ''] = given.words;
     if (!given.has('field')) throw new UsageError('--field is missing, as in --field /mail');
     const settings = {
       fields: given.all('field'),

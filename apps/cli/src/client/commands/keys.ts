@@ -120,18 +120,8 @@ const put: ClientCommand = {
     if (words.filter((word, i) => word === '-' && i % 2 === 1).length > 1) {
       throw new UsageError('only one value can come from standard input');
     }
-    const [ttl, lease, type] = [
-      given.text('ttl'),
-      given.number('lease', 1),
-      given.has('json') ? JSON_TYPE : given.text('content-type'),
-    ];
-    const options: PutOptions = {
-      ...conditionsOf(given),
-      ...(ttl !== undefined && { ttl: durationOf(ttl) }),
-      ...(lease !== undefined && { lease }),
-      ...(given.has('tag') && { tags: tagsOf(given.all('tag')) }),
-      ...(type !== undefined && { contentType: type }),
-    };
+    const options = putOptionsOf(given);
+    const type = options.contentType;
     const keys = words.filter((_word, i) => i % 2 === 0);
     const values = await Promise.all(
       keys.map(async (key, i) => {
@@ -166,6 +156,19 @@ const put: ClientCommand = {
     for (const each of written) if (each.status === 'rejected') throw each.reason;
   },
 };
+
+function putOptionsOf(given: Arguments): PutOptions {
+  const ttl = given.text('ttl');
+  const lease = given.number('lease', 1);
+  const type = given.has('json') ? JSON_TYPE : given.text('content-type');
+  return {
+    ...conditionsOf(given),
+    ...(ttl !== undefined && { ttl: durationOf(ttl) }),
+    ...(lease !== undefined && { lease }),
+    ...(given.has('tag') && { tags: tagsOf(given.all('tag')) }),
+    ...(type !== undefined && { contentType: type }),
+  };
+}
 
 /**
  * Warns if a write has changed the content type, and returns whether it warned. The change matters
@@ -216,7 +219,7 @@ function tagsOf(texts: readonly string[]): Record<string, string> {
     const end = text.indexOf('=');
     if (end < 1) throw new UsageError(`a tag is NAME=TEXT, not ${JSON.stringify(text)}`);
     const [name, value] = [text.slice(0, end), text.slice(end + 1)];
-    if ((tags.get(name) ?? value) !== value) {
+    if (tags.has(name) && tags.get(name) !== value) {
       throw new UsageError(`the tag ${name} is given twice, with different values`);
     }
     tags.set(name, value);

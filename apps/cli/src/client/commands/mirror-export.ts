@@ -16,7 +16,8 @@ type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
  * can read that one change again.
  */
 export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<Row, void> {
-  for (let after = String(from - 1), more = true; more;) {
+  let after = String(from - 1);
+  for (;;) {
     const page = await kv.call('Changes', { after }).catch(explainCompaction);
     for (const change of page.changes ?? []) {
       // Skip leased keys, which are never copied to another region.
@@ -26,7 +27,8 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
         );
       after = change.id ?? after;
     }
-    [after, more] = [page.next ?? '', page.more === true];
+    if (page.more !== true) return;
+    after = page.next ?? '';
   }
 }
 

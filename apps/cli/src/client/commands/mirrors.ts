@@ -52,9 +52,8 @@ const follow: ClientCommand = {
         ...(isDryRun && { dry_run: true }),
       })
       .catch(explainOldGateway);
-    // A mirror reports `age_ms`, the age of its data, only once it has copied all keys.
-    while (args.has('wait') && reply.mirror?.state && typeof reply.mirror.age_ms !== 'number') {
-      const { state, detail } = reply.mirror;
+    while (args.has('wait') && isStillCopying(reply.mirror)) {
+      const { state, detail } = reply.mirror ?? {};
       if (state === 'failing') throw new CommandError(`${detail} The mirror retries automatically`);
       await sleep(POLL_MS);
       reply = await session.kv.call('MirrorStatus', {}).catch(explainLostLogin);
@@ -178,6 +177,11 @@ async function reportDifferingSettings({ kv }: Session): Promise<void> {
       : error.message;
     notice(`users and definitions were not compared with the other region: ${cause}`);
   }
+}
+
+/** A mirror reports `age_ms`, the age of its data, only once it has copied all keys. */
+function isStillCopying(mirror: Mirror | undefined): boolean {
+  return Boolean(mirror?.state) && typeof mirror?.age_ms !== 'number';
 }
 
 function explainOldGateway(error: unknown): never {

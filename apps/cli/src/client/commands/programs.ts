@@ -63,24 +63,30 @@ export function warningsOf(prefix: string, entries: readonly Entry[]): readonly 
     return [`there are no keys below ${JSON.stringify(prefix)}, so no variables are set`];
   }
   const warnings: string[] = [];
-  const nameless = suffixes.find((suffix) => variableNameOf(suffix) === '');
-  if (nameless !== undefined) {
-    warnings.push(`${prefix}${nameless} is left out: it does not map to a variable name`);
+  const namelessSuffix = suffixes.find((suffix) => variableNameOf(suffix) === '');
+  if (namelessSuffix !== undefined) {
+    warnings.push(`${prefix}${namelessSuffix} is left out: it does not map to a variable name`);
   }
-  const hasFolder = suffixes.some((suffix) => suffix.startsWith('/'));
-  // A neighbour is a key that probably matches by accident: the prefix `app` is meant for
-  // `app/url`, but also matches `apple`. If the folder `app/` has keys, every key outside it is a
-  // neighbour. If the folder is empty, a key is a neighbour only if a letter or digit follows the
-  // prefix. A prefix that ends with a separator gets no warning.
-  const neighbour = suffixes.find((suffix) =>
-    (hasFolder ? /^[^/]/ : /^[\p{L}\p{N}]/u).test(suffix),
-  );
-  if (neighbour !== undefined && /[\p{L}\p{N}]$/u.test(prefix)) {
+  const accidentalSuffix = findAccidentalMatch(prefix, suffixes);
+  if (accidentalSuffix !== undefined) {
     warnings.push(
-      `the prefix ${prefix} also matches ${prefix}${neighbour}, which becomes ${variableNameOf(neighbour)}: write ${prefix}/ for that folder alone`,
+      `the prefix ${prefix} also matches ${prefix}${accidentalSuffix}, which becomes ${variableNameOf(accidentalSuffix)}: write ${prefix}/ for that folder alone`,
     );
   }
   return warnings;
+}
+
+/**
+ * The prefix `app` may be meant for the folder `app/`, but also matches `apple`. Returns the suffix
+ * of the first such key: `le`.
+ */
+function findAccidentalMatch(prefix: string, suffixes: readonly string[]): string | undefined {
+  const endsWithLetterOrDigit = /[\p{L}\p{N}]$/u.test(prefix);
+  if (!endsWithLetterOrDigit) return undefined;
+  const folderHasKeys = suffixes.some((suffix) => suffix.startsWith('/'));
+  if (folderHasKeys) return suffixes.find((suffix) => !suffix.startsWith('/'));
+  // The keys may use another separator, as in `app.url`, so only a longer word is suspicious.
+  return suffixes.find((suffix) => /^[\p{L}\p{N}]/u.test(suffix));
 }
 
 /** The Linux limit for `NAME=value`, including the terminating NUL. */

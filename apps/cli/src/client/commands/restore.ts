@@ -56,9 +56,8 @@ export const restore: ClientCommand = {
       : await waitForRestore(session, initialState, new Progress('', args.has('progress')));
     for (const warning of state.warnings ?? []) warn(warning);
     if (session.output.isJson) return session.output.json(state);
-    await session.output.write(
-      `${(state.phase === 'done' ? resultLines(state) : startedLines(state)).join('\n')}\n`,
-    );
+    const lines = state.phase === 'done' ? resultLines(state) : startedLines(state);
+    await session.output.write(`${lines.join('\n')}\n`);
   },
 };
 
@@ -80,10 +79,11 @@ function rethrowRefusal(error: unknown): never {
 function requestOf(args: Arguments) {
   const prefix = args.text('prefix') ?? '';
   const environmentNamespace = process.env['KVSTORE_NAMESPACE'] ?? '';
-  // KVSTORE_NAMESPACE is used only together with --prefix. Otherwise a variable left in the
-  // environment would silently reduce a full restore to one namespace.
+  // A KVSTORE_NAMESPACE left in the environment would silently reduce a full restore to one
+  // namespace. So the variable is used only together with --prefix.
   const defaultNamespace = prefix === '' ? '' : environmentNamespace;
-  if (environmentNamespace !== defaultNamespace && !args.has('namespace')) {
+  const isVariableIgnored = prefix === '' && environmentNamespace !== '';
+  if (isVariableIgnored && !args.has('namespace')) {
     warn(
       'all namespaces are restored, regardless of KVSTORE_NAMESPACE: use --namespace to restore only one',
     );
@@ -137,18 +137,15 @@ async function waitForRestore(
   }
   progress.end();
   if (state.phase === 'done') return state;
-  const {
-    message = '',
-    remedy = '',
-    code = '',
-  } = (await withFailedKeyNamed(kv, state)).trouble ?? {};
+  const { trouble } = await withFailedKeyNamed(kv, state);
+  const { message = '', remedy = '', code = '' } = trouble ?? {};
   throw restoreError(`${message}. ${remedy}`, code);
 }
 
 /**
- * Returns the state of a failed restore, with the key at which it failed named in its error
- * (`trouble`). A poll by ticket does not reveal that key, so this function asks again with the
- * user's own credentials. Returns `state` unchanged if that fails.
+ * A poll by ticket does not reveal the key at which a restore failed. This function asks again with
+ * the user's own credentials, and returns a state whose error (`trouble`) names that key. Returns
+ * `state` unchanged if the request fails.
  */
 async function withFailedKeyNamed(kv: Session['kv'], state: State): Promise<State> {
   try {

@@ -13,7 +13,6 @@ type Schema = NonNullable<ReplyOf<'SchemaGet'>['schema']>;
 const SCHEMA_HELP =
   "SCHEMA is JSON Schema 2020-12 or draft 7: text, - for standard input, or @FILE. The PREFIX '' is the whole namespace.";
 const COLUMNS = ['prefix', 'version', 'compatibility'];
-/** Lists the arguments in `usage` that may be empty. */
 const emptyWords = (): readonly string[] => ['PREFIX'];
 
 const set: ClientCommand = {

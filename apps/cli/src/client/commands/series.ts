@@ -244,7 +244,6 @@ function parseTimes(
   });
   // A time option that had no effect is an error here.
   if (reader.unusedOptionWarning !== undefined) refuse(reader.unusedOptionWarning);
-  // `doubt` is the warning about a numeric time that does not look like milliseconds.
   if (reader.doubt !== undefined) onDoubtfulUnit(reader.doubt);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;

@@ -49,17 +49,17 @@ const exportKeys: ClientCommand = {
     const progress = new Progress('keys', args.has('progress'));
     let leasedCount = 0;
     const clock = new StoreClock(kv);
-    let hasExpiredKey = false;
+    let sawExpiredKey = false;
     const readOptions = revision === undefined ? {} : { revision };
-    const checkedKeys = new Set<string>();
+    const verifiedUtf8Keys = new Set<string>();
     // Throws if the stored key is not valid UTF-8. A listing replaces invalid bytes with U+FFFD,
     // but a valid key may contain that character too. To tell the two apart, read the key by its
     // listed name: only a valid key is found. A name that is listed twice fails too, because at
     // most one of the two keys can really have that name.
     const checkKeyIsUtf8 = async (key: string): Promise<void> => {
-      if (checkedKeys.has(key) || (await kv.get(key, readOptions)) === undefined)
+      if (verifiedUtf8Keys.has(key) || (await kv.get(key, readOptions)) === undefined)
         throw invalidUtf8Error(key);
-      checkedKeys.add(key);
+      verifiedUtf8Keys.add(key);
     };
     const exportLines = async function* (): AsyncGenerator<Row, void> {
       for await (const entry of kv.list(prefix, readOptions)) {
@@ -70,17 +70,16 @@ const exportKeys: ClientCommand = {
         }
         if (entry.key.includes('\uFFFD')) await checkKeyIsUtf8(entry.key);
         const remainingMs = entry.expiresAt && (await clock.msUntil(entry.expiresAt.getTime()));
-        hasExpiredKey ||= (remainingMs ?? 0) < -CLOCK_TOLERANCE_MS;
+        if (remainingMs !== undefined && remainingMs < -CLOCK_TOLERANCE_MS) sawExpiredKey = true;
         yield lineOf(entry, remainingMs);
       }
     };
     await output.jsonLines(exportLines(), (line) => line);
     progress.end();
     if (leasedCount > 0) notice(`left out ${leasedCount} keys with a lease`);
-    // `isLocal` means that this machine's clock had to stand in for the store's. The store lists no
-    // expired keys at its current revision, so if one looks expired here, this machine's clock is
-    // ahead.
-    if (hasExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD_NOTICE);
+    // The store lists no expired keys at its current revision. If this machine's clock had to stand
+    // in for the store's, and a key looks expired by it, that clock is ahead.
+    if (sawExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD_NOTICE);
   },
 };
 
@@ -270,7 +269,7 @@ function headerOf(args: Arguments): readonly string[] | undefined {
     .text('header')
     ?.split(',')
     .map((name) => name.trim());
-  if (names?.includes('') !== true) return names;
+  if (names === undefined || !names.includes('')) return names;
   throw new UsageError(
     '--header has an empty name: name every column, and choose among them with --columns',
   );

@@ -40,11 +40,11 @@ export const watch: ClientCommand = {
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
     const from = given.number('from');
     const current = given.has('current');
-    const deliver = deliveryOf(session, given);
+    const runWatch = deliveryOf(session, given);
     // This listing only fetches the current revision, where the watch starts by default. The
     // request also makes the command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
-    await deliver(range, current ? { current } : { fromRevision: from ?? revision });
+    await runWatch(range, current ? { current } : { fromRevision: from ?? revision });
   },
 };
 
@@ -60,8 +60,12 @@ export function deliveryOf(
     const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
     for await (const event of given.has('latest') ? latestPerKey(events) : events) {
       if (program.length === 0) await output.rows([rowOf(event, output.isJson)], COLUMNS);
-      else if (await runProgramFor(event, program)) break;
-      if (--remaining <= 0) break;
+      else {
+        const wasAskedToStop = await runProgramFor(event, program);
+        if (wasAskedToStop) break;
+      }
+      remaining--;
+      if (remaining <= 0) break;
     }
   };
 }
@@ -73,8 +77,8 @@ function rowOf(event: WatchEvent, isJson: boolean): Row {
   if (event.type !== 'put') {
     // In a watch on an index, `left` means that the key still exists but no longer matches the
     // query.
-    const why = isJson ? { left: true } : { value: '(left the result)' };
-    return { revision, type, key, ...(event.left && why) };
+    const leftResultFields = isJson ? { left: true } : { value: '(left the result)' };
+    return { revision, type, key, ...(event.left && leftResultFields) };
   }
   // Omit `order`, the entry's sort position in an index. These lines can be fed to `kvstore
   // import`, which has no use for that field.
@@ -116,28 +120,32 @@ async function runProgramFor(event: WatchEvent, program: readonly string[]): Pro
 
 /** Yields events in order. While the consumer is busy, only the newest pending event of each key is kept. */
 async function* latestPerKey(events: ReturnType<KvClient['watch']>): AsyncGenerator<WatchEvent> {
-  const waiting = new Map<string, WatchEvent>();
+  const pendingByKey = new Map<string, WatchEvent>();
   let wake: (() => void) | undefined;
   let ended: { readonly error?: unknown } | undefined;
-  // Fills `waiting` in the background. The loop below empties it, and then sleeps until `wake` is
+  // Fills `pendingByKey` in the background. The loop below empties it, and then sleeps until `wake` is
   // called for a new event or for the end of the watch.
   const collect = async (): Promise<void> => {
     for await (const event of events) {
       // Delete first, so that the key moves to the end of the map and the events stay in order.
-      waiting.delete(event.key);
-      waiting.set(event.key, event);
+      pendingByKey.delete(event.key);
+      pendingByKey.set(event.key, event);
       wake?.();
     }
   };
+  const end = (outcome: { readonly error?: unknown }): void => {
+    ended = outcome;
+    wake?.();
+  };
   collect().then(
-    () => ((ended = {}), wake?.()),
-    (error: unknown) => ((ended = { error }), wake?.()),
+    () => end({}),
+    (error: unknown) => end({ error }),
   );
   try {
     for (;;) {
-      const [first] = waiting.values();
+      const [first] = pendingByKey.values();
       if (first !== undefined) {
-        waiting.delete(first.key);
+        pendingByKey.delete(first.key);
         yield first;
       } else if (ended !== undefined) {
         if ('error' in ended) throw ended.error;

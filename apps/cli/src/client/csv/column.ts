@@ -73,7 +73,7 @@ export class Column {
   #firstNullMarker: Example | undefined;
   /** The first number that may stand for a missing value, such as -999. */
   #firstSentinel: Example | undefined;
-  #firstRoundedCode: Example | undefined;
+  #firstRoundedId: Example | undefined;
   #firstWithComma: Example | undefined;
   #firstNeedlesslyQuoted: Example | undefined;
 
@@ -97,24 +97,27 @@ export class Column {
     const rawCell = this.#cellOf(row);
     if (rawCell === '') return;
     this.#unit ??= this.#options.units?.find((unit) => withoutUnit(rawCell, unit) !== rawCell);
-    // Below, `cell === rawCell` means that the cell had no unit.
     const cell = withoutUnit(rawCell, this.#unit);
+    const hadUnit = cell !== rawCell;
     this.decimals.observeCell(cell, line);
-    if (!isQuoted) this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
-    else if (cell === rawCell && this.#needsNoQuotes(cell))
-      this.#firstNeedlesslyQuoted ??= { cell, line };
-    if (!isQuoted && ESCAPE.test(cell)) this.#firstWithEscape ??= { cell, line };
+    if (isQuoted) {
+      if (!hadUnit && this.#needsNoQuotes(cell)) this.#firstNeedlesslyQuoted ??= { cell, line };
+    } else {
+      this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
+      if (ESCAPE.test(cell)) this.#firstWithEscape ??= { cell, line };
+    }
     if (this.#isTypeGiven) return;
-    if (cell === rawCell && cell.includes(',')) this.#firstWithComma ??= { cell, line };
+
+    if (!hadUnit && cell.includes(',')) this.#firstWithComma ??= { cell, line };
     if (isUnmarkedSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
-    if (isRoundedCode(cell)) this.#firstRoundedCode ??= { cell, line };
+    if (isRoundedCode(cell)) this.#firstRoundedId ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNullMarker ??= { cell, line };
-    // A cell from which a unit was stripped counts as a number.
-    const type = cell === rawCell ? typeOf(cell) : 'number';
-    // The first cell sets the type. A later cell of another type makes the column text.
-    this.#type = (this.#type ?? type) === type ? type : 'text';
+
+    const cellType = hadUnit ? 'number' : typeOf(cell);
+    if (this.#type === undefined) this.#type = cellType;
+    else if (this.#type !== cellType) this.#type = 'text';
     this.#hasNumbers ||= isNumber(cell) || (UNIT_SIGN.test(cell) && unitOf(cell) !== undefined);
-    if (type !== 'number') this.#firstNonNumber ??= { cell, line };
+    if (cellType !== 'number') this.#firstNonNumber ??= { cell, line };
   }
 
   /** The name or the position by which an option can refer to this column. */
@@ -144,8 +147,8 @@ export class Column {
   }
 
   get roundingWarning(): string | undefined {
-    if (this.#firstRoundedCode === undefined) return undefined;
-    return `${describeCell(this.#firstRoundedCode)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
+    if (this.#firstRoundedId === undefined) return undefined;
+    return `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
   }
 
   get decimalWarning(): string | undefined {

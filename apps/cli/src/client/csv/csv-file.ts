@@ -67,6 +67,8 @@ export class CsvFile {
   /** The first rows, for each separator that the file may have. */
   async previews(): Promise<readonly Preview[]> {
     const { separator: givenSeparator, skipLines = 0, cellsMax } = this.#csvOptions;
+    // The limit on cells per row reflects the available memory, so it also limits a preview's size.
+    const charsMax = cellsMax;
     const previews: Preview[] = [];
     for (const separator of givenSeparator === undefined ? SEPARATORS : [givenSeparator]) {
       const rows: Row[] = [];
@@ -75,20 +77,14 @@ export class CsvFile {
         const lenient = { relax_quotes: true };
         for await (const parsedRows of this.#parse(separator, skipLines + 1, lenient)) {
           // With the wrong separator, a very wide row parses as one huge cell. End the preview
-          // rather than keep that cell in memory. In a preview, `cellsMax` (the most cells in a
-          // row) also serves as a limit on characters.
-          if (
-            parsedRows[0]?.cells.length === 1 &&
-            (parsedRows[0].cells[0] ?? '').length > cellsMax &&
-            rows.length > 0
-          )
-            break;
-          // Add rows until the preview is full. `push` returns the new length.
-          if (rows.push(...parsedRows.slice(0, PREVIEW_ROWS - rows.length)) === PREVIEW_ROWS) break;
+          // rather than keep that cell in memory.
+          if (rows.length > 0 && isOneHugeCell(parsedRows[0], charsMax)) break;
+          rows.push(...parsedRows.slice(0, PREVIEW_ROWS - rows.length));
+          if (rows.length === PREVIEW_ROWS) break;
           for (const { cells } of parsedRows)
             previewChars += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
           // A preview of very long rows ends early.
-          if (previewChars > cellsMax && rows.length > 1) break;
+          if (previewChars > charsMax && rows.length > 1) break;
         }
       } catch (error) {
         // Ignore parse errors in a preview. If this separator is chosen anyway, `rows()` hits the
@@ -143,15 +139,14 @@ export class CsvFile {
       ignore_last_delimiters: cellsMax + 1,
       on_record(cells) {
         const quotes = quoteTracker?.takeRow();
-        // Remove the extra cell. The row is too wide unless that cell has only separators and
-        // spaces.
-        if (cells.length > cellsMax && !isPadding(cells.pop() ?? '', separator))
-          throw tooWide(line, cellsMax);
+        if (cells.length > cellsMax) {
+          const restOfLine = cells.pop() ?? '';
+          if (!isPadding(restOfLine, separator)) throw tooWide(line, cellsMax);
+        }
         if (cells.some((cell) => cell !== ''))
           rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, quotes });
-        // Count the line breaks within quoted cells. `LINE_BREAK` has the flag `g`, so each `test`
-        // continues after the previous match.
-        for (const cell of cells) while (LINE_BREAK.test(cell)) line += 1;
+        // A quoted cell may span several lines.
+        for (const cell of cells) line += countLineBreaks(cell);
         line += 1;
         return undefined;
       },
@@ -178,6 +173,17 @@ export class CsvFile {
 function unescaped(cell: string): string {
   if (cell === '\\N') return '';
   return cell.replaceAll(/\\([0bfnrtv\\'])/g, (_, char: string) => ESCAPES[char] ?? char);
+}
+
+function isOneHugeCell(row: Row | undefined, charsMax: number): boolean {
+  return row?.cells.length === 1 && (row.cells[0] ?? '').length > charsMax;
+}
+
+function countLineBreaks(text: string): number {
+  let count = 0;
+  // `LINE_BREAK` has the flag `g`, so each `test` continues after the previous match.
+  while (LINE_BREAK.test(text)) count += 1;
+  return count;
 }
 
 function isPadding(text: string, separator: string): boolean {
@@ -214,8 +220,12 @@ async function* fromLine(texts: AsyncIterable<string>, firstLine: number): Async
       if (lineBreak === null) break;
       rest = rest.slice(lineBreak.index + lineBreak[0].length);
     }
-    if (line === firstLine) yield rest;
-    rest = line === firstLine ? '' : rest.slice(-1);
+    if (line === firstLine) {
+      yield rest;
+      rest = '';
+    } else {
+      rest = rest.slice(-1);
+    }
   }
 }
 

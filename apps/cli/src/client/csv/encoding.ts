@@ -33,7 +33,8 @@ export async function encodingOf(source: Source, { encoding, warn }: CsvOptions)
   }
   // The file is invalid in the expected encoding. Try Windows-1252, but only if UTF-8 was a guess
   // and not the user's choice.
-  const word = encoding === undefined && expected === 'utf-8' && (await westernWord(source));
+  const wasUtf8Guessed = encoding === undefined && expected === 'utf-8';
+  const word = wasUtf8Guessed ? await westernWord(source) : undefined;
   if (!word) {
     throw new Unreadable(
       `line ${line}`,

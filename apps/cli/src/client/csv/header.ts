@@ -42,7 +42,7 @@ const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
 /**
  * Each preview holds the first rows of the file, split at a different separator. In each, the first
  * row that names the key column is a candidate for the header. The candidate with the most cells
- * wins. (`widthOf` counts cells, without the empty ones at the end.)
+ * wins. Empty cells at the end do not count.
  *
  * If the key column is `firstColumn`, its name does not appear in the file. The candidate is then
  * the first row whose first cell is empty or missing.
@@ -72,7 +72,7 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
 }
 
 /**
- * Builds the heading from the names in `--header`. Chooses the first separator that gives every row
+ * Builds the layout from the names in `--header`. Chooses the first separator that gives every row
  * one cell for each name. If there is none, chooses the separator that splits the first row into
  * the most cells.
  */
@@ -101,7 +101,6 @@ function headingFromOptions(
  * its row names.
  */
 function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
-  // `isHeader` also matches repeats of the header, and table borders.
   const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
   const width = header.cells.length + 1;
   // A cell with a backslash-escaped quote may have been split in two, so the extra cell proves

@@ -46,8 +46,8 @@ export const NO_VALUE = /^(?:|-|nan|null|none|#?n\/?a|\\n)$/i;
 const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
 
 /**
- * Whether the cell looks like a sentinel that the user has not marked as a missing value.
- * `missingValues` are the texts marked with `--missing`.
+ * Whether the cell looks like a sentinel, but is not among the `missingValues` that the user has
+ * declared with `--missing`.
  */
 export function isUnmarkedSentinel(
   cell: string,
@@ -168,17 +168,13 @@ export class DecimalMarkDetector {
 
   /**
    * A warning for a column whose fractions all look like `1.234`, where the point could also
-   * separate thousands. `result()` then assumes a decimal point without proof. Undefined for any
+   * separate thousands. `result` then assumes a decimal point without proof. Undefined for any
    * other column.
    */
   get warning(): string | undefined {
-    if (
-      this.#firstAmbiguous === undefined ||
-      this.#decimalMark !== undefined ||
-      this.#otherColumnsUsePoints ||
-      this.#isUnsafeToAssumePoint
-    )
-      return undefined;
+    const isPointAssumed = this.#decimalMark === undefined && !this.#isUnsafeToAssumePoint;
+    if (!isPointAssumed || this.#otherColumnsUsePoints) return undefined;
+    if (this.#firstAmbiguous === undefined) return undefined;
     const { cell, line } = this.#firstAmbiguous;
     return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${numberText(cell, 'comma')}, and --decimal point confirms ${numberText(cell, 'point')}`;
   }

@@ -31,14 +31,14 @@ export class BatchWriter {
     // place in the queue. If a contender is deleted and then put again, the delete must be flushed
     // first, because the batch keeps only the last change of each key. Without the delete, the key
     // would keep its old create revision, and so its old place.
-    const contends = entry !== undefined && isContender(entry);
-    if (isFull || (contends && this.#batch.has(key))) await this.flush();
+    const isLockContender = entry !== undefined && isContender(entry);
+    if (isFull || (isLockContender && this.#batch.has(key))) await this.flush();
     // Copy the value, because it is a view that would keep a whole response in memory.
     this.#batch.set(key, { key, entry: entry && { ...entry, value: Buffer.from(entry.value) } });
     this.#bytes += bytes;
     // Commit now: two contenders in one transaction would share a create revision, and both would
     // win the lock.
-    if (contends) await this.flush();
+    if (isLockContender) await this.flush();
   }
 
   async flush(): Promise<void> {

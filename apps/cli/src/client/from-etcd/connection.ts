@@ -156,10 +156,8 @@ export class Connection {
     for (let failures = 1; ; failures++) {
       const endpoint = this.#endpointIndex;
       try {
-        const result = await attempt(
-          await (this.#authMetadata ??= this.#authenticate()),
-          onProgress,
-        );
+        this.#authMetadata ??= this.#authenticate();
+        const result = await attempt(await this.#authMetadata, onProgress);
         this.#hasAnswered = true;
         return result;
       } catch (error) {

@@ -39,15 +39,15 @@ export async function* differences(
 /** Selects the pairs that may differ, grouped into runs of nearby keys. */
 function changedRuns(group: readonly Pair[], verified: Sides<Snapshot> | undefined): Pair[][] {
   const runs: Pair[][] = [];
-  let gap = Infinity;
+  let unchangedInARow = Infinity;
   for (const pair of group) {
     if (verified !== undefined && isUnchanged(pair, verified)) {
-      gap++;
+      unchangedInARow++;
       continue;
     }
-    if (gap > GAP_KEYS_MAX) runs.push([]);
+    if (unchangedInARow > GAP_KEYS_MAX) runs.push([]);
     runs.at(-1)?.push(pair);
-    gap = 0;
+    unchangedInARow = 0;
   }
   return runs;
 }
@@ -61,18 +61,18 @@ async function* differencesIn(
   run: readonly Pair[],
   snapshots: Sides<Snapshot>,
 ): AsyncGenerator<Change> {
-  const wanted = snapshots.source.read(run.filter(({ source }) => source));
+  const expected = snapshots.source.read(run.filter(({ source }) => source));
   const targetEntries = snapshots.target.read(run.filter(({ source, target }) => source && target));
   for (const { key, source, target } of run) {
     if (source === undefined) {
       yield { key, entry: undefined };
       continue;
     }
-    const [entry, found] = await Promise.all([
-      seek(wanted, key),
+    const [entry, actual] = await Promise.all([
+      seek(expected, key),
       target && seek(targetEntries, key),
     ]);
-    if (entry === undefined || !isEqual(entry, found)) yield { key, entry };
+    if (entry === undefined || !isEqual(entry, actual)) yield { key, entry };
   }
 }
 
@@ -117,6 +117,6 @@ function isUnchanged({ source, target }: Pair, since: Sides<Snapshot>): boolean 
   );
 }
 
-function isEqual(wanted: Entry, found: Entry | undefined): boolean {
-  return wanted.lease === found?.lease && Buffer.compare(wanted.value, found.value) === 0;
+function isEqual(expected: Entry, actual: Entry | undefined): boolean {
+  return expected.lease === actual?.lease && Buffer.compare(expected.value, actual.value) === 0;
 }

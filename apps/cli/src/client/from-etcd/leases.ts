@@ -2,7 +2,7 @@
  * Copies etcd's leases into the store.
  *
  * Until clients switch to KVStore, they renew their leases at etcd, where the import cannot see the
- * renewals. So each copy is "held": it gets a TTL of ten years, and its keys are deleted only when
+ * renewals. So each copy gets a placeholder TTL of ten years, and its keys are deleted only when
  * etcd deletes them. At the end of the import, `handOver` replaces that TTL with the real one from
  * etcd.
  */
@@ -16,7 +16,7 @@ const CONCURRENCY = 64;
 export class LeaseCopies {
   readonly #source: Connection;
   readonly #target: Connection;
-  readonly #held = new Set<bigint>();
+  readonly #idsWithPlaceholderTtl = new Set<bigint>();
 
   constructor({ source, target }: Sides<Connection>) {
     this.#source = source;
@@ -25,17 +25,17 @@ export class LeaseCopies {
 
   /** Creates the copies that do not exist. The id 0 stands for no lease. */
   async createMissing(ids: readonly bigint[]): Promise<void> {
-    const missing = new Set(ids.filter((id) => id !== 0n && !this.#held.has(id)));
+    const missing = new Set(ids.filter((id) => id !== 0n && !this.#idsWithPlaceholderTtl.has(id)));
     await forEachInBatches(missing, async (ID) => {
       await this.#target.call('LeaseImport', { ID, TTL: HELD_SECONDS, grantedTTL: HELD_SECONDS });
-      this.#held.add(ID);
+      this.#idsWithPlaceholderTtl.add(ID);
     });
   }
 
   /** Revokes the copies of leases that no longer exist in etcd, once their keys are deleted. */
   async prune(): Promise<void> {
     const live = new Set(await listLeases(this.#source));
-    const ended = [...this.#held].filter((id) => !live.has(id));
+    const ended = [...this.#idsWithPlaceholderTtl].filter((id) => !live.has(id));
     await forEachInBatches(ended, async (ID) => {
       const { keys = [] } = await this.#target.call('LeaseTimeToLive', { ID, keys: true });
       if (keys.length === 0) await this.#revoke(ID);
@@ -47,25 +47,25 @@ export class LeaseCopies {
    * number of live leases.
    */
   async handOver(): Promise<number> {
-    let alive = 0;
+    let liveCount = 0;
     await forEachInBatches(
-      new Set([...this.#held, ...(await listLeases(this.#source))]),
+      new Set([...this.#idsWithPlaceholderTtl, ...(await listLeases(this.#source))]),
       async (ID) => {
         const times = await timesOf(this.#source, ID);
         if (times === undefined) return this.#revoke(ID);
-        this.#held.delete(ID);
+        this.#idsWithPlaceholderTtl.delete(ID);
         await this.#target.call('LeaseImport', { ID, ...times });
-        alive++;
+        liveCount++;
       },
     );
-    return alive;
+    return liveCount;
   }
 
   async #revoke(ID: bigint): Promise<void> {
     await this.#target.call('LeaseRevoke', { ID }).catch((error: unknown) => {
       if (!(error instanceof CommandError && error.code === 'NOT_FOUND')) throw error;
     });
-    this.#held.delete(ID);
+    this.#idsWithPlaceholderTtl.delete(ID);
   }
 }
 

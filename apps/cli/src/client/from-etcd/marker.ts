@@ -41,10 +41,9 @@ export class Marker {
     // compare them with etcd's. In etcd's API, the range from `\0` to `\0` means all keys.
     await this.#target.call('Range', { key: keyBytes('\0'), range_end: keyBytes('\0'), limit: 1 });
     const { revision, marker } = await currentState(this.#target);
-    if (
-      marker !== undefined &&
-      !Buffer.from(marker.value).toString().startsWith(`${this.#cluster} `)
-    ) {
+    const isFromOtherCluster =
+      marker !== undefined && !Buffer.from(marker.value).toString().startsWith(`${this.#cluster} `);
+    if (isFromOtherCluster) {
       throw targetInUseError('an unfinished import of another etcd cluster');
     }
     // Refuse any key that is newer than the marker (invariant 3). Without a marker, every key is

@@ -37,10 +37,10 @@ export class Migration {
   async follow(prompt: (text: string) => AbortSignal): Promise<void> {
     const copy = this.#copy;
     await this.#withCompleteCopy(() => this.#catchUpAndCompare());
-    const equalAt = copy.revision;
+    const equalAtRevision = copy.revision;
     await this.#withCompleteCopy(() => copy.catchUp());
     const answered = prompt(
-      `both sides were equal at etcd's revision ${equalAt}, and changes are being copied`,
+      `both sides were equal at etcd's revision ${equalAtRevision}, and changes are being copied`,
     );
     let comparedAt = performance.now();
     while (!answered.aborted) {
@@ -60,9 +60,13 @@ export class Migration {
    */
   async handOver() {
     const copy = this.#copy;
-    const { keys, leases, missed } = await this.#withCompleteCopy(async () => {
-      // Take at least `QUIET_MS`, so that a program that still uses etcd has time to write.
-      // `findMissedKey` then finds a key that was written after the copied revision.
+    const {
+      keys,
+      leases,
+      missed: missedKey,
+    } = await this.#withCompleteCopy(async () => {
+      // Take at least `QUIET_MS`, so that a program that still uses etcd has time to write. Such a
+      // write is then found below.
       const [keyCount] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
       return {
         keys: keyCount,
@@ -70,9 +74,9 @@ export class Migration {
         missed: await copy.findMissedKey(),
       };
     });
-    if (missed !== undefined) {
+    if (missedKey !== undefined) {
       throw unmet(
-        `KVStore has the keys of etcd's revision ${copy.revision}, but ${quoteKey(missed)} was written after it. Do not switch: run the import again with --follow, or after you have stopped the programs`,
+        `KVStore has the keys of etcd's revision ${copy.revision}, but ${quoteKey(missedKey)} was written after it. Do not switch: run the import again with --follow, or after you have stopped the programs`,
       );
     }
     const revision = await copy.finish();
@@ -92,14 +96,14 @@ export class Migration {
 
   async #untilQuiet(): Promise<void> {
     for (;;) {
-      const missed = await this.#withCompleteCopy(async () => {
+      const missedKey = await this.#withCompleteCopy(async () => {
         await this.#copy.catchUp();
         await sleep(QUIET_MS);
         return this.#copy.findMissedKey();
       });
-      if (missed === undefined) return;
+      if (missedKey === undefined) return;
       this.#report.printNotice(
-        `a program still writes ${quoteKey(missed)} in etcd: waiting for it to stop`,
+        `a program still writes ${quoteKey(missedKey)} in etcd: waiting for it to stop`,
       );
     }
   }

@@ -95,7 +95,8 @@ export class Snapshot {
 export async function* inGroups<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item[]> {
   let group: Item[] = [];
   for await (const item of items) {
-    if (group.push(item) < KEYS_PER_GROUP) continue;
+    group.push(item);
+    if (group.length < KEYS_PER_GROUP) continue;
     yield group;
     group = [];
   }

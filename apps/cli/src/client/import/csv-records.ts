@@ -154,7 +154,7 @@ function columnsOf(
   for (const type of ['text', 'number'] as const) {
     for (const name of options[`${type}Columns`] ?? []) {
       const index = indexOf(name);
-      if ((types.get(index) ?? type) !== type)
+      if (types.has(index) && types.get(index) !== type)
         throw new UsageError(`the type of ${quoted(name)} is given twice`);
       if (!storedIndexes.has(index))
         throw new UsageError(`--${type}-columns has ${quoted(name)}, which --columns leaves out`);

@@ -44,20 +44,23 @@ interface Assignment {
 export function* dotenvRecords(file: string, options: DotenvOptions): Generator<Imported, void> {
   const text = file.replaceAll(/\r\n?/g, '\n');
   // The table stores only offsets, and uses the callback to read the name at an offset.
-  const last = new LastAssignments(text.length, (start) => matchAt(ASSIGNMENT, text, start)?.[1]);
-  for (const { key, start } of assignments(text, options)) last.set(key, start);
-  for (const { place, key, start, source } of assignments(text, {
-    ...options,
-    warn: () => undefined,
-  })) {
-    if (last.isLast(key, start))
+  const lastAssignments = new LastAssignments(
+    text.length,
+    (start) => matchAt(ASSIGNMENT, text, start)?.[1],
+  );
+  for (const { key, start } of assignments(text, options)) lastAssignments.set(key, start);
+  const secondPass = assignments(text, { ...options, warn: () => undefined });
+  for (const { place, key, start, source } of secondPass) {
+    if (lastAssignments.isLast(key, start))
       yield { place, key, value: valueOf(source), contentType: 'text/plain' };
   }
 }
 
 function* assignments(text: string, options: DotenvOptions): Generator<Assignment, void> {
   let isFirst = true;
-  for (let [at, line] = [0, options.firstLine]; at < text.length;) {
+  let at = 0;
+  let line = options.firstLine;
+  while (at < text.length) {
     const start = at;
     if (matchAt(BLANK_LINE, text, at) === null) {
       const place = `line ${line}`;
@@ -68,7 +71,8 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
       }
       const [assignment, key, colon] = matchAt(ASSIGNMENT, text, at) ?? [''];
       if (key === undefined || (colon !== undefined && !options.isDeclared)) {
-        const cause = !isFirst || options.isDeclared ? 'not' : 'neither JSON nor';
+        const isKnownToBeDotenv = !isFirst || options.isDeclared;
+        const cause = isKnownToBeDotenv ? 'not' : 'neither JSON nor';
         throw new Unreadable(
           place,
           `this is ${cause} NAME=VALUE of a .env file; kvstore import --help lists the formats, and CSV needs --key-column`,

@@ -13,15 +13,15 @@ const UINT64_MAX = 2n ** 64n - 1n;
 export class Fields<Name extends string> {
   /** The object's location in the input, for error messages. */
   readonly place: string;
-  /** The source of each member: its value as unparsed JSON text. */
-  readonly #sources = new Map<Name, string>();
+  /** The value of each member, as unparsed JSON text. */
+  readonly #rawJsonByName = new Map<Name, string>();
 
   constructor(members: Iterable<Member>, names: readonly Name[], place: string) {
     this.place = place;
     for (const [given, source] of members) {
       const name = names.find((each) => each === given) ?? this.#refuseUnknown(given, names);
-      if (this.#sources.has(name)) this.refuse(`"${name}" is given twice`);
-      this.#sources.set(name, source);
+      if (this.#rawJsonByName.has(name)) this.refuse(`"${name}" is given twice`);
+      this.#rawJsonByName.set(name, source);
     }
   }
 
@@ -30,12 +30,12 @@ export class Fields<Name extends string> {
    * for a missing member.
    */
   source(name: Name): string | undefined {
-    const source = this.#sources.get(name);
+    const source = this.#rawJsonByName.get(name);
     return source === 'null' ? undefined : source;
   }
 
   isNull(name: Name): boolean {
-    return this.#sources.get(name) === 'null';
+    return this.#rawJsonByName.get(name) === 'null';
   }
 
   text(name: Name): string | undefined {

@@ -68,25 +68,24 @@ export class ImportFile {
     try {
       const firstCharacter = await this.#input.peek();
       if (firstCharacter === '') return;
-      if (
-        format === 'env' ||
-        (format === undefined && firstCharacter !== '{' && firstCharacter !== '[')
-      ) {
-        return yield* await this.#readDotenv();
-      }
-      const isList = firstCharacter === '[' && format !== 'etcd' && format !== 'object';
-      if (!isList && (firstCharacter !== '{' || format === 'consul')) {
-        throw new Unreadable(`line ${this.#input.line}`, `this is not the format ${format}`);
-      }
-      yield* isList
-        ? this.#readArray()
-        : format === 'export'
-          ? this.#readExportLines()
-          : this.#readObject();
+      const startsLikeJson = firstCharacter === '{' || firstCharacter === '[';
+      const isDotenv = format === undefined ? !startsLikeJson : format === 'env';
+      if (isDotenv) return yield* await this.#readDotenv();
+      yield* this.#readJson(firstCharacter);
       await this.#input.expect('');
     } finally {
       await this.#input.close();
     }
+  }
+
+  #readJson(firstCharacter: string): AsyncGenerator<Imported, void> {
+    const { format } = this.#options;
+    if (firstCharacter === '[' && format !== 'etcd' && format !== 'object')
+      return this.#readArray();
+    if (firstCharacter === '{' && format !== 'consul') {
+      return format === 'export' ? this.#readExportLines() : this.#readObject();
+    }
+    throw new Unreadable(`line ${this.#input.line}`, `this is not the format ${format}`);
   }
 
   async #readDotenv(): Promise<Iterable<Imported, void>> {
@@ -127,7 +126,8 @@ export class ImportFile {
     if (!source.startsWith('{')) throw new Unreadable(place, 'this is not an object with a key');
     const members: Member[] = [];
     for (const member of new JsonScanner(source).members()) {
-      if (members.push(member) > FIELDS_MAX) break;
+      members.push(member);
+      if (members.length > FIELDS_MAX) break;
     }
     return members;
   }
@@ -141,7 +141,8 @@ export class ImportFile {
     const { line } = this.#input;
     const remainingMembers = this.#topMembers();
     const leadingMembers: TopMember[] = [];
-    let [chars, hasReadWholeObject] = [0, false];
+    let chars = 0;
+    let hasReadWholeObject = false;
     // Read ahead until the object ends, `kvs` begins, or the object is too large to be one record.
     while (leadingMembers.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
       const { value: member } = await remainingMembers.next();
@@ -158,7 +159,8 @@ export class ImportFile {
     // unread `kvs`.
     const members = leadingMembers.map(({ name, source = '[]' }): Member => [name, source]);
     const hasKvs = leadingMembers.some(({ source }) => source === undefined);
-    if (format === 'etcd' || (format === undefined && (hasKvs || isEmptyEtcd(members)))) {
+    const isEtcdDump = format === undefined ? hasKvs || isEmptyEtcd(members) : format === 'etcd';
+    if (isEtcdDump) {
       return yield* this.#readEtcdDump(allMembers, line);
     }
     if (format === undefined && (await this.#isExport(members, line, hasReadWholeObject))) {
@@ -236,7 +238,8 @@ export class ImportFile {
         throw new Unreadable(`line ${line}`, cause);
       }
       // `kvs` must be absent or an array. A streamed array was recorded above as `[]`.
-      if (!/^(\[\])?$/.test(fieldsSoFar().source('kvs') ?? '')) {
+      const kvsJson = fieldsSoFar().source('kvs');
+      if (kvsJson !== undefined && kvsJson !== '[]') {
         fieldsSoFar().refuseInvalid('kvs', 'a list');
       }
       if (source === undefined) keyCount = yield* this.#etcdRecords();
@@ -260,13 +263,15 @@ export class ImportFile {
    */
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const buffered: Imported[] = [];
-    let [count, hasValues] = [0, this.#options.format === 'etcd'];
-    // `elements` yields the item numbers from 1, so `count` ends as the number of records.
-    for await (count of this.#input.elements(ARRAY_BRACKETS)) {
+    let count = 0;
+    let hasValues = this.#options.format === 'etcd';
+    for await (const itemNumber of this.#input.elements(ARRAY_BRACKETS)) {
+      count = itemNumber;
       const place = `line ${this.#input.line}, item ${count} of kvs`;
       const record = etcdRecord(await this.#readRecord(place), place);
       hasValues ||= record.value.length > 0;
-      if (buffered.push(record) > EMPTY_VALUES_MAX) break;
+      buffered.push(record);
+      if (buffered.length > EMPTY_VALUES_MAX) break;
       if (hasValues) yield* buffered.splice(0);
     }
     // Records are still buffered only if every value was empty. That is harmless if all of them

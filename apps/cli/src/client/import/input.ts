@@ -123,8 +123,8 @@ export class Input {
 
   /**
    * Reads more text into the buffer, and returns false at the end of the input. Each call grows the
-   * buffer up to eightfold. Small steps would be slow, because `value()` rescans the whole buffer
-   * after every call.
+   * buffer up to eightfold. Small steps would be slow, because `readValueText` rescans the whole
+   * buffer after every call.
    */
   async #readMore(): Promise<boolean> {
     const lengthBefore = this.#unread.length;
@@ -202,16 +202,21 @@ export async function* decoded(
     else {
       firstBytes = Buffer.concat([firstBytes, chunk]);
       if (firstBytes.length < 2) continue;
-      const byteOrderMark = firstBytes.readUInt16BE(0);
-      decoder = new Decoder(
-        byteOrderMark === 0xfffe ? 'UTF-16LE' : byteOrderMark === 0xfeff ? 'UTF-16BE' : 'UTF-8',
-      );
+      decoder = new Decoder(encodingByByteOrderMark(firstBytes.readUInt16BE(0)));
       yield* decoder.decodeChunk(firstBytes);
     }
   }
   // There is still no decoder if the input had fewer than two bytes.
-  if (decoder === undefined) yield* (decoder = new Decoder('UTF-8')).decodeChunk(firstBytes);
+  if (decoder === undefined) {
+    decoder = new Decoder('UTF-8');
+    yield* decoder.decodeChunk(firstBytes);
+  }
   yield* decoder.decodeChunk();
+}
+
+function encodingByByteOrderMark(firstTwoBytes: number): string {
+  if (firstTwoBytes === 0xfffe) return 'UTF-16LE';
+  return firstTwoBytes === 0xfeff ? 'UTF-16BE' : 'UTF-8';
 }
 
 class Decoder {

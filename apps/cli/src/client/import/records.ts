@@ -81,8 +81,7 @@ function requireStoredValue(fields: KvstoreFields, key: string): void {
   if (type === 'delete' || type === 'expire') {
     fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
   }
-  // Both valid values of `removed` were handled above, so any other is malformed. `fields.source`
-  // returns a field's raw JSON text.
+  // Both valid values of `removed` were handled above, so any other is malformed.
   if (fields.source('removed') !== undefined)
     fields.refuseInvalid('removed', '"delete" or "expire"');
   if (type !== 'put') fields.refuseInvalid('type', '"put"; the type of a value is "content_type"');

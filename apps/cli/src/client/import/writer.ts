@@ -19,11 +19,11 @@ type WriteResult = PromiseSettledResult<void>;
 export class ImportWriter {
   readonly #kv: KvClient;
   readonly #ifAbsent: boolean;
-  readonly #written: Progress;
+  readonly #progress: Progress;
   readonly #clock: StoreClock;
   /** The batch that is being collected, by key. */
-  #part = new Map<string, Imported>();
-  #bytes = 0;
+  #batch = new Map<string, Imported>();
+  #batchBytes = 0;
   /** The number of keys skipped because `ifAbsent` is set and they already exist. */
   existed = 0;
   /** The number of keys skipped because they were attached to a lease. */
@@ -31,39 +31,44 @@ export class ImportWriter {
   /** The number of keys skipped because their expiry time has passed. */
   expired = 0;
 
-  constructor(kv: KvClient, ifAbsent: boolean, written: Progress, clock: StoreClock) {
+  constructor(kv: KvClient, ifAbsent: boolean, progress: Progress, clock: StoreClock) {
     this.#clock = clock;
     this.#kv = kv;
     this.#ifAbsent = ifAbsent;
-    this.#written = written;
+    this.#progress = progress;
   }
 
   async add(record: Imported): Promise<void> {
-    const isFull = this.#part.size === BATCH_KEYS || this.#bytes >= BATCH_BYTES;
+    const isFull = this.#batch.size === BATCH_KEYS || this.#batchBytes >= BATCH_BYTES;
     // The writes of a batch run concurrently, so a repeated key goes into the next batch.
-    if (isFull || this.#part.has(record.key)) await this.flush();
-    this.#part.set(record.key, record);
-    this.#bytes += record.value.length;
+    if (isFull || this.#batch.has(record.key)) await this.flush();
+    this.#batch.set(record.key, record);
+    this.#batchBytes += record.value.length;
   }
 
   /** Waits for every write, even if one fails, so that the counts are accurate. */
   async flush(): Promise<void> {
-    const part = [...this.#part.values()];
-    this.#part = new Map();
-    this.#bytes = 0;
-    const results = await this.#writeAll(part);
-    const first = results.find((result) => result.status === 'rejected');
-    if (first === undefined) return;
-    const [failed, ...others] = part.filter((_, i) => results[i]?.status === 'rejected');
+    const batch = [...this.#batch.values()];
+    this.#batch = new Map();
+    this.#batchBytes = 0;
+    const results = await this.#writeAll(batch);
+    const firstRejection = results.find((result) => result.status === 'rejected');
+    if (firstRejection === undefined) return;
+    const [firstFailedRecord, ...otherFailedRecords] = batch.filter(
+      (_, i) => results[i]?.status === 'rejected',
+    );
     // A record's `place` is its location in the input, for messages.
-    const last = part.at(-1) as Imported;
-    const { message, exitCode, code } = writeError(failed as Imported, first.reason);
+    const lastRecord = batch.at(-1) as Imported;
+    const { message, exitCode, code } = writeError(
+      firstFailedRecord as Imported,
+      firstRejection.reason,
+    );
     const sentences = [message.replace(/[.]$/, '')];
-    if (others.length > 0) sentences.push(`Also failed: ${listOf(others)}`);
+    if (otherFailedRecords.length > 0) sentences.push(`Also failed: ${listOf(otherFailedRecords)}`);
     const hasLaterSuccess = results
-      .slice(results.indexOf(first))
+      .slice(results.indexOf(firstRejection))
       .some(({ status }) => status === 'fulfilled');
-    if (hasLaterSuccess) sentences.push(`The other keys up to ${last.place} were imported`);
+    if (hasLaterSuccess) sentences.push(`The other keys up to ${lastRecord.place} were imported`);
     throw new CommandError(sentences.join('. '), exitCode, code);
   }
 
@@ -73,21 +78,24 @@ export class ImportWriter {
    */
   async #writeAll(records: readonly Imported[]): Promise<readonly WriteResult[]> {
     const results: WriteResult[] = [];
-    const waiting = [...records.keys()];
-    let size = records.length;
-    while (waiting.length > 0) {
-      const recordIndexes = waiting.splice(0, size);
+    const pendingIndexes = [...records.keys()];
+    let batchSize = records.length;
+    while (pendingIndexes.length > 0) {
+      const recordIndexes = pendingIndexes.splice(0, batchSize);
       const settled = await Promise.allSettled(
-        recordIndexes.map((n) => this.#write(records[n] as Imported)),
+        recordIndexes.map((recordIndex) => this.#write(records[recordIndex] as Imported)),
       );
-      for (const [at, n] of recordIndexes.entries()) results[n] = settled[at] as WriteResult;
-      const timedOut = recordIndexes.filter((n) => hasTimedOut(results[n] as WriteResult));
+      for (const [at, recordIndex] of recordIndexes.entries())
+        results[recordIndex] = settled[at] as WriteResult;
+      const timedOut = recordIndexes.filter((recordIndex) =>
+        hasTimedOut(results[recordIndex] as WriteResult),
+      );
       if (timedOut.length === 0) continue;
       // Give up if even a small batch times out. Records that are still waiting keep the timeout of
       // their earlier attempt as their result.
-      if (size <= RETRY_DIVISOR) break;
-      size = Math.ceil(size / RETRY_DIVISOR);
-      waiting.unshift(...timedOut);
+      if (batchSize <= RETRY_DIVISOR) break;
+      batchSize = Math.ceil(batchSize / RETRY_DIVISOR);
+      pendingIndexes.unshift(...timedOut);
     }
     return results;
   }
@@ -95,9 +103,15 @@ export class ImportWriter {
   async #write(record: Imported): Promise<void> {
     const { key, value, contentType = 'application/octet-stream', contentEncoding, tags } = record;
     const { expiresAt, ttlMs } = record;
-    if (record.isLeased === true) return void this.leased++;
+    if (record.isLeased === true) {
+      this.leased++;
+      return;
+    }
     const remainingMs = expiresAt === undefined ? undefined : await this.#clock.msUntil(expiresAt);
-    if (remainingMs !== undefined && remainingMs <= 0) return void this.expired++;
+    if (remainingMs !== undefined && remainingMs <= 0) {
+      this.expired++;
+      return;
+    }
     // Round to whole seconds, as an export does, because only whole seconds can be sent in a batch.
     const ttl = remainingMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(remainingMs / 1_000);
     const options = {
@@ -116,14 +130,17 @@ export class ImportWriter {
           .check(...checks)
           .set(key, value, options)
           .commit();
-        if (!ok) return void this.existed++;
+        if (!ok) {
+          this.existed++;
+          return;
+        }
       } else {
         await this.#kv.put(key, value, { ...options, ...(this.#ifAbsent && { ifVersion: 0 }) });
       }
-      this.#written.add(1);
+      this.#progress.add(1);
     } catch (error) {
-      if (this.#ifAbsent && KvError.is(error, 'CONDITION_FAILED')) return void this.existed++;
-      throw error;
+      if (this.#ifAbsent && KvError.is(error, 'CONDITION_FAILED')) this.existed++;
+      else throw error;
     }
   }
 }

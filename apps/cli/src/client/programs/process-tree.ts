@@ -27,12 +27,12 @@ export class ProcessTree {
    * The start time of each process in the tree, by pid. The start time distinguishes a member from
    * a later process that reuses its pid.
    */
-  #members = new Map<number, string>();
-  readonly #root: () => number | undefined;
+  #startTimeByPid = new Map<number, string>();
+  readonly #getRootPid: () => number | undefined;
 
   /** `root` returns the pid of the program while it runs. */
   constructor(root: () => number | undefined) {
-    this.#root = root;
+    this.#getRootPid = root;
   }
 
   /**
@@ -41,18 +41,20 @@ export class ProcessTree {
    */
   scan(): readonly number[] {
     const table = processTable();
-    const root = this.#root();
+    const root = this.#getRootPid();
     const found = new Set(
       table.filter(
         ({ pid, start }) =>
-          pid === root || this.#members.get(pid) === start || hasVariable(pid, this.variable),
+          pid === root ||
+          this.#startTimeByPid.get(pid) === start ||
+          hasVariable(pid, this.variable),
       ),
     );
     const children = Map.groupBy(table, ({ parent }) => parent);
     // The loop also visits the children that it adds.
     for (const { pid } of found) for (const child of children.get(pid) ?? []) found.add(child);
-    this.#members = new Map([...found].map(({ pid, start }) => [pid, start]));
-    return [...this.#members.keys()];
+    this.#startTimeByPid = new Map([...found].map(({ pid, start }) => [pid, start]));
+    return [...this.#startTimeByPid.keys()];
   }
 
   /**
@@ -67,9 +69,11 @@ export class ProcessTree {
     // A stopped process would not handle SIGTERM.
     send(remaining, 'SIGCONT');
     let hasWarned = false;
-    // Confirm an empty result with a second scan: a scan is not atomic, and can miss a process that
-    // forks and exits meanwhile.
-    while (remaining.length > 0 || (remaining = this.scan()).length > 0) {
+    for (;;) {
+      // A scan is not atomic, and can miss a process that forks and exits meanwhile. So an empty
+      // result is confirmed by a second scan.
+      if (remaining.length === 0) remaining = this.scan();
+      if (remaining.length === 0) return;
       const overdueMs = performance.now() - killAt;
       if (overdueMs >= 0) send(remaining, 'SIGKILL');
       if (overdueMs > NOTICE_MS && !hasWarned) {

@@ -69,13 +69,8 @@ export async function runProgram(
   // Tells whether a signal was sent to the whole process group. Undefined without a terminal.
   const groupSignals = await GroupSignals.monitor();
   let child: ChildProcess | undefined;
-  // The program and its descendants, tracked only if there is a `guard`. The callback returns the
-  // program's pid while it runs, that is, while both `exitCode` and `signalCode` are null.
-  const tree =
-    guard &&
-    new ProcessTree(() =>
-      (child?.exitCode ?? child?.signalCode) === null ? child?.pid : undefined,
-    );
+  // The program and its descendants are tracked only if there is a `guard`.
+  const tree = guard && new ProcessTree(() => pidWhileRunning(child));
   let wasAskedToExit = false;
   const forward = async (signal: NodeJS.Signals): Promise<void> => {
     wasAskedToExit ||= TERMINATING.includes(signal);
@@ -85,21 +80,28 @@ export async function runProgram(
     const wasSentToGroup = (await groupSignals?.wasSentToGroup(signal)) === true;
     // A signal that was sent to our whole process group, such as Ctrl-C, has already reached the
     // program, unless the program has left the group. Do not deliver it twice.
-    if (!wasSentToGroup || !isInOurGroup(child?.pid)) child?.kill(signal);
-    if (!wasSentToGroup || !SUSPENDING.includes(signal)) return;
-    // The listener is gone if the program has exited during the `await` above.
+    const hasReachedProgram = wasSentToGroup && isInOurGroup(child?.pid);
+    if (!hasReachedProgram) child?.kill(signal);
+    if (wasSentToGroup && SUSPENDING.includes(signal)) suspendThisProcess(signal);
+  };
+  const suspendThisProcess = (signal: NodeJS.Signals): void => {
+    // The listener is gone if the program has exited since the signal arrived.
     if (!process.listeners(signal).includes(listener)) return;
-    // Suspend this process: remove the listener, and raise the signal again for its default action.
-    // `kill` returns once the process is continued.
-    process.off(signal, listener).kill(process.pid, signal);
+    // Without a listener, the signal has its default action, which suspends the process. `kill`
+    // returns once the process is continued.
+    process.off(signal, listener);
+    process.kill(process.pid, signal);
     process.on(signal, listener);
   };
   const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
   let termination: Promise<void> | undefined;
   // Starts terminating the program and its descendants, at most once. Does nothing without a
   // `guard`.
-  const terminateTree = (): void =>
-    void (termination ??= guard && tree?.end(guard.graceMs))?.catch(crash);
+  const terminateTree = (): void => {
+    if (guard === undefined || tree === undefined) return;
+    termination ??= tree.end(guard.graceMs);
+    termination.catch(crash);
+  };
   // Listen before spawning, or a signal that arrives during startup would terminate only this
   // process.
   for (const signal of FORWARDED) process.on(signal, listener);
@@ -107,9 +109,9 @@ export async function runProgram(
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
         child = spawn(command, args, {
-          // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it.
-          // `tree.variable` marks all descendants, so that they can be found even after their
-          // parent has exited.
+          // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it. The
+          // marker variable is inherited by all descendants, so that they can be found even after
+          // their parent has exited.
           env: {
             ...process.env,
             KV_SHELL: undefined,
@@ -119,7 +121,9 @@ export async function runProgram(
           stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
         });
         // Once the child is running, an error only means that a signal could not be sent.
-        child.on('error', (error) => child?.pid === undefined && reject(error));
+        child.on('error', (error) => {
+          if (child?.pid === undefined) reject(error);
+        });
         child.once('exit', (code, signal) => resolve([code, signal]));
         // Ignore write errors, because the program need not read its input.
         child.stdin?.on('error', () => undefined).end(input);
@@ -147,6 +151,11 @@ function isInOurGroup(pid: number | undefined): boolean {
     (id) => table.find((row) => row.pid === id)?.group,
   );
   return ownGroup === programGroup;
+}
+
+function pidWhileRunning(child: ChildProcess | undefined): number | undefined {
+  if (child === undefined) return undefined;
+  return child.exitCode === null && child.signalCode === null ? child.pid : undefined;
 }
 
 function spawnError(command: string, { code, message }: NodeJS.ErrnoException): CommandError {

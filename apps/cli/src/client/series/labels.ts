@@ -55,8 +55,7 @@ export class Labels {
   constructor(layout: Layout, { series, ignoresLabels = false }: LabelOptions) {
     this.#layout = layout;
     this.#baseName = series;
-    // `layout.time`, `layout.value` and `layout.labels` hold column positions. `layout.first` is
-    // the header, or the first sample of a file without a header.
+    // The first row is the header, or the first sample of a file without a header.
     const used = new Set([...layout.time, layout.value, ...layout.labels]);
     const length = ignoresLabels ? 0 : Math.min(widthOf(layout.first), COMPARED_MAX);
     this.#unusedColumns = Array.from({ length }, (_, column) => column).filter(
@@ -92,7 +91,8 @@ export class Labels {
         `${quoted(name)} cannot name a series: use at most ${NAME_BYTES_MAX} bytes, and no /@samples`,
       );
     }
-    if (this.#labelLengthsBySeries.set(name, lengths).size <= SERIES_MAX) return name;
+    this.#labelLengthsBySeries.set(name, lengths);
+    if (this.#labelLengthsBySeries.size <= SERIES_MAX) return name;
     throw new UsageError(
       `--series-column gives more than ${SERIES_MAX} series: choose another column, or split the file`,
     );

@@ -63,10 +63,10 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
     previews.find(({ rows }) => rows.some(isSample)) ??
     previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasNumberOrDate(row))) ??
     previews.at(-1);
-  const table =
-    preview &&
-    findTable(preview.rows.filter((row) => !isBorder(row)).map(splitTimeAndValue), options);
-  if (preview === undefined || table === undefined) return undefined;
+  if (preview === undefined) return undefined;
+  const contentRows = preview.rows.filter((row) => !isBorder(row)).map(splitTimeAndValue);
+  const table = findTable(contentRows, options);
+  if (table === undefined) return undefined;
   const { first, hasHeader } = table;
   warnOfTitle(preview, first, options);
   if (first.cells.length < 2) {
@@ -97,9 +97,8 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   if (timeIndexes.includes(valueIndex))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
   checkTimeParts(table, timeIndexes, valueIndex, options);
-  // Warn if the value column was guessed from several remaining columns. `widthOf` counts a row's
-  // cells, without empty ones at the end.
-  if (userChoice === undefined && widthOf(first) > timeIndexes.length + takenColumns.length + 1) {
+  const remainingColumnCount = widthOf(first) - timeIndexes.length - takenColumns.length;
+  if (userChoice === undefined && remainingColumnCount > 1) {
     options.warn(
       `of ${formatCells(first)}, column ${valueIndex + 1} is read as the values: --value-column chooses another`,
     );

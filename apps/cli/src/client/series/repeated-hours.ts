@@ -76,13 +76,12 @@ class Hour {
 
   enter(step: number): void {
     this.#timesEntered += 1;
-    // The step into the hour constrains the file's order in the same way as the step out of it.
     this.leave(step);
   }
 
   /**
-   * Records the step out of the hour. That step shows the order of the file: a step forward rules
-   * out descending order, and a step back rules out ascending order.
+   * Records a step into or out of the hour. That step shows the order of the file: a step forward
+   * rules out descending order, and a step back rules out ascending order.
    */
   leave(step: number): void {
     this.#mayAscend &&= step >= 0;
@@ -90,8 +89,9 @@ class Hour {
   }
 
   advance(step: number, position: number): void {
-    const unequal = step < 0 ? this.#stepsBack : this.#stepsForward;
-    const steps = step === 0 ? this.#stepsEqual : unequal;
+    let steps = this.#stepsForward;
+    if (step < 0) steps = this.#stepsBack;
+    else if (step === 0) steps = this.#stepsEqual;
     steps.count += 1;
     steps.position = position;
   }

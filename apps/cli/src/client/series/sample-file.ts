@@ -142,14 +142,15 @@ class SampleFile {
     // A warning about the first value that looks like a marker for missing data, but was not
     // declared with `--missing`.
     let sentinelWarning: string | undefined;
-    let position = 0;
+    let rowNumber = 0;
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
         mergedRowDetector.inspectRow(row);
         if (!layout.isChosen(row)) continue;
-        const instants = this.#instantsOf(row, ++position);
+        rowNumber += 1;
+        const instants = this.#instantsOf(row, rowNumber);
         const series = this.#labels.seriesOf(row);
-        this.#repeatedHours.recordRow(series, instants, position);
+        this.#repeatedHours.recordRow(series, instants, rowNumber);
         const value = this.#valueTextOf(row);
         if (value === undefined) continue;
         decimalDetector.observeCell(value, row.line);
@@ -162,18 +163,18 @@ class SampleFile {
           if (time !== undefined) this.#duplicateTimes.record(identityOf({ series, time }));
       }
     }
-    if (position === 0 && where.length > 0)
+    if (rowNumber === 0 && where.length > 0)
       throw new UsageError('no row matches --where, which compares whole cells case-sensitively');
-    const warnings = isCsv ? [mergedRowDetector.warning, decimalDetector.warning] : [];
-    for (const warning of [
-      ...warnings,
+    const csvWarnings = isCsv ? [mergedRowDetector.warning, decimalDetector.warning] : [];
+    const warnings = [
+      ...csvWarnings,
       sentinelWarning,
       this.#labels.warning,
       this.#timeReader.doubt,
-    ])
-      if (warning !== undefined) warn(warning);
+    ];
+    for (const warning of warnings) if (warning !== undefined) warn(warning);
     if (this.#timeReader.hasTruncated) warn('times are truncated to whole milliseconds');
-    return { decimal: decimalDetector.result(), rowCount: position };
+    return { decimal: decimalDetector.result(), rowCount: rowNumber };
   }
 
   /**
@@ -192,9 +193,8 @@ class SampleFile {
         // Called only to throw if the value is not a number.
         this.#parseValue(row, decimalMark);
         count += 1;
-        const earlierLine = skipsDuplicateCheck
-          ? undefined
-          : this.#duplicateTimes.findEarlier(identityOf(row), row.line);
+        if (skipsDuplicateCheck) continue;
+        const earlierLine = this.#duplicateTimes.findEarlier(identityOf(row), row.line);
         if (earlierLine === undefined) continue;
         this.#reportDuplicate(row.line, earlierLine);
         skipsDuplicateCheck = true;
@@ -241,15 +241,15 @@ class SampleFile {
    * equals `-999`.
    */
   async *#readRowsWithValue(decimalMark: Decimal): AsyncGenerator<readonly SampleRow[], void> {
-    let position = 0;
+    let rowNumber = 0;
     for await (const rows of this.#table.read()) {
       yield [...rows].filter(this.#table.layout.isChosen).flatMap((row) => {
-        position += 1;
+        rowNumber += 1;
         const value = this.#valueTextOf(row);
         if (value === undefined || isMarkedNumber(value, decimalMark, this.#options.missing))
           return [];
         const series = this.#labels.seriesOf(row);
-        return { line: row.line, series, time: this.#timeOf(row, series, position), value };
+        return { line: row.line, series, time: this.#timeOf(row, series, rowNumber), value };
       });
     }
   }
@@ -258,10 +258,10 @@ class SampleFile {
    * Returns the row's instant. A local time that occurs twice is resolved by the order of the rows
    * or, failing that, by `--repeated-hour`. Throws if the time remains ambiguous.
    */
-  #timeOf(row: Row, series: string, position: number): number {
-    const instants = this.#instantsOf(row, position);
+  #timeOf(row: Row, series: string, rowNumber: number): number {
+    const instants = this.#instantsOf(row, rowNumber);
     if (instants[1] === undefined) return instants[0];
-    const time = this.#repeatedHours.instantOf(series, instants, position);
+    const time = this.#repeatedHours.instantOf(series, instants, rowNumber);
     if (time === undefined)
       return this.#timeReader.chooseInstant(
         instants,
@@ -274,14 +274,14 @@ class SampleFile {
 
   /**
    * Returns the instant of a row's time, or two instants if that local time occurs twice.
-   * `position` is the row's number among the selected rows, counted from 1.
+   * `rowNumber` is the row's number among the selected rows, counted from 1.
    */
-  #instantsOf(row: Row, position: number): Instants {
+  #instantsOf(row: Row, rowNumber: number): Instants {
     const text = this.#timeText(row);
     if (!this.#table.isCsv || MAY_BE_TIME.test(text))
       return this.#timeReader.readInstants(text, `line ${row.line}: the time`);
     const remedy =
-      position === 1
+      rowNumber === 1
         ? `if the samples begin below it, add --skip-lines ${row.line} and name columns by position`
         : 'if it is the last row, leave it out with --skip-footer 1';
     throw new Unreadable(
@@ -332,12 +332,15 @@ function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
  * keep their order.
  */
 function* partsOf(samples: readonly Sample[]): Generator<readonly Sample[], void> {
-  let [part, hours] = [[] as Sample[], new Set<number>()];
+  let part: Sample[] = [];
+  let hours = new Set<number>();
   for (const sample of samples.toSorted((a, b) => a.time - b.time)) {
     const hour = Math.floor(sample.time / HOUR_MS);
-    if (part.length === Limits.seriesSamplesMax || hours.add(hour).size > Limits.seriesHoursMax) {
+    hours.add(hour);
+    if (part.length === Limits.seriesSamplesMax || hours.size > Limits.seriesHoursMax) {
       yield part;
-      [part, hours] = [[], new Set([hour])];
+      part = [];
+      hours = new Set([hour]);
     }
     part.push(sample);
   }

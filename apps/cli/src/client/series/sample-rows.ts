@@ -106,7 +106,8 @@ async function firstRecords(source: Source): Promise<readonly JsonRecord[]> {
   let chars = 0;
   for await (const record of jsonRecords(source)) {
     chars += record.text.length;
-    if (records.push(record) === PREVIEW_RECORDS || chars > PREVIEW_CHARS) break;
+    records.push(record);
+    if (records.length === PREVIEW_RECORDS || chars > PREVIEW_CHARS) break;
   }
   return records;
 }

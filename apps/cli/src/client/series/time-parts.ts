@@ -23,7 +23,7 @@ const MIDNIGHT = /[\sT]0?0:00(?::00(?:\.0+)?)?Z?$/;
 const AM_PM = /^[AP]\.?M\.?$/i;
 /** Matches a date such as 20261227, or a spreadsheet's serial day number. */
 const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
-/** Matches the header of a column that has the time of day (a "clock" column). */
+/** Matches the header of a column that has the time of day. */
 const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
 const SECONDS_OR_ZONE_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 
@@ -36,16 +36,16 @@ export function timeParts(
   firstColumn: number,
   options: TimePartOptions,
 ): readonly number[] {
-  const clock = timeOfDayColumn(table, firstColumn, options);
-  const parts = clock === undefined ? [firstColumn] : [firstColumn, clock];
-  const times = cellsOf(table, clock ?? firstColumn).filter((cell) => cell.includes(':'));
+  const timeOfDayIndex = timeOfDayColumn(table, firstColumn, options);
+  const parts = timeOfDayIndex === undefined ? [firstColumn] : [firstColumn, timeOfDayIndex];
+  const times = cellsOf(table, timeOfDayIndex ?? firstColumn).filter((cell) => cell.includes(':'));
   if (times.length === 0 || !times.every((cell) => ENDS_IN_TWELVE_HOUR_TIME.test(cell)))
     return parts;
   // All times fit a 12-hour clock, so AM or PM may be in a separate column. Prefer the first such
   // column to the right of the time.
   const amPmColumns = columnsExcept(table, parts).filter((column) => hasCell(table, column, AM_PM));
   const amPmColumn =
-    amPmColumns.find((column) => column > (clock ?? firstColumn)) ?? amPmColumns[0];
+    amPmColumns.find((column) => column > (timeOfDayIndex ?? firstColumn)) ?? amPmColumns[0];
   return amPmColumn === undefined ? parts : [...parts, amPmColumn];
 }
 
@@ -62,16 +62,16 @@ export function checkTimeParts(
 ): void {
   const unused = columnsExcept(table, [...timeColumns, valueColumn]);
   const hasOnlyDays = timeColumns.every((column) => areDays(cellsOf(table, column)));
-  const isLocal = timeColumns.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
+  const lacksZone = timeColumns.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
   // If only dates are read, look for a column with the time of day. If times without a zone are
-  // read (`isLocal`), look for a column with seconds, milliseconds or the zone.
-  const missed = unused.find((column) => {
+  // read, look for a column with seconds, milliseconds or the zone.
+  const overlookedColumn = unused.find((column) => {
     const name = nameOf(table, column);
     if (hasOnlyDays)
       return CLOCK_NAME.test(name) || hasCell(table, column, STARTS_WITH_TIME_OF_DAY);
-    return isLocal && SECONDS_OR_ZONE_NAME.test(name);
+    return lacksZone && SECONDS_OR_ZONE_NAME.test(name);
   });
-  if (missed === undefined) {
+  if (overlookedColumn === undefined) {
     if (hasOnlyDays && unused.length > 0)
       options.warn(
         'dates are read as 00:00: if another column has the time of day, add --time-column DATE,TIME',
@@ -79,8 +79,8 @@ export function checkTimeParts(
     return;
   }
   const chosen = timeColumns.map((column) => column + 1).join(',');
-  const cause = `column ${missed + 1} looks like a part of the time`;
-  const remedy = `--time-column ${chosen},${missed + 1} reads it`;
+  const cause = `column ${overlookedColumn + 1} looks like a part of the time`;
+  const remedy = `--time-column ${chosen},${overlookedColumn + 1} reads it`;
   if (options.timeColumn === undefined) {
     throw new Unreadable(
       `line ${table.first.line}`,
@@ -101,13 +101,13 @@ function timeOfDayColumn(
   options: TimePartOptions,
 ): number | undefined {
   if (!cellsOf(table, dateColumn).some(isPlainDate)) return undefined;
-  const clocks = columnsExcept(table, [dateColumn]).filter((column) =>
+  const candidates = columnsExcept(table, [dateColumn]).filter((column) =>
     hasCell(table, column, STARTS_WITH_TIME_OF_DAY),
   );
-  const named = clocks.filter((column) => CLOCK_NAME.test(nameOf(table, column)));
+  const named = candidates.filter((column) => CLOCK_NAME.test(nameOf(table, column)));
   if (named.length === 1) return named[0];
   const next = dateColumn + 1;
-  if (!clocks.includes(next) || options.timeColumn !== undefined) return undefined;
+  if (!candidates.includes(next) || options.timeColumn !== undefined) return undefined;
   if (table.hasHeader)
     options.warn(
       `column ${next + 1} is read as the time of day: --time-column ${dateColumn + 1} leaves it out`,

@@ -175,18 +175,18 @@ export class TimeReader {
     if (minute === undefined && meridiem === undefined)
       throw new BadTime('write the time of day with a colon, as in 13:00');
     const day = this.#formatDay(date.groups ?? {});
-    // Parse the time as if it were UTC. The result is in milliseconds, but covers only whole
-    // seconds. The fraction and the offset or zone are applied below.
-    const wholePart = parseTime(
+    // Parse the time as if it were UTC. The fraction of a second and the offset or zone are applied
+    // below.
+    const startOfSecondMs = parseTime(
       `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
-    if (wholePart === undefined) {
+    if (startOfSecondMs === undefined) {
       const isDay = parseTime(`${day}T00:00:00Z`) !== undefined;
       throw new BadTime(
         isDay ? 'there is no such time of day' : `the calendar has no day ${day} (year-month-day)`,
       );
     }
-    const localAsUtcMs = wholePart + this.#shiftDecimal('0', fraction, DECIMAL_SHIFT_TO_MS.s);
+    const localAsUtcMs = startOfSecondMs + this.#shiftDecimal('0', fraction, DECIMAL_SHIFT_TO_MS.s);
     if (offset === '') return this.#resolveLocal(localAsUtcMs);
     if (OFFSET.test(offset)) return [localAsUtcMs - offsetMs(offset)];
     throw new BadTime(
@@ -223,7 +223,7 @@ export class TimeReader {
    * which `readInstants` rejects.
    */
   #resolveLocal(localAsUtcMs: number): Instants {
-    if (!(localAsUtcMs < Limits.seriesTimeEndMs)) return [NaN];
+    if (Number.isNaN(localAsUtcMs) || localAsUtcMs >= Limits.seriesTimeEndMs) return [NaN];
     const zone = this.#useOption('zone');
     if (zone === undefined)
       throw new BadTime('it has no zone, so add --time-zone, such as UTC or Europe/Berlin');

@@ -34,7 +34,6 @@ export function writeFolders(outputFolder: string, plan: SecurePlan, isNew: bool
   const secrets = join(outputFolder, 'secrets');
   if (!isNew) requireSecrets(secrets);
   const passwordHash = passwordHashOf(join(secrets, PASSWORD));
-  // `secret` reads a secret from its file, or generates and stores it if the file is missing.
   const shared = Object.entries(SHARED_SECRETS).map(
     ([name, encoding]) => [name, secret(join(secrets, name), encoding)] as const,
   );
