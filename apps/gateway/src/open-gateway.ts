@@ -140,23 +140,16 @@ export async function openGateway(
     backup: config.backupName,
     watcherCount: sharedState?.watcherCount,
   });
-  // Boolean options are the strings 'true' and 'false'. By default, auditing is on if it has
-  // destinations.
-  const isAudited =
-    (config.auditEnabled ?? String(config.auditDestinations !== undefined)) === 'true';
-  const audit = isAudited
-    ? await (
-        await import('./open-audit.ts')
-      ).openAudit(start, hostProcess.cluster, { client, access, health, metrics })
-    : undefined;
+  const auditModule = isAuditEnabled(config) ? await import('./open-audit.ts') : undefined;
+  const audit =
+    auditModule &&
+    (await auditModule.openAudit(start, hostProcess.cluster, { client, access, health, metrics }));
   const answerBudget = thread
     ? (await import('./threads/shared-answers.ts')).sharedAnswers(memory.answerBytes, thread)
     : new AnswerBudget(memory.answerBytes);
+  const sinksModule = config.sinkDestinations && (await import('@kvstore/features/sinks/worker'));
   const sinks =
-    config.sinkDestinations &&
-    (await (
-      await import('@kvstore/features/sinks/worker')
-    ).openSinks(start, hostProcess.cluster, { client, metrics }));
+    sinksModule && (await sinksModule.openSinks(start, hostProcess.cluster, { client, metrics }));
   const tls = await GatewayTls.open(config, { metrics, health, log, shutdown, audit, thread });
   const regionsModule =
     (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
@@ -251,9 +244,10 @@ export async function openGateway(
     shutdown.add('name monitor', async () => stopMonitor());
   };
   const allMetrics = sharedState?.shareMetrics(metrics) ?? metrics;
+  const threadsModule = start.threadLinks && (await import('./threads/gateway-threads.ts'));
   const threads =
-    start.threadLinks &&
-    new (await import('./threads/gateway-threads.ts')).GatewayThreads(start, {
+    threadsModule &&
+    new threadsModule.GatewayThreads(start, {
       cluster: hostProcess.cluster,
       leases: hostProcess.leases,
       client,
@@ -271,6 +265,12 @@ export async function openGateway(
     threads,
     claimGatewayName: claim,
   };
+}
+
+/** By default, auditing is on if it has destinations. */
+function isAuditEnabled({ auditEnabled, auditDestinations }: Config & FeatureConfig): boolean {
+  if (auditEnabled === undefined) return auditDestinations !== undefined;
+  return auditEnabled === 'true';
 }
 
 function etcdOptions(

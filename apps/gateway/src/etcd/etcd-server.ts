@@ -1,5 +1,5 @@
 /**
- * The etcd port: gRPC and JSON on one listener, told apart by ALPN or by the preface of HTTP/2.
+ * The etcd port: gRPC and JSON on one listener, distinguished by ALPN or by the preface of HTTP/2.
  * This folder is loaded only if `etcd_port` is set.
  */
 import { once } from 'node:events';
@@ -177,9 +177,9 @@ export class EtcdServer {
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.registerIfTrusted(socket);
       isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
-      // Refuse gRPC connections during startup, because this gateway cannot serve writes yet. A
-      // connected client would send some here anyway: it spreads its calls over all open
-      // connections, and does not retry failed writes.
+      // A starting gateway cannot serve writes yet. A gRPC client spreads its calls over all open
+      // connections, and does not retry failed writes, so some of its writes would fail here. gRPC
+      // connections are therefore refused during startup.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);
@@ -206,12 +206,8 @@ function detectProtocol(socket: Socket, serve: (socket: Socket, protocol: Protoc
     if (head.length < HTTP2_PREFACE_START.length) return;
     clearTimeout(timer);
     socket.off('data', onData).off('end', destroySocket).pause().unshift(head);
-    serve(
-      socket,
-      head.toString('latin1', 0, HTTP2_PREFACE_START.length) === HTTP2_PREFACE_START
-        ? 'h2'
-        : 'http/1.1',
-    );
+    const isHttp2 = head.toString('latin1', 0, HTTP2_PREFACE_START.length) === HTTP2_PREFACE_START;
+    serve(socket, isHttp2 ? 'h2' : 'http/1.1');
     socket.resume();
   };
   socket.on('data', onData).on('end', destroySocket).on('error', destroySocket);

@@ -37,7 +37,7 @@ interface QueuedRequest {
 export class OpenStream implements EtcdStream<object>, Inbox {
   readonly exchange: StreamExchange;
   onDrain: (() => void) | undefined;
-  readonly #parts: StreamParts;
+  readonly #options: StreamParts;
   readonly #ended = new AbortController();
   readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
@@ -46,9 +46,9 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   readonly #queue: QueuedRequest[] = [];
   #queuedBytes = 0;
 
-  constructor(exchange: StreamExchange, parts: StreamParts) {
+  constructor(exchange: StreamExchange, options: StreamParts) {
     this.exchange = exchange;
-    this.#parts = parts;
+    this.#options = options;
     exchange.onDrain = () => this.onDrain?.();
     exchange.onEnd = () => this.#ended.abort();
   }
@@ -81,13 +81,13 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   }
 
   send(response: object): boolean {
-    return !this.signal.aborted && this.exchange.send(this.#parts.response, response);
+    return !this.signal.aborted && this.exchange.send(this.#options.response, response);
   }
 
   /** Sends the only response, and ends the stream. */
   answer(response: object): void {
     if (this.signal.aborted) return;
-    this.exchange.answer(this.#parts.response, response);
+    this.exchange.answer(this.#options.response, response);
     this.#ended.abort();
   }
 
@@ -102,12 +102,12 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   }
 
   failureOf(error: unknown): Failure {
-    return this.#parts.failureOf(error, this.exchange.requestId);
+    return this.#options.failureOf(error, this.exchange.requestId);
   }
 
   message(decode: (layout: Layout) => Message, bytes: number): void {
     try {
-      this.#enqueue({ request: decode(this.#parts.request), bytes: bytes + OVERHEAD_BYTES });
+      this.#enqueue({ request: decode(this.#options.request), bytes: bytes + OVERHEAD_BYTES });
     } catch (error) {
       this.end(this.failureOf(error));
     }

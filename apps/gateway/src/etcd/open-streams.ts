@@ -70,7 +70,8 @@ export class OpenStreams {
       this.#endStreams(({ exchange }) =>
         exchange.requiresLeader ? EtcdErrors.noLeader : undefined,
       );
-    if (++this.#ticks % VERIFY_TICKS === 0) this.#verifyAgain().catch(crash);
+    this.#ticks++;
+    if (this.#ticks % VERIFY_TICKS === 0) this.#verifyAgain().catch(crash);
   }
 
   /**

@@ -70,11 +70,12 @@ export class AnswerText implements TextMeter {
    */
   waitForRoom(): Promise<void> {
     const bytes = this.#unreservedBytes;
-    return (this.#pendingReservation ??= this.#reserve(bytes).then(() => {
+    this.#pendingReservation ??= this.#reserve(bytes).then(() => {
       this.#unreservedBytes -= bytes;
       this.#pendingReservation = undefined;
       this.isFull = false;
-    }));
+    });
+    return this.#pendingReservation;
   }
 
   /** Returns a placeholder, or undefined if the value should be copied into the text. */
@@ -82,9 +83,9 @@ export class AnswerText implements TextMeter {
     if (bytes.length <= SHORT_BYTES_MAX) return undefined;
     this.#longValueBytes += bytes.length;
     if (this.#longValueBytes <= COPIED_BYTES_MAX) return undefined;
-    return new RawJson(
-      `${PLACEHOLDER_DELIMITER}${this.#deferred.push({ bytes, encoding }) - 1}${PLACEHOLDER_DELIMITER}`,
-    );
+    const index = this.#deferred.length;
+    this.#deferred.push({ bytes, encoding });
+    return new RawJson(`${PLACEHOLDER_DELIMITER}${index}${PLACEHOLDER_DELIMITER}`);
   }
 
   /**
@@ -92,7 +93,8 @@ export class AnswerText implements TextMeter {
    * `FailureException`.
    */
   runLongStep<Result>(bytes: number, work: () => Result): Promise<Result> {
-    return (this.#longSteps ??= new Semaphore(1)).run(async () => {
+    this.#longSteps ??= new Semaphore(1);
+    return this.#longSteps.run(async () => {
       if (this.isFull) await this.waitForRoom();
       await this.#reserve(bytes);
       try {
@@ -111,17 +113,15 @@ export class AnswerText implements TextMeter {
 
   *#expand(json: string): Generator<string> {
     let at = 0;
-    for (
-      let start = json.indexOf(PLACEHOLDER_DELIMITER);
-      start !== -1;
-      start = json.indexOf(PLACEHOLDER_DELIMITER, at)
-    ) {
-      yield* slicesOf(json.slice(at, start));
-      at = json.indexOf(PLACEHOLDER_DELIMITER, start + 1) + 1;
-      const { bytes, encoding } = this.#deferred[
-        Number(json.slice(start + 1, at - 1))
-      ] as DeferredValue;
+    for (;;) {
+      const opening = json.indexOf(PLACEHOLDER_DELIMITER, at);
+      if (opening === -1) break;
+      yield* slicesOf(json.slice(at, opening));
+      const closing = json.indexOf(PLACEHOLDER_DELIMITER, opening + 1);
+      const index = Number(json.slice(opening + 1, closing));
+      const { bytes, encoding } = this.#deferred[index] as DeferredValue;
       yield* stringParts(bytes, encoding);
+      at = closing + 1;
     }
     yield* slicesOf(json.slice(at));
   }

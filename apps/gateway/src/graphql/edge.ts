@@ -131,9 +131,9 @@ export class GraphqlEdge {
     // Use whichever of `GRAPHQL_TYPES` the client prefers. If the client names none, the response
     // is plain JSON, or an event stream if the client accepts only that.
     const requestedType = namedType(accept, GRAPHQL_TYPES);
-    const takesOnlyEvents =
+    const acceptsOnlyEvents =
       stream !== undefined && requestedType === undefined && !acceptsJson(accept);
-    const responseType = takesOnlyEvents ? EVENT_STREAM : (requestedType ?? 'application/json');
+    const responseType = acceptsOnlyEvents ? EVENT_STREAM : (requestedType ?? 'application/json');
     const memory = new AnswerMemory(this.#answerBudget, exchange);
     try {
       if (requestedType === undefined && stream === undefined) requireJson(accept);

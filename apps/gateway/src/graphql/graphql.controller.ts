@@ -68,7 +68,8 @@ export class GraphqlController implements OnModuleDestroy {
   }
 
   async onModuleDestroy(): Promise<void> {
-    await (await this.#edgePromise?.catch(() => undefined))?.close();
+    const edge = await this.#edgePromise?.catch(() => undefined);
+    await edge?.close();
   }
 
   async #answer(request: HttpRequest, reply: HttpReply): Promise<void> {

@@ -40,11 +40,13 @@ const STRINGIFIED = /^"[[{](?: |\\n)*(?:\\"|\{)/;
 
 export function inputWarnings({ plan: { root }, variables }: Prepared): readonly InputWarning[] {
   const warnings: InputWarning[] = [];
-  for (const { name, info } of root.kind === 'object' ? root.fields : []) {
+  if (root.kind !== 'object') return warnings;
+  for (const { name, info } of root.fields) {
     const argument = info.fieldNodes[0]?.arguments?.find((each) => each.name.value === 'input');
     const input = (argument && valueFromASTUntyped(argument.value, variables)) ?? {};
     for (const finding of checkInput(info.fieldName, input as Input)) {
-      if (warnings.push({ ...finding, path: [name] }) === WARNINGS_MAX) return warnings;
+      warnings.push({ ...finding, path: [name] });
+      if (warnings.length === WARNINGS_MAX) return warnings;
     }
   }
   return warnings;

@@ -88,8 +88,8 @@ export function readService(message: Buffer): string {
   let service = '';
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
     // `reader.matchOrSkip` skips the field if it has another wire type.
-    if (field === 1 && reader.matchOrSkip(WireType.bytes)) service = reader.text();
-    else if (field !== 1) reader.skip();
+    if (field !== 1) reader.skip();
+    else if (reader.matchOrSkip(WireType.bytes)) service = reader.text();
   }
   return service;
 }

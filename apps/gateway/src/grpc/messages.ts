@@ -116,10 +116,9 @@ export function readDelete(bytes: Buffer): DeleteMessage {
 }
 
 /**
- * Decodes the namespace and key (fields 1 and 2), and passes all other fields to `readOtherField`. Here and
- * below, `reader.matchOrSkip` skips a field that has the wrong wire type, and returns false. That
- * is why the last branch tests the field number: a plain `else` would also get the fields that were
- * already skipped.
+ * Decodes the namespace and key (fields 1 and 2), and passes all other fields to `readOtherField`.
+ * Here and below, `reader.matchOrSkip` skips a field that has the wrong wire type, and returns
+ * false.
  */
 function readKeyedMessage<M extends Mutable<KeyName>>(
   bytes: Buffer,
@@ -128,9 +127,16 @@ function readKeyedMessage<M extends Mutable<KeyName>>(
 ): M {
   const reader = new ProtoReader(bytes);
   for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
-    if (fieldNumber === 1 && reader.matchOrSkip(BYTES)) message.namespace = reader.text();
-    else if (fieldNumber === 2 && reader.matchOrSkip(BYTES)) message.key = reader.utf8();
-    else if (fieldNumber > 2) readOtherField(message, fieldNumber, reader);
+    switch (fieldNumber) {
+      case 1:
+        if (reader.matchOrSkip(BYTES)) message.namespace = reader.text();
+        break;
+      case 2:
+        if (reader.matchOrSkip(BYTES)) message.key = reader.utf8();
+        break;
+      default:
+        readOtherField(message, fieldNumber, reader);
+    }
   }
   return message;
 }
@@ -140,19 +146,38 @@ function readPutField(
   fieldNumber: number,
   reader: ProtoReader,
 ): void {
-  if (fieldNumber === 3 && reader.matchOrSkip(BYTES)) message.value = reader.bytes();
-  else if (fieldNumber === 4 && reader.matchOrSkip(BYTES)) message.content_type = reader.text();
-  else if (fieldNumber === 5 && reader.matchOrSkip(VARINT)) message.ttl_seconds = reader.int64();
-  else if (fieldNumber === 6 && reader.matchOrSkip(BYTES)) {
-    message.tags = readTag(reader.message(), message.tags);
-  } else if (fieldNumber === 7 && reader.matchOrSkip(BYTES)) {
-    message.conditions = readConditions(reader.message(), message.conditions);
-  } else if (fieldNumber === 8 && reader.matchOrSkip(BYTES))
-    message.idempotency_key = reader.text();
-  else if (fieldNumber === 9 && reader.matchOrSkip(BYTES)) message.content_encoding = reader.text();
-  else if (fieldNumber === 10 && reader.matchOrSkip(VARINT)) message.lease = reader.uint64();
-  else if (fieldNumber === 11 && reader.matchOrSkip(VARINT)) message.keep_ttl = reader.bool();
-  else if (fieldNumber > 11) reader.skip();
+  switch (fieldNumber) {
+    case 3:
+      if (reader.matchOrSkip(BYTES)) message.value = reader.bytes();
+      break;
+    case 4:
+      if (reader.matchOrSkip(BYTES)) message.content_type = reader.text();
+      break;
+    case 5:
+      if (reader.matchOrSkip(VARINT)) message.ttl_seconds = reader.int64();
+      break;
+    case 6:
+      if (reader.matchOrSkip(BYTES)) message.tags = readTag(reader.message(), message.tags);
+      break;
+    case 7:
+      if (reader.matchOrSkip(BYTES))
+        message.conditions = readConditions(reader.message(), message.conditions);
+      break;
+    case 8:
+      if (reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
+      break;
+    case 9:
+      if (reader.matchOrSkip(BYTES)) message.content_encoding = reader.text();
+      break;
+    case 10:
+      if (reader.matchOrSkip(VARINT)) message.lease = reader.uint64();
+      break;
+    case 11:
+      if (reader.matchOrSkip(VARINT)) message.keep_ttl = reader.bool();
+      break;
+    default:
+      reader.skip();
+  }
 }
 
 function readGetField(
@@ -160,10 +185,19 @@ function readGetField(
   fieldNumber: number,
   reader: ProtoReader,
 ): void {
-  if (fieldNumber === 3 && reader.matchOrSkip(VARINT)) message.consistency = reader.uint64();
-  else if (fieldNumber === 4 && reader.matchOrSkip(VARINT)) message.min_revision = reader.uint64();
-  else if (fieldNumber === 5 && reader.matchOrSkip(VARINT)) message.revision = reader.uint64();
-  else if (fieldNumber > 5) reader.skip();
+  switch (fieldNumber) {
+    case 3:
+      if (reader.matchOrSkip(VARINT)) message.consistency = reader.uint64();
+      break;
+    case 4:
+      if (reader.matchOrSkip(VARINT)) message.min_revision = reader.uint64();
+      break;
+    case 5:
+      if (reader.matchOrSkip(VARINT)) message.revision = reader.uint64();
+      break;
+    default:
+      reader.skip();
+  }
 }
 
 function readDeleteField(
@@ -171,21 +205,36 @@ function readDeleteField(
   fieldNumber: number,
   reader: ProtoReader,
 ): void {
-  if (fieldNumber === 3 && reader.matchOrSkip(VARINT)) message.strict = reader.bool();
-  else if (fieldNumber === 4 && reader.matchOrSkip(BYTES)) {
-    message.conditions = readConditions(reader.message(), message.conditions);
-  } else if (fieldNumber === 5 && reader.matchOrSkip(BYTES))
-    message.idempotency_key = reader.text();
-  else if (fieldNumber > 5) reader.skip();
+  switch (fieldNumber) {
+    case 3:
+      if (reader.matchOrSkip(VARINT)) message.strict = reader.bool();
+      break;
+    case 4:
+      if (reader.matchOrSkip(BYTES))
+        message.conditions = readConditions(reader.message(), message.conditions);
+      break;
+    case 5:
+      if (reader.matchOrSkip(BYTES)) message.idempotency_key = reader.text();
+      break;
+    default:
+      reader.skip();
+  }
 }
 
 function readTag(reader: ProtoReader, into: Map<string, string> = new Map()): Map<string, string> {
   let name = '';
   let value = '';
   for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
-    if (fieldNumber === 1 && reader.matchOrSkip(BYTES)) name = reader.text();
-    else if (fieldNumber === 2 && reader.matchOrSkip(BYTES)) value = reader.text();
-    else if (fieldNumber > 2) reader.skip();
+    switch (fieldNumber) {
+      case 1:
+        if (reader.matchOrSkip(BYTES)) name = reader.text();
+        break;
+      case 2:
+        if (reader.matchOrSkip(BYTES)) value = reader.text();
+        break;
+      default:
+        reader.skip();
+    }
   }
   into.set(name, value);
   if (into.size > TAGS_MAX) throw new DecodeError('too many tags');
@@ -200,11 +249,22 @@ function noConditions(): MutableConditions {
 function readConditions(reader: ProtoReader, earlier: Conditions | undefined): Conditions {
   const into = (earlier as MutableConditions | undefined) ?? noConditions();
   for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
-    if (fieldNumber === 1 && reader.matchOrSkip(VARINT)) into.exists = reader.bool();
-    else if (fieldNumber === 2 && reader.matchOrSkip(VARINT)) into.version = reader.uint64();
-    else if (fieldNumber === 3) readRevisions(reader, into.mod_revision_in);
-    else if (fieldNumber === 4) readRevisions(reader, into.mod_revision_not_in);
-    else if (fieldNumber > 4) reader.skip();
+    switch (fieldNumber) {
+      case 1:
+        if (reader.matchOrSkip(VARINT)) into.exists = reader.bool();
+        break;
+      case 2:
+        if (reader.matchOrSkip(VARINT)) into.version = reader.uint64();
+        break;
+      case 3:
+        readRevisions(reader, into.mod_revision_in);
+        break;
+      case 4:
+        readRevisions(reader, into.mod_revision_not_in);
+        break;
+      default:
+        reader.skip();
+    }
   }
   return into;
 }

@@ -52,11 +52,7 @@ function encodeResponse(
       })
       .finish();
   }
-  const file = FILES.find(
-    (each) =>
-      (field === RequestField.fileByName && each.name === name) ||
-      (field === RequestField.fileOfSymbol && each.symbols.includes(name)),
-  );
+  const file = requestedFile(field, name);
   if (file === undefined) {
     return writer
       .message(ResponseField.error, () =>
@@ -73,18 +69,23 @@ function encodeResponse(
     .finish();
 }
 
+function requestedFile(field: number, name: string): FileDescriptor | undefined {
+  if (field === RequestField.fileByName) return FILES.find((file) => file.name === name);
+  if (field === RequestField.fileOfSymbol) return FILES.find((file) => file.symbols.includes(name));
+  return undefined;
+}
+
 /** The request's fields form a protobuf `oneof`, so the last one wins. Throws `DecodeError`. */
 export function readReflectionRequest(request: Buffer): ReflectionRequest {
   const reader = new ProtoReader(request);
   let parsed: ReflectionRequest = { request, field: 0, name: '' };
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-    if (
+    const isSupported =
       field === RequestField.fileByName ||
       field === RequestField.fileOfSymbol ||
-      field === RequestField.services
-    ) {
-      if (reader.matchOrSkip(WireType.bytes)) parsed = { request, field, name: reader.text() };
-    } else reader.skip();
+      field === RequestField.services;
+    if (!isSupported) reader.skip();
+    else if (reader.matchOrSkip(WireType.bytes)) parsed = { request, field, name: reader.text() };
   }
   return parsed;
 }

@@ -26,9 +26,9 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
     const sender = { ...identityOfCall(call), requestId: output.requestId, socket: call.socket };
     const caller = await calls.authenticateWatcher(sender.credentials);
     if (call.isEnded) return;
-    // `caller` is not passed on, because `watches.watch` checks the credentials again, and reports
-    // and audits any authentication failure. The call above does the asynchronous work first, such
-    // as reading the access rules. Only an outage during that work is handled here.
+    // Authentication may need asynchronous work, such as reading the access rules, so it runs
+    // before the watch starts. Only an outage is handled here. `watches.watch` checks the
+    // credentials again, and reports and audits any other failure.
     if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
     const watching = watches.watch('grpc', sender, decodeMessage(requestSchema, message), output);
     call.onDrain = () => watching.resume();

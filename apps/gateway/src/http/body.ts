@@ -22,9 +22,10 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
   const contentLength = request.headers['content-length'];
   const isChunked = request.headers['transfer-encoding']?.toLowerCase() === 'chunked';
   const bytes = contentLength === undefined ? undefined : Number(contentLength);
-  // Besides small bodies, `readSmall` handles requests that have no length and are not chunked.
-  // They have either no body, or an unsupported Transfer-Encoding.
-  if (bytes === undefined ? !isChunked : bytes <= Limits.inlineBytesMax) return readSmall(request);
+  // A request with no length that is not chunked has either no body, or an unsupported
+  // Transfer-Encoding. `readSmall` handles both.
+  if (bytes === undefined && !isChunked) return readSmall(request);
+  if (bytes !== undefined && bytes <= Limits.inlineBytesMax) return readSmall(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
   // The time spent storing the parts does not count toward the client's time limit for sending the
   // request.
@@ -45,6 +46,7 @@ export function readSmall(
   if (contentLength === '0') return EMPTY;
   const { inlineBytesMax: max } = Limits;
   if (Number(contentLength) > max) return valueTooLarge(Number(contentLength), max);
+  // The reader starts reading as soon as it is constructed.
   return new Promise((resolve) => new BodyReader(request, resolve));
 }
 
@@ -52,11 +54,9 @@ async function* partsOf(request: IncomingMessage): AsyncGenerator<Uint8Array> {
   // Do not destroy the request, because the client must still get the answer.
   const parts = request.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer>;
   try {
-    for (
-      let next = await nextWithTimeout(parts);
-      next.done !== true;
-      next = await nextWithTimeout(parts)
-    ) {
+    for (;;) {
+      const next = await nextWithTimeout(parts);
+      if (next.done === true) break;
       yield next.value;
     }
   } finally {

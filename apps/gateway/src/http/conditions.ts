@@ -117,9 +117,9 @@ export function evaluateRead(
  * the tag to send instead.
  */
 export function explainCondition(fields: KeyFields, conditionFailure: Failure): Failure {
-  // A missing header is treated like `*`, since neither has a weak tag.
-  const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip') ?? '*';
-  const tag = tags === '*' ? undefined : tags.find((each) => !each.strong);
+  const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip');
+  if (tags === undefined || tags === '*') return conditionFailure;
+  const tag = tags.find((each) => !each.strong);
   if (tag === undefined) return conditionFailure;
   const strongTag = entityTag(tag.revision);
   const reason =

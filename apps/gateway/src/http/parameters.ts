@@ -50,7 +50,8 @@ export function revisionOf(query: Query, name: string): Revision | undefined {
 export function booleanOf(query: Query, name: string): boolean {
   const text = query.get(name);
   if (text === undefined || text === 'false') return false;
-  return text === 'true' || refuse(`${name} must be true or false`);
+  if (text === 'true') return true;
+  return refuse(`${name} must be true or false`);
 }
 
 /** `tag=name=value`, repeatable; the value may hold further `=` signs. */

@@ -104,12 +104,12 @@ interface Measured {
 }
 
 /**
- * Encodes the remaining pieces to find the total length, and keeps them if they fit in memory. The
- * last argument holds the pieces already encoded.
+ * Encodes the remaining pieces to find the total length, and keeps them if they fit in memory.
+ * `keptPieces` starts with the pieces already encoded.
  */
 async function measure(
   { socket }: KeyExchange,
-  rest: Iterable<Buffer>,
+  remainingPieces: Iterable<Buffer>,
   memory: AnswerMemory,
   keptPieces: Buffer[],
 ): Promise<Measured> {
@@ -117,7 +117,7 @@ async function measure(
   const bytesBefore = memory.bytes;
   let bytes = keptPieces.reduce((sum, piece) => sum + piece.length, 0);
   let isKeeping = true;
-  for (const piece of rest) {
+  for (const piece of remainingPieces) {
     bytes += piece.length;
     if (isKeeping && bytes <= keptBytesMax && memory.tryReserve(piece.length)) {
       keptPieces.push(piece);

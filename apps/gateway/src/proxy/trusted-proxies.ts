@@ -73,7 +73,8 @@ export class TrustedProxies implements Proxy {
   #clientAddress(forwardedFor: string): string | undefined {
     let client: string | undefined;
     for (const hop of forwardedFor.split(',').slice(-HOPS_MAX).reverse()) {
-      const [, withPort, inBrackets, address = withPort ?? inBrackets] = HOP.exec(hop.trim()) ?? [];
+      const [, withPort, inBrackets, bare] = HOP.exec(hop.trim()) ?? [];
+      const address = bare ?? withPort ?? inBrackets;
       if (address === undefined || isIP(address) === 0) break;
       client = address;
       if (!this.#isTrusted(address)) break;

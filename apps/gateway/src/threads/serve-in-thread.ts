@@ -32,10 +32,10 @@ import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN_THREAD_INDEX = 0;
 /**
- * The lower limit for a thread's `busyReadsMin`. A gateway with that many recent reads counts as
- * busy, and its ReadIndex requests wait to be batched with others (ADR 33). Each thread gets
- * `BUSY_READS_MIN` divided by the number of threads. Without this limit, the result could be so low
- * that a single client makes a thread count as busy.
+ * A gateway with `busyReadsMin` recent reads counts as busy, and its ReadIndex requests wait to be
+ * batched with others (ADR 33). For a thread, that threshold is `BUSY_READS_MIN` divided by the
+ * number of threads. With many threads, a single client could then make a thread busy, so the
+ * threshold never falls below this value.
  */
 const THREAD_BUSY_READS_MIN = 4;
 

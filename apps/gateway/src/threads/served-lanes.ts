@@ -26,7 +26,7 @@ export class ServedLanes {
    * Merges the threads' ReadIndex requests. Undefined in a standalone node, where they need no
    * network round trip.
    */
-  readonly #rounds: SharedRounds | undefined;
+  readonly #readIndexMerger: SharedRounds | undefined;
   readonly #servers: PortServer[] = [];
 
   /**
@@ -39,14 +39,19 @@ export class ServedLanes {
     const { lanes, diskTag } = options;
     board.diskTag = diskTag?.();
     const frames = gatewayFrames(options);
-    this.#rounds = options.isAlone ? undefined : new SharedRounds(lanes.data, frames, options);
+    this.#readIndexMerger = options.isAlone
+      ? undefined
+      : new SharedRounds(lanes.data, frames, options);
     this.#data = new ThreadLane(lanes.data, recipientsBySession(options, frames, board));
-    // `ThreadLane` calls this function for each control message, to choose its recipients. The
-    // answer is always all threads. The function also uses the occasion to refresh two facts for
-    // the threads: the bus status, and the cluster to which this node's disk belongs (`diskTag`).
-    this.#control = new ThreadLane(lanes.control, () => {
+    // The threads cannot read the bus status, or the cluster to which this node's disk belongs
+    // (`diskTag`). So the main thread publishes both again before it forwards a control message.
+    const refreshSharedState = (): void => {
       board.diskTag = diskTag?.();
       for (const server of this.#servers) server.publishStatus();
+    };
+    // The callback runs for each control message, and returns its recipients.
+    this.#control = new ThreadLane(lanes.control, () => {
+      refreshSharedState();
       onControlMessage();
       return EVERY_THREAD;
     });
@@ -60,7 +65,7 @@ export class ServedLanes {
       return threadEnd;
     };
     return {
-      data: servePort(this.#data.busOf(index, this.#rounds?.requesterFor(index))),
+      data: servePort(this.#data.busOf(index, this.#readIndexMerger?.requesterFor(index))),
       control: servePort(this.#control.busOf(index)),
     };
   }

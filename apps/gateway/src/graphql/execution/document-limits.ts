@@ -113,7 +113,8 @@ function checkNesting(source: Source): void {
       case TokenKind.BRACE_L:
       case TokenKind.BRACKET_L:
       case TokenKind.PAREN_L:
-        deepest = Math.max(deepest, ++openBrackets);
+        openBrackets++;
+        deepest = Math.max(deepest, openBrackets);
         break;
       case TokenKind.BRACE_R:
       case TokenKind.BRACKET_R:
@@ -243,12 +244,8 @@ function maxEntriesOf({ name, arguments: given = [] }: FieldNode, variables: Var
   const pageSize = argument('first');
   const keys = argument('keys');
   // A batch or a transaction may return one entry for each write in its input lists.
-  const {
-    entries,
-    operations,
-    success,
-    failure: onFailure,
-  } = (argument('input') ?? {}) as Variables;
+  const input = (argument('input') ?? {}) as Variables;
+  const { entries, operations, success, failure: onFailure } = input;
   const writes = [entries, operations, success, onFailure].filter((each) => Array.isArray(each));
   if (writes.length > 0) return Math.max(1, ...writes.map(({ length }) => length));
   if (Array.isArray(keys)) return Math.max(1, keys.length);

@@ -86,7 +86,7 @@ export function execute(
   return new Execution(variables, context, meter).run(plan, rootValue);
 }
 
-/** Throws `GraphQLError`. */
+/** Returns the coerced arguments of a field. Throws `GraphQLError`. */
 export function argumentsOf({ definition, info }: PlannedField, variables: Variables): Variables {
   if (definition.args.length === 0) return NO_ARGUMENTS;
   return getArgumentValues(definition, info.fieldNodes[0] as FieldNode, variables);
@@ -126,10 +126,7 @@ class Execution {
     }
   }
 
-  /**
-   * Runs the fields of a mutation one after another. A field's `label` is the JSON before its
-   * value: `"name":`, preceded by a comma unless it is the first field.
-   */
+  /** Runs the fields of a mutation one after another. */
   async #executeSerially(fields: readonly PlannedField[], rootValue: unknown): Promise<string> {
     let json = '{';
     for (const field of fields)
@@ -236,7 +233,8 @@ class Execution {
   #tryEncodeList(list: EncodableList, itemShape: Shape): string | undefined {
     if (itemShape.kind !== 'object') return undefined;
     const fieldCount = list.length * itemShape.fields.length;
-    const json = fieldCount <= this.#fieldsLeftInTurn ? list.encode(itemShape.fields) : undefined;
+    if (fieldCount > this.#fieldsLeftInTurn) return undefined;
+    const json = list.encode(itemShape.fields);
     if (json === undefined) return undefined;
     this.#fieldsLeftInTurn -= fieldCount;
     this.#meter?.countCharacters(json.length);
@@ -258,7 +256,7 @@ class Execution {
     const parts: Json[] = [];
     let key = firstIndex;
     try {
-      for (; key < items.length && this.#fieldsLeftInTurn > 0 && !this.#meter?.isFull; key++) {
+      for (; key < items.length && !this.#mustPause(); key++) {
         parts.push(
           this.#completeOrNull(items[key], field, shape, { parent, key, isNulled: false }),
         );
@@ -273,15 +271,20 @@ class Execution {
     return withCommas(parts);
   }
 
+  #mustPause(): boolean {
+    return this.#fieldsLeftInTurn <= 0 || this.#meter?.isFull === true;
+  }
+
   /**
    * Yields to the event loop, and then renews the budget of fields. All lists that are waiting
    * share one pause.
    */
   #nextTurn(): Promise<void> {
-    return (this.#sharedPause ??= othersHadTheirTurn().then(() => {
+    this.#sharedPause ??= othersHadTheirTurn().then(() => {
       this.#sharedPause = undefined;
       this.#fieldsLeftInTurn = FIELDS_PER_TURN;
-    }));
+    });
+    return this.#sharedPause;
   }
 
   /**

@@ -60,7 +60,8 @@ function usesByScope(schema: GraphQLSchema, syntax: DocumentNode): ReadonlyMap<s
     },
     Variable({ name }) {
       const uses = scopes.get(scope) ?? new Map<string, number>();
-      scopes.set(scope, uses.set(name.value, (uses.get(name.value) ?? 0) + 1));
+      uses.set(name.value, (uses.get(name.value) ?? 0) + 1);
+      scopes.set(scope, uses);
     },
   });
   visit(syntax, visitor);

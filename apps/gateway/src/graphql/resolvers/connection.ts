@@ -59,7 +59,10 @@ export function connectionOf(
       hasNextPage: Boolean(next),
       hasPreviousPage: request.cursor !== '',
       startCursor: () => cursorOf(entries()[0]),
-      endCursor: () => (next && !endsAtLastEntry ? next : (cursorOf(entries().at(-1)) ?? next)),
+      endCursor: () => {
+        if (next && !endsAtLastEntry) return next;
+        return cursorOf(entries().at(-1)) ?? next;
+      },
     },
   };
 }

@@ -139,10 +139,11 @@ export function opened(value: unknown): unknown {
 function toPlainValue(value: unknown, type: GraphQLType | undefined, levels: number): unknown {
   if (typeof value !== 'object' || value === null || levels === 0) return value;
   const named = getNamedType(type);
-  const isJson = named?.name === JsonScalar.name;
-  if (named === undefined || (isJson && !isListType(getNullableType(type)))) return value;
-  // The type is a list of `JSON`: parse the list, but leave its items unchanged.
-  if (isJson) return opened(value);
+  if (named === undefined) return value;
+  if (named.name === JsonScalar.name) {
+    // For a list of `JSON`, parse the list, but leave its items unchanged.
+    return isListType(getNullableType(type)) ? opened(value) : value;
+  }
   if (value instanceof JsonSource) return toPlainValue(opened(value), type, levels);
   if (isExactNumber(value)) return Number(value.rawJSON);
   if (Array.isArray(value)) return value.map((item) => toPlainValue(item, named, levels - 1));

@@ -20,18 +20,18 @@ type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
 
 /**
  * Converts the GraphQL arguments of a paged field to those of the API request. A cursor normally
- * pins the revision of the first page. With `present`, `presentCursor` is called to remove that
+ * pins the revision of the first page. With `present`, `unpinCursor` is called to remove that
  * revision from the cursor.
  */
 export function pageArguments(
   args: Arguments,
-  presentCursor: (requestArgs: Arguments) => string,
+  unpinCursor: (requestArgs: Arguments) => string,
 ): Arguments {
   const { after, present, revision } = args;
   if (present && revision)
     refuse('The arguments present and revision contradict each other: pass only one.');
   const requestArgs = { ...args, limit: limitOf(args), cursor: after };
-  return present && after ? { ...requestArgs, cursor: presentCursor(requestArgs) } : requestArgs;
+  return present && after ? { ...requestArgs, cursor: unpinCursor(requestArgs) } : requestArgs;
 }
 
 /**

@@ -51,8 +51,6 @@ export class QueryResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    // `pageFields` are the fields that the query selects on the page itself, and `ofEntries` those
-    // that it selects on the entries.
     const { own: pageFields, ofEntries } = askedFields(info);
     // A cursor normally reads at the revision of the listing's first page. With the argument
     // `present: true`, `pageArguments` calls `unpinListCursor`, so that the cursor reads the latest

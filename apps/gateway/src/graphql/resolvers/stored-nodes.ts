@@ -76,25 +76,23 @@ export class StoredNodes extends EncodableList {
     // A part is the result of one range query. Its `items` are the encoded entries, as bytes.
     const storedBytes = parts.reduce((sum, { items }) => sum + items.length, 0);
     if (this.length === 0 || this.#counter.valueBytes + storedBytes > BYTES_MAX) return undefined;
-    // A `label` is the JSON before a field's value: `"name":`, with a leading comma unless the
-    // field is the first.
     const columns = [];
     for (const { label, info } of fields) {
-      const write = WRITERS.get(info.fieldName);
-      if (write === undefined) return undefined;
-      columns.push({ label: literal(label), write });
+      const writeField = WRITERS.get(info.fieldName);
+      if (writeField === undefined) return undefined;
+      columns.push({ label: literal(label), write: writeField });
     }
     let valueBytes = 0;
     json.clear();
     for (const part of parts) {
       for (const item = new RangeItems(part.items); item.nextEntry();) {
         json.literal(json.length === 0 ? FIRST_OBJECT : NEXT_OBJECT);
-        for (const { label, write } of columns) {
+        for (const { label, write: writeField } of columns) {
           // The JSON can be much larger than the stored records, because of escapes, and because
           // GraphQL aliases can select a field many times.
           if (json.length > 2 * BYTES_MAX) return undefined;
           json.literal(label);
-          valueBytes += write(item, namespace) ?? 0;
+          valueBytes += writeField(item, namespace) ?? 0;
         }
         json.literal(END);
       }
@@ -107,12 +105,15 @@ export class StoredNodes extends EncodableList {
 function writeKey(item: RangeItems): undefined {
   // The key lies in `item.bytes`, between `from` and `to`. `utf8` writes nothing and returns false
   // if the bytes are not valid UTF-8.
-  if (!json.utf8(item.bytes, item.from, item.to)) json.text(decodeKey(item.key));
+  const wasWritten = json.utf8(item.bytes, item.from, item.to);
+  if (!wasWritten) json.text(decodeKey(item.key));
 }
 
 function writeValueAsText(item: RangeItems): number | undefined {
   const value = inlineValue(item);
-  return value !== undefined && json.utf8(value, 0, value.length) ? value.length : writeNull();
+  if (value === undefined) return writeNull();
+  const wasWritten = json.utf8(value, 0, value.length);
+  return wasWritten ? value.length : writeNull();
 }
 
 function writeValueAsBase64(item: RangeItems): number | undefined {

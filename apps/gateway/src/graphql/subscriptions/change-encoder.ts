@@ -30,7 +30,7 @@ type Shared = MaybePromise<Buffer | undefined>;
 
 export class ChangeEncoder {
   readonly #calls: Calls;
-  readonly #shared = new WeakMap<WatchedRevision, Map<string, Shared>>();
+  readonly #resultsByChange = new WeakMap<WatchedRevision, Map<string, Shared>>();
 
   constructor(calls: Calls) {
     this.#calls = calls;
@@ -40,7 +40,7 @@ export class ChangeEncoder {
   encode(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
     return andThen(
       this.#sharedResult(change, selection),
-      (shared) => shared ?? this.#ownResult(change, selection),
+      (shared) => shared ?? this.#unsharedResult(change, selection),
     );
   }
 
@@ -60,18 +60,18 @@ export class ChangeEncoder {
    * Executes the selection again for one subscriber, because the shared attempt had errors
    * (invariant 2).
    */
-  #ownResult(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
+  #unsharedResult(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
     return andThen(executeChange(change, selection), ({ data, errors }) => {
-      const answered = responseErrors(errors, this.#calls, selection.requestId);
-      return Buffer.from(resultJson(answered, data));
+      const formattedErrors = responseErrors(errors, this.#calls, selection.requestId);
+      return Buffer.from(resultJson(formattedErrors, data));
     });
   }
 
   #resultsOf(watched: WatchedRevision): Map<string, Shared> {
-    let results = this.#shared.get(watched);
+    let results = this.#resultsByChange.get(watched);
     if (results === undefined) {
       results = new Map();
-      this.#shared.set(watched, results);
+      this.#resultsByChange.set(watched, results);
     }
     return results;
   }

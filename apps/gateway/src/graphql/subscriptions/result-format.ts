@@ -18,9 +18,9 @@ const ERROR_BYTES = 2_000;
 const TAG_BYTES_MIN = 23;
 const BASE64_GROWTH = 4 / 3;
 /**
- * A result with more than this many copies of a value is not shared between subscribers. Such a
- * result could exceed the limit on the size of its values (`ValueRoom`), which causes an error.
- * Errors cannot be shared, because they are specific to one subscriber.
+ * A result with many copies of a value could exceed the limit on the size of its values
+ * (`ValueRoom`). The resulting error is specific to one subscriber. So subscribers share a result
+ * only if it has at most this many copies.
  */
 const SHARED_COPIES_MAX = 2;
 /** The fields whose size `nameJson` bounds. */
@@ -46,7 +46,7 @@ export function resultFormat(
   variables: Variables,
   fingerprint: string,
 ): MessageFormat {
-  const event = new Copies();
+  const eventCopies = new Copies();
   const previous = new Copies();
   // Adds the fields that `shape` selects to `copies`, recursively. Everything under the field
   // `previous` is counted separately, in `previous`.
@@ -65,19 +65,19 @@ export function resultFormat(
   };
   // The root's own fields, such as `revision` and `events`, occur once per result. Count only what
   // is selected inside them.
-  for (const field of fieldsOf(root.shape)) countCopies(field.shape, event);
-  // `bytesOf` receives totals in which a previous version counts as one more event. So one count
-  // must cover both events and previous versions: use the larger.
-  const largerCount = (name: keyof Copies): number => Math.max(event[name], previous[name]);
+  for (const field of fieldsOf(root.shape)) countCopies(field.shape, eventCopies);
+  // A subscription may select different fields of an event and of the key's previous version. But
+  // `bytesOf` below receives only combined sizes, in which a previous version counts as one more
+  // event. Multiplying them by the larger of the two counts gives an upper bound.
+  const largerCount = (name: keyof Copies): number => Math.max(eventCopies[name], previous[name]);
   const eventBytes = largerCount('fixedBytes') + largerCount('errors') * ERROR_BYTES;
-  const [names, values, attributes] = [
-    largerCount('names'),
-    largerCount('values'),
-    largerCount('attributes'),
-  ];
+  const names = largerCount('names');
+  const values = largerCount('values');
+  const attributes = largerCount('attributes');
+  const isShareable = largerCount('errors') === 0 && values <= SHARED_COPIES_MAX;
   return {
     // Watches with the same format name share their results. Undefined disables sharing.
-    name: largerCount('errors') === 0 && values <= SHARED_COPIES_MAX ? fingerprint : undefined,
+    name: isShareable ? fingerprint : undefined,
     // `rawBytes` is included, because previous values are held even if no field selects them.
     bytesOf: ({ events, rawBytes, nameJson, valueJson, attributeJson }) =>
       Math.ceil(

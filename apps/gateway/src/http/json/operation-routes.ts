@@ -23,13 +23,16 @@ export function operationRoutes(calls: Calls): Type {
     if (name === 'SetTtl') continue;
     for (const [i, route] of operationOf(name).routes.entries()) {
       const serve = endpointOf(calls, name, route);
-      const value = (request: HttpRequest, reply: HttpReply) => serve(new HttpCall(request, reply));
-      const [{ prototype }, methodName] = [Routes, `${name}${i}`];
+      const handler = (request: HttpRequest, reply: HttpReply) =>
+        serve(new HttpCall(request, reply));
+      const { prototype } = Routes;
+      const methodName = `${name}${i}`;
       // Add the handler as a controller method, and apply Nest's decorators to it by hand. The
       // result equals `@Get(path) method(@Req() request, @Res() reply)`, or the same for another
       // HTTP method.
-      Object.defineProperty(prototype, methodName, { value });
-      METHODS[route.method](routerPath(route.path))(prototype, methodName, { value });
+      Object.defineProperty(prototype, methodName, { value: handler });
+      const routeDecorator = METHODS[route.method](routerPath(route.path));
+      routeDecorator(prototype, methodName, { value: handler });
       Req()(prototype, methodName, 0);
       Res()(prototype, methodName, 1);
     }

@@ -98,14 +98,17 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   if (typeof type === 'object' && type.is === 'enum') {
     return enumValue(type, text) ?? refuse(name, enumChoices(type));
   }
-  if (type === 'bool')
-    return text === 'true' || (text === 'false' ? false : refuse(name, 'true or false'));
+  if (type === 'bool') {
+    if (text !== 'true' && text !== 'false') refuse(name, 'true or false');
+    return text === 'true';
+  }
   // The names differ only for a duration, whose parameter omits the suffix `_seconds`.
   if (name !== field.name) return parseSeconds(text, name);
   // The field is a number. The cast only satisfies the compiler: the range is that of the actual
   // type.
   const { max, shown } = numberRange(type as 'uint64');
-  const value = (type === 'double' ? DECIMAL : INTEGER).test(text) ? Number(text) : NaN;
+  const pattern = type === 'double' ? DECIMAL : INTEGER;
+  const value = pattern.test(text) ? Number(text) : NaN;
   return Math.abs(value) <= max ? value : refuse(name, shown);
 }
 

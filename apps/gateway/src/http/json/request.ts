@@ -179,8 +179,9 @@ function toConditionsMessage(conditions: readonly Condition[]): Conditions | und
   )?.revisions;
   const mustBeAbsent = conditions.some((each) => each.kind === 'absent');
   const mustExist = conditions.some((each) => each.kind === 'exists');
+  const constrainsExistence = mustExist || mustBeAbsent;
   return {
-    exists: mustExist || (mustBeAbsent ? false : undefined),
+    exists: constrainsExistence ? mustExist : undefined,
     // A request may demand both that the key exists and that it is absent, and must then fail. The
     // field `exists` can hold only one of the two demands, so absence is expressed as version 0.
     version: mustExist && mustBeAbsent ? 0 : version,

@@ -122,7 +122,8 @@ function decodeTarget(
   const target = orThrow(parseKeyTarget(exchange.target));
   // A GET or DELETE with an empty key probably meant `/api/v1/keys`, without the trailing slash.
   // Say so before parsing the query, which would fail with a less helpful error.
-  if (target.key.length === 0 && parameters !== PUT_PARAMETERS) refuse(EMPTY_KEY_MESSAGE);
+  const isPut = parameters === PUT_PARAMETERS;
+  if (target.key.length === 0 && !isPut) refuse(EMPTY_KEY_MESSAGE);
   const query = orThrow(parseQuery(target.query, parameters));
   exchange.timeoutMs = timeoutOf(query);
   return { key: target.key, query };
@@ -228,7 +229,8 @@ function encodeGet(
   if (isCompressed && needsDecompression(exchange.field('accept-encoding'), entry))
     return answerDecompressed(exchange, found, context);
   if (isChunked(entry)) return answerChunked(exchange, found, context);
-  return (isCompressed ? answerCodedValue : answerValue)(exchange, found, context.memory);
+  if (isCompressed) return answerCodedValue(exchange, found, context.memory);
+  return answerValue(exchange, found, context.memory);
 }
 
 async function answerDecompressed(

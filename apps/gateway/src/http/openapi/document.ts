@@ -61,7 +61,9 @@ export function openApiDocument(version: string): Schema {
     for (const [i, route] of routesOf(name).entries()) {
       const id = i === 0 ? name : `${name}${i + 1}`;
       // OpenAPI has no wildcard parameters, so `{key=**}` (the rest of the path) becomes `{key}`.
-      const pathItem = (paths[route.path.replace('=**}', '}')] ??= {});
+      const path = route.path.replace('=**}', '}');
+      const pathItem = paths[path] ?? {};
+      paths[path] = pathItem;
       for (const [method, operation] of openApiOperationsOf(name, route, schemas)) {
         pathItem[method] = { operationId: method === 'head' ? 'Head' : id, ...operation };
       }
@@ -151,12 +153,15 @@ function openApiOperationsOf(
     responses: { ...responses, ...errors },
   });
   if (name === 'Put' || name === 'Get' || name === 'Delete') {
-    const { [name]: operation, Head: head } = valueOperations(schemas, example);
-    const mainEntry: MethodAndOperation = [method, describeValueOperation(operation)];
+    const operations = valueOperations(schemas, example);
+    const mainEntry: MethodAndOperation = [method, describeValueOperation(operations[name])];
     if (name !== 'Get') return [mainEntry];
     return [
       mainEntry,
-      ['head', { ...describeValueOperation(head), summary: 'Reads only the metadata of a key' }],
+      [
+        'head',
+        { ...describeValueOperation(operations.Head), summary: 'Reads only the metadata of a key' },
+      ],
     ];
   }
   // Every other operation is derived from its request and reply messages.

@@ -67,19 +67,24 @@ export class WatchController {
     }
     const refusal = await openedOrRefused.promise;
     if (refusal === undefined) return;
-    // A browser's EventSource stops reconnecting after an HTTP error. To keep it retrying, an
-    // outage is reported as an event of the stream instead. This is done only for a client that is
-    // resuming, or has asked for a snapshot (`current`). Other clients need the HTTP status, for
-    // example to try another gateway.
     const isResuming = 'last-event-id' in request.raw.headers;
-    // A resuming client should also retry after RATE_LIMITED, because its previous watch may still
-    // count toward the user's limit.
-    const shouldReconnect = isOutage(refusal)
-      ? isResuming || watchRequest.current
-      : isResuming && refusal.code === 'RATE_LIMITED';
-    if (!shouldReconnect) throw new FailureException(refusal);
+    if (!shouldReconnect(refusal, isResuming, watchRequest.current))
+      throw new FailureException(refusal);
     output.askToReconnect(refusal);
   }
+}
+
+/**
+ * Whether to report a refusal as an event of the stream, instead of as an HTTP error.
+ *
+ * A browser's EventSource stops reconnecting after an HTTP error, but keeps retrying after an
+ * event. So during an outage, a client that is resuming or has asked for a snapshot gets an event.
+ * Other clients need the HTTP status, for example to try another gateway.
+ */
+function shouldReconnect(refusal: Failure, isResuming: boolean, wantsSnapshot: boolean): boolean {
+  if (isOutage(refusal)) return isResuming || wantsSnapshot;
+  // The previous watch of a resuming client may still count toward the user's limit.
+  return isResuming && refusal.code === 'RATE_LIMITED';
 }
 
 /**

@@ -39,11 +39,11 @@ const IDLE_TICKS_MAX = 15;
 
 export class OpenSocket implements WatchConnection {
   readonly requestId: string;
-  /** The TCP or TLS connection underneath `#socket`, the WebSocket. */
+  /** The TCP or TLS connection underneath the WebSocket. */
   readonly connection: Duplex;
   /** The credentials and the forwarded address of the upgrade request. */
   readonly #identity: SenderIdentity;
-  readonly #socket: WebSocket;
+  readonly #webSocket: WebSocket;
   readonly #onError: (error: unknown) => void;
   #handler: SocketHandler | undefined;
   #silentTicks = 0;
@@ -57,7 +57,7 @@ export class OpenSocket implements WatchConnection {
     onError: (error: unknown) => void,
   ) {
     this.#onError = onError;
-    this.#socket = socket;
+    this.#webSocket = socket;
     this.#identity = identity;
     this.connection = connection;
     this.requestId = requestId;
@@ -85,16 +85,16 @@ export class OpenSocket implements WatchConnection {
   }
 
   get isOpen(): boolean {
-    return this.#socket.readyState === OPEN;
+    return this.#webSocket.readyState === OPEN;
   }
 
   get protocol(): string {
-    return this.#socket.protocol;
+    return this.#webSocket.protocol;
   }
 
   /** `SocketHandler.onDrained` is called when this becomes false. */
   get isFull(): boolean {
-    return this.#socket.bufferedAmount > UNREAD_BYTES_MAX;
+    return this.#webSocket.bufferedAmount > UNREAD_BYTES_MAX;
   }
 
   /** True for a TLS socket, which copies each message to encrypt it. */
@@ -103,18 +103,18 @@ export class OpenSocket implements WatchConnection {
   }
 
   get unsentBytes(): number {
-    return this.connection.destroyed ? 0 : this.#socket.bufferedAmount;
+    return this.connection.destroyed ? 0 : this.#webSocket.bufferedAmount;
   }
 
   send(message: string): void {
-    if (this.isOpen) this.#socket.send(message);
+    if (this.isOpen) this.#webSocket.send(message);
   }
 
   /** Sends UTF-8 as text messages, in one system call. */
   sendAll(messages: readonly Buffer[]): void {
     if (!this.isOpen) return;
     this.connection.cork();
-    for (const message of messages) this.#socket.send(message, { binary: false });
+    for (const message of messages) this.#webSocket.send(message, { binary: false });
     this.connection.uncork();
   }
 
@@ -122,17 +122,17 @@ export class OpenSocket implements WatchConnection {
   sendParts(...parts: readonly (string | Buffer)[]): void {
     if (!this.isOpen) return;
     for (const [at, part] of parts.entries())
-      this.#socket.send(part, { binary: false, fin: at === parts.length - 1 });
+      this.#webSocket.send(part, { binary: false, fin: at === parts.length - 1 });
   }
 
   close(code: number, reason: string): void {
     // `#receive` may have paused reading, and the peer's answer to the close frame has to be read.
-    this.#socket.resume();
-    this.#socket.close(code, reason);
+    this.#webSocket.resume();
+    this.#webSocket.close(code, reason);
   }
 
   disconnect(): void {
-    this.#socket.terminate();
+    this.#webSocket.terminate();
   }
 
   /**
@@ -140,7 +140,8 @@ export class OpenSocket implements WatchConnection {
    * sends a ping.
    */
   tick(): void {
-    if (this.#silentTicks++ >= SILENT_TICKS_MAX) {
+    this.#silentTicks += 1;
+    if (this.#silentTicks > SILENT_TICKS_MAX) {
       // If the peer does not read the close frame, the library cuts the connection within half a
       // minute.
       const code = this.#handler?.silenceCode ?? POLICY_VIOLATION;
@@ -150,7 +151,7 @@ export class OpenSocket implements WatchConnection {
     this.#idleTicks = this.#handler?.isIdle === true ? this.#idleTicks + 1 : 0;
     if (this.#idleTicks >= IDLE_TICKS_MAX)
       this.close(1000, 'there was no subscription for a long time');
-    else if (this.isOpen) this.#socket.ping();
+    else if (this.isOpen) this.#webSocket.ping();
   }
 
   #callHandler(call: (handler: SocketHandler) => void): void {
@@ -166,6 +167,6 @@ export class OpenSocket implements WatchConnection {
     this.#silentTicks = 0;
     if (!this.isOpen) return;
     this.#callHandler((handler) => handler.receive(message));
-    if (this.isFull) this.#socket.pause();
+    if (this.isFull) this.#webSocket.pause();
   }
 }

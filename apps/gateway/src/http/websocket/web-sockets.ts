@@ -52,10 +52,8 @@ export class WebSockets {
     // process.
     connection.on('error', () => connection.destroy());
     try {
-      const [server, createHandler] = await Promise.all([
-        (this.#server ??= newServer()),
-        handlerFactory,
-      ]);
+      this.#server ??= newServer();
+      const [server, createHandler] = await Promise.all([this.#server, handlerFactory]);
       server.handleUpgrade(request, connection, head, (socket) => {
         const givenRequestId = request.headers[REQUEST_ID_HEADER];
         const id = requestIdOf(typeof givenRequestId === 'string' ? givenRequestId : undefined);

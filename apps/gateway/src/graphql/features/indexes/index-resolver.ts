@@ -19,19 +19,18 @@ export class IndexResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    // A cursor is pinned to the revision of the first page. With the argument `present`, it is
-    // unpinned, so that the page shows current data.
+    // A cursor normally pins the revision of the first page. If the query sets `present: true`,
+    // `pageArguments` uses this callback to remove the pin, so that the page shows current data.
     const pageArgs = pageArguments(args, (given) =>
       unpinIndexCursor(requestOf('IndexQuery', given)),
     );
-    // `pageFields` are the fields that the query selects on the page itself, and `ofEntries` those
-    // that it selects on the entries.
     const { own: pageFields, ofEntries } = askedFields(info);
     const countAt = (revision: unknown) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });
     // Skip reading the page if only its count is needed. With a cursor (`after`), the page is still
     // read, because it determines the revision at which to count.
-    if (pageFields.includes('totalCount') && needsOnlyCount(pageFields) && !args['after']) {
+    const selectsOnlyCount = pageFields.includes('totalCount') && needsOnlyCount(pageFields);
+    if (selectsOnlyCount && !args['after']) {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
     }
