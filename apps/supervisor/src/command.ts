@@ -191,7 +191,10 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     },
     // Stops the processes in the given order, and starts them in reverse with the new build.
     async renew(names) {
-      if (!isLegacySupervisor) return void (await requestState(dataDir, { kind: 'renew', names }));
+      if (!isLegacySupervisor) {
+        await requestState(dataDir, { kind: 'renew', names });
+        return;
+      }
       for (const name of names) await requestState(dataDir, { kind: 'stop', name });
       for (const name of names.toReversed()) await requestState(dataDir, { kind: 'start', name });
     },
@@ -328,9 +331,10 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   // Copies the build, and returns the command line of each program. `newer` is the build that an
   // upgrade switches to.
   const preparePrograms = async ({ path }: ClusterDirectory, newer?: Build): Promise<Programs> => {
-    const build = await (newer && keptBuild
-      ? keepNewerBuild(newer, keptBuild, path)
-      : keepBuild(PACKAGE_ROOT, path, notice));
+    const build =
+      newer && keptBuild
+        ? await keepNewerBuild(newer, keptBuild, path)
+        : await keepBuild(PACKAGE_ROOT, path, notice);
     keptBuild = build;
     return {
       consensus: withBatchPolicy(appProgram('consensus', build)),

@@ -205,16 +205,26 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   const timeoutMs = 1_000 * settings.integer('timeout', TIMEOUT_S_DEFAULT, 0, TIMEOUT_S_MAX);
   if (commandKind === 'wait')
     return { kind: commandKind, names: words.slice(1), timeoutMs, dataDir };
-  const takesName =
-    commandKind !== 'status' &&
-    commandKind !== 'members' &&
-    commandKind !== 'adopt' &&
-    commandKind !== 'upgrade';
-  // Find the first unexpected word. Only `priority` takes another word after the name.
-  const excess = takesName ? wordsAfterName[commandKind === 'priority' ? 1 : 0] : name;
-  if (excess !== undefined) throw new CommandError(`unexpected argument "${excess}"`);
-  if (commandKind === 'upgrade') return { kind: commandKind, timeoutMs, dataDir };
-  if (!takesName) return { kind: commandKind, dataDir };
+  if (commandKind === 'upgrade') {
+    refuseExtraWord(name);
+    return { kind: commandKind, timeoutMs, dataDir };
+  }
+  if (commandKind === 'status' || commandKind === 'members' || commandKind === 'adopt') {
+    refuseExtraWord(name);
+    return { kind: commandKind, dataDir };
+  }
+  return parseCommandWithName(commandKind, name, wordsAfterName, dataDir);
+}
+
+/** Parses a command that acts on one process, node or gateway. */
+function parseCommandWithName(
+  commandKind: 'start' | 'stop' | MemberCommand['kind'],
+  name: string | undefined,
+  wordsAfterName: readonly string[],
+  dataDir: string,
+): Command {
+  // Only `priority` takes another word after the name.
+  refuseExtraWord(wordsAfterName[commandKind === 'priority' ? 1 : 0]);
   if (commandKind === 'add' && name === 'gateway') {
     return { kind: 'add-gateway', name: undefined, dataDir };
   }
@@ -229,6 +239,10 @@ export function parseCommand(argv: readonly string[], env: Environment): Command
   if (commandKind === 'priority')
     return { kind: commandKind, name, priority: priorityOf(wordsAfterName[0]), dataDir };
   return { kind: commandKind, name, dataDir };
+}
+
+function refuseExtraWord(word: string | undefined): void {
+  if (word !== undefined) throw new CommandError(`unexpected argument "${word}"`);
 }
 
 function priorityOf(word: string | undefined): number {

@@ -22,6 +22,11 @@ export function banner(
   const nodeCount = processes.filter(({ app }) => app === App.consensus || app === App.node).length;
   const metricsOf = new Map(processes.map(({ name, metrics }) => [name, metrics]));
   const count = `${counted(nodeCount, 'node')}, ${counted(gateways.length, 'gateway')}`;
+  const curlOptions =
+    curlOption +
+    certificateOption(firstGateway?.ca_file ?? firstGateway?.cert_file) +
+    clientOption(firstGateway?.client) +
+    tokenOption(firstGateway?.auth_token_file);
   const addGatewayHint = layout === 'services' ? 'add gateway, ' : '';
   return [
     `kvstore cluster ${cluster} is ready after ${seconds.toFixed(1)} s: ${count}, ` +
@@ -33,7 +38,7 @@ export function banner(
     ),
     ...nats.map(({ name, url }) => `  ${name}     ${url}`),
     `  console    ${origin}/`,
-    `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${curlOption}${certificateOption(firstGateway?.ca_file ?? firstGateway?.cert_file)}${clientOption(firstGateway?.client)}${tokenOption(firstGateway?.auth_token_file)}${shellWord(`${origin}/api/v1/keys/greeting`)}`,
+    `  try        curl -X PUT --data-binary "hello" -H "content-type: text/plain" ${curlOptions}${shellWord(`${origin}/api/v1/keys/greeting`)}`,
     ...(hasBackupDestination ? [] : [NO_BACKUPS]),
     `  processes  ${clusterCommand(dataDir, 'status')} (also: start NAME, stop NAME, members, add, remove NODE, ${addGatewayHint}replace NODE, transfer NODE, priority NODE N)`,
     '  stop       Ctrl-C',

@@ -60,7 +60,7 @@ export async function withConfigFile(
     if (outcome.kind !== 'config') return { options, notice: undefined };
     // A cluster that was once started with `--tls` has a certificate authority on disk, and keeps
     // using TLS.
-    const isSecure = options.isSecure || hasAuthority(options.dataDir);
+    const hasClusterTls = options.isSecure || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
     const { etcdPort, etcdClientUrls } = outcome.config;
     const hasDestination =
@@ -75,14 +75,14 @@ export async function withConfigFile(
         ...(etcdPort !== undefined && { etcdPort }),
         ...(etcdClientUrls !== undefined && { hasEtcdClientUrls: true }),
         ...options,
-        isSecure,
+        isSecure: hasClusterTls,
         hasBackupDestination: hasDestination,
         // Whether to start a separate backup process. Without NATS, one of the nodes runs the
         // backup service itself.
         backups: hasDestination && options.nats > 0,
         ...(!environment['KVSTORE_HOST'] && { host }),
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),
-        ...tlsOf(outcome.config, environment, isSecure),
+        ...tlsOf(outcome.config, environment, hasClusterTls),
       },
       notice: dataDirNotice(resolve(dataDir), options.dataDir),
     };
@@ -99,20 +99,20 @@ export async function withConfigFile(
 function tlsOf(
   { tlsEnabled, tlsCertFile, tlsCaFile, tlsClientAuth }: Config,
   { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile }: Environment,
-  isSecure: boolean,
+  hasClusterTls: boolean,
 ): Pick<ClusterOptions, 'tls'> {
-  if (isSecure && tlsEnabled === 'false') {
+  if (hasClusterTls && tlsEnabled === 'false') {
     throw new CommandError(
       'tls.enabled is false, and this cluster speaks TLS: remove that setting, or start without --tls and without the folder tls in the data directory',
     );
   }
   // TLS enabled without a certificate is not rejected here, because the gateways report that error
   // themselves.
-  if (tlsEnabled === 'false' || (tlsCertFile === undefined && !isSecure)) return {};
+  if (tlsEnabled === 'false' || (tlsCertFile === undefined && !hasClusterTls)) return {};
   const client =
     certFile && keyFile ? { certFile: resolve(certFile), keyFile: resolve(keyFile) } : undefined;
   const needsClientCertificate = tlsClientAuth === 'require_and_verify_client_cert';
-  const hasGeneratedCertificate = isSecure && tlsCaFile === undefined;
+  const hasGeneratedCertificate = hasClusterTls && tlsCaFile === undefined;
   if (client === undefined && needsClientCertificate && !hasGeneratedCertificate) {
     throw new CommandError(
       'the gateways ask for a certificate, and this command has to connect to them too: specify one that they accept with KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',

@@ -117,15 +117,13 @@ export async function planPorts(
     },
   };
   const freePortPool = await freePorts(Object.values(allSeries), random);
-  const [http, grpc, etcd, metrics, natsClient, link, natsRoute] = [
-    portsOfSeries(allSeries.http, freePortPool),
-    portsOfSeries(allSeries.grpc, freePortPool),
-    portsOfSeries(allSeries.etcd, freePortPool),
-    portsOfSeries(allSeries.metrics, freePortPool),
-    portsOfSeries(allSeries.client, freePortPool),
-    portsOfSeries(allSeries.link, freePortPool),
-    portsOfSeries(allSeries.route, freePortPool),
-  ];
+  const http = portsOfSeries(allSeries.http, freePortPool);
+  const grpc = portsOfSeries(allSeries.grpc, freePortPool);
+  const etcd = portsOfSeries(allSeries.etcd, freePortPool);
+  const metrics = portsOfSeries(allSeries.metrics, freePortPool);
+  const natsClient = portsOfSeries(allSeries.client, freePortPool);
+  const link = portsOfSeries(allSeries.link, freePortPool);
+  const natsRoute = portsOfSeries(allSeries.route, freePortPool);
   const gatewayNames = gateways.map((number) => `gateway-${number}`);
   const metricsProcessNames = [
     ...gatewayNames,
@@ -207,15 +205,17 @@ export async function laterGatewayPorts(
 ): Promise<GatewayPorts> {
   const { host, httpPort, grpcPort } = requirements;
   const hasLinks = plan.nats.length === 0;
-  const allSeries = [
-    ...[httpPort, grpcPort].map((base) => ({ base, offsets: [number - 1] })),
-    { base: 0, offsets: hasLinks ? [0] : [] },
-    etcdSeries(requirements, [number]),
-  ];
-  const freePortPool = await freePorts(allSeries, randomInt);
-  const [http, grpc, link, etcd] = allSeries.map(
-    (series) => portsOfSeries(series, freePortPool)[0],
-  ) as [number, number, number | undefined, number | undefined];
+  const allSeries = {
+    http: { base: httpPort, offsets: [number - 1] },
+    grpc: { base: grpcPort, offsets: [number - 1] },
+    link: { base: 0, offsets: hasLinks ? [0] : [] },
+    etcd: etcdSeries(requirements, [number]),
+  };
+  const freePortPool = await freePorts(Object.values(allSeries), randomInt);
+  const http = portsOfSeries(allSeries.http, freePortPool)[0] as number;
+  const grpc = portsOfSeries(allSeries.grpc, freePortPool)[0] as number;
+  const [link] = portsOfSeries(allSeries.link, freePortPool);
+  const [etcd] = portsOfSeries(allSeries.etcd, freePortPool);
   const process = `gateway-${number}`;
   const taken = new Set(allPorts(plan));
   for (const [port, flag] of [
@@ -243,10 +243,12 @@ export async function laterGatewayPorts(
 export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
   const successorPorts = plan.gateways.find((each) => each.number === successor);
   const gateways = plan.gateways.flatMap((each) => {
-    if (each.number !== number) return each === successorPorts ? [] : each;
-    return successorPorts === undefined
-      ? []
-      : { ...each, number: successorPorts.number, ...linkOf(successorPorts.link) };
+    if (each.number === number) {
+      if (successorPorts === undefined) return [];
+      return { ...each, number: successorPorts.number, ...linkOf(successorPorts.link) };
+    }
+    // Drop the successor's old entry.
+    return each === successorPorts ? [] : each;
   });
   return { ...plan, gateways };
 }

@@ -132,9 +132,9 @@ export class RunningCluster {
     return gatewayName(number);
   }
 
-  #rejectInNodesLayout(instead: string): void {
+  #rejectInNodesLayout(alternative: string): void {
     if (this.#topology.options.layout !== 'nodes') return;
-    throw new CommandError(`every node of this cluster is a gateway: ${instead}`);
+    throw new CommandError(`every node of this cluster is a gateway: ${alternative}`);
   }
 
   async #removeGateway(name: string): Promise<void> {
@@ -178,6 +178,7 @@ export class RunningCluster {
   async #addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
     const { members } = this.#topology;
     const replacedNumber = replaces === undefined ? undefined : this.#requireMember(replaces);
+    const nextNumber = members.highest + 1;
     const number =
       name === undefined ? pendingNodeFor(members, replacedNumber) : requireNodeNumber(name);
     // There are three cases:
@@ -187,9 +188,7 @@ export class RunningCluster {
     if (number === undefined) await this.#planNewNode(withPendingNode(members, replacedNumber));
     else if (!members.numbers.includes(number))
       await this.#planNewNode(this.#withNewMember(number));
-    // `members` is still the list from before the change, so `highest + 1` is the number that was
-    // just taken.
-    const node = nodeName(number ?? members.highest + 1);
+    const node = nodeName(number ?? nextNumber);
     // Reload even if nothing new was added, because an earlier reload may have failed.
     await this.#reloadNats();
     this.supervisor.ensureNodeStarted(node);
@@ -233,7 +232,7 @@ export class RunningCluster {
 
   async #removeNode(name: string): Promise<string> {
     const { members, directory, ports, options } = this.#topology;
-    if (!this.#isHalfRemoved(name)) {
+    if (!this.#isRemovalUnfinished(name)) {
       const number = this.#requireMember(name);
       const remaining = withoutMember(members, number);
       if (options.layout === 'nodes') {
@@ -265,7 +264,7 @@ export class RunningCluster {
   }
 
   /** Whether the node is off the member list, but its directory has not been moved yet. */
-  #isHalfRemoved(name: string): boolean {
+  #isRemovalUnfinished(name: string): boolean {
     const { members, directory } = this.#topology;
     const number = requireNodeNumber(name);
     if (members.numbers.includes(number) || number > members.highest) return false;

@@ -60,11 +60,7 @@ export interface TopologyInput {
 }
 
 interface PlanContext extends TopologyInput {
-  /**
-   * Generates the cluster's own certificates. Undefined if the processes do not use TLS with each
-   * other. In contrast, `options.tls` has the files that the user has configured for the public
-   * ports.
-   */
+  /** Generates the cluster's own certificates. Undefined if the processes do not use TLS with each other. */
   readonly tls: ClusterTls | undefined;
 }
 

@@ -22,7 +22,6 @@ export interface GatewayCommands {
   gateways(): Promise<readonly string[]>;
   /** Asks the supervisor; resolves when the process has exited. */
   removeGateway(name: string): Promise<void>;
-  /** Prints a progress line. */
   readonly progress: (line: string) => void;
 }
 

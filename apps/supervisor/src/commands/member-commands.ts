@@ -41,7 +41,6 @@ export interface MemberCommands {
   gateways(): Promise<readonly Pick<GatewayEntry, 'node' | 'http'>[]>;
   /** Resolves when the node serves. Rejects with `CommandError`. */
   untilReady(node: string): Promise<void>;
-  /** Prints a progress line. */
   readonly progress: (line: string) => void;
 }
 

@@ -38,7 +38,6 @@ export interface UpgradeCommands {
   status(): Promise<ClusterStatus>;
   canStop(node: string): Promise<StopVerdict | undefined>;
   transfer(node: string): Promise<unknown>;
-  /** Prints a progress line. */
   readonly printProgress: (line: string) => void;
 }
 

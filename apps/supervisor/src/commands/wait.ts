@@ -89,13 +89,12 @@ async function notReadyReasons(
       if (each.state === 'exited') return `${each.name} is not running`;
       const fault =
         group !== undefined && isMember(each) ? memberFault(each, group, targetIndexes) : undefined;
+      if (fault !== undefined) return `${each.name}: ${fault}`;
       // Consensus and storage are judged by the group's status alone. Other processes are checked
       // directly. An `App.node` process also contains a gateway, so it must pass both checks.
-      if (fault === undefined && each.app !== App.consensus && each.app !== App.storage) {
-        const directCheckFault = await serverFault(each, state);
-        return directCheckFault === undefined ? [] : `${each.name}: ${directCheckFault}`;
-      }
-      return fault === undefined ? [] : `${each.name}: ${fault}`;
+      if (each.app === App.consensus || each.app === App.storage) return [];
+      const directCheckFault = await serverFault(each, state);
+      return directCheckFault === undefined ? [] : `${each.name}: ${directCheckFault}`;
     }),
   );
   return faults.flat();

@@ -211,13 +211,12 @@ export class SupervisedProcess {
     const lastLogLine = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
     const fatalReason = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
     if (!wasShortRun) this.#lastNotice = undefined;
-    if (wasShortRun && lastLogLine !== undefined)
+    if (wasShortRun && lastLogLine !== undefined) {
       this.#reportOnce('cannot start', fatalReason ?? lastLogLine);
-    else
-      this.#reportOnce(
-        `ended (${exit ?? 'unknown'})`,
-        exit === 'SIGKILL' ? SIGKILL_EXPLANATION : fatalReason,
-      );
+      return;
+    }
+    const reason = exit === 'SIGKILL' ? SIGKILL_EXPLANATION : fatalReason;
+    this.#reportOnce(`ended (${exit ?? 'unknown'})`, reason);
   }
 
   #reportOnce(what: string, reason?: string): void {
