@@ -14,7 +14,6 @@ export interface BatchKind<Item> {
   readonly itemsMax: number;
   readonly bytesMax: number;
   readonly bytes: (item: Item) => number;
-  /** Builds the request for a batch. */
   readonly together: (items: readonly Item[]) => HttpCall;
   /** Returns the results in item order, with an error for each rejected item. */
   readonly readAll: (answer: Answer) => readonly unknown[];
@@ -38,10 +37,7 @@ export interface BatchItem {
    * undefined, the item is sent as a batch of one.
    */
   readonly alone: AloneCall | undefined;
-  /**
-   * Whether the item must never share a batch, because its options need a request of their own.
-   * This flag decides the grouping, while `alone` only says how a single item is sent.
-   */
+  /** Whether the item must never share a batch, as when it has a condition. */
   readonly isAlone: boolean;
   /** Whether the item has a large value. Only a few such items are sent concurrently. */
   readonly isLarge?: boolean;

@@ -25,7 +25,6 @@ export interface Claim {
   readonly keys: readonly string[];
   /** Set for a write that affects a whole range of keys. */
   readonly range?: Range;
-  /** False if the call only reads. */
   readonly writes: boolean;
 }
 

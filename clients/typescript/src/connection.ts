@@ -27,6 +27,8 @@ import { Slots } from './slots.ts';
 import { WatchSocket } from './watch/watch-socket.ts';
 
 const LARGE_CONCURRENCY_MAX = 4;
+/** A header name must be an HTTP token. */
+const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 
 export interface ConnectionOptions {
   /**
@@ -72,8 +74,8 @@ function checkHeaders(headers: unknown, name: string): void {
   checkObject(headers, name);
   for (const [field, value] of Object.entries(headers as object)) {
     const isText = typeof value === 'string' && /^[\t\x20-\x7e\x80-\xff]*$/.test(value.trim());
-    // The value may also be a number. The name must be an HTTP token.
-    if ((isText || Number.isFinite(value)) && /^[\w!#$%&'*+.^`|~-]+$/.test(field)) continue;
+    const isValidValue = isText || Number.isFinite(value);
+    if (isValidValue && HEADER_NAME.test(field)) continue;
     throw invalid(
       `the header ${shown(field)} needs a valid name, and one line of text as its value`,
     );

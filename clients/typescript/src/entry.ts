@@ -13,7 +13,7 @@ export type JsonEntry = EntryMessage & { readonly key: string };
 /** The state of an entry beyond its JSON form. A large value is one that the JSON form omits. */
 interface EntryExtras<Value> {
   /** The value itself, if it is already decoded. */
-  readonly is?: Value;
+  readonly decoded?: Value;
   /** The bytes of a large value. */
   readonly bytes?: Uint8Array;
   /** Reads a large value from the store, chunk by chunk. */
@@ -58,7 +58,7 @@ export class Entry<Value = unknown> {
   readonly #json: JsonEntry;
   readonly #extras: EntryExtras<Value>;
   /** The cached decoded value. It is wrapped, because the value itself may be undefined. */
-  #cachedValue: { readonly is: Value } | undefined;
+  #cachedValue: { readonly value: Value } | undefined;
 
   /**
    * The property descriptor of `value`. The value is decoded at its first use, so that one invalid
@@ -67,8 +67,8 @@ export class Entry<Value = unknown> {
   static readonly #VALUE_DESCRIPTOR = {
     enumerable: true,
     get(this: Entry): unknown {
-      this.#cachedValue ??= { is: this.#decode() };
-      return this.#cachedValue.is;
+      this.#cachedValue ??= { value: this.#decode() };
+      return this.#cachedValue.value;
     },
   };
 
@@ -86,7 +86,7 @@ export class Entry<Value = unknown> {
     this.removed = json.removed as 'delete' | 'expire' | undefined;
     this.#json = json;
     this.#extras = extras;
-    if ('is' in extras) this.#cachedValue = { is: extras.is };
+    if ('decoded' in extras) this.#cachedValue = { value: extras.decoded };
     // Reading an omitted value throws, so hide the property from spreads and clones.
     const value = this.hasValue
       ? Entry.#VALUE_DESCRIPTOR
@@ -136,7 +136,7 @@ export class Entry<Value = unknown> {
   as<Checked>(key: string, checkedValue: Checked): Entry<Checked> {
     return new Entry<Checked>(
       { ...this.#json, key },
-      { ...this.#extras, is: checkedValue, fullKey: this.fullKey },
+      { ...this.#extras, decoded: checkedValue, fullKey: this.fullKey },
     );
   }
 
@@ -145,7 +145,7 @@ export class Entry<Value = unknown> {
    * given error.
    */
   unreadable<Checked>(key: string, readError: unknown): Entry<Checked> {
-    const { is: _, ...extras } = this.#extras;
+    const { decoded: _, ...extras } = this.#extras;
     return new Entry<Checked>(
       { ...this.#json, key },
       { ...extras, valueError: readError, fullKey: this.fullKey },

@@ -239,10 +239,8 @@ export class KvClient implements AsyncDisposable {
         `${ttl} is not a valid time to live here: remove the expiry (null), or delete the key`,
       );
     }
-    return (
-      (await orAbsent(this.call('SetTtl', { key, ttl_seconds }, callOptionsOf(options)))) !==
-      undefined
-    );
+    const reply = await orAbsent(this.call('SetTtl', { key, ttl_seconds }, callOptionsOf(options)));
+    return reply !== undefined;
   }
 
   /**
@@ -261,10 +259,9 @@ export class KvClient implements AsyncDisposable {
     const given = { ...options };
     const read = readOf(namespacedKey, callOptionsOf(given));
     const { order, gets } = this.#connection;
-    // Calls on one key wait in a queue, and `queuePosition` is this call's place in it.
-    // `queuePosition.step` sends a request without queueing again. `queuePosition.hold` keeps the
-    // place while `change` runs, but only for a limited time. Without that limit, a `change` that
-    // awaits another call on this key would deadlock.
+    // Calls on one key wait in a queue. This call keeps its position there from its read to its
+    // write, unless `change` takes too long. Without that time limit, a `change` that awaits
+    // another call on this key would deadlock.
     return order.runSteps(
       this.#claim(key, /* writes */ true),
       read.options,
@@ -480,7 +477,6 @@ export class KvClient implements AsyncDisposable {
       const { socket, transport } = this.#connection;
       return { socket, namespace: this.#namespace, timeoutMs: transport.timeoutMs };
     };
-    // `keep` registers the lease, so that `close` releases it.
     return this.#connection.keep(() => Lease.grant(this.#boundCall, ttl, options, connect));
   }
 
@@ -619,7 +615,7 @@ function replacementOptions(
   // Only bytes can be compressed data, so no other value inherits the entry's encoding.
   const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);
   // The content type is kept if the value is compressed, or if it would be read back unchanged with
-  // that type (`suits`).
+  // that type.
   const keepsType = Boolean(encoding) || suits(value, contentType);
   // `ttl: 'keep'` preserves a lease as well as an expiry time.
   const keepsTtl = !options.lease && Boolean(expiresAt ?? lease);

@@ -71,12 +71,12 @@ export class LargeValues {
         (await this.#openAtReadRevision(entryJson, readRevision, options)) ??
         (await this.#openExactVersion(entryJson, options));
       // The byte offset within the value that this attempt has reached.
-      let at = 0;
+      let attemptOffset = 0;
       let cause: unknown;
       try {
         for (;;) {
-          // `within` applies the timeout to this part. If the read fails, `next` is undefined,
-          // which ends this attempt. Only an abort is thrown.
+          // If the read fails, `next` is undefined, which ends this attempt. Only an abort is
+          // thrown.
           const next = await this.#transport
             .within(reader.next(), options)
             .catch((thrown: unknown) => {
@@ -86,8 +86,8 @@ export class LargeValues {
           if (next?.value === undefined || next.done === true) break;
           // Every attempt reads from the start of the value, so skip the bytes that were already
           // yielded.
-          const newBytes = next.value.subarray(Math.max(receivedBytes - at, 0));
-          at += next.value.length;
+          const newBytes = next.value.subarray(Math.max(receivedBytes - attemptOffset, 0));
+          attemptOffset += next.value.length;
           if (newBytes.length === 0) continue;
           receivedBytes += newBytes.length;
           triesWithoutProgress = 0;
@@ -107,7 +107,7 @@ export class LargeValues {
   }
 
   /**
-   * Opens the entry's value at the revision of the caller's read, `at`. Returns undefined if the
+   * Opens the entry's value at the revision of the caller's read, `atRevision`. Returns undefined if the
    * caller named no revision, or the version is not found there.
    *
    * This method is tried first, because `#openExactVersion` starts with a read of the current
@@ -116,11 +116,11 @@ export class LargeValues {
    */
   async #openAtReadRevision(
     entryJson: JsonEntry,
-    at: number | undefined,
+    atRevision: number | undefined,
     options: CallOptions,
   ): Promise<OpenedVersion | undefined> {
-    if (at === undefined) return undefined;
-    const found = await this.#open(entryJson, at, options).catch((thrown: unknown) => {
+    if (atRevision === undefined) return undefined;
+    const found = await this.#open(entryJson, atRevision, options).catch((thrown: unknown) => {
       if (KvError.is(thrown, 'KEY_NOT_FOUND') || KvError.is(thrown, 'REVISION_COMPACTED'))
         return undefined;
       throw thrown;
@@ -138,46 +138,44 @@ export class LargeValues {
     const { key, mod_revision: revision = 0 } = entryJson;
     // The revision to try. Start with the current one (undefined): an unchanged key can be read
     // there, even if the revision that wrote it has been compacted.
-    let at: number | undefined;
+    let atRevision: number | undefined;
     for (;;) {
-      const found = await this.#open(entryJson, at, options).catch((thrown: unknown) => {
+      const found = await this.#open(entryJson, atRevision, options).catch((thrown: unknown) => {
         if (KvError.is(thrown, 'KEY_NOT_FOUND')) return undefined;
-        if (at !== revision || !KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
+        if (atRevision !== revision || !KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
         // The revision that wrote the version is compacted. The version may still be readable at
         // the oldest retained revision, so return that revision as the next one to try.
         const { oldest } = thrown.details;
         if (typeof oldest !== 'number') throw thrown;
-        return oldest;
+        return { retryAtRevision: oldest };
       });
-      // `found` is a revision to try next, an opened version, or undefined if the key does not
-      // exist at the revision that was tried.
-      if (typeof found === 'number') {
-        at = found;
+      if (found !== undefined && 'retryAtRevision' in found) {
+        atRevision = found.retryAtRevision;
         continue;
       }
       if (found?.revision === revision) return found;
       if (found !== undefined) discard(found.reader);
       // The wanted version is not there. Give up, unless only the current revision has been tried
       // so far.
-      if (at !== undefined) {
+      if (atRevision !== undefined) {
         const message = `the value of ${JSON.stringify(key)} at revision ${revision} is no longer kept`;
         throw new KvError('REVISION_COMPACTED', message);
       }
-      at = revision;
+      atRevision = revision;
     }
   }
 
   /**
-   * Opens whichever version the key had at revision `at`, or has now if `at` is undefined. The
+   * Opens whichever version the key had at revision `atRevision`, or has now if `atRevision` is undefined. The
    * caller must check that this is the wanted version.
    */
   #open(
     entryJson: JsonEntry,
-    at: number | undefined,
+    atRevision: number | undefined,
     options: CallOptions,
   ): Promise<OpenedVersion> {
     const { key, namespace = '', content_encoding: coding = '', mod_revision = 0 } = entryJson;
-    const keyFields = { namespace, key, ...(at !== undefined && { revision: at }) };
+    const keyFields = { namespace, key, ...(atRevision !== undefined && { revision: atRevision }) };
     // Use GraphQL in the two cases that REST cannot serve: `fetch` would decompress a value that
     // has a content encoding, and a URL path cannot name the keys `.` and `..`.
     if (coding !== '' || isDotSegment(key)) return this.#openWithGraphql(keyFields, options);
@@ -201,7 +199,6 @@ export class LargeValues {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ query: QUERY, variables }),
       writes: false,
-      // A read needs no idempotency key.
       needsKey: false,
     };
     return this.#transport.run(call, options, ({ text }) => {

@@ -83,8 +83,8 @@ export class Lease implements AsyncDisposable {
         "margin needs keepAlive: 'timer', because only then does the client know when the lease expires",
       );
     const ttl_seconds = wholeSeconds(ttl);
-    // The factor 500 gives half of the time to live in milliseconds.
-    if (marginMs > ttl_seconds * 500) {
+    const ttlMs = ttl_seconds * 1_000;
+    if (marginMs > ttlMs / 2) {
       const message = `the margin, ${margin}, must be at most half of the time to live, ${ttl}`;
       throw new KvError('INVALID_ARGUMENT', message);
     }
@@ -95,7 +95,7 @@ export class Lease implements AsyncDisposable {
       { ttl_seconds },
       callOptionsOf(grantOptions),
     );
-    const lease = new Lease(call, id, { ttlMs: ttl_seconds * 1_000, marginMs }, startedAt);
+    const lease = new Lease(call, id, { ttlMs, marginMs }, startedAt);
     if (client !== undefined) await lease.#handRenewalToGateway(client, grantOptions);
     else lease.#renewPeriodically().catch(rethrow);
     return lease;

@@ -160,15 +160,15 @@ class LockWaiter {
       // Whether the store should wait for the lock to become free, instead of trying once.
       const wait = leftMs > 0;
       const request = { name: this.#name, lease: lease.id, wait, ...this.#value };
-      // The request's timeout, in seconds. Ask for 4/3 of the remaining time, because the store
-      // waits for a lock for only three quarters of a request's timeout.
-      const timeout =
-        (wait ? Math.min((leftMs * 4) / 3 + 100, REQUEST_TIMEOUT_MS_MAX) : TRY_ONCE_TIMEOUT_MS) /
-        1_000;
+      // The store waits for a lock for only three quarters of a request's timeout, so ask for 4/3
+      // of the remaining time.
+      const timeoutMs = wait
+        ? Math.min((leftMs * 4) / 3 + 100, REQUEST_TIMEOUT_MS_MAX)
+        : TRY_ONCE_TIMEOUT_MS;
       try {
         const { revision = 0 } = await this.#kv.call('LockAcquire', request, {
           ...options,
-          timeout,
+          timeout: timeoutMs / 1_000,
           signal,
         });
         return revision;

@@ -40,7 +40,7 @@ const RULES: Rules = {
 
 export class Patch {
   readonly #connection: Connection;
-  readonly #place: Place;
+  readonly #target: Place;
   readonly #json: string;
   readonly #options: PatchOptions & { readonly [CHECK_RESULT]?: ResultCheck };
 
@@ -53,7 +53,7 @@ export class Patch {
     const json = isBytes(patch) ? undefined : toJson(patch);
     if (json === undefined) throw invalid(`a patch must be a JSON value, not ${shown(patch)}`);
     this.#connection = connection;
-    this.#place = place;
+    this.#target = place;
     this.#json = json;
     this.#options = { ...options };
   }
@@ -76,8 +76,8 @@ export class Patch {
     if (options.idempotencyKey !== undefined) {
       throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
     }
-    // Calls on one key wait in a queue. `position.step` sends a request from this call's place in
-    // the queue. `position.hold` keeps that place for a limited time while application code runs.
+    // Calls on one key wait in a queue. This call keeps its position there from its read to its
+    // write, unless the application's check takes too long.
     return this.#connection.order.runSteps(this.#claim, options, async (position) => {
       let entry = await position.step(() => this.#read());
       for (;;) {
@@ -103,22 +103,21 @@ export class Patch {
 
   /** Tells `connection.order` which key this call writes, so that calls on that key run in order. */
   get #claim() {
-    return { namespace: this.#place.namespace, keys: [this.#place.key], writes: true };
+    return { namespace: this.#target.namespace, keys: [this.#target.key], writes: true };
   }
 
   async #read(): Promise<Entry> {
     const { gets, large } = this.#connection;
-    const read = readOf(this.#place, callOptionsOf(this.#options));
+    const read = readOf(this.#target, callOptionsOf(this.#options));
     const entry = (await orAbsent(gets.run(read))) as Entry | undefined;
-    // `complete` fetches the value if it was too large to come with the entry.
     if (entry !== undefined) return large.complete(entry, read.options);
-    throw new KvError('KEY_NOT_FOUND', `there is no key ${shown(this.#place.key)} to patch`);
+    throw new KvError('KEY_NOT_FOUND', `there is no key ${shown(this.#target.key)} to patch`);
   }
 
   #send(options: PatchOptions): Promise<Written> {
     const { idempotencyKey = '' } = options;
     const call = callOf('Patch', {
-      ...this.#place,
+      ...this.#target,
       patch: this.#json,
       conditions: conditionsOf(options) ?? {},
       idempotency_key: idempotencyKey,

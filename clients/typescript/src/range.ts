@@ -43,14 +43,13 @@ const MAX_CODE_UNIT = '\uffff';
 
 /** Intersects the interval of keys that have the prefix with `[start, end)`. */
 export function intervalOf({ prefix = '', start = '', end = '' }: Range): Interval {
-  const [sortablePrefix, from, to] = [
-    sortable(prefix),
-    sortable(start),
-    sortable(end) || MAX_CODE_UNIT,
-  ];
+  const prefixFrom = sortable(prefix);
+  const prefixTo = prefixFrom + MAX_CODE_UNIT;
+  const from = sortable(start);
+  const to = sortable(end) || MAX_CODE_UNIT;
   return {
-    from: from > sortablePrefix ? from : sortablePrefix,
-    to: to < sortablePrefix + MAX_CODE_UNIT ? to : sortablePrefix + MAX_CODE_UNIT,
+    from: from > prefixFrom ? from : prefixFrom,
+    to: to < prefixTo ? to : prefixTo,
   };
 }
 

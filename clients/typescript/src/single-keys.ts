@@ -3,15 +3,10 @@
  * read has its own result. Writes are combined into one transaction, so the store keeps one
  * idempotency key for all of them, and a retry applies none twice.
  *
- * Each call becomes an item. Three fields decide how the item is sent:
- *   scope    only items with the same scope share a batch
- *   isAlone  true if the item must never share a batch
- *   alone    the single-key request to use whenever the item is the only one in its batch: `call`
- *            builds the request, and `read` parses the response
- *
- * If `alone` is undefined, a lone item is sent as a batch of one. Increments are sent that way,
- * because they have no single-key request. Where possible, so are calls on the keys `.` and `..`
- * (dot segments), because the URL path of a single-key request cannot hold those keys.
+ * Each call becomes an item, and only items with the same `scope` share a batch. An item that is
+ * the only one in its batch is sent as a single-key request if it has one, and otherwise as a batch
+ * of one. Increments have no single-key request. Calls on the keys `.` and `..` (dot segments)
+ * avoid theirs where possible, because a URL path cannot hold those keys.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -73,10 +68,6 @@ const KIB = 1_024;
 const FIELDS_BYTES = 200;
 const TAG_BYTES = 330;
 
-/**
- * Describes a batch of writes. `together` builds the request for all items, and `readAll` splits
- * its response into one result for each item.
- */
 export const writes: BatchKind<WriteItem> = {
   itemsMax: 512,
   bytesMax: 340 * KIB,
@@ -163,8 +154,8 @@ const BATCHED_CODE_UNITS_MAX = 64 * KIB;
  */
 const SMALL_VALUE_BYTES_MAX = 320 * KIB;
 
-export function putOf(place: Place, value: unknown, options: PutOptions): WriteItem {
-  checkName(place.key, 'the key');
+export function putOf(target: Place, value: unknown, options: PutOptions): WriteItem {
+  checkName(target.key, 'the key');
   checkOptions(options, PUT_RULES);
   const encoded = encodeValue(value, options.contentType);
   const { ttl, tags, contentEncoding } = options;
@@ -186,41 +177,42 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
     binaryLength > BATCHED_BYTES_MAX || codeUnits > BATCHED_CODE_UNITS_MAX;
   // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL.
   const hasWholeSeconds = ttlSeconds === undefined || Number.isInteger(ttlSeconds);
+  const isTtlBatchable = hasWholeSeconds && !keepsTtl;
   // Whether a transaction can carry this put at all. This matters only for the keys `.` and `..`,
   // which are sent as a batch of one, even with a value that is too large to share a batch.
   const isValidInTransaction = () =>
-    hasWholeSeconds && !keepsTtl && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
+    isTtlBatchable && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
   // plain text, the string is resent as JSON. `encoded.text === value` holds only for a string that
   // is sent as it is.
   const mayResendAsJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
-    ...baseItemOf(place, options),
-    isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !hasWholeSeconds || keepsTtl,
+    ...baseItemOf(target, options),
+    isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: binaryLength > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
     once: idempotency,
     asJson: mayResendAsJson
-      ? () => putOf(place, value, { ...options, contentType: JSON_TYPE })
+      ? () => putOf(target, value, { ...options, contentType: JSON_TYPE })
       : undefined,
     // Built lazily, because a large value that is sent alone is never converted to text.
     get operation() {
       const value = jsonBytesOf(encoded);
       return {
         type: 'put',
-        key: place.key,
+        key: target.key,
         ...value,
         ...fields,
         ...transactionConditions(conditions),
       } as const;
     },
     alone:
-      isDotSegment(place.key) && isValidInTransaction()
+      isDotSegment(target.key) && isValidInTransaction()
         ? undefined
         : {
             call: () => {
               const request = {
-                ...place,
+                ...target,
                 ...fields,
                 ...idempotency,
                 ...(conditions && { conditions }),
@@ -235,24 +227,24 @@ export function putOf(place: Place, value: unknown, options: PutOptions): WriteI
   };
 }
 
-export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
-  checkName(place.key, 'the key');
+export function deleteOf(target: Place, options: DeleteOptions): WriteItem {
+  checkName(target.key, 'the key');
   checkOptions(options, WRITE_RULES);
   const idempotency = idempotencyField(options);
   const conditions = conditionsOf(options);
   return {
-    ...baseItemOf(place, options),
+    ...baseItemOf(target, options),
     isAlone: needsOwnRequest(options),
     once: idempotency,
-    operation: { type: 'delete', key: place.key, ...transactionConditions(conditions) },
+    operation: { type: 'delete', key: target.key, ...transactionConditions(conditions) },
     // With `strict`, deleting a missing key fails with KEY_NOT_FOUND. So a success means that the
     // key existed.
-    alone: isDotSegment(place.key)
+    alone: isDotSegment(target.key)
       ? undefined
       : {
           call: () =>
             callOf('Delete', {
-              ...place,
+              ...target,
               strict: true,
               ...idempotency,
               ...(conditions && { conditions }),
@@ -262,36 +254,36 @@ export function deleteOf(place: Place, options: DeleteOptions): WriteItem {
   };
 }
 
-export function additionOf(place: Place, by: number, options: IncrementOptions): WriteItem {
-  checkName(place.key, 'the key');
+export function additionOf(target: Place, by: number, options: IncrementOptions): WriteItem {
+  checkName(target.key, 'the key');
   checkInteger(by, 'the amount');
   checkOptions(options, INCREMENT_RULES);
   const { ttl = 'keep' } = options;
   const operation = {
     type: 'add',
-    key: place.key,
+    key: target.key,
     by,
     ...(ttl !== 'keep' && { ttl_seconds: wholeSeconds(ttl) }),
   } as const;
-  return { ...baseItemOf(place, options), operation, alone: undefined };
+  return { ...baseItemOf(target, options), operation, alone: undefined };
 }
 
 /** Builds the item for a read. A read at a given `revision` always uses the single-key request. */
-export function readOf(place: Place, options: ReadOptions): GetItem {
-  checkName(place.key, 'the key');
+export function readOf(target: Place, options: ReadOptions): GetItem {
+  checkName(target.key, 'the key');
   checkOptions(options, READ_RULES);
   const read = readFields(options);
   const { consistency = '', min_revision: minRevision = '', revision } = read;
   return {
-    ...baseItemOf(place, options),
-    scope: `${place.namespace} ${consistency} ${minRevision}`,
+    ...baseItemOf(target, options),
+    scope: `${target.namespace} ${consistency} ${minRevision}`,
     isAlone: revision !== undefined,
     read,
     alone:
-      isDotSegment(place.key) && revision === undefined
+      isDotSegment(target.key) && revision === undefined
         ? undefined
         : {
-            call: () => callOf('Get', { ...place, ...read }),
+            call: () => callOf('Get', { ...target, ...read }),
             read: ({ text }) => new Entry(JSON.parse(text) as JsonEntry),
           },
   };
@@ -309,8 +301,8 @@ function idempotencyField({ idempotencyKey }: WriteOptions) {
   return idempotencyKey === undefined ? {} : { idempotency_key: idempotencyKey };
 }
 
-function baseItemOf(place: Place, options: CallOptions) {
-  return { ...place, scope: place.namespace, isAlone: false, options: callOptionsOf(options) };
+function baseItemOf(target: Place, options: CallOptions) {
+  return { ...target, scope: target.namespace, isAlone: false, options: callOptionsOf(options) };
 }
 
 /** Converts the conditions to the form that a transaction uses. */
@@ -327,7 +319,6 @@ function transactionConditions(
   return { conditions: [all] };
 }
 
-/** Undefined when there is no such key. */
 export async function orAbsent<Found>(found: Promise<Found>): Promise<Found | undefined> {
   try {
     return await found;

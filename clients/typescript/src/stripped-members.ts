@@ -46,7 +46,7 @@ function originOf(value: unknown): Stripped | undefined {
 export function findStripped(stored: unknown, output: unknown): Stripped | undefined {
   if (Array.isArray(stored) && Array.isArray(output)) return findInArray(stored, output);
   if (!isRecord(stored) || !isRecord(output)) return undefined;
-  const shown = { ...output };
+  const markedOutput = { ...output };
   const members: [string, unknown][] = [];
   const nested = new Map<string, Stripped>();
   for (const [name, value] of Object.entries(stored)) {
@@ -57,15 +57,15 @@ export function findStripped(stored: unknown, output: unknown): Stripped | undef
     const strippedInChild = findStripped(value, output[name]);
     if (strippedInChild === undefined) continue;
     nested.set(name, strippedInChild);
-    shown[name] = withOriginMark(strippedInChild);
+    markedOutput[name] = withOriginMark(strippedInChild);
   }
-  return members.length + nested.size === 0 ? undefined : { shown, members, nested };
+  return members.length + nested.size === 0 ? undefined : { shown: markedOutput, members, nested };
 }
 
 function findInArray(stored: readonly unknown[], output: readonly unknown[]): Stripped | undefined {
   const unmatched = new Set<unknown>(stored.filter(isRecord));
   const nested = new Map<string, Stripped>();
-  const shown = output.map((item, i) => {
+  const markedOutput = output.map((item, i) => {
     // Find the stored item that this output item came from. The index alone is not enough, because
     // the schema may have sorted, filtered or changed the items. The candidates, in order:
     //   1. the item at the same index, if its content matches
@@ -85,7 +85,7 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
     nested.set(String(i), strippedInChild);
     return withOriginMark(strippedInChild);
   });
-  return nested.size === 0 ? undefined : { shown, members: [], nested };
+  return nested.size === 0 ? undefined : { shown: markedOutput, members: [], nested };
 }
 
 /**
@@ -154,6 +154,6 @@ function restoreItems(
   const unmatched = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
   for (const origin of origins) if (origin !== undefined) unmatched.delete(origin);
   const matchByContent = (item: unknown) =>
-    takeFirstMatch(unmatched, ({ shown }) => isSame(shown, item));
+    takeFirstMatch(unmatched, ({ shown: markedOutput }) => isSame(markedOutput, item));
   return items.map((item, i) => restore(item, origins[i] ?? matchByContent(item), namesToRestore));
 }

@@ -85,7 +85,6 @@ export class ValueSchema {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
     const output = outputOrThrow(entry.key, result);
     // `stripped` describes the members that the schema has dropped from its output, if any.
-    // `stripped.shown` is the output as `change` gets it.
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
     const changedValue = await change(stripped.shown);

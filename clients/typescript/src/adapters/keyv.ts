@@ -37,17 +37,16 @@ export class KeyvKvStore {
   readonly #ownsClient: boolean;
   readonly #callOptions: AdapterCallOptions;
   readonly #errorListeners: ((error: unknown) => void)[] = [];
-  /** Claims to be etcd, because keyv 5 offers an iterator only for dialects that it knows. */
+  /** Keyv 5 offers an iterator only for dialects that it knows, so the adapter claims to be etcd. */
   readonly #opts = { dialect: 'etcd' };
   #isKeyv5 = false;
   #keyvNamespace: string | undefined;
   /**
-   * The next two flags detect a second `Keyv` instance on this adapter, which must not change the
-   * namespace.
-   *
-   * Every new instance calls `on('error')`, and then accesses `namespace`. That access sets
-   * `#hasFirstKeyv`. A later call of `on('error')` therefore comes from a second instance, and sets
-   * `#hasSecondKeyv`.
+   * One adapter serves one namespace, so a second `Keyv` instance on the adapter must not change
+   * the namespace. Every new instance calls `on('error')`, and then accesses `namespace`. The next
+   * two flags use that order to detect a second instance:
+   *   1. An access to `namespace` after `on('error')` sets `#hasFirstKeyv`.
+   *   2. Any later `on('error')` must come from another instance, and sets `#hasSecondKeyv`.
    */
   #hasFirstKeyv = false;
   #hasSecondKeyv = false;

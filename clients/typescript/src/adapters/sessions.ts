@@ -64,6 +64,8 @@ export function sessionStore<Store = object>(
     addressesOrClient instanceof KvClient ? addressesOrClient : new KvClient(addressesOrClient);
   const kv = adapterClient(client, namespace, 'sessions');
   const call = callOptionsOf(options);
+  // Only Express needs the option `Store`.
+  const isExpress = Store !== Object;
 
   /**
    * Returns the session's time to live in seconds: 0 for no expiry, or undefined if its cookie has
@@ -121,9 +123,8 @@ export function sessionStore<Store = object>(
     if (entry === undefined) return undefined;
     const { value: session, expiresAt } = entry;
     // Express extends a session with `touch`, which does not update the stored cookie. So take the
-    // cookie's expiry from the key. `Store === Object` (the default) means Fastify, which needs no
-    // such correction.
-    if (Store === Object || !session?.cookie?.expires || expiresAt === undefined) return session;
+    // cookie's expiry from the key. Fastify needs no such correction.
+    if (!isExpress || !session?.cookie?.expires || expiresAt === undefined) return session;
     return { ...session, cookie: { ...session.cookie, expires: expiresAt.toISOString() } };
   };
   const write = async (id: string, session: Session): Promise<unknown> => {
@@ -131,7 +132,8 @@ export function sessionStore<Store = object>(
     const ttl = ttlSecondsOf(session);
     if (ttl === undefined) {
       // Without a positive maximum age, the application has expired the cookie on purpose.
-      if (!(Number(session.cookie.originalMaxAge) > 0)) return destroySession(id);
+      const hasPositiveMaxAge = Number(session.cookie.originalMaxAge) > 0;
+      if (!hasPositiveMaxAge) return destroySession(id);
       // The cookie has expired during this request, but other requests may have extended the
       // session. Save the session only if its key still exists, and keep its time to live.
       return kv

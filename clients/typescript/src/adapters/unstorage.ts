@@ -110,7 +110,7 @@ export default function kvstore(options: KvDriverOptions) {
    * Passes changes to `onChange`, and restarts the watch when it fails. Never rejects: unstorage
    * has no way to report the error of a watch, and an unhandled rejection would end the process.
    */
-  const follow = async (
+  const forwardChanges = async (
     firstWatch: Watch,
     onChange: ChangeListener,
     signal: AbortSignal,
@@ -194,7 +194,7 @@ export default function kvstore(options: KvDriverOptions) {
       const currentWatch = kv.watch(prefix, { signal: controller.signal, omitLarge: true });
       await currentWatch.ready;
       watchControllers.add(controller);
-      follow(currentWatch, onChange, controller.signal)
+      forwardChanges(currentWatch, onChange, controller.signal)
         .finally(() => watchControllers.delete(controller))
         .catch(rethrow);
       return () => controller.abort();

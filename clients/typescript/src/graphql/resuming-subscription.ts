@@ -154,9 +154,12 @@ export class ResumingSubscription {
     // An earlier attempt succeeded, so the request is valid. A gateway that does not understand it
     // runs an older version, and a new connection may reach another gateway.
     const isOlderGateway = this.#hasEverHadResults && isNotUnderstood(error);
-    if (haveCredentialsExpired || isOlderGateway) this.#dropConnectionAndRetry(error);
-    else if (isInterruption(error)) this.#scheduleRetry(error);
-    else return false;
+    if (haveCredentialsExpired || isOlderGateway) {
+      this.#dropConnectionAndRetry(error);
+      return true;
+    }
+    if (!isInterruption(error)) return false;
+    this.#scheduleRetry(error);
     return true;
   }
 

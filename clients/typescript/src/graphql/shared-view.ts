@@ -52,8 +52,7 @@ export function sharedView<Event extends KeyEvent = KeyEvent>(
 /** The GraphQL clients fail with an `Error`, a list of GraphQL errors, or an event of their socket. */
 function errorOf(cause: unknown): Error {
   if (cause instanceof Error) return cause;
-  const [{ message = 'the subscription has failed', extensions } = {}] = [
-    cause,
-  ].flat() as GraphqlError[];
+  const [firstError = {}] = [cause].flat() as GraphqlError[];
+  const { message = 'the subscription has failed', extensions } = firstError;
   return new KvError(extensions?.code ?? 'UNAVAILABLE', message, { cause });
 }

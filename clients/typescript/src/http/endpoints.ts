@@ -20,14 +20,11 @@ export interface Endpoint {
   /** The base URL, without a trailing slash. */
   readonly url: string;
   delayMs: number;
-  /**
-   * The time of the last answer, or 0 if there was none. `delayMs`, the average latency, decays
-   * from then on.
-   */
+  /** The time of the last answer, or 0 if there was none. The average latency decays from then on. */
   usedAt: number;
   inFlight: number;
   readonly backoff: Backoff;
-  /** The end of the cooldown: after a failure, the endpoint is skipped until this time. */
+  /** After a failure, the endpoint is skipped until this time. */
   restsUntil: number;
   /**
    * Set after a timeout. Until this time, the endpoint is chosen only if all others are in their
@@ -55,10 +52,10 @@ export class Endpoints {
   }
 
   /**
-   * Chooses the endpoint for the next attempt. `last` is the one where the previous attempt failed.
+   * Chooses the endpoint for the next attempt. `lastFailed` is the one where the previous attempt failed.
    * It gets a short extra cooldown, so that others are preferred.
    */
-  pick(last?: Endpoint): Endpoint {
+  pick(lastFailed?: Endpoint): Endpoint {
     const now = nowMs();
     const costOf = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;
@@ -67,26 +64,25 @@ export class Endpoints {
       return (decayedLatencyMs + 1) * (each.inFlight + 1);
     };
     // The endpoint with the shortest remaining cooldown wins. The lowest cost breaks a tie.
-    const rankOf = (each: Endpoint): readonly [number, number] => {
-      const cooldownMs =
-        Math.max(each.restsUntil - now, 0) + (each === last ? COOLDOWN.pauseMsMin : 0);
-      return [cooldownMs, costOf(each)];
-    };
     let best: Endpoint | undefined;
-    let bestRank: readonly [number, number] = [Infinity, Infinity];
+    let bestCooldownMs = Infinity;
+    let bestCost = Infinity;
     for (const each of this.all) {
-      const [cooldownMs, endpointCost] = rankOf(each);
-      if (cooldownMs > bestRank[0] || (cooldownMs === bestRank[0] && endpointCost >= bestRank[1]))
-        continue;
+      const extraCooldownMs = each === lastFailed ? COOLDOWN.pauseMsMin : 0;
+      const cooldownMs = Math.max(each.restsUntil - now, 0) + extraCooldownMs;
+      const cost = costOf(each);
+      if (cooldownMs > bestCooldownMs) continue;
+      if (cooldownMs === bestCooldownMs && cost >= bestCost) continue;
       best = each;
-      bestRank = [cooldownMs, endpointCost];
+      bestCooldownMs = cooldownMs;
+      bestCost = cost;
     }
     return best as Endpoint;
   }
 
-  answered(endpoint: Endpoint, delayMs: number): void {
-    const before = endpoint.usedAt === 0 ? delayMs : endpoint.delayMs;
-    endpoint.delayMs = before + (delayMs - before) * SAMPLE_WEIGHT;
+  answered(endpoint: Endpoint, latencyMs: number): void {
+    const before = endpoint.usedAt === 0 ? latencyMs : endpoint.delayMs;
+    endpoint.delayMs = before + (latencyMs - before) * SAMPLE_WEIGHT;
     endpoint.usedAt = nowMs();
     endpoint.backoff.reset();
     endpoint.restsUntil = 0;
@@ -115,12 +111,16 @@ function urlOf(address: string): string {
   checkText(address, 'the address of a gateway');
   const text = /^[a-z][a-z\d+.-]*:\/\//i.test(address) ? address : `http://${address}`;
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  const isPlain = url !== undefined && url.search === '' && url.hash === '';
-  if (url === undefined || !isPlain || !/^https?:$/.test(url.protocol) || url.username !== '') {
+  if (url === undefined || !isHttpBaseUrl(url)) {
     throw new KvError(
       'INVALID_ARGUMENT',
       `${JSON.stringify(address)} is not a gateway address: write http://HOST:PORT`,
     );
   }
   return `${url.origin}${url.pathname.replace(/\/+$/, '')}`;
+}
+
+function isHttpBaseUrl(url: URL): boolean {
+  if (url.search !== '' || url.hash !== '') return false;
+  return /^https?:$/.test(url.protocol) && url.username === '';
 }

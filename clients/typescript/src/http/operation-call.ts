@@ -91,9 +91,12 @@ export function callOf<Name extends OperationName>(
     once: takesIdempotencyKey,
     namespaced,
   } = routes[name];
+  const hasJsonBody = bodyField === '*';
   const remainingFields: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
   for (const [field, each] of Object.entries(request)) {
-    if (each !== undefined && (each !== null || bodyField === '*')) remainingFields[field] = each;
+    // Only a JSON body can carry a null.
+    const isAbsent = each === undefined || (each === null && !hasJsonBody);
+    if (!isAbsent) remainingFields[field] = each;
   }
   /** Removes and returns a field that is sent separately from the remaining fields. */
   const takeField = (field: string, check = checkPrintable): string => {
@@ -118,9 +121,8 @@ export function callOf<Name extends OperationName>(
   const key = takesIdempotencyKey ? takeField('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
   const isWrite = method !== 'GET' && !READS_WITH_A_BODY.has(name);
-  // `needsKey` asks for a generated idempotency key, because the caller gave none.
   const retryTraits = { writes: isWrite, needsKey: takesIdempotencyKey && key === '' };
-  if (bodyField === '*') {
+  if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {
       method,
@@ -160,7 +162,8 @@ export function callOf<Name extends OperationName>(
 }
 
 function scalarText(value: unknown, field: string): string {
-  (typeof value === 'string' ? checkText : checkScalar)(value, field);
+  if (typeof value === 'string') checkText(value, field);
+  else checkScalar(value, field);
   return String(value);
 }
 
@@ -246,15 +249,7 @@ function addQueryParameter(
   } else if (name === 'keep_ttl' && value === true) {
     query.append('ttl', 'keep');
   } else if (name === 'ttl_seconds') {
-    const neverExpires = value === 0;
-    const ms = checkDuration(
-      typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value,
-      name,
-    );
-    // A TTL of 0 is normally the default, and is omitted. But `SetTtl` requires a TTL, and `Patch`
-    // without one keeps the key's expiry, so both get an explicit `none`.
-    if (!neverExpires || operation === 'SetTtl' || operation === 'Patch')
-      query.append('ttl', neverExpires ? 'none' : `${ms}ms`);
+    addTtlParameter(query, operation, value);
   } else if (operation === 'SeriesDelete' && ['from', 'to'].includes(name)) {
     // Send even an empty or zero bound, because omitting it would widen the range to delete.
     query.set(name, scalarText(value, name));
@@ -262,4 +257,16 @@ function addQueryParameter(
     if (name === 'wait_seconds') query.set('wait', `${scalarText(value, name)}s`);
     else query.set(name, scalarText(value, name));
   }
+}
+
+function addTtlParameter(query: URLSearchParams, operation: string, ttl: unknown): void {
+  const isNumericString = typeof ttl === 'string' && /^\d+$/.test(ttl);
+  const ms = checkDuration(isNumericString ? Number(ttl) : ttl, 'ttl_seconds');
+  if (ttl !== 0) {
+    query.append('ttl', `${ms}ms`);
+    return;
+  }
+  // A TTL of 0 (no expiry) is normally the default, and is omitted. But `SetTtl` requires a TTL,
+  // and `Patch` without one keeps the key's expiry, so both get an explicit `none`.
+  if (operation === 'SetTtl' || operation === 'Patch') query.append('ttl', 'none');
 }

@@ -89,7 +89,7 @@ export class Transport {
    */
   readonly store: ExpectedStore | undefined;
   readonly #options: TransportOptions;
-  #progressAt = 0;
+  #lastProgressAt = 0;
 
   constructor(addresses: readonly string[], options: TransportOptions) {
     this.endpoints = new Endpoints(addresses);
@@ -111,7 +111,7 @@ export class Transport {
    * in the future.
    */
   get progressAt(): number {
-    return this.#progressAt;
+    return this.#lastProgressAt;
   }
 
   /**
@@ -143,10 +143,7 @@ export class Transport {
     for (;;) {
       if (this.store?.needsSurvey === true) await this.#surveyStoreIds(this.store, endsAt, signal);
       const leftMs = Math.max(endsAt - nowMs(), 1);
-      const attemptMs =
-        retry && hasOtherEndpoints
-          ? Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN))
-          : leftMs;
+      const attemptMs = retry && hasOtherEndpoints ? shareForOneAttempt(leftMs) : leftMs;
       // Pass the endpoint of the failed attempt, so that another one is preferred.
       endpoint = this.endpoints.pick(endpoint);
       const triedAt = nowMs();
@@ -174,7 +171,8 @@ export class Transport {
           lastStoreError = thrown;
         const isOutcomeUnknown = thrown.code === 'COMMIT_UNKNOWN';
         if (isOutcomeUnknown) outcomeUnknownSince ??= triedAt;
-        if (!thrown.retryable && !isOutcomeUnknown) this.#recordProgress();
+        const isPermanent = !thrown.retryable && !isOutcomeUnknown;
+        if (isPermanent) this.#recordProgress();
         // After NOT_PRIMARY, another endpoint may belong to the primary region, so the delay that
         // this gateway asks for is ignored.
         const isPrimaryElsewhere = hasOtherEndpoints && thrown.code === 'NOT_PRIMARY';
@@ -182,11 +180,10 @@ export class Transport {
         const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
         // `promoted` means that a region has refused the retry because of its `kv-retry-age`.
         const isLastAttempt = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
-        if (!retry || isLastAttempt || !(thrown.retryable || isOutcomeUnknown)) {
+        if (!retry || isLastAttempt || isPermanent) {
           const error = withLastStoreError(thrown, lastStoreError);
-          throw outcomeUnknownSince !== undefined && error.retryable
-            ? commitUnknownError(error)
-            : error;
+          const mayHaveBeenApplied = outcomeUnknownSince !== undefined;
+          throw mayHaveBeenApplied && error.retryable ? commitUnknownError(error) : error;
         }
         await sleep(waitMs, signal);
       }
@@ -223,7 +220,7 @@ export class Transport {
   }
 
   #recordProgress(aheadMs = 0): void {
-    this.#progressAt = Math.max(this.#progressAt, nowMs() + aheadMs);
+    this.#lastProgressAt = Math.max(this.#lastProgressAt, nowMs() + aheadMs);
   }
 
   #timeoutOf({ timeout }: CallOptions): number {
@@ -282,7 +279,7 @@ export class Transport {
   /**
    * Sends one HTTP request, and records the endpoint's health. Throws `KvError` for an error status
    * or a network failure. An endpoint is avoided for a while after a failure, and longest after
-   * NOT_PRIMARY (`setAside`).
+   * NOT_PRIMARY.
    */
   async #attempt(
     endpoint: Endpoint,
@@ -349,6 +346,10 @@ function readAnswer<Result>(
 function describeForeignAnswer({ status, text }: Answer, { url }: Endpoint): string {
   const shown = text.trim().slice(0, 100);
   return `${url} answered ${status}, which did not come from the store: ${JSON.stringify(shown)}`;
+}
+
+function shareForOneAttempt(leftMs: number): number {
+  return Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN));
 }
 
 function uploadMs({ body = '' }: HttpCall): number {

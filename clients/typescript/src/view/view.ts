@@ -100,7 +100,8 @@ export class View<Item> {
     }
     notify();
     return () => {
-      if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
+      const wasSubscribed = this.#listeners.delete(notify);
+      if (!wasSubscribed || this.#listeners.size > 0) return;
       // Defer the stop, because React unsubscribes one component just before it subscribes the
       // next.
       this.#stopTimer = setTimeout(() => this.#stopWatch(), 0);
@@ -128,11 +129,9 @@ export class View<Item> {
       this.#watchLogin,
       this.#currentLogin(),
     ]);
-    if (
-      checkedWatch === this.#watchController &&
-      (currentLogin === undefined || currentLogin !== loginAtStart)
-    )
-      this.#startWatch();
+    if (checkedWatch !== this.#watchController) return;
+    const isSameLogin = currentLogin !== undefined && currentLogin === loginAtStart;
+    if (!isSameLogin) this.#startWatch();
   }
 
   /** Ignores an error from the token function: the watch calls that function too, and reports the error. */

@@ -145,8 +145,8 @@ export class WatchSocket {
    */
   #prepareAndConnect(): void {
     const { store, timeoutMs } = this.#transport;
-    // `store` tracks which store id the client expects. To find that id, a survey asks all
-    // endpoints for theirs. The socket then sends the expected id as a subprotocol.
+    // The socket sends the id of the expected store as a subprotocol. If that id is not known yet,
+    // a survey first asks all endpoints for theirs.
     const needsSurvey = store?.needsSurvey === true;
     if (this.#tokenSource === undefined && !needsSurvey) return this.#connect();
     if (this.#isAwaitingTokenOrSurvey) return;
@@ -293,7 +293,9 @@ export class WatchSocket {
   async #checkLogin(id: number, subscription: Subscription): Promise<void> {
     const socket = this.#socket;
     const login = await this.#readLogin?.();
-    if (socket !== this.#socket || !this.#awaitingLoginCheck.delete(id)) return;
+    if (socket !== this.#socket) return;
+    const wasAwaitingCheck = this.#awaitingLoginCheck.delete(id);
+    if (!wasAwaitingCheck) return;
     if (login === loginOf(this.#socketToken)) this.#sendSubscription(id, subscription);
     else this.#reconnectAfterPause();
   }
@@ -364,12 +366,17 @@ export class WatchSocket {
       if (store !== expected) return this.#failSubscription(id, otherStoreError(expected, store));
       subscription.store = store;
     }
-    if (op === 'subscribed' || op === 'progress' || op === 'change') subscription.from = revision;
-    subscription.hasBegun ||= op === 'subscribed';
-    if (op === 'subscribed') subscription.subscribed(revision);
-    else if (op === 'progress') subscription.progressed(revision);
-    else if (op === 'change') subscription.changed(revision, events, snapshot);
-    else if (op === 'compacted') {
+    if (op === 'subscribed') {
+      subscription.from = revision;
+      subscription.hasBegun = true;
+      subscription.subscribed(revision);
+    } else if (op === 'progress') {
+      subscription.from = revision;
+      subscription.progressed(revision);
+    } else if (op === 'change') {
+      subscription.from = revision;
+      subscription.changed(revision, events, snapshot);
+    } else if (op === 'compacted') {
       const message = `changes are missing: history begins at revision ${oldest}`;
       this.#failSubscription(
         id,

@@ -194,9 +194,9 @@ export class Watch<Value = unknown>
     // The entries of a snapshot do not come in revision order. After an entry of revision 9, one of
     // revision 3 may still follow. So the reported revision does not advance within a snapshot.
     if (this.#nextEventIndex < this.#snapshotEndIndex) return this.#revisionBeforeSnapshot;
-    return this.#nextEventIndex < this.#queue.length
-      ? (this.#queue[this.#nextEventIndex] as WatchEvent<Value>).revision - 1
-      : (this.#subscription.from ?? 0);
+    const nextEvent = this.#queue[this.#nextEventIndex];
+    if (nextEvent !== undefined) return nextEvent.revision - 1;
+    return this.#subscription.from ?? 0;
   }
 
   async next(): Promise<IteratorResult<WatchEvent<Value>, undefined>> {
@@ -246,10 +246,7 @@ export class Watch<Value = unknown>
     }
   }
 
-  /**
-   * Fetches any large values that the event omits (`isComplete` means that it omits none), then
-   * applies `#convert`.
-   */
+  /** Fetches any large values that the event omits, then applies `#convert`. */
   async #prepareEvent(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
     const withValues = isComplete(event) ? event : await this.#withLargeValues(event);
     return this.#convert ? this.#convert(withValues) : withValues;
@@ -454,18 +451,18 @@ export class Watch<Value = unknown>
   }
 
   async #listAgain(): Promise<void> {
-    this.#extraTimeoutMs = Math.min(
-      2 * this.#extraTimeoutMs || EXTRA_TIMEOUT_MS.first,
-      EXTRA_TIMEOUT_MS.max,
-    );
+    this.#extraTimeoutMs =
+      this.#extraTimeoutMs === 0
+        ? EXTRA_TIMEOUT_MS.first
+        : Math.min(2 * this.#extraTimeoutMs, EXTRA_TIMEOUT_MS.max);
     await sleep(RETRY_DELAY_MS);
     this.#beginListing();
   }
 
   /**
    * Lists the range, queues the differences from the known keys, and subscribes from the listing's
-   * revision. `takePage` returns puts for new or changed keys, and `endSnapshot` returns deletes
-   * for keys that are gone.
+   * revision. Each page gives puts for new or changed keys. Deletes for the keys that are gone
+   * follow at the end.
    */
   async #listThenSubscribe(): Promise<void> {
     const known = this.#knownKeys as KnownKeys;
