@@ -43,7 +43,7 @@ export interface MadeBackup {
 
 export class BackupMaker {
   readonly #options: BackupMakerOptions;
-  /** The last result of `#nextTime`. */
+  /** The last result of `#nextBackupTimeMs`. */
   #lastBackupTimeMs = -Infinity;
 
   constructor(options: BackupMakerOptions) {
@@ -60,9 +60,9 @@ export class BackupMaker {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       outcomes.clear();
       for (const source of await this.#waitForSources(minIndex)) {
-        const made = await this.#makeFrom(source, minIndex, repository);
-        if (typeof made !== 'string') return made;
-        outcomes.set(source, made);
+        const backupOrReason = await this.#makeFrom(source, minIndex, repository);
+        if (typeof backupOrReason !== 'string') return backupOrReason;
+        outcomes.set(source, backupOrReason);
       }
       if (![...outcomes.values()].includes(ReceiveOutcome.behind)) break;
     }
@@ -93,10 +93,10 @@ export class BackupMaker {
    * consists of the time in seconds and the revision, so this keeps ids unique. If the clock was
    * set back by `SET_BACK_MS` or more, returns the current time instead.
    */
-  #nextTime(nowMs: number): number {
+  #nextBackupTimeMs(nowMs: number): number {
     const earliestMs = this.#lastBackupTimeMs + SECOND_MS;
-    this.#lastBackupTimeMs =
-      nowMs < earliestMs && earliestMs - nowMs < SET_BACK_MS ? earliestMs : nowMs;
+    const wasClockSetBack = earliestMs - nowMs >= SET_BACK_MS;
+    this.#lastBackupTimeMs = wasClockSetBack ? nowMs : Math.max(nowMs, earliestMs);
     return this.#lastBackupTimeMs;
   }
 
@@ -108,7 +108,7 @@ export class BackupMaker {
   ): Promise<MadeBackup | ReceiveOutcome> {
     const { clock, cluster, clusterTag, version, keyring } = this.#options;
     const { bus, frames, subjects, pulls, marked } = this.#options;
-    const timeMs = this.#nextTime(clock.wallMs());
+    const timeMs = this.#nextBackupTimeMs(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     // Reuse the class that storages use to fetch snapshots. The upload plays the part of an empty
     // store, so the outcome `installed` means that the snapshot was uploaded. The last three

@@ -89,8 +89,10 @@ export class ClusterFeed {
     // The marks of an old and a new leader may arrive out of order.
     const nowMs = this.#options.clock.monotonicMs();
     const isNewer = mark.commitIndex >= (this.#mark?.commitIndex ?? 0);
-    if (isNewer || nowMs - this.#lastMarkAtMs > REORDER_WINDOW_MS)
-      [this.#mark, this.#lastMarkAtMs] = [mark, nowMs];
+    if (isNewer || nowMs - this.#lastMarkAtMs > REORDER_WINDOW_MS) {
+      this.#mark = mark;
+      this.#lastMarkAtMs = nowMs;
+    }
     this.pulls.updateMembers(mark.members);
   }
 

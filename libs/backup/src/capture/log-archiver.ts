@@ -82,7 +82,8 @@ export class LogArchiver {
       }
       if (!isDue && buffer.bytes < PIECE_BYTES) continue;
       timer?.cancel();
-      [timer, isDue] = [undefined, false];
+      timer = undefined;
+      isDue = false;
       const full = buffer;
       buffer = new EntryBuffer();
       await this.#startUpload(full);
@@ -125,7 +126,8 @@ export class LogArchiver {
   async #mergeSmallPieces(): Promise<void> {
     const { log } = this.#options.repository;
     const pieces = this.#smallPieces;
-    [this.#smallPieces, this.#smallBytes] = [[], 0];
+    this.#smallPieces = [];
+    this.#smallBytes = 0;
     const [first, last] = [pieces[0], pieces.at(-1)];
     if (first === undefined || last === undefined || first === last) return;
     await log.put({ first: first.first, last: last.last }, concatenatePieces(log, pieces));
@@ -137,6 +139,5 @@ async function* concatenatePieces(
   log: Repository['log'],
   pieces: readonly LogPiece[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  // `false`: the pieces are not required to be encrypted.
-  for (const piece of pieces) yield* log.read(piece, false);
+  for (const piece of pieces) yield* log.read(piece, /* mustBeEncrypted */ false);
 }

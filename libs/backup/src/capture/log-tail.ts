@@ -79,32 +79,32 @@ export class LogTail {
   async *read(): AsyncGenerator<readonly LogEntry[]> {
     let gapRounds = 0;
     let pullsLeft = PULLS_AFTER_STOP_MAX;
-    while (
-      this.#stopIndex === undefined ||
-      (this.#position.index < this.#stopIndex && pullsLeft > 0)
-    ) {
+    while (!this.#hasFinished(pullsLeft)) {
       const from = logIndex(this.#position.index + 1);
       const mark = this.#options.marked();
-      const found =
-        mark === undefined || mark.commitIndex < from ? [] : await this.#pullFromMembers(from);
+      const isCommitted = mark !== undefined && mark.commitIndex >= from;
+      const found = isCommitted ? await this.#pullFromMembers(from) : [];
       const foundNothing = found === 'gone' || found.length === 0;
       if (this.#stopIndex !== undefined) {
         if (foundNothing) return;
         pullsLeft -= 1;
       }
-      if (found === 'gone') {
-        const archived = await this.#readFromArchive(mark?.epoch ?? 0, from);
-        gapRounds = archived.length > 0 ? 0 : gapRounds + 1;
-        if (archived.length > 0) yield this.#verifyAndAdvance(archived);
-        else if (gapRounds === GAP_ROUNDS) throw new LogGapError(from);
-        else yield await this.#pause();
-      } else if (found.length > 0) {
+      const entries =
+        found === 'gone' ? await this.#readFromArchive(mark?.epoch ?? 0, from) : found;
+      if (entries.length > 0) {
         gapRounds = 0;
-        yield this.#verifyAndAdvance(found);
-      } else {
-        yield await this.#pause();
+        yield this.#verifyAndAdvance(entries);
+        continue;
       }
+      if (found === 'gone') gapRounds += 1;
+      if (gapRounds === GAP_ROUNDS) throw new LogGapError(from);
+      yield await this.#pause();
     }
+  }
+
+  #hasFinished(pullsLeft: number): boolean {
+    if (this.#stopIndex === undefined) return false;
+    return this.#position.index >= this.#stopIndex || pullsLeft <= 0;
   }
 
   /**

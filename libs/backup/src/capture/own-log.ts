@@ -57,8 +57,10 @@ async function compare(
   { index, chain }: ArchivedEntry,
   { pulls, marked: latestMark }: OwnLogOptions,
 ): Promise<Ancestry | undefined> {
-  const verdict = (isEqual: boolean): Ancestry =>
-    chain === undefined ? 'unknown' : isEqual ? 'own' : 'foreign';
+  const verdict = (isEqual: boolean): Ancestry => {
+    if (chain === undefined) return 'unknown';
+    return isEqual ? 'own' : 'foreign';
+  };
   let isCompactedAway = false;
   for (const node of pulls.nodes) {
     // A size limit of 1 byte still returns one entry.

@@ -141,13 +141,13 @@ export class BackupCopier {
   /** Runs one round, and schedules the next call of this method. */
   start(): void {
     const verification = this.#pendingVerification;
-    this.#timer = this.#pendingVerification = undefined;
+    this.#pendingVerification = undefined;
+    this.#timer = undefined;
     this.#round = this.#runRoundAndReport(verification !== undefined).then((nextRoundInMs) => {
       verification?.resolve();
       if (this.#isStopped) return;
-      this.#timer = this.#options.timers.after(this.#pendingVerification ? 0 : nextRoundInMs, () =>
-        this.start(),
-      );
+      const delayMs = this.#pendingVerification ? 0 : nextRoundInMs;
+      this.#timer = this.#options.timers.after(delayMs, () => this.start());
     }, this.#options.onFatal);
   }
 
@@ -156,7 +156,8 @@ export class BackupCopier {
     if (this.#isStopped) return Promise.resolve();
     // Between rounds, start the next one now. If a round is running, `start` schedules the next one
     // without a delay.
-    const { promise } = (this.#pendingVerification ??= Promise.withResolvers());
+    this.#pendingVerification ??= Promise.withResolvers();
+    const { promise } = this.#pendingVerification;
     if (this.#timer !== undefined) {
       this.#timer.cancel();
       this.start();
@@ -191,9 +192,11 @@ export class BackupCopier {
       this.#consecutiveFailures = 0;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
-      [this.#error, this.#lastFullRound] = [error, undefined];
+      this.#error = error;
+      this.#lastFullRound = undefined;
       health?.recordOutage(error);
-      delayMs = backoffMs(JOB_RETRY, this.#consecutiveFailures++);
+      delayMs = backoffMs(JOB_RETRY, this.#consecutiveFailures);
+      this.#consecutiveFailures += 1;
     }
     const error = this.#error;
     if (error === undefined) this.#caughtUpAtMs = startedMs;
@@ -237,7 +240,7 @@ export class BackupCopier {
    */
   async #runFullRound(source: CopySource, isVerification: boolean): Promise<FullRoundState> {
     const { clock, health, onNotice } = this.#options;
-    const { repository, sharedTo } = source;
+    const { repository, sharedTo: forkIndex } = source;
     // Check first that this service is still the writer of the source. A service that has been
     // replaced must not take the copy's claim away from its successor.
     await source.claim.check();
@@ -246,7 +249,7 @@ export class BackupCopier {
     // If the copy is out of space, prune before copying. Otherwise every round would fail before it
     // reached the pruning at its end, and the copy would stay full even after its retention was
     // lowered.
-    if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, sharedTo);
+    if (this.#error?.code === 'TARGET_FULL') await this.#prune(copy, forkIndex);
     const backupsInCopy = (await copy.backups.list()).backups;
     this.#newestInCopy = backupsInCopy[0];
     const missing = (await repository.backups.list()).backups.filter(
@@ -255,33 +258,41 @@ export class BackupCopier {
     const { rule, nowMs } = await this.#retention();
     // Copy only the backups that retention keeps. Others would be copied and removed again in every
     // round.
-    const kept = retainedBackups([...backupsInCopy, ...missing], rule, nowMs, sharedTo);
+    const kept = retainedBackups([...backupsInCopy, ...missing], rule, nowMs, forkIndex);
     const [newest, ...olderMissing] = missing.filter((backup) => kept.has(backup));
     // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
     // and so returns just the backups that the retention rule itself keeps.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
     // Copy only the log pieces that retention would keep. The empty set means that there are no
     // unfinished backups to consider.
-    const isUnneeded = unneededObjects([...kept], new Set(), sharedTo, keptByRule);
+    const isUnneeded = unneededObjects([...kept], new Set(), forkIndex, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
     if (newest !== undefined) await transfer.copyBackup(newest, clock.wallMs());
-    const from = await transfer.copyLog(0, isWanted);
+    const listFromIndex = await transfer.copyLog(0, isWanted);
     for (const backup of olderMissing) await transfer.copyBackup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
     // Prune only if one and the same backup has passed two checks. The check of the copy
     // (`health.state.point`) shows that it is readable there. The check of the source
     // (`source.proven`) shows that it matches the cluster.
     const isProven = health === undefined || source.proven === health.state.point?.backup;
-    const pruned = isProven ? await this.#prune(copy, sharedTo) : NOTHING_PRUNED;
+    const pruned = isProven ? await this.#prune(copy, forkIndex) : NOTHING_PRUNED;
     const remaining = (await copy.backups.list()).backups;
     this.#newestInCopy = remaining[0];
     const added = remaining
       .map(({ id }) => id)
       .filter((id) => missing.some((each) => each.id === id));
     onNotice({ kind: 'copied', added, removed: pruned.backups });
-    const skipped = transfer.skipped ?? pruned.unreadable[0];
-    return { source, copy, claim, isWanted, from, skipped, sinceMs: clock.monotonicMs() };
+    const skipError = transfer.skipped ?? pruned.unreadable[0];
+    return {
+      source,
+      copy,
+      claim,
+      isWanted,
+      from: listFromIndex,
+      skipped: skipError,
+      sinceMs: clock.monotonicMs(),
+    };
   }
 
   /**
@@ -302,8 +313,9 @@ export class BackupCopier {
     // advancing.
     let lastReplacedIndex = 0;
     while (health.state.fault !== undefined) {
-      // Without a verified point, `firstUnverifiedIndex` is 0, which ends the repair.
-      const firstUnverifiedIndex = (health.state.point?.position.index ?? -1) + 1;
+      const { point } = health.state;
+      if (point === undefined) return;
+      const firstUnverifiedIndex = point.position.index + 1;
       if (firstUnverifiedIndex <= lastReplacedIndex) return;
       await transfer.replacePieces(firstUnverifiedIndex);
       await health.check(copy);
@@ -316,18 +328,18 @@ export class BackupCopier {
    * removed and the last verification is over an hour old, the newest backup and its log are
    * verified again first.
    */
-  async #prune(copy: Repository, sharedTo: number): Promise<Pruned> {
+  async #prune(copy: Repository, forkIndex: number): Promise<Pruned> {
     const { clock, health } = this.#options;
     const { rule, nowMs } = await this.#retention();
     if (health !== undefined) {
       const { backups } = await copy.backups.list();
-      const kept = retainedBackups(backups, rule, nowMs, sharedTo);
+      const kept = retainedBackups(backups, rule, nowMs, forkIndex);
       const isVerificationOld =
         clock.wallMs() - (health.state.verifiedAtMs ?? 0) > FULL_ROUND_INTERVAL_MS;
       await health.check(copy, { isFull: isVerificationOld && kept.size < backups.length });
       if (health.state.isRestorable !== true) return NOTHING_PRUNED;
     }
-    return prune(copy, rule, () => nowMs, sharedTo);
+    return prune(copy, rule, () => nowMs, forkIndex);
   }
 
   async #retention(): Promise<{ readonly rule: RetentionRule; readonly nowMs: number }> {

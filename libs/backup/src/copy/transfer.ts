@@ -51,14 +51,11 @@ export class Transfer {
       }
       const name = recordName(record.id);
       await folder.put(name, this.#source.folder.target.get(folder.pathOf(name)));
-      // `confirm` removes the object again, and throws, if another writer has taken over the folder
-      // meanwhile.
       await folder.confirm(name);
     } catch (error) {
       // A backup that retention has removed meanwhile does not count as a failure.
       if (!isNotFound(error) || (await this.#isStillInSource(record))) this.#skipOrRethrow(error);
     }
-    // Removes the in-progress marker that `begin` wrote. A completed backup is unaffected.
     await backups.abandon(record.id);
   }
 
@@ -150,7 +147,10 @@ function outermost(pieces: readonly LogPiece[]): readonly LogPiece[] {
 }
 
 function hasGap(pieces: readonly LogPiece[]): boolean {
-  return pieces.some(({ first }, at) => first - 1 > (pieces[at - 1]?.last ?? first));
+  return pieces.some(({ first }, index) => {
+    const previous = pieces[index - 1];
+    return previous !== undefined && first > previous.last + 1;
+  });
 }
 
 function isNotFound(error: unknown): boolean {

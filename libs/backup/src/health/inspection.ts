@@ -73,14 +73,9 @@ export class Inspection {
     const intactBackup = await this.#newestIntactBackup(backups, previouslyKnown?.backup);
     // Verify the log after the intact backup. The previous check's point applies only if it belongs
     // to the same backup.
+    const resumePoint = previouslyKnown?.backup === intactBackup?.id ? previouslyKnown : undefined;
     const logVerification =
-      intactBackup &&
-      (await proveLog(
-        log,
-        intactBackup,
-        requiredLogIndex,
-        previouslyKnown?.backup === intactBackup.id ? previouslyKnown : undefined,
-      ));
+      intactBackup && (await proveLog(log, intactBackup, requiredLogIndex, resumePoint));
     const fault =
       newest === undefined ? NO_BACKUP : (this.#faultOfBackup(newest) ?? logVerification?.fault);
     const damageIdsInUse = new Set(backups.flatMap(damageIdsOf));
@@ -108,9 +103,9 @@ export class Inspection {
   #damagedEntries(logVerification: LogProof | undefined): number[] | undefined {
     const previouslyKnown = this.#previous.damagedEntries;
     if (logVerification?.fault?.code !== 'DAMAGED') return previouslyKnown;
-    return [...new Set(previouslyKnown).add(logVerification.point.position.index + 1)].slice(
-      -DAMAGED_ENTRIES_MAX,
-    );
+    const indexes = new Set(previouslyKnown);
+    indexes.add(logVerification.point.position.index + 1);
+    return [...indexes].slice(-DAMAGED_ENTRIES_MAX);
   }
 
   async #applyTrial({ backup, error }: Trial): Promise<void> {

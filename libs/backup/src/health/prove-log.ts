@@ -22,32 +22,33 @@ const ATTEMPTS_MAX = 3;
 
 /**
  * Returns the point up to which the log is intact, and a fault if the log is broken or ends before
- * the index `archived`. `known` is the point that an earlier proof reached. Throws `BackupError` if
+ * the index `requiredLogIndex`. `provenEarlier` is the point that an earlier proof reached. Throws `BackupError` if
  * the backup destination fails.
  */
 export async function proveLog(
   log: LogArchive,
   backup: BackupRecord,
-  archived: number,
-  known?: ProvenPoint,
+  requiredLogIndex: number,
+  provenEarlier?: ProvenPoint,
 ): Promise<LogProof> {
   const { id, position, time } = backup;
   // `point` is how far the log is proven. Without an earlier proof, that is the backup's own
   // position. `listFrom` shortens later listings: pieces that begin before this log index are not
   // needed.
-  let point = known ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
+  let point = provenEarlier ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
   const firstAfterBackup = logIndex(position.index + 1);
   for (let attempt = 1; ; attempt++) {
     // The index up to which this attempt has found pieces without a gap. `point` may be further
     // ahead, because it includes what earlier proofs and attempts have read.
     let listedUpTo = position.index;
     try {
-      // List up to the end of the archive (`undefined`). A retry lists from 0, because a merge may
-      // have moved the entries into a piece that begins before `listFrom`.
+      // A retry lists from 0, because a merge may have moved the entries into a piece that begins
+      // before `point.listFrom`.
+      const listFrom = attempt === 1 ? point.listFrom : 0;
       for await (const step of log.coveringPieces(
         firstAfterBackup,
-        undefined,
-        attempt === 1 ? point.listFrom : 0,
+        /* last */ undefined,
+        listFrom,
       )) {
         // Each `step` is a piece that holds the entries `step.first` to `step.last`. `step.from` is
         // the first of them that is needed. Later proofs can start their listing at the piece that
@@ -56,7 +57,7 @@ export async function proveLog(
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
         listedUpTo = step.last;
       }
-      const requiredUpTo = Math.max(archived, point.position.index);
+      const requiredUpTo = Math.max(requiredLogIndex, point.position.index);
       if (listedUpTo < requiredUpTo) throw log.gapError(listedUpTo + 1, requiredUpTo);
       return { point };
     } catch (error) {
@@ -65,8 +66,8 @@ export async function proveLog(
       if (attempt < ATTEMPTS_MAX) continue;
       // If a piece that was proven earlier has disappeared, the known point is invalid: start over
       // without it.
-      const isProvenPartLost = known !== undefined && listedUpTo < point.position.index;
-      return isProvenPartLost ? proveLog(log, backup, archived) : { point, fault };
+      const isProvenPartLost = provenEarlier !== undefined && listedUpTo < point.position.index;
+      return isProvenPartLost ? proveLog(log, backup, requiredLogIndex) : { point, fault };
     }
   }
 }

@@ -50,10 +50,9 @@ export class DestinationGuard {
     this.#recordedBackupId = undefined;
     // A record's `place` is the name of its destination.
     this.#registryRecord = (await registry.list()).find(({ place }) => place === name);
-    if (
-      this.#registryRecord &&
-      (await recognize(this.#target, this.#registryRecord, location)) === 'emptied'
-    ) {
+    const verdict =
+      this.#registryRecord && (await recognize(this.#target, this.#registryRecord, location));
+    if (verdict === 'emptied') {
       // The destination was emptied, so backups may start over. Delete the old record now, in case
       // the next backup is interrupted. The folder would then be non-empty but lack the recorded
       // backup, and the next verification could refuse it.
@@ -76,7 +75,8 @@ export class DestinationGuard {
       this.#nextWriteAtMs = -Infinity;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
-      this.#nextWriteAtMs = clock.monotonicMs() + backoffMs(RETRY, this.#failures++);
+      this.#nextWriteAtMs = clock.monotonicMs() + backoffMs(RETRY, this.#failures);
+      this.#failures += 1;
     }
   }
 

@@ -76,7 +76,7 @@ export class RangeReader {
   /**
    * Converts a span (a backup, and the log that continues it without a gap) to a time range.
    * `pieces` holds the span's first and last piece, and is undefined if no log continues the
-   * backup. So `pieces.last.last` is the last log index of the last piece.
+   * backup.
    */
   async #rangeOf(
     repository: Repository,
@@ -87,8 +87,9 @@ export class RangeReader {
       return { backup: backup.id, fromMs: createdMs, toMs: createdMs, endsAtGap };
     // A backup may contain writes made after its recorded time. So the range starts no earlier than
     // the first log entry after the backup.
-    const firstEntryMs = await this.#readStamp(repository, pieces.first, backup.position.index + 1);
-    const lastEntryMs = await this.#readStamp(repository, pieces.last, pieces.last.last);
+    const { first: firstPiece, last: lastPiece } = pieces;
+    const firstEntryMs = await this.#readStamp(repository, firstPiece, backup.position.index + 1);
+    const lastEntryMs = await this.#readStamp(repository, lastPiece, lastPiece.last);
     const fromMs = Math.max(createdMs, firstEntryMs);
     // A restore to a time needs all entries with that timestamp. If a gap follows, the first
     // missing entry may also have the timestamp `lastEntryMs`, so the range ends 1 ms earlier.
@@ -104,8 +105,10 @@ export class RangeReader {
     let stamp = this.#stamps.get(key) ?? this.#stampsOfPreviousRead.get(key);
     if (stamp === undefined) {
       try {
-        // `false`: the piece is not required to be encrypted.
-        for await (const entry of decodeEntries(log.read(piece, false), name)) {
+        for await (const entry of decodeEntries(
+          log.read(piece, /* mustBeEncrypted */ false),
+          name,
+        )) {
           if (entry.index === index) stamp = decodeEntryHeader(entry.body).stamp;
         }
       } catch (error) {

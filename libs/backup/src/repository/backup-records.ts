@@ -47,15 +47,15 @@ export class BackupRecords {
     this.#files = files;
   }
 
-  /** Marks the backup as in progress. Must be called before any of its files is uploaded or looked up. */
+  /** Must be called before any of the backup's files is uploaded or looked up. */
   async begin(id: string, files: readonly string[], nowMs: number): Promise<void> {
     assert(isBackupId(id), 'the backup id must be valid');
     await this.#folder.writeJson(unfinishedName(id), { sinceMs: nowMs, files }, this.#folder.key);
   }
 
   /**
-   * Removes the in-progress marker. If the backup has no record, its uploaded files are later
-   * reused by the next backup, or removed.
+   * If the backup has no record, its uploaded files are later reused by the next backup, or
+   * removed.
    */
   async abandon(id: string): Promise<void> {
     await this.#folder.remove([unfinishedName(id)]);
@@ -75,7 +75,6 @@ export class BackupRecords {
     // `confirm` removes the record again, and throws, if another writer has taken over the folder
     // meanwhile.
     await this.#folder.confirm(recordName(record.id));
-    // The backup is complete. `abandon` only removes its in-progress marker.
     await this.abandon(record.id);
   }
 

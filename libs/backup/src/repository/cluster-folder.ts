@@ -34,7 +34,7 @@ export interface WriteGuard {
 
 export class ClusterFolder {
   readonly target: BackupTarget;
-  /** Name of the folder: the cluster id for the first history, and the history id for later ones. */
+  /** The name of the folder. A cluster's first history has the cluster's own id. */
   readonly clusterId: string;
   /** The first key encrypts, and any key can decrypt. If the list is empty, nothing is encrypted. */
   readonly keys: readonly BackupKey[];
@@ -42,14 +42,14 @@ export class ClusterFolder {
 
   constructor(
     target: BackupTarget,
-    clusterId: string,
+    historyId: string,
     keys: readonly BackupKey[],
     guard?: WriteGuard,
   ) {
-    assert(isClusterId(clusterId), 'the folder name must be a cluster id or a history id');
+    assert(isClusterId(historyId), 'the folder name must be a cluster id or a history id');
     this.#guard = guard;
     this.target = target;
-    this.clusterId = clusterId;
+    this.clusterId = historyId;
     this.keys = keys;
   }
 
@@ -102,7 +102,7 @@ export class ClusterFolder {
   }
 }
 
-/** Whether the text has the form of a cluster id. History ids have the same form, and pass too. */
+/** Whether the text has the form of a history id, which is also that of a cluster id. */
 export function isClusterId(text: string): boolean {
   return /^[0-9a-f-]{32,36}$/.test(text);
 }

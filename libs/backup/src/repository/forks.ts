@@ -54,7 +54,6 @@ export class Forks {
     const forks: Fork[] = [];
     for await (const { path } of this.#target.list(this.#prefix)) {
       const id = path.slice(this.#prefix.length).replace(/[.]json$/, '');
-      // A history id has the form of a cluster id, and names the history's `ClusterFolder`.
       if (!isClusterId(id)) continue;
       const writer = await readWriter(new ClusterFolder(this.#target, id, this.#keys));
       if (writer !== undefined) forks.push({ id, ...(await this.#read(path)) });

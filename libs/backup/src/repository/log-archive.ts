@@ -14,7 +14,7 @@ export interface LogPiece {
   readonly last: LogIndex;
 }
 
-/** A piece to read. Entries before `from` are skipped, because an earlier piece contained them. */
+/** A piece to read. Its leading entries may not be needed, because an earlier piece contained them. */
 export interface LogStep extends LogPiece {
   readonly from: LogIndex;
 }

@@ -38,16 +38,16 @@ export class Repository {
   readonly backups: BackupRecords;
 
   /**
-   * `clusterId` is the id of the history. A cluster's first history has the cluster's own id. The
-   * first of `keys` encrypts, and any of them can decrypt. Without keys, nothing is encrypted.
+   * A cluster's first history has the cluster's own id. The first of `keys` encrypts, and any of
+   * them can decrypt. Without keys, nothing is encrypted.
    */
   constructor(
     target: BackupTarget,
-    clusterId: string,
+    historyId: string,
     keys: readonly BackupKey[],
     guard?: WriteGuard,
   ) {
-    this.folder = new ClusterFolder(target, clusterId, keys, guard);
+    this.folder = new ClusterFolder(target, historyId, keys, guard);
     this.files = new StoredFiles(this.folder);
     this.log = new LogArchive(this.folder);
     this.backups = new BackupRecords(this.folder, this.files);

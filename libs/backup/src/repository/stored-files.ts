@@ -124,7 +124,8 @@ export class StoredFiles {
 function doubleBuffer(): (bytes: number) => Uint8Array {
   let [last, next] = [Buffer.alloc(0), Buffer.alloc(0)];
   return (bytes) => {
-    [last, next] = [next.length < bytes ? Buffer.allocUnsafe(bytes) : next, last];
+    if (next.length < bytes) next = Buffer.allocUnsafe(bytes);
+    [last, next] = [next, last];
     return last.subarray(0, bytes);
   };
 }

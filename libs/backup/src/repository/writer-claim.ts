@@ -43,7 +43,7 @@ export class WriterClaim implements WriteGuard {
   readonly #writer: Writer;
   readonly #onLost: (error: BackupError) => void;
   /** A lost claim is never regained. */
-  #lost: BackupError | undefined;
+  #lossError: BackupError | undefined;
 
   /** `folder` must not have a `WriteGuard` of its own. `onLost` is called at most once. */
   constructor(folder: ClusterFolder, writer: Writer, onLost: (error: BackupError) => void) {
@@ -57,9 +57,9 @@ export class WriterClaim implements WriteGuard {
   }
 
   async check(): Promise<void> {
-    if (this.#lost !== undefined) throw this.#lost;
+    if (this.#lossError !== undefined) throw this.#lossError;
     const found = await readWriter(this.#folder);
-    if (found?.token !== this.#writer.token) throw this.#lose(found);
+    if (found?.token !== this.#writer.token) throw this.#recordLoss(found);
   }
 
   /**
@@ -80,13 +80,13 @@ export class WriterClaim implements WriteGuard {
         this.#folder.key,
       );
     }
-    throw this.#lose(found);
+    throw this.#recordLoss(found);
   }
 
-  #lose(found: Writer | undefined): BackupError {
-    if (this.#lost !== undefined) return this.#lost;
+  #recordLoss(found: Writer | undefined): BackupError {
+    if (this.#lossError !== undefined) return this.#lossError;
     const { target, clusterId: history } = this.#folder;
-    this.#lost =
+    this.#lossError =
       found === undefined
         ? archiveLost(target.name, history)
         : new BackupError(
@@ -94,15 +94,15 @@ export class WriterClaim implements WriteGuard {
             `another backup service, at ${found.location}, writes to the history ${history} in ${target.name}`,
             'If that is a copy of this store, give it its own backup destination.',
           );
-    this.#onLost(this.#lost);
-    return this.#lost;
+    this.#onLost(this.#lossError);
+    return this.#lossError;
   }
 }
 
-export function archiveLost(place: string, history: string): BackupError {
+export function archiveLost(targetName: string, history: string): BackupError {
   return new BackupError(
     'ARCHIVE_LOST',
-    `the backups of ${history} are gone from ${place}`,
+    `the backups of ${history} are gone from ${targetName}`,
     'Find out what removed them. `kvstore backup list` shows whether backups have resumed.',
   );
 }

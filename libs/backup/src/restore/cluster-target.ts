@@ -217,8 +217,13 @@ export class ClusterTarget implements RestoreTarget {
    * Stores the access rules, if the current rules still have the revision `replaces`. Returns
    * whether `document` is now stored.
    */
-  setAccess(document: Uint8Array, replaces: number): Promise<boolean> {
-    const request = { kind: 'set-access', ...STORE_ORIGIN, replaces, document } as const;
+  setAccess(document: Uint8Array, expectedRevision: number): Promise<boolean> {
+    const request = {
+      kind: 'set-access',
+      ...STORE_ORIGIN,
+      replaces: expectedRevision,
+      document,
+    } as const;
     return this.#retrier.run(async () => {
       if (await writeIf(this.#client, request, 'access-set')) return true;
       // The condition also fails if an earlier attempt timed out but was applied. So check whether
@@ -349,7 +354,7 @@ export class ClusterTarget implements RestoreTarget {
     // `restored`. An older one gets only the remaining TTL.
     const keepsMetadata = !this.#isHeldBelowLevel(RESTORED_METADATA_LEVEL);
     this.hasResetMetadata ||= !keepsMetadata;
-    let replaces: Revision | undefined;
+    let expectedRevision: Revision | undefined;
     for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
       const sentMs = this.#clock.wallMs();
       const ttlMs = expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#clockSkewMs));
@@ -357,7 +362,7 @@ export class ClusterTarget implements RestoreTarget {
         ...ORIGIN,
         namespace,
         key,
-        conditions: [conditionOf(replaces)],
+        conditions: [conditionOf(expectedRevision)],
         contentType,
         tags,
         ...(contentEncoding !== undefined && { contentEncoding }),
@@ -372,7 +377,7 @@ export class ClusterTarget implements RestoreTarget {
         const current = await entryOf(this.#client, backupKey);
         if (current?.lease !== undefined) return false;
         if (current !== undefined && isAlreadyWritten(current, backupKey)) return true;
-        replaces = current?.modRevision;
+        expectedRevision = current?.modRevision;
         continue;
       }
       if (keepsMetadata || expiresAt === undefined || result.expiresAt === undefined) return true;
@@ -380,7 +385,7 @@ export class ClusterTarget implements RestoreTarget {
       // again with the measured clock skew.
       this.#clockSkewMs = result.updatedAt - sentMs;
       if (Math.abs(result.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
-      replaces = result.revision;
+      expectedRevision = result.revision;
     }
     // Give up without an error. The restore ends by comparing all keys with the backup, and reports
     // this key if it differs.
@@ -436,8 +441,8 @@ function isAlreadyWritten(current: KvEntry, { version, createdAt, updatedAt }: L
   );
 }
 
-function conditionOf(replaces: Revision | undefined): Condition {
-  return replaces === undefined
+function conditionOf(expectedRevision: Revision | undefined): Condition {
+  return expectedRevision === undefined
     ? { kind: 'absent' }
-    : { kind: 'mod-revision-in', revisions: [replaces] };
+    : { kind: 'mod-revision-in', revisions: [expectedRevision] };
 }

@@ -28,17 +28,17 @@ export interface CompareOptions {
  */
 export async function compareKeys(
   keys: AsyncIterable<LiveKey>,
-  { target, held, nowMs, onCompared }: CompareOptions,
+  { target, held: blockedByLease, nowMs, onCompared }: CompareOptions,
 ): Promise<ComparisonResult> {
   /** Returns the key if it differs from the cluster's. */
   const compare = async (key: LiveKey): Promise<LiveKey | undefined> => {
-    if (hasEnded(key, nowMs()) || (held.size > 0 && held.has(idOf(key)))) return undefined;
+    if (hasEnded(key, nowMs()) || (blockedByLease.size > 0 && blockedByLease.has(idOf(key))))
+      return undefined;
     const found = await target.read(key);
-    const isEqual =
-      (await differenceOf(key, found && withExpiryTolerance(key, found))) === undefined;
-    return isEqual || (found === undefined && hasEnded(key, nowMs() + EXPIRY_TOLERANCE_MS))
-      ? undefined
-      : key;
+    const difference = await differenceOf(key, found && withExpiryTolerance(key, found));
+    if (difference === undefined) return undefined;
+    const hasExpiredEarly = found === undefined && hasEnded(key, nowMs() + EXPIRY_TOLERANCE_MS);
+    return hasExpiredEarly ? undefined : key;
   };
   let [equal, differing] = [0, 0];
   let example: LiveKey | undefined;

@@ -43,7 +43,7 @@ export interface CopyOptions {
 
 export async function copyKeys(
   keys: AsyncIterable<LiveKey>,
-  { target, before, held, nowMs, onCopied }: CopyOptions,
+  { target, before, held: blockedByLease, nowMs, onCopied }: CopyOptions,
 ): Promise<Copied> {
   const copy = async (key: LiveKey): Promise<[LiveKey, Outcome]> => [
     key,
@@ -51,11 +51,11 @@ export async function copyKeys(
   ];
   let copied = before;
   const processedCount =
-    before.restored + before.expired + (before.refused?.count ?? 0) + held.size;
+    before.restored + before.expired + (before.refused?.count ?? 0) + blockedByLease.size;
   // `inOrder` copies many keys concurrently, but yields their outcomes in key order. So the number
   // of processed keys is also the position at which to resume.
   for await (const [key, outcome] of inOrder(skipFirst(keys, processedCount), copy)) {
-    if (outcome === 'held') held.add(idOf(key));
+    if (outcome === 'held') blockedByLease.add(idOf(key));
     else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
     else copied = { ...copied, refused: withRefusal(copied.refused, key, outcome) };
     await onCopied(copied);
@@ -63,7 +63,7 @@ export async function copyKeys(
   return copied;
 }
 
-/** `held` means that the key was skipped because of a live lease (see `CopyOptions.held`). */
+/** The outcome 'held' means that the key was skipped, because a live lease holds a key of the same name. */
 type Outcome = 'restored' | 'expired' | 'held' | KeyRefusedError;
 
 async function put(target: CopyOptions['target'], key: LiveKey): Promise<Outcome> {

@@ -31,19 +31,19 @@ const IDS_WARNING =
  * Saves a checkpoint, removes the existing keys if the request says `replace`, and then skips
  * revisions and ids.
  *
- * The "old cluster" is the cluster of which the backup was made. `foreign` has the last revision
- * and id that the old cluster issued. `foreign` is undefined if the backup comes from the target
+ * The "old cluster" is the cluster of which the backup was made. `issuedByOldCluster` has the last revision
+ * and id that the old cluster issued. `issuedByOldCluster` is undefined if the backup comes from the target
  * cluster's own history.
  */
 export async function makeRoom(
   options: PrepareOptions,
   range: KeySelection,
-  foreign: LastIssued | undefined,
+  issuedByOldCluster: LastIssued | undefined,
 ): Promise<void> {
   const { cluster, clusterId, progress } = options;
   const isFullRestore = range.namespace === undefined;
   const current = await cluster.revision();
-  const oldClusterRevision = foreign?.revision ?? current;
+  const oldClusterRevision = issuedByOldCluster?.revision ?? current;
   // The revision jumps ahead only in a full restore or a new cluster. A partial restore into a
   // cluster in use keeps its revisions and the past versions of its keys.
   const startsOver = isFullRestore || (await cluster.isNew());
@@ -52,7 +52,7 @@ export async function makeRoom(
     : undefined;
   // `base` is the revision to jump to, if any. `undo` identifies the cluster's state before this
   // restore, so that an operator can go back to it. A first attempt uses the defaults below. A
-  // resumed restore finds both values in its checkpoint, `progress.note`.
+  // resumed restore finds both values in its checkpoint.
   const { base = firstRevision, undo = { history: clusterId, revision: current } } = progress.note;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
@@ -64,12 +64,13 @@ export async function makeRoom(
   await removeKeys(options, range);
 
   const warnings: string[] = [];
-  const isForeign = foreign !== undefined;
+  const isForeign = issuedByOldCluster !== undefined;
   if (isForeign || base !== undefined) {
-    const idBase = isForeign ? idBaseAfter(foreign.lastId, randomInt) : 0;
+    const idBase = isForeign ? idBaseAfter(issuedByOldCluster.lastId, randomInt) : 0;
     // `skipAhead` raises the revision and the id counter to at least these values, so 0 changes
     // nothing. It returns false if the cluster's feature level is too low.
-    if (!(await cluster.skipAhead(revision(base ?? 0), idBase))) {
+    const hasSkipped = await cluster.skipAhead(revision(base ?? 0), idBase);
+    if (!hasSkipped) {
       if (base !== undefined) await advanceWhenEmpty(options, range, revision(base));
       if (isForeign) warnings.push(IDS_WARNING);
     }

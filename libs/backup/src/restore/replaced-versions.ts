@@ -95,7 +95,8 @@ async function* versionsInCluster(
 async function* pagesOf(versions: AsyncIterable<number>): AsyncGenerator<Uint8Array> {
   let page = new ByteWriter(PAGE_BYTES);
   for await (const version of versions) {
-    if (page.u64(version).length < PAGE_BYTES) continue;
+    page.u64(version);
+    if (page.length < PAGE_BYTES) continue;
     yield page.finish();
     page = new ByteWriter(PAGE_BYTES);
   }

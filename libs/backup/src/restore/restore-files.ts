@@ -60,8 +60,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     // The steps below require a signal, but this one is never aborted.
     const { signal } = new AbortController();
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
-    const { backup, revision: at } = rebuilt;
-    expectNoWriteAfter(scratch, at);
+    const { backup, revision: restoreRevision } = rebuilt;
+    expectNoWriteAfter(scratch, restoreRevision);
     // The new cluster has no definitions yet.
     const definitions = await planDefinitions(
       scratch,
@@ -92,7 +92,13 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       newRevision,
       logTime,
       position: scratch.applied,
-      source: { clusterId: source.id, cluster: source.name, backup: backup.id, revision: at, time },
+      source: {
+        clusterId: source.id,
+        cluster: source.name,
+        backup: backup.id,
+        revision: restoreRevision,
+        time,
+      },
       warnings: [
         ...(source.warnings ?? []),
         ...rebuilt.warnings,
@@ -116,9 +122,9 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
  * But a write to an expired key uses two revisions: say, 10 for the expiry and 11 for the write. A
  * restore of revision 10 would then wrongly contain the write.
  */
-function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
+function expectNoWriteAfter(scratch: ScratchStore, restoreRevision: Revision): void {
   const { revision: last } = scratch.machine;
-  if (last === at) return;
+  if (last === restoreRevision) return;
   // Read the first change of revision `last`. The empty namespace and bounds select all keys.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
@@ -127,7 +133,7 @@ function expectNoWriteAfter(scratch: ScratchStore, at: Revision): void {
   if (record === undefined || (record.kind === 'tombstone' && record.cause === 'expire')) return;
   throw new BackupError(
     'OUT_OF_RANGE',
-    `revision ${at} is the expiry of a key within the write of revision ${last}`,
-    `Restore revision ${at - 1}, which gives the same keys, or ${last}.`,
+    `revision ${restoreRevision} is the expiry of a key within the write of revision ${last}`,
+    `Restore revision ${restoreRevision - 1}, which gives the same keys, or ${last}.`,
   );
 }

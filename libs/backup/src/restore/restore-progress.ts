@@ -24,8 +24,8 @@ export class RestoreProgress {
   }
 
   /** Starts a phase. `of` is the total that `done` counts up to, if known. */
-  begin(phase: RestorePhase, of?: number): void {
-    this.update({ phase, done: 0, of });
+  begin(phase: RestorePhase, total?: number): void {
+    this.update({ phase, done: 0, of: total });
   }
 
   /** Updates the state in memory, without saving a checkpoint. */
@@ -34,8 +34,8 @@ export class RestoreProgress {
   }
 
   /**
-   * Marks the restore as failed. If it has not changed the cluster (see `refusal`), the message
-   * says so, and the report and warnings about what it would have restored are dropped.
+   * Marks the restore as failed. If it has not changed the cluster, the message says so, and the
+   * report and warnings about what it would have restored are dropped.
    */
   fail(error: BackupError): void {
     const { code } = error;
@@ -46,7 +46,6 @@ export class RestoreProgress {
     if (this.refusal !== undefined) this.update({ settings: undefined, warnings: undefined });
   }
 
-  /** The restore's error, if it failed before changing anything. */
   get refusal(): BackupError | undefined {
     return this.#checkpoint.isChanging === true ? undefined : this.#failure;
   }

@@ -30,7 +30,8 @@ const EMPTY = new Uint8Array(0);
 export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
   const { cluster, range } = plan;
   // A range without a namespace covers all namespaces.
-  const isRestored = (namespace: string): boolean => (range.namespace ?? namespace) === namespace;
+  const isRestored = (namespace: string): boolean =>
+    range.namespace === undefined || range.namespace === namespace;
   for (const { name, restore } of plan.scratch.definitionKinds.all) {
     if (restore.check === undefined) continue;
     for (const definition of await cluster.definitions(name)) {

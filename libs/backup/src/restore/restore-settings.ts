@@ -24,9 +24,8 @@ export async function restoreSettings(
   progress: RestoreProgress,
   definitions: DefinitionOutcomes,
 ): Promise<void> {
-  // `progress.note` is the restore's checkpoint. After an interruption, `before.settings` may
-  // already report what was restored. That report is kept, because a new plan would mistake the
-  // restored settings for the cluster's own.
+  // After an interruption, `before.settings` may already report what was restored. That report is
+  // kept, because a new plan would mistake the restored settings for the cluster's own.
   const { request, state: before } = progress.note;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const clusterSettings = await cluster.settings();

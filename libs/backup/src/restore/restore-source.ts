@@ -62,8 +62,8 @@ export async function sourceCluster(options: SourceOptions): Promise<SourceClust
   // Collect the histories that have backups. If the destination cluster is new, its own history is
   // skipped, unless the user has asked for it by id.
   for (const id of await clustersIn(target)) {
-    const cluster =
-      id === clusterId && isNew && from !== id ? undefined : await clusterOf(options, id);
+    if (id === clusterId && isNew && from !== id) continue;
+    const cluster = await clusterOf(options, id);
     if (cluster !== undefined) found.push(cluster);
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);

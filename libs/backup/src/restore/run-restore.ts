@@ -49,11 +49,12 @@ const METADATA_WARNING =
  */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
-  // `progress.note` is the checkpoint. `isChanging` means that an earlier attempt may have modified
-  // the cluster, and `isEmptied` that it has already cleared the range.
+  // `isChanging` means that an earlier attempt may have modified the cluster, and `isEmptied` that
+  // it has already cleared the range.
   const { request, isEmptied, state } = progress.note;
   const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
+  const isFullRestore = range.namespace === undefined;
   progress.begin('choosing');
   if (isEmptied !== true) await options.cluster.requirePrimary();
   if (isUntouched) await expectEmptyUnlessReplacing(options, range);
@@ -130,11 +131,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     // Restore users and roles before keys, so that keys that need credentials are never readable
     // without them. The other settings are restored with them.
     if (isEmptied !== true || state.settings === undefined) {
-      const plannedDefinitions = await planDefinitions(
-        scratch,
-        options.cluster,
-        range.namespace === undefined,
-      );
+      const plannedDefinitions = await planDefinitions(scratch, options.cluster, isFullRestore);
       await restoreSettings(settingsOf(scratch), options.cluster, progress, plannedDefinitions);
     }
     // `makeRoom` removes the existing keys in the range, and skips the revisions and ids of
@@ -143,8 +140,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     progress.begin('copying', keys);
     await copyToCluster(options, scratch, restoreRevision, range);
     if (options.cluster.hasResetMetadata) warnings.push(METADATA_WARNING);
-    // A range without a namespace is the whole store, which includes the definitions.
-    if (range.namespace === undefined) {
+    if (isFullRestore) {
       const copied = await copyDefinitions(scratch, options.cluster);
       const { settings } = progress.note.state;
       progress.update({ settings: settings && { ...settings, ...copied.outcomes } });

@@ -74,7 +74,7 @@ export class RetentionClock {
   }
 
   async #read(): Promise<RetentionTime> {
-    const { clock, notePath, onJump } = this.#options;
+    const { clock, notePath: stateFilePath, onJump } = this.#options;
     if (!clock.isKnown) return UNKNOWN;
     const last = this.#lastReading ?? (await this.#readBaseline());
     if (last === undefined) return UNKNOWN;
@@ -88,7 +88,7 @@ export class RetentionClock {
     }
     this.#lastReading = { nowMs, jumps };
     this.#lastReadMonotonicMs = monotonicNowMs;
-    await writeStateFile(notePath, this.#lastReading);
+    await writeStateFile(stateFilePath, this.#lastReading);
     return this.#lastReading;
   }
 
@@ -97,10 +97,10 @@ export class RetentionClock {
    * the service started. Returns undefined if the backups are needed for this and cannot be listed.
    */
   async #readBaseline(): Promise<RetentionTime | undefined> {
-    const { clock, notePath, isSingleNode, backups } = this.#options;
+    const { clock, notePath: stateFilePath, isSingleNode, backups } = this.#options;
     // The log time at which this service started.
     const startMs = clock.wallMs() - (clock.monotonicMs() - this.#lastReadMonotonicMs);
-    const saved = await readStateFile(notePath, stateSchema);
+    const saved = await readStateFile(stateFilePath, stateSchema);
     // With several nodes, downtime does not count as a jump, so measure from the start of this
     // service.
     if (!isSingleNode()) return { nowMs: startMs, jumps: saved?.jumps ?? [] };

@@ -14,14 +14,14 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
  * is no backup, the whole log is kept.
  *
  * Another line of backups may have forked from this one, and shares its log up to the index
- * `sharedTo`. Some backups are then kept only for that fork: they are in `kept`, but not in
+ * `forkIndex`. Some backups are then kept only for that fork: they are in `kept`, but not in
  * `keptByRule`, which has the backups that the retention rule keeps. A backup that is kept only for
- * the fork needs the log only up to `sharedTo`.
+ * the fork needs the log only up to `forkIndex`.
  */
 export function unneededObjects(
   kept: readonly KeptBackup[],
   unfinished: ReadonlySet<string>,
-  sharedTo: number,
+  forkIndex: number,
   keptByRule: ReadonlySet<KeptBackup>,
 ): (name: string) => boolean {
   const files = new Set(kept.flatMap(filesOf));
@@ -29,7 +29,7 @@ export function unneededObjects(
   const oldestIndex = Math.min(...indexes);
   // The log indexes of the backups, except those that are kept only for a fork.
   const nonForkIndexes = kept
-    .filter((each) => each.position.index > sharedTo || keptByRule.has(each))
+    .filter((each) => each.position.index > forkIndex || keptByRule.has(each))
     .map(({ position }) => position.index);
   const oldestNonForkIndex =
     nonForkIndexes.length === 0 ? oldestIndex : Math.min(...nonForkIndexes);
@@ -38,9 +38,9 @@ export function unneededObjects(
     if (sha256 !== undefined) return !files.has(sha256) && !unfinished.has(sha256);
     const piece = pieceOfName(name);
     if (piece === undefined || kept.length === 0) return false;
-    // A backup needs only the log after its own index. For a piece after `sharedTo`, backups that
-    // are kept only for a fork do not count. For example, with such a backup at 100, `sharedTo` at
+    // A backup needs only the log after its own index. For a piece after `forkIndex`, backups that
+    // are kept only for a fork do not count. For example, with such a backup at 100, `forkIndex` at
     // 150 and the next backup at 300, the pieces within 151 to 300 can be removed.
-    return piece.last <= (piece.first > sharedTo ? oldestNonForkIndex : oldestIndex);
+    return piece.last <= (piece.first > forkIndex ? oldestNonForkIndex : oldestIndex);
   };
 }

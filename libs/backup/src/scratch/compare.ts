@@ -57,12 +57,12 @@ const RANDOM_RANGE = 2 ** 32;
 
 export async function compareWith(
   scratch: ScratchStore,
-  { revision, choice, rate, random, read }: ComparisonOptions,
+  { revision, choice: selection, rate, random, read }: ComparisonOptions,
 ): Promise<Comparison> {
   const differences: Difference[] = [];
   let [keys, compared, differing] = [0, 0, 0];
   let isFilesOnly = rate === 0;
-  for await (const live of new LiveKeys(scratch, revision, choice)) {
+  for await (const live of new LiveKeys(scratch, revision, selection)) {
     keys += 1;
     // Always compare the first key. Otherwise a store with few keys might pass without any
     // comparison.

@@ -134,13 +134,11 @@ async function backupsBefore(
       wanted ?? (await repository.backups.read(backup).catch(explainNotFound(backup, backups))),
     ];
   }
-  const found = backups.filter(
-    (each) =>
-      restorePoint.kind === 'end' ||
-      (restorePoint.kind === 'time'
-        ? Date.parse(each.time) <= restorePoint.time
-        : each.revision <= restorePoint.revision),
-  );
+  const found = backups.filter((each) => {
+    if (restorePoint.kind === 'end') return true;
+    if (restorePoint.kind === 'time') return Date.parse(each.time) <= restorePoint.time;
+    return each.revision <= restorePoint.revision;
+  });
   if (found.length > 0) return found;
   const oldest = backups.at(-1) as BackupRecord;
   const [wanted, earliest] =

@@ -46,7 +46,6 @@ export async function replay(
   entries: AsyncIterable<LogEntry>,
   point: RestorePoint,
 ): Promise<Replayed> {
-  // Refuse a point that is older than the backup.
   expectNotBefore(scratch, point);
   let revision = alreadyReached(scratch, point);
   revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
@@ -83,7 +82,8 @@ async function applyUpTo(
       expectNotSkipped(scratch, before, point.revision);
       return point.revision;
     }
-    if (++appliedCount % ENTRIES_PER_TURN === 0) await setImmediate();
+    appliedCount += 1;
+    if (appliedCount % ENTRIES_PER_TURN === 0) await setImmediate();
   }
   if (point.kind === 'end') return machine.revision;
   if (point.kind === 'time' && machine.logTime === point.time) return machine.revision;

@@ -337,13 +337,11 @@ export class ScratchStore {
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
   const { folder, timers, clock, config, thread, backupKeys = [] } = options;
-  const {
-    storage: nodeStorage = {
-      directory: DIRECTORY,
-      label: LABEL,
-      keyring: BackupKeyring.of(backupKeys),
-    },
-  } = options;
+  const nodeStorage = options.storage ?? {
+    directory: DIRECTORY,
+    label: LABEL,
+    keyring: BackupKeyring.of(backupKeys),
+  };
   const disk = new NodeDisk(folder);
   const health: Health = { failure: undefined };
   const store = await openLsmStore({

@@ -93,14 +93,14 @@ async function lastContiguousPiece(
   return last;
 }
 
-/**
- * Reads a piece to find its last entry. The `false` passed to `log.read` means that the piece need
- * not be encrypted.
- */
+/** Reads a piece to find its last entry. */
 async function endOf({ log }: Repository, piece: LogPiece): Promise<LogPosition> {
   let end: LogPosition | undefined;
   const name = pieceName(piece);
-  for await (const { index, term, chain } of decodeEntries(log.read(piece, false), name)) {
+  for await (const { index, term, chain } of decodeEntries(
+    log.read(piece, /* mustBeEncrypted */ false),
+    name,
+  )) {
     end = { index, term, chain };
   }
   if (end?.index === piece.last) return end;

@@ -30,8 +30,8 @@ export class ArchiveLag {
    * was first seen.
    */
   readonly #seenCommits: SeenCommit[] = [];
-  #archived = 0;
-  #committed = 0;
+  #archivedIndex = 0;
+  #commitIndex = 0;
   #mark: Mark | undefined;
   #lastMarkAtMs: number;
 
@@ -45,13 +45,14 @@ export class ArchiveLag {
    */
   recordMark(mark: Mark, nowMs: number): void {
     if (mark === this.#mark) return;
-    [this.#mark, this.#lastMarkAtMs] = [mark, nowMs];
+    this.#mark = mark;
+    this.#lastMarkAtMs = nowMs;
     const { commitIndex: committed } = mark;
-    if (committed === this.#committed) return;
+    if (committed === this.#commitIndex) return;
     // If the commit index has gone back, the recorded indexes no longer apply.
-    if (committed < this.#committed) this.#seenCommits.length = 0;
-    this.#committed = committed;
-    if (committed > this.#archived && this.#seenCommits.length < SEEN_COMMITS_MAX) {
+    if (committed < this.#commitIndex) this.#seenCommits.length = 0;
+    this.#commitIndex = committed;
+    if (committed > this.#archivedIndex && this.#seenCommits.length < SEEN_COMMITS_MAX) {
       this.#seenCommits.push({ committed, atMs: nowMs });
     }
   }
@@ -61,18 +62,18 @@ export class ArchiveLag {
    * history has begun.
    */
   recordArchived(last: LogIndex, nowMs: number): void {
-    this.#archived = last;
+    this.#archivedIndex = last;
     while (this.#seenCommits[0] !== undefined && this.#seenCommits[0].committed <= last)
       this.#seenCommits.shift();
     // The archive can lag with no commit on record, if `last` has decreased or the list was full.
     // Measure that lag from now.
     if (this.#seenCommits.length === 0 && this.lagEntries > 0) {
-      this.#seenCommits.push({ committed: this.#committed, atMs: nowMs });
+      this.#seenCommits.push({ committed: this.#commitIndex, atMs: nowMs });
     }
   }
 
   get lagEntries(): number {
-    return Math.max(0, this.#committed - this.#archived);
+    return Math.max(0, this.#commitIndex - this.#archivedIndex);
   }
 
   lagMs(nowMs: number): number {

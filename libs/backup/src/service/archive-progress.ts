@@ -64,10 +64,11 @@ export class ArchiveProgress {
     this.#lag.recordArchived(last, this.#options.clock.monotonicMs());
     // The first report has no earlier `end` to compare with, so it counts only if the archive has
     // caught up.
-    const hasAdvancedOrCaughtUp = last > (this.end ?? last) || this.#lag.lagEntries === 0;
+    const hasAdvanced = this.end !== undefined && last > this.end;
+    const hasCaughtUp = this.#lag.lagEntries === 0;
     this.end = last;
     this.endMax = Math.max(this.endMax, last);
-    if (!hasAdvancedOrCaughtUp) return false;
+    if (!hasAdvanced && !hasCaughtUp) return false;
     this.#options.runner.errors.recordSuccess('archive');
     if (this.error === undefined) this.#notifyIfResumed();
     return true;

@@ -69,14 +69,13 @@ const VERIFY_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
 export class BackupCycle {
   /** The last backup, whose time determines when the next is due. */
   last: BackupRecord | undefined;
-  /** Verification and retention after the last backup. */
+  /** Resolves when the verification and retention after the last backup have ended. */
   followUp: Promise<void> = Promise.resolve();
   /**
    * Whether the backup target was found missing or invalid. It may have lost data meanwhile, so the
    * service makes a backup once the target is back.
    */
   wasTargetInvalid = false;
-  /** The number of backups made. */
   made = 0;
   sentBytes = 0;
   readonly #options: CycleOptions;
@@ -181,10 +180,10 @@ export class BackupCycle {
     if (health?.state.isRestorable === false) return;
     const { id, repository } = await histories.verifiedCurrent();
     // A copied or rolled-back cluster forks a new history. Such forks share this history's log up
-    // to the index `sharedTo`, so that part must be kept.
-    const sharedTo = sharedEnd(await histories.readForks(), id);
+    // to the index `forkIndex`, so that part must be kept.
+    const forkIndex = sharedEnd(await histories.readForks(), id);
     const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};
-    const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, sharedTo);
+    const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, forkIndex);
     onNotice({ kind: 'removed', pruned });
   }
 }

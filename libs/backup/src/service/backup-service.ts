@@ -66,7 +66,7 @@ const FORK_SCAN_MS = 30_000;
 
 /**
  * Connects the parts that do the work:
- *   - `#cycle` schedules and makes backups. `#cycle.last` is the newest known backup.
+ *   - `#cycle` schedules and makes backups.
  *   - `#runner` runs the jobs, and records their errors.
  *   - `#archive` archives the log, and `#archiveProgress` tracks how far it has come.
  *   - `#histories` chooses the history to write to, and `#forkMonitor` looks for forks.
@@ -113,8 +113,6 @@ export class BackupService {
       runner: this.#runner,
       onResumed: () => this.#onArchiveResumed(),
     });
-    // Despite its name, `folder.clusterId` is the id of the history. Only the first history has the
-    // id of the cluster.
     const historyId = async (): Promise<string> =>
       (await this.#histories.lastUsed()).folder.clusterId;
     const monitorOptions = { ...options, history: historyId };
@@ -152,17 +150,7 @@ export class BackupService {
         // Ignore a late report about a history that is no longer the chosen one.
         if (history === this.#chosenHistory) this.#onArchived(lastArchivedIndex);
       },
-      onFailure: (error, againInMs) => {
-        this.#archiveProgress.recordFailure(error);
-        const isTargetError = error instanceof BackupError;
-        // Periodic health checks do not run until a backup is known, so record the outage here.
-        if (isTargetError && this.#cycle.last === undefined)
-          this.#primaryHealth?.recordOutage(error);
-        // A missing or invalid target may have lost data. Setting `wasTargetInvalid` makes `#onArchived`
-        // start a fresh backup once the target is back.
-        if (isTargetError && error.code === 'TARGET_INVALID') this.#cycle.wasTargetInvalid = true;
-        options.onNotice({ kind: 'archive-failed', error, againInMs });
-      },
+      onFailure: (error, againInMs) => this.#onArchiveFailed(error, againInMs),
     });
     this.#primaryHealth = options.verify && new DestinationHealth(options);
     this.#cycle = new BackupCycle({
@@ -180,7 +168,6 @@ export class BackupService {
         timers: options.timers,
         check: () => this.#checkHealth(),
         rearchiveFromGap: () => this.#archive.restart(),
-        // `followUp` is the verification and retention that run after a backup.
         backUp: () => this.make().then(() => this.#cycle.followUp),
       });
     this.#copier =
@@ -314,8 +301,9 @@ export class BackupService {
       );
       const comparison = await verifyBackup(backup, repository, this.#options).catch(
         async (error: unknown) => {
-          if (error instanceof BackupError && isNewest) this.#verifier.recordTrialResult(error);
-          if (error instanceof BackupError && error.code !== 'TARGET_UNREACHABLE') {
+          if (!(error instanceof BackupError)) throw error;
+          if (isNewest) this.#verifier.recordTrialResult(error);
+          if (error.code !== 'TARGET_UNREACHABLE') {
             await this.#checkHealth({ trial: { backup, error } });
           }
           throw error;
@@ -388,17 +376,21 @@ export class BackupService {
   #copySource(): CopySource | undefined {
     if (this.#chosenHistory === undefined || this.#cycle.last === undefined) return undefined;
     // The last log index that this history may share with a fork, or -1 if it has no forks.
-    const sharedTo = sharedEnd(this.#histories.forks, this.#chosenHistory.id);
+    const forkIndex = sharedEnd(this.#histories.forks, this.#chosenHistory.id);
     const health = this.#primaryHealth?.state;
     const verifiedBackupId = health?.isRestorable === true ? health.point?.backup : undefined;
-    return { ...this.#chosenHistory, newest: this.#cycle.last, sharedTo, proven: verifiedBackupId };
+    return {
+      ...this.#chosenHistory,
+      newest: this.#cycle.last,
+      sharedTo: forkIndex,
+      proven: verifiedBackupId,
+    };
   }
 
   #onHistoryChosen(history: History, isEmpty: boolean): void {
     const isNewHistory = isEmpty || history.id !== this.#chosenHistory?.id;
     this.#chosenHistory = history;
-    // `endMax` is the highest log index archived since a history was last chosen. It starts over
-    // even if the same history is chosen again.
+    // The highest archived index starts over even if the same history is chosen again.
     this.#archiveProgress.endMax = 0;
     if (!isNewHistory) return;
     this.#verifier.resetRequiredIndex();
@@ -407,11 +399,23 @@ export class BackupService {
   }
 
   #onArchived(lastArchivedIndex: LogIndex): void {
-    // `recordArchived` returns true if the archive has advanced or caught up.
-    if (!this.#archiveProgress.recordArchived(lastArchivedIndex)) return;
+    const hasAdvancedOrCaughtUp = this.#archiveProgress.recordArchived(lastArchivedIndex);
+    if (!hasAdvancedOrCaughtUp) return;
     // The target may have lost data, so a fresh backup is due. A rejection is ignored, because the
     // job has already reported the error.
     if (this.#cycle.wasTargetInvalid && this.#jobs.isIdle) this.make().catch(() => undefined);
+  }
+
+  #onArchiveFailed(error: Error, againInMs: number): void {
+    this.#archiveProgress.recordFailure(error);
+    if (error instanceof BackupError) {
+      // Periodic health checks do not run until a backup is known, so record the outage here.
+      if (this.#cycle.last === undefined) this.#primaryHealth?.recordOutage(error);
+      // A missing or invalid target may have lost data. Setting `wasTargetInvalid` makes
+      // `#onArchived` start a fresh backup once the target is back.
+      if (error.code === 'TARGET_INVALID') this.#cycle.wasTargetInvalid = true;
+    }
+    this.#options.onNotice({ kind: 'archive-failed', error, againInMs });
   }
 
   #onArchiveResumed(): void {
@@ -437,7 +441,7 @@ export class BackupService {
       this.#repairer?.run().catch(this.#options.onFatal);
   }
 
-  /** Lists the backups, newest first. Also sets `#cycle.last` if no backup was known yet. */
+  /** Lists the backups, newest first. If no backup was known yet, also records the newest one in `#cycle`. */
   async #loadBackups(): Promise<readonly BackupRecord[]> {
     const { backups } = await this.#cachedList.list();
     this.#cycle.last ??= backups[0];

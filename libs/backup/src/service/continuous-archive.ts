@@ -78,13 +78,14 @@ export class ContinuousArchive {
           error instanceof LogChainError;
         if (!isExpected) throw error;
         this.#hold.ensureHeld();
-        const againInMs = backoffMs(JOB_RETRY, this.#consecutiveFailures++);
+        const againInMs = backoffMs(JOB_RETRY, this.#consecutiveFailures);
+        this.#consecutiveFailures += 1;
         this.#options.onFailure(error, againInMs);
         await this.#pause(againInMs);
         // After a gap or a broken chain, archiving can resume only from a backup that includes the
         // unreadable entry.
-        if (!(error instanceof BackupError) && !this.#lostEntry?.isBackedUp)
-          await this.#backUpAfterGap();
+        const isLogError = !(error instanceof BackupError);
+        if (isLogError && !this.#lostEntry?.isBackedUp) await this.#backUpAfterGap();
       }
     }
   }
@@ -116,7 +117,8 @@ export class ContinuousArchive {
     const history = await histories.verifiedCurrent();
     const { repository } = history;
     // If the history has no backup yet, make one, because archiving must start from a backup.
-    const [newest = await this.#makeBaseBackup(), ...older] = await this.#options.backups();
+    const [newestListed, ...older] = await this.#options.backups();
+    const newest = newestListed ?? (await this.#makeBaseBackup());
     // Another history may have been chosen in the meantime. The next round then continues that one.
     if ((await histories.current()) !== history) return;
     // If this history has no lost entry, 0 lets every backup pass the filter below.
@@ -173,7 +175,8 @@ export class ContinuousArchive {
       this.#consecutiveFailures = 0;
       // If the leader's commit index is below the entries already read, the cluster was rolled back
       // while this service kept running. The history must then be chosen again.
-      if ((latestMark()?.commitIndex ?? index) >= index) return;
+      const commitIndex = latestMark()?.commitIndex;
+      if (commitIndex === undefined || commitIndex >= index) return;
       histories.forget(history);
       tail.stop();
     };

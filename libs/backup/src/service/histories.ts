@@ -108,7 +108,8 @@ export class Histories {
 
   /** Throws `BackupError`. */
   async readForks(): Promise<readonly Fork[]> {
-    return (this.#lastReadForks = await this.#forkRegistry.list());
+    this.#lastReadForks = await this.#forkRegistry.list();
+    return this.#lastReadForks;
   }
 
   /** Returns the current history, choosing one if none is claimed. Throws `BackupError`. */
@@ -144,7 +145,9 @@ export class Histories {
 
   /** Drops `history` if it is the current one, so that the next call of `current` chooses again. */
   forget(history: History): void {
-    if (this.#current === history) [this.#current, this.#choicePromise] = [undefined, undefined];
+    if (this.#current !== history) return;
+    this.#current = undefined;
+    this.#choicePromise = undefined;
   }
 
   /**
@@ -168,11 +171,8 @@ export class Histories {
     const lastWritten = candidates.find(({ id }) => id === saved?.history);
     // The history that this data directory last wrote to has vanished: the target has neither its
     // claim nor any of its entries.
-    if (
-      saved !== undefined &&
-      lastWritten?.writer === undefined &&
-      lastWritten?.end === undefined
-    ) {
+    const hasVanished = lastWritten?.writer === undefined && lastWritten?.end === undefined;
+    if (saved !== undefined && hasVanished) {
       this.#lostClaimError ??= this.#reportLoss(archiveLost(target.name, saved.history));
     }
     this.wasTakenOver ??=
@@ -189,11 +189,9 @@ export class Histories {
       token: this.#ownWriter.token,
     };
     await writeStateFile(savedClaimPath, claimToSave);
-    [this.#savedClaim, this.#current, this.#lostClaimError] = [
-      Promise.resolve(claimToSave),
-      history,
-      undefined,
-    ];
+    this.#savedClaim = Promise.resolve(claimToSave);
+    this.#current = history;
+    this.#lostClaimError = undefined;
     this.#listener.onChosen(history, best?.end === undefined);
     return history;
   }
@@ -231,7 +229,9 @@ export class Histories {
     const ownEmptyHistory = candidates.find(
       ({ id, writer, end }) => id === saved?.history && writer && !end,
     );
-    return ownEmptyHistory ?? (candidates.some(({ end }) => end) ? undefined : candidates[0]);
+    if (ownEmptyHistory !== undefined) return ownEmptyHistory;
+    const areAllEmpty = candidates.every(({ end }) => end === undefined);
+    return areAllEmpty ? candidates[0] : undefined;
   }
 
   /**
@@ -300,7 +300,8 @@ export class Histories {
    */
   async #readSavedClaim(): Promise<SavedClaim | undefined> {
     const { notePath: savedClaimPath, target, clusterId } = this.#options;
-    const saved = await (this.#savedClaim ??= readStateFile(savedClaimPath, savedClaimSchema));
+    this.#savedClaim ??= readStateFile(savedClaimPath, savedClaimSchema);
+    const saved = await this.#savedClaim;
     if (saved?.place !== target.name) return undefined;
     if (saved.clusterId !== undefined) return saved.clusterId === clusterId ? saved : undefined;
     // An old file names no cluster. Accept it if its history is one of this cluster's.

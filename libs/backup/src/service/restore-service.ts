@@ -70,7 +70,7 @@ const READ_ONLY_PHASES: readonly RestorePhase[] = ['waiting', 'choosing', 'readi
 export class RestoreService {
   readonly #options: RestoreServiceOptions;
   readonly #stopping = new AbortController();
-  /** The running or last restore. `RestoreProgress.note` is its current checkpoint. */
+  /** The running or last restore. */
   #progress: RestoreProgress | undefined;
   /**
    * The interrupted restore that `start` has resumed. `#run` checks only this restore for a

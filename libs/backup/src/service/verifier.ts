@@ -110,7 +110,8 @@ export class Verifier {
     }
     this.#blockingError = error;
     this.#retryAtMs =
-      this.#options.clock.monotonicMs() + backoffMs(TRIAL_RETRY_BACKOFF, this.#failedTrials++);
+      this.#options.clock.monotonicMs() + backoffMs(TRIAL_RETRY_BACKOFF, this.#failedTrials);
+    this.#failedTrials += 1;
   }
 
   /** Makes the retry of a failed trial restore due now. Called when the destination works again. */
@@ -146,10 +147,8 @@ export class Verifier {
     cause: BackupError | undefined,
   ): HealthState {
     const unverifiedEntries = this.#requiredIndex - lastVerifiedIndex(health);
-    const error =
-      target.stall ??
-      cause ??
-      (unverifiedEntries > 0 ? archiveBehindError(target, unverifiedEntries) : undefined);
+    let error = target.stall ?? cause;
+    if (unverifiedEntries > 0) error ??= archiveBehindError(target, unverifiedEntries);
     return error === undefined ? health : { ...health, isRestorable: false, error };
   }
 
@@ -166,22 +165,22 @@ export class Verifier {
    * counts as failed.
    */
   async #verify(): Promise<void> {
-    const { target, copy, copier, runTrialRestore } = this.#options;
+    const { target, copy: copyMonitor, copier, runTrialRestore } = this.#options;
     // Recording the previous error again postpones the next retry. Otherwise a run that fails
     // before its trial restore would be repeated immediately.
     this.recordTrialResult(this.#blockingError);
     const requiredIndex = await this.#fetchCommitIndex();
-    await this.#untilArchived(requiredIndex ?? 0);
+    await this.#waitUntilArchived(requiredIndex ?? 0);
     await this.#runUnlessStalled([target], runTrialRestore);
-    if (copy && copier) {
-      await this.#runUnlessStalled([target, copy.target], async () => {
+    if (copyMonitor && copier) {
+      await this.#runUnlessStalled([target, copyMonitor.target], async () => {
         await copier.verify();
         // The copier may need a second pass, because a pass stops at pieces of the archived log
         // that are being merged.
         const { health, error } = copier.state;
         if (health && !error && lastVerifiedIndex(health) < (requiredIndex ?? 0))
           await copier.verify();
-        await copy.survey.rescan();
+        await copyMonitor.survey.rescan();
       });
     }
     if (requiredIndex === undefined) this.recordTrialResult(noLeaderError());
@@ -197,7 +196,7 @@ export class Verifier {
   }
 
   /** Waits until the archive reaches `requiredIndex`, or until it fails again, hangs or stops advancing. */
-  async #untilArchived(requiredIndex: number): Promise<void> {
+  async #waitUntilArchived(requiredIndex: number): Promise<void> {
     const { archive, target, jobs } = this.#options;
     const errorBefore = archive.error();
     archive.retryNow();
@@ -205,8 +204,9 @@ export class Verifier {
       const end = archive.end();
       const error = archive.error();
       // `errorBefore` is from an attempt before `retryNow`, so only a new error ends the wait.
-      const isWaitOver = error === undefined ? end >= requiredIndex : error !== errorBefore;
-      if (isWaitOver || target.stall !== undefined) return;
+      const hasNewError = error !== undefined && error !== errorBefore;
+      const hasCaughtUp = error === undefined && end >= requiredIndex;
+      if (hasNewError || hasCaughtUp || target.stall !== undefined) return;
       await this.#pause();
       // A running backup counts as progress, because the archive may be waiting for it.
       const hasProgressed = archive.end() > end || jobs.running?.kind === 'backup';

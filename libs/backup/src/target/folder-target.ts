@@ -148,9 +148,8 @@ export class FolderTarget implements BackupTarget {
     // before `a/b`.
     const names = entries
       .filter(({ name }) => name.startsWith(namePrefix) && isSegment(name))
-      .flatMap((entry) =>
-        entry.isDirectory() ? [`${entry.name}/`] : entry.isFile() ? [entry.name] : [],
-      )
+      .filter((entry) => entry.isDirectory() || entry.isFile())
+      .map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name))
       .sort();
     for (const name of names) {
       const path = directory + name;

@@ -44,14 +44,15 @@ export class MountGuard {
   /** `found` is what is at the path now. Throws `BackupError` TARGET_INVALID, or an error of the file system. */
   async check(found: Stats): Promise<void> {
     if (found.dev === this.#inUse?.dev && found.ino === this.#inUse.ino) return;
-    const { notePath, clusterId } = this.#options;
-    const saved = await readStateFile(notePath, stateSchema);
+    const { notePath: stateFilePath, clusterId } = this.#options;
+    const saved = await readStateFile(stateFilePath, stateSchema);
     const wasMounted = saved?.folder === this.#root && saved.isMounted;
     // A mounted directory is on a different device than its parent.
     const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
     // If `#inUse` is set here, `found` has replaced that directory, because the same directory
     // would have returned above.
-    const isSuspect = !isMounted && (wasMounted || this.#inUse !== undefined);
+    const isReplacement = this.#inUse !== undefined;
+    const isSuspect = !isMounted && (wasMounted || isReplacement);
     // A suspect directory is still accepted if it has backups, which are kept in folders that are
     // named by a cluster id.
     if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {
@@ -61,7 +62,8 @@ export class MountGuard {
         `Mount it again. To start over in this folder instead, run \`mkdir ${join(this.#root, clusterId)}\`.`,
       );
     }
-    if (isMounted !== wasMounted) await writeStateFile(notePath, { folder: this.#root, isMounted });
+    if (isMounted !== wasMounted)
+      await writeStateFile(stateFilePath, { folder: this.#root, isMounted });
     this.#inUse = found;
   }
 }

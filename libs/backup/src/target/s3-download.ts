@@ -19,7 +19,7 @@ export async function* download(
   offset: number,
   attempts: number,
 ): AsyncGenerator<Uint8Array> {
-  let at = offset;
+  let position = offset;
   // The object's ETag. A resumed request sends it, and so fails if the object was replaced.
   let IfMatch: string | undefined;
   let failure: unknown;
@@ -29,34 +29,34 @@ export async function* download(
     let response: GetObjectCommandOutput;
     try {
       response = await request({
-        ...(at > 0 && { Range: `bytes=${at}-` }),
+        ...(position > 0 && { Range: `bytes=${position}-` }),
         ...(IfMatch && { IfMatch }),
       });
     } catch (error) {
-      // Range Not Satisfiable: `at` is at or past the end of the object.
+      // Range Not Satisfiable: `position` is at or past the end of the object.
       if (s3Status(error) === 416) return;
       throw error;
     }
-    if (at > 0 && response.ContentRange?.startsWith(`bytes ${at}-`) !== true) {
+    if (position > 0 && response.ContentRange?.startsWith(`bytes ${position}-`) !== true) {
       (response.Body as Readable).destroy();
       throw new Error('the server did not return the requested byte range');
     }
     IfMatch = response.ETag;
-    // Without a content length, `end` is NaN and never equals `at`. The download then ends when a
+    // Without a content length, `end` is NaN and never equals `position`. The download then ends when a
     // further request gets the status 416.
-    const end = at + (response.ContentLength ?? Number.NaN);
+    const end = position + (response.ContentLength ?? Number.NaN);
     try {
       for await (const bytes of response.Body as Readable as AsyncIterable<Uint8Array>) {
-        at += bytes.length;
+        position += bytes.length;
         failures = 0;
         yield bytes;
       }
       // This error is used only if the check below finds that the body ended early.
-      failure = new Error(`the object ends at ${at} instead of ${end}`);
+      failure = new Error(`the object ends at ${position} instead of ${end}`);
     } catch (error) {
       failure = error;
     }
-    if (at === end) return;
+    if (position === end) return;
   }
   throw failure;
 }
