@@ -34,12 +34,12 @@ export class DurableNote {
 
   private constructor(
     file: DiskFile | undefined,
-    found: number,
+    recoveredSequence: number,
     timers: Timers,
     onError: (error: unknown) => void,
   ) {
     this.#file = file;
-    this.found = found;
+    this.found = recoveredSequence;
     this.#timers = timers;
     this.#onError = onError;
   }

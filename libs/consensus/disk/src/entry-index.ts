@@ -1,13 +1,13 @@
 /**
- * A sparse index of the log in memory: one "place" (a record's file location) per 64 KiB of
+ * A sparse index of the log in memory: one seek point (a record's file location) per 64 KiB of
  * records. The index also holds the terms of the entries, and the log's last position.
  *
  * Invariants
- *   1. Places are sorted by strictly increasing log index. The records from one place up to the
- *      next are contiguous in one file, and have consecutive indexes.
+ *   1. Seek points are sorted by strictly increasing log index. The records from one seek point up
+ *      to the next are contiguous in one file, and have consecutive indexes.
  *   2. An entry at or below the last index replaces the old entry there, and cuts off everything
  *      after it.
- *   3. Entries at or below the base are not found. No place is in a segment that was deleted.
+ *   3. Entries at or below the base are not found. No seek point is in a segment that was deleted.
  */
 import { assert, LOG_START, logIndex } from '@kvstore/std';
 import type { LogIndex, LogPosition } from '@kvstore/std';
@@ -21,10 +21,10 @@ export interface Place {
   readonly offset: number;
 }
 
-/** The records from one place up to the next. */
+/** The records from one seek point up to the next. */
 export interface Run {
   readonly place: Place;
-  /** The index at which the next place begins. */
+  /** The index after the run's last entry. */
   readonly until: number;
   /** Upper bound on the size of the run's records. Infinity at the end of a segment. */
   readonly bytesMax: number;
@@ -33,7 +33,7 @@ export interface Run {
 export class EntryIndex {
   readonly #spacingBytes: number;
   readonly #spans: TermSpans;
-  #places: Place[] = [];
+  #seekPoints: Place[] = [];
   /**
    * The configuration entries are kept in memory whole, because there are only one or two for each
    * change of members.
@@ -44,7 +44,7 @@ export class EntryIndex {
   /** The segment of the newest record, and the offset right after that record. */
   #endSegment: LogSegment | undefined;
   #endOffset = 0;
-  #cuts = 0;
+  #removalCount = 0;
 
   constructor(spacingBytes: number, base: LogPosition = LOG_START) {
     this.#spacingBytes = spacingBytes;
@@ -76,13 +76,13 @@ export class EntryIndex {
    * at its end. A read restarts if this count changes while the read runs.
    */
   get cutCount(): number {
-    return this.#cuts;
+    return this.#removalCount;
   }
 
   /**
-   * Records the location at which an entry was written. The entry gets a place of its own, unless
-   * it directly follows the previous entry in the file and lies within `#spacingBytes` of the last
-   * place.
+   * Records the location at which an entry was written. The entry gets a seek point of its own,
+   * unless it directly follows the previous entry in the file and lies within `#spacingBytes` of
+   * the last seek point.
    */
   add(entry: Entry, segment: LogSegment, offset: number, bytes: number): void {
     assert(entry.index > this.#base.index, 'an added entry must be above the base');
@@ -94,10 +94,10 @@ export class EntryIndex {
     if (entry.kind === EntryKind.configuration) {
       this.#configurations.push({ ...entry, body: entry.body.slice() });
     }
-    const place = this.#places[this.#places.length - 1];
+    const seekPoint = this.#seekPoints[this.#seekPoints.length - 1];
     const adjacent = segment === this.#endSegment && offset === this.#endOffset && !replacesSuffix;
-    const near = place !== undefined && offset - place.offset < this.#spacingBytes;
-    if (!adjacent || !near) this.#places.push({ index: entry.index, segment, offset });
+    const near = seekPoint !== undefined && offset - seekPoint.offset < this.#spacingBytes;
+    if (!adjacent || !near) this.#seekPoints.push({ index: entry.index, segment, offset });
     this.#last = { index: entry.index, term: entry.term, chain: entry.chain };
     this.#endSegment = segment;
     this.#endOffset = offset + bytes;
@@ -110,18 +110,18 @@ export class EntryIndex {
       'the entry to locate must be in the log',
     );
     let low = 0;
-    let high = this.#places.length;
+    let high = this.#seekPoints.length;
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
-      if ((this.#places[middle] as Place).index <= index) low = middle;
+      if ((this.#seekPoints[middle] as Place).index <= index) low = middle;
       else high = middle;
     }
-    const place = this.#places[low] as Place;
-    const next = this.#places[low + 1];
+    const seekPoint = this.#seekPoints[low] as Place;
+    const next = this.#seekPoints[low + 1];
     return {
-      place,
+      place: seekPoint,
       until: next?.index ?? this.#last.index + 1,
-      bytesMax: next?.segment === place.segment ? next.offset - place.offset : Infinity,
+      bytesMax: next?.segment === seekPoint.segment ? next.offset - seekPoint.offset : Infinity,
     };
   }
 
@@ -134,30 +134,30 @@ export class EntryIndex {
       base.index > this.#base.index && base.index <= this.#last.index,
       'the new base must be above the old base, and within the log',
     );
-    this.#cuts += 1;
+    this.#removalCount += 1;
     if (base.index < this.#last.index) this.#spans.cut(base);
     else this.#spans.reset(base);
     this.#base = base;
-    const at = this.#places.findIndex(({ segment }) => segment === first);
-    this.#places = at < 0 ? [] : this.#places.slice(at);
+    const at = this.#seekPoints.findIndex(({ segment }) => segment === first);
+    this.#seekPoints = at < 0 ? [] : this.#seekPoints.slice(at);
     this.#configurations = this.#configurations.filter(({ index }) => index > base.index);
   }
 
   /** Replaces the whole log by `base`. */
   reset(base: LogPosition): void {
-    this.#cuts += 1;
+    this.#removalCount += 1;
     this.#spans.reset(base);
     this.#base = base;
     this.#last = base;
-    this.#places = [];
+    this.#seekPoints = [];
     this.#configurations = [];
     this.#endSegment = undefined;
   }
 
   #truncateFrom(index: LogIndex): void {
-    this.#cuts += 1;
+    this.#removalCount += 1;
     this.#spans.truncate(logIndex(index - 1));
-    while ((this.#places.at(-1)?.index ?? 0) >= index) this.#places.pop();
+    while ((this.#seekPoints.at(-1)?.index ?? 0) >= index) this.#seekPoints.pop();
     while ((this.#configurations.at(-1)?.index ?? 0) >= index) this.#configurations.pop();
   }
 }

@@ -75,18 +75,18 @@ export class EntryCollector {
  */
 async function readRun(
   disk: Disk,
-  { place, until, bytesMax }: Run,
+  { place: start, until: endIndex, bytesMax }: Run,
   to: LogIndex,
   collected: EntryCollector,
 ): Promise<void> {
-  const { segment } = place;
-  const last = Math.min(until - 1, to);
+  const { segment } = start;
+  const last = Math.min(endIndex - 1, to);
   const chunkBytes = Math.min(bytesMax, CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + collected.bytesLeft);
   const file = await disk.open(segment.path);
   try {
     const window = new RecordWindow(file, segment.fingerprint, chunkBytes);
-    let { offset } = place;
-    for (let index: number = place.index; index <= last && !collected.full; index++) {
+    let { offset } = start;
+    for (let index: number = start.index; index <= last && !collected.full; index++) {
       // `peek` returns the record if it lies within the chunk that was last read. Otherwise `load`
       // reads from the file.
       const decoded = window.peek(offset) ?? (await window.load(offset));

@@ -179,8 +179,8 @@ export class HardStateFile implements HardStateStore {
   }
 
   /**
-   * Repairs this file (not the log): writes the recovered state into both slots, beginning with the
-   * slot that it was read from (invariant 3).
+   * Writes the recovered state into both slots, beginning with the slot that it was read from
+   * (invariant 3).
    */
   repair(recoveredSlot: 0 | 1): Promise<void> {
     const payload = this.#payloadOf(this.#state);

@@ -155,7 +155,6 @@ export class SegmentedLog implements LogStore {
       last: recovered.index.last,
       spans: [...recovered.index.spans],
       configurations: [...recovered.index.configurations],
-      // Unlike elsewhere in this file, `cut` here is the torn tail that recovery truncated.
       cut: recovered.cut,
       damage,
     };
@@ -228,7 +227,7 @@ export class SegmentedLog implements LogStore {
    * rewritten: those in plain text or under an old key are stale, and must be compacted away. Safe
    * to repeat.
    *
-   * The result is `#files.staleUpTo`, which is one of:
+   * The result is one of:
    *   an index       compacting up to it removes the stale segments
    *   'none'         no segment is stale
    *   'new-segment'  a new segment must be started first, and there was no space for it
@@ -281,12 +280,13 @@ export class SegmentedLog implements LogStore {
     for (;;) {
       this.#assertUsable();
       if (from <= this.#entryTable.base.index) return [];
-      // A concurrent cut may delete the files that are being read, so the read starts over if the
-      // number of cuts changes. Queued entries may replace a suffix of the stored ones, so the
-      // files are read only up to the first queued index.
+      // A concurrent cut may delete the files that are being read, so the read starts over if any
+      // entries were removed meanwhile. Queued entries may replace a suffix of the stored ones, so
+      // the files are read only up to the first queued index.
       const { cutCount } = this.#entryTable;
       const queued = this.#queue.overlay();
-      const lastStoredIndex = (queued[0]?.index ?? this.#entryTable.last.index + 1) - 1;
+      const firstQueued = queued[0];
+      const lastStoredIndex = firstQueued ? firstQueued.index - 1 : this.#entryTable.last.index;
       const collector =
         from <= lastStoredIndex
           ? await this.#readStored(from, lastStoredIndex, maxBytes)
@@ -461,7 +461,8 @@ export class SegmentedLog implements LogStore {
     await Promise.resolve();
     try {
       while (!this.#queue.isEmpty || this.#segmentWaiters.length > 0) {
-        await (this.#segmentWaiters.length > 0 ? this.#beginSegmentEarly() : this.#writeGroup());
+        if (this.#segmentWaiters.length > 0) await this.#beginSegmentEarly();
+        else await this.#writeGroup();
       }
     } catch (error) {
       this.fail(error);
@@ -483,11 +484,14 @@ export class SegmentedLog implements LogStore {
 
   async #writeGroup(): Promise<void> {
     // Fill the group for the active segment. If no entry fits there, begin a new segment, and fill
-    // the group for that one. The call inside the second `assert` does that filling.
-    const active = this.#fillGroup() ? this.#active : await this.#beginSegment();
+    // the group for that one.
+    const fitsActiveSegment = this.#fillGroup();
+    const active = fitsActiveSegment ? this.#active : await this.#beginSegment();
     assert(active !== undefined, 'there must be a segment to write to');
-    if (this.#group.length === 0)
-      assert(this.#fillGroup(), 'an entry must fit into a fresh segment');
+    if (this.#group.length === 0) {
+      const fitsNewSegment = this.#fillGroup();
+      assert(fitsNewSegment, 'an entry must fit into a fresh segment');
+    }
     const group = this.#group;
     await this.#spaceRetry.run(() => this.#writeDurably(active, group.bytes));
     if (this.#failure !== undefined) throw this.#failure;

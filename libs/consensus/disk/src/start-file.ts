@@ -44,6 +44,8 @@ const START_FILE = 'starts';
 const SLOT_BYTES = 8192;
 /** The Raft core's limit on the number of members. */
 const NODES_MAX = 64;
+const TOOK_PART_FLAG = 1;
+const DOUBTED_FLAG = 2;
 
 export interface StoredStarts {
   readonly mark: StartMark;
@@ -211,7 +213,8 @@ class StartFile implements StartStore {
  */
 export function encodeStarts(stored: StoredStarts): Uint8Array {
   const { mark, after: earlierMark, tookPart, isDoubted, others } = stored;
-  const writer = new ByteWriter(256).u8(Number(tookPart) + 2 * Number(isDoubted));
+  const flags = (tookPart ? TOOK_PART_FLAG : 0) | (isDoubted ? DOUBTED_FLAG : 0);
+  const writer = new ByteWriter(256).u8(flags);
   const writeMark = ({ at, token }: StartMark): void =>
     void writer.u64(at).bytes8(encodeUtf8(token));
   writeMark(mark);
@@ -229,7 +232,7 @@ export function encodeStarts(stored: StoredStarts): Uint8Array {
 /** Throws `DecodeError`. */
 export function decodeStarts(payload: Uint8Array): StoredStarts {
   const reader = new ByteReader(payload);
-  const flags = readBoundedU8(reader, 3);
+  const flags = readBoundedU8(reader, TOOK_PART_FLAG | DOUBTED_FLAG);
   const mark = readMark(reader);
   const earlierMark = readBoundedU8(reader, 1) === 0 ? undefined : readMark(reader);
   const others = new Map<NodeId, StartMark>();
@@ -243,8 +246,8 @@ export function decodeStarts(payload: Uint8Array): StoredStarts {
   return {
     mark,
     after: earlierMark,
-    tookPart: (flags & 1) !== 0,
-    isDoubted: (flags & 2) !== 0,
+    tookPart: (flags & TOOK_PART_FLAG) !== 0,
+    isDoubted: (flags & DOUBTED_FLAG) !== 0,
     others,
   };
 }

@@ -1,10 +1,10 @@
 /**
  * The election timer, in ticks (Ongaro's Raft thesis, sections 3.4, 4.2.3 and 6.4).
  *
- * `#elapsed` decides when to campaign. It counts ticks since the last leader message, granted vote
+ * `#ticksSinceReset` decides when to campaign. It counts ticks since the last leader message, granted vote
  * or change of role.
  *
- * `#sinceLeader` counts ticks since the last message from a leader. Until that count reaches the
+ * `#ticksSinceLeader` counts ticks since the last message from a leader. Until that count reaches the
  * minimum election timeout, this replica ignores candidates. Startup counts as such a message,
  * because one may have arrived just before a restart.
  */
@@ -13,8 +13,8 @@ import type { Random } from '@kvstore/std';
 export class ElectionTimer {
   readonly #ticksMin: number;
   readonly #random: Random;
-  #elapsed = 0;
-  #sinceLeader = 0;
+  #ticksSinceReset = 0;
+  #ticksSinceLeader = 0;
   #timeout: number;
   /**
    * Set if this replica should lead only as a last resort, as with a full disk. Its timeout is then
@@ -29,35 +29,35 @@ export class ElectionTimer {
   }
 
   tick(): void {
-    this.#elapsed++;
-    this.#sinceLeader++;
+    this.#ticksSinceReset++;
+    this.#ticksSinceLeader++;
   }
 
   /** Starts again with a fresh timeout from [electionTicks, 2 × electionTicks). */
   reset(): void {
-    this.#elapsed = 0;
+    this.#ticksSinceReset = 0;
     this.#timeout = this.#randomTimeout();
   }
 
   /** Restarts with a timeout above the normal range, so that other replicas campaign first. */
   deferCampaign(): void {
-    this.#elapsed = 0;
+    this.#ticksSinceReset = 0;
     this.#timeout = 2 * this.#ticksMin + this.#randomTimeout();
   }
 
   /** Called when a message arrives from the leader of this term. */
   onLeaderMessage(): void {
-    this.#elapsed = 0;
-    this.#sinceLeader = 0;
+    this.#ticksSinceReset = 0;
+    this.#ticksSinceLeader = 0;
   }
 
   get isExpired(): boolean {
-    return this.#elapsed >= this.#limit;
+    return this.#ticksSinceReset >= this.#effectiveTimeout;
   }
 
   /** True for one minimum election timeout after a message from a leader, and after startup. */
   get hasRecentLeader(): boolean {
-    return this.#sinceLeader < this.#ticksMin;
+    return this.#ticksSinceLeader < this.#ticksMin;
   }
 
   /**
@@ -65,11 +65,11 @@ export class ElectionTimer {
    * make no difference, so that equivalent states compare equal.
    */
   inspect(): readonly number[] {
-    const elapsed = Math.min(this.#elapsed, this.#limit);
-    return [elapsed, Math.min(this.#sinceLeader, this.#ticksMin), this.#limit];
+    const elapsed = Math.min(this.#ticksSinceReset, this.#effectiveTimeout);
+    return [elapsed, Math.min(this.#ticksSinceLeader, this.#ticksMin), this.#effectiveTimeout];
   }
 
-  get #limit(): number {
+  get #effectiveTimeout(): number {
     return this.isReluctant ? this.#timeout + 2 * this.#ticksMin : this.#timeout;
   }
 

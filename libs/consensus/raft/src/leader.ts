@@ -41,10 +41,6 @@ export class Leader {
   readonly #replication: Replication;
   readonly #reads = new ReadRounds();
   readonly #lease: Lease;
-  /**
-   * Carries out membership changes. Its `hasCommitted` says whether an entry of this term is
-   * committed.
-   */
   readonly #membershipChanges: Steering;
   /** Chooses a voter that should lead instead of this replica. */
   readonly #leaderPreference: Preference;
@@ -221,12 +217,12 @@ export class Leader {
       // this leader's entries with a higher term cannot match, and are all skipped at once.
       const lastPossibleMatch = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
       progress.rejected(result.rejectedIndex, lastPossibleMatch);
-    } else if (
-      result.matchIndex <= log.last.index &&
-      progress.recordAcknowledgement(result.matchIndex)
-    ) {
-      this.maybeCommit();
-      this.#maybeSendTimeoutNow();
+    } else if (result.matchIndex <= log.last.index) {
+      const hasAdvanced = progress.recordAcknowledgement(result.matchIndex);
+      if (hasAdvanced) {
+        this.maybeCommit();
+        this.#maybeSendTimeoutNow();
+      }
     }
     return true;
   }

@@ -259,7 +259,6 @@ export class RaftNode {
       configuration,
       softState,
     };
-    // Evict old entries from memory. The log on disk is not affected.
     log.trim();
     return ready;
   }

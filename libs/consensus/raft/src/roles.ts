@@ -89,8 +89,8 @@ export class Roles {
     this.#lastTickMs = nowMs;
     timer.tick();
     if (this.#role.kind === 'leader') {
-      // The leader's `tick` returns false once it has lost contact with a majority.
-      if (!this.#role.tick(nowMs)) this.#becomeFollower(this.#term, undefined);
+      const hasMajority = this.#role.tick(nowMs);
+      if (!hasMajority) this.#becomeFollower(this.#term, undefined);
     } else if ((timer.isExpired || this.#wasAlwaysAlone) && this.#mayCampaign) {
       this.#campaign();
     } else if (timer.isExpired && this.#mayBeVoter && !this.#coversTornTail) {
@@ -359,10 +359,11 @@ export class Roles {
   #onPreVoteResponse(response: PreVoteResponse): void {
     // A grant names the term that this replica would campaign in. A refusal names the voter's
     // current term.
-    const isGrant = response.granted && response.term === this.#term + 1;
-    const isRefusal = !response.granted && this.#observeResponseTerm(response);
-    if (this.#role.kind !== 'pre-candidate' || !(isGrant || isRefusal)) return;
-    this.#applyVoteResult(this.#role.recordVote(response.from, isGrant));
+    const isCurrent = response.granted
+      ? response.term === this.#term + 1
+      : this.#observeResponseTerm(response);
+    if (this.#role.kind !== 'pre-candidate' || !isCurrent) return;
+    this.#applyVoteResult(this.#role.recordVote(response.from, response.granted));
   }
 
   #onVoteRequest(request: VoteRequest): void {
@@ -398,8 +399,8 @@ export class Roles {
     if (request.term < this.#term) {
       return rejectStaleAppend(this.#state, request.from, request.previousIndex);
     }
-    // The follower handles the request, and returns false if it is corrupt.
-    if (!this.#followSender(request).onAppendRequest(request)) this.#dropped.malformed++;
+    const isIntact = this.#followSender(request).onAppendRequest(request);
+    if (!isIntact) this.#dropped.malformed++;
   }
 
   /**
@@ -437,13 +438,14 @@ export class Roles {
 
   #onAppendResponse(response: AppendResponse): void {
     if (!this.#observeResponseTerm(response) || this.#role.kind !== 'leader') return;
-    // The leader handles the response, and returns false if the sender is not a member.
-    if (!this.#role.onAppendResponse(response)) this.#dropped.strangers++;
+    const isFromMember = this.#role.onAppendResponse(response);
+    if (!isFromMember) this.#dropped.strangers++;
     this.#stepDownIfDismissed();
   }
 
   #onHeartbeatResponse(response: HeartbeatResponse): void {
     if (!this.#observeResponseTerm(response) || this.#role.kind !== 'leader') return;
-    if (!this.#role.onHeartbeatResponse(response)) this.#dropped.strangers++;
+    const isFromMember = this.#role.onHeartbeatResponse(response);
+    if (!isFromMember) this.#dropped.strangers++;
   }
 }

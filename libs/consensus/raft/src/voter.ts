@@ -69,7 +69,8 @@ export class Voter {
     // Within its current term, this replica may repeat its vote for the same candidate. It casts a
     // new vote only if it has not voted yet and knows no leader.
     const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;
-    if (term === hardState.term && hardState.vote !== from && !hasNoVoteOrLeader) return false;
+    const mayVoteInCurrentTerm = hardState.vote === from || hasNoVoteOrLeader;
+    if (term === hardState.term && !mayVoteInCurrentTerm) return false;
     if (!log.isUpToDate(lastIndex, lastTerm)) return false;
     // A torn (partly written) tail that was truncated from this log may have held entries that this
     // replica had acknowledged. Such entries may be committed, so vote only if the candidate's log

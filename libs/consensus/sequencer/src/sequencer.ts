@@ -554,23 +554,15 @@ export class Sequencer {
     this.#clusterMonitor.tick(this.#options.clock.monotonicMs());
     this.#ticker.decideRest(this.#isIdle);
     if (this.#softState.leader === undefined) this.#probeLanes();
-    // A follower whose data lane is down (`isCutOff`) does not tick the core, so that it starts no
-    // election. Votes travel on the control lane, so the follower could win, but it could then
-    // commit nothing.
+    // A follower whose data lane is down does not tick the core, so that it starts no election.
+    // Votes travel on the control lane, so the follower could win, but it could then commit
+    // nothing.
     if (this.#softState.role === Role.leader || !this.#leaderMonitor.isCutOff) {
       const nowMs = this.#options.clock.monotonicMs();
       this.#leaseKeeper?.recordTick(nowMs);
       this.#raft.tick(nowMs);
     }
-    if (this.#softState.role === Role.leader) {
-      this.#fullDisk.reportHandover();
-      this.#leaderMonitor.tick();
-      this.#clockMonitor.tick();
-      this.#silenceMonitor.tick(this.#options.clock.monotonicMs());
-      this.#progressMonitor.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
-      this.#proposer.tick();
-      this.#successionMonitor.tick(this.#raft.status(), this.#options.clock.monotonicMs());
-    }
+    if (this.#softState.role === Role.leader) this.#tickAsLeader();
     this.#advance();
     this.#outgoing.flush();
     this.#cutter.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
@@ -580,6 +572,16 @@ export class Sequencer {
     if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
     // Has no effect unless `decideRest` above has decided to rest.
     this.#ticker.beginRest();
+  }
+
+  #tickAsLeader(): void {
+    this.#fullDisk.reportHandover();
+    this.#leaderMonitor.tick();
+    this.#clockMonitor.tick();
+    this.#silenceMonitor.tick(this.#options.clock.monotonicMs());
+    this.#progressMonitor.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
+    this.#proposer.tick();
+    this.#successionMonitor.tick(this.#raft.status(), this.#options.clock.monotonicMs());
   }
 
   /**
@@ -694,11 +696,12 @@ export class Sequencer {
     this.#liveLane?.reset();
     this.#softState = newState;
     this.#clusterMonitor.onSoftStateChange(newState, this.#options.clock.monotonicMs());
-    if ((newState.role === Role.leader) !== wasLeader) {
+    const isLeader = newState.role === Role.leader;
+    if (isLeader !== wasLeader) {
       this.#silenceMonitor.reset();
       this.#progressMonitor.reset();
     }
-    if (newState.role === Role.leader && !wasLeader) {
+    if (isLeader && !wasLeader) {
       this.counters.electionsWon += 1;
       this.#proposer.onBecameLeader();
       this.#leaderMonitor.reset();
@@ -707,7 +710,7 @@ export class Sequencer {
       this.#successionMonitor.reset();
       this.#options.onNotice?.({ kind: 'leads', term: newState.term });
     }
-    if (newState.role !== Role.leader && wasLeader) this.#proposer.abandon();
+    if (!isLeader && wasLeader) this.#proposer.abandon();
   }
 
   /**
@@ -736,12 +739,11 @@ export class Sequencer {
 
   /**
    * Errors after a stop are ignored: stopping closes the log under pending reads. A lack of memory
-   * or file descriptors is 'passing' (transient): the read may be retried. Any other error stops
-   * the process.
+   * or file descriptors is 'transient': the read may be retried. Any other error stops the process.
    */
-  #handleReadError(error: unknown): 'passing' | 'final' {
+  #handleReadError(error: unknown): 'transient' | 'final' {
     if (this.#stopped) return 'final';
-    if (error instanceof DiskError && error.retryable) return 'passing';
+    if (error instanceof DiskError && error.retryable) return 'transient';
     this.#options.onFatal(error);
     return 'final';
   }

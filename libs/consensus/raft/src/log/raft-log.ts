@@ -1,7 +1,7 @@
 /**
  * The log of one Raft node (thesis 3.5). It holds the base, the terms of all later entries, and the
  * newest entries in full (the tail). `cut` removes the oldest entries from the log, and `truncate`
- * the newest. `trim` only evicts entries from memory.
+ * the newest. Eviction removes entries only from memory.
  *
  * `before` is the position just before the tail. An entry is "settled" once it is both durable and
  * committed. It then stays in memory only as a cache for followers. An entry is "handed out" once a
@@ -58,11 +58,11 @@ export class RaftLog {
    * lost.
    */
   readonly #repairTerm: Term;
-  /** `#tail[#tailOffset]` is the entry after `#before`. */
+  /** `#tail[#tailOffset]` is the entry after `#beforeTail`. */
   #tail: (Entry | undefined)[] = [];
   #tailOffset = 0;
   #base: LogBase;
-  #before: LogPosition;
+  #beforeTail: LogPosition;
   #last: LogPosition;
   #commitIndex: LogIndex;
   #durableIndex: LogIndex;
@@ -88,7 +88,7 @@ export class RaftLog {
     this.#commitIndex = index;
     this.#settledIndex = index;
     this.#commitTakenIndex = index;
-    this.#before = restored.last;
+    this.#beforeTail = restored.last;
     this.#last = restored.last;
     this.#durableIndex = restored.last.index;
     this.#appendTakenIndex = restored.last.index;
@@ -127,7 +127,7 @@ export class RaftLog {
   /** Index, term and chain of an entry, while it or the one after it is in memory. */
   positionAt(index: LogIndex): LogPosition | undefined {
     if (index === this.#last.index) return this.#last;
-    if (index === this.#before.index) return this.#before;
+    if (index === this.#beforeTail.index) return this.#beforeTail;
     if (index === this.#base.position.index) return this.#base.position;
     const entry = this.entryAt(index);
     return entry === undefined ? undefined : positionOf(entry);
@@ -138,13 +138,13 @@ export class RaftLog {
   }
 
   entryAt(index: LogIndex): Entry | undefined {
-    if (index <= this.#before.index || index > this.#last.index) return undefined;
+    if (index <= this.#beforeTail.index || index > this.#last.index) return undefined;
     return this.#entry(index);
   }
 
   /** Returns in-memory entries starting at `from`: the first one, and as many more as fit in `maxBytes`. */
   entriesFrom(from: LogIndex, maxBytes: number): readonly Entry[] {
-    if (from <= this.#before.index || from > this.#last.index) return [];
+    if (from <= this.#beforeTail.index || from > this.#last.index) return [];
     let to: number = from;
     let bytes = entryBytes(this.#entry(from));
     while (to < this.#last.index) {
@@ -216,10 +216,10 @@ export class RaftLog {
   truncate(last: LogPosition): void {
     assert(last.index < this.#last.index, 'a truncation must remove at least one entry');
     assert(last.index >= this.#commitIndex, 'a truncation must not remove a committed entry');
-    while (this.#last.index > Math.max(last.index, this.#before.index)) this.#dropLast();
+    while (this.#last.index > Math.max(last.index, this.#beforeTail.index)) this.#dropLast();
     // After a restart, even uncommitted entries may be on disk only, so a truncation can reach
     // below the tail.
-    if (last.index < this.#before.index) this.#before = last;
+    if (last.index < this.#beforeTail.index) this.#beforeTail = last;
     this.#last = last;
     this.#termSpans.truncate(last.index);
     this.#pendingWrites.truncate(last.index);
@@ -251,7 +251,7 @@ export class RaftLog {
     if (index < this.#last.index) this.#termSpans.cut(position);
     else this.#termSpans.reset(position);
     this.configurations.compactTo(index);
-    while (this.#before.index < index) this.#evictOldest();
+    while (this.#beforeTail.index < index) this.#evictOldest();
     return this.#base;
   }
 
@@ -264,7 +264,7 @@ export class RaftLog {
     this.#settledBytes = 0;
     this.#unsettledBytes = 0;
     this.#base = base;
-    this.#before = position;
+    this.#beforeTail = position;
     this.#last = position;
     this.#termSpans.reset(position);
     this.configurations.reset({ index: position.index, configuration });
@@ -338,7 +338,7 @@ export class RaftLog {
 
   /** Newly committed entries that are in memory, handed out once. */
   takeCommitted(): readonly Entry[] {
-    const from = logIndex(Math.max(this.#commitTakenIndex, this.#before.index));
+    const from = logIndex(Math.max(this.#commitTakenIndex, this.#beforeTail.index));
     this.#commitTakenIndex = this.#commitIndex;
     return from < this.#commitIndex ? this.#entriesAfter(from, this.#commitIndex) : [];
   }
@@ -349,8 +349,8 @@ export class RaftLog {
    */
   trim(): void {
     const { tailBytesMax } = this.#options;
-    while (this.#settledBytes > tailBytesMax && this.#before.index < this.#settledIndex) {
-      if (this.#before.index >= this.#commitTakenIndex) break;
+    while (this.#settledBytes > tailBytesMax && this.#beforeTail.index < this.#settledIndex) {
+      if (this.#beforeTail.index >= this.#commitTakenIndex) break;
       this.#evictOldest();
     }
     if (this.#tailOffset > EMPTY_SLOTS_MAX && this.#tailOffset * 2 > this.#tail.length) {
@@ -361,11 +361,11 @@ export class RaftLog {
 
   /** Checks invariants 1 and 2, in constant time. */
   check(): void {
-    assert(this.#base.position.index <= this.#before.index, 'the tail begins below the base');
+    assert(this.#base.position.index <= this.#beforeTail.index, 'the tail begins below the base');
     assert(this.#base.position.index <= this.#commitIndex, 'the base must be committed');
-    assert(this.#before.index <= this.#last.index, 'the tail ends before it begins');
+    assert(this.#beforeTail.index <= this.#last.index, 'the tail ends before it begins');
     const tailLength = this.#tail.length - this.#tailOffset;
-    assert(tailLength === this.#last.index - this.#before.index, 'the tail has a gap');
+    assert(tailLength === this.#last.index - this.#beforeTail.index, 'the tail has a gap');
     assert(
       this.#commitIndex <= this.#last.index,
       'the commit index must not exceed the last index',
@@ -395,7 +395,7 @@ export class RaftLog {
   #settle(): void {
     const settled = logIndex(Math.min(this.#durableIndex, this.#commitIndex));
     if (settled <= this.#settledIndex) return;
-    const from = Math.max(this.#settledIndex, this.#before.index) + 1;
+    const from = Math.max(this.#settledIndex, this.#beforeTail.index) + 1;
     for (let index = from; index <= settled; index++) {
       const bytes = entryBytes(this.#entry(index));
       this.#unsettledBytes -= bytes;
@@ -412,9 +412,9 @@ export class RaftLog {
 
   /** Drops the oldest entry in memory, which is settled. */
   #evictOldest(): void {
-    const entry = this.#entry(logIndex(this.#before.index + 1));
+    const entry = this.#entry(logIndex(this.#beforeTail.index + 1));
     this.#settledBytes -= entryBytes(entry);
-    this.#before = positionOf(entry);
+    this.#beforeTail = positionOf(entry);
     this.#tail[this.#tailOffset++] = undefined;
   }
 
@@ -425,11 +425,11 @@ export class RaftLog {
 
   /** Entries after `from` up to and including `to`. */
   #entriesAfter(from: LogIndex, to: LogIndex): Entry[] {
-    const offset = this.#tailOffset - this.#before.index;
+    const offset = this.#tailOffset - this.#beforeTail.index;
     return this.#tail.slice(from + offset, to + offset) as Entry[];
   }
 
   #entry(index: number): Entry {
-    return this.#tail[this.#tailOffset + index - this.#before.index - 1] as Entry;
+    return this.#tail[this.#tailOffset + index - this.#beforeTail.index - 1] as Entry;
   }
 }

@@ -31,8 +31,8 @@ export class TermSpans {
 
   /** Term at `index`, which is the base or an entry of the log. */
   termAt(index: LogIndex): Term {
-    const at = this.#findSpanPosition(index);
-    return at < 0 ? this.#base.term : this.#spanAt(at).term;
+    const spanPosition = this.#findSpanPosition(index);
+    return spanPosition < 0 ? this.#base.term : this.#spanAt(spanPosition).term;
   }
 
   /** Records that an entry was appended at `index`. */
@@ -55,18 +55,18 @@ export class TermSpans {
    * entry of the log.
    */
   cut(base: TermBase): void {
-    const at = this.#findSpanPosition(base.index);
-    const rest = this.#spans.slice(Math.max(at, 0));
-    const first = rest[0];
+    const spanPosition = this.#findSpanPosition(base.index);
+    const keptSpans = this.#spans.slice(Math.max(spanPosition, 0));
+    const first = keptSpans[0];
     // The span that holds the new base must now begin right above the base. If the next span
     // already begins there, the base's span has no entries left and is dropped.
     if (first !== undefined && first.firstIndex <= base.index) {
       const firstIndex = logIndex(base.index + 1);
-      if (rest[1]?.firstIndex === firstIndex) rest.shift();
-      else rest[0] = { term: first.term, firstIndex };
+      if (keptSpans[1]?.firstIndex === firstIndex) keptSpans.shift();
+      else keptSpans[0] = { term: first.term, firstIndex };
     }
     this.#base = base;
-    this.#spans = rest;
+    this.#spans = keptSpans;
   }
 
   /** Forgets all spans, when the log has no entry above `base`. */
@@ -80,13 +80,14 @@ export class TermSpans {
    * index right below the base.
    */
   lastIndexWithTermAtMost(index: LogIndex, termMax: Term): LogIndex {
-    let at = this.#findSpanPosition(index);
+    let spanPosition = this.#findSpanPosition(index);
     let end = index;
-    while (at >= 0 && this.#spanAt(at).term > termMax) {
-      end = logIndex(this.#spanAt(at).firstIndex - 1);
-      at--;
+    while (spanPosition >= 0 && this.#spanAt(spanPosition).term > termMax) {
+      end = logIndex(this.#spanAt(spanPosition).firstIndex - 1);
+      spanPosition--;
     }
-    if (at < 0 && this.#base.term > termMax) return logIndex(Math.max(0, this.#base.index - 1));
+    if (spanPosition < 0 && this.#base.term > termMax)
+      return logIndex(Math.max(0, this.#base.index - 1));
     return end;
   }
 

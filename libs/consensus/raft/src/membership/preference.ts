@@ -49,7 +49,8 @@ export class Preference {
     let bestPriority = priorityOf(configuration, config.id);
     for (const node of configuration.voters) {
       const priority = priorityOf(configuration, node);
-      if (!this.#trackAndCheckKeepUp(node, tick) || priority <= bestPriority) continue;
+      this.#updateKeepUp(node, tick);
+      if (!this.#hasKeptUpLongEnough(node, tick) || priority <= bestPriority) continue;
       best = node;
       bestPriority = priority;
     }
@@ -121,17 +122,15 @@ export class Preference {
     return isBehind || this.#state.reluctant.has(node) || !this.#tracker.isActive(node, tick);
   }
 
-  /**
-   * Updates the tick since which the voter has kept up. Returns whether it has now done so for
-   * `yieldTicks`.
-   */
-  #trackAndCheckKeepUp(node: NodeId, tick: number): boolean {
-    if (this.#failsToKeepUp(node, tick)) {
-      this.#keepsUpSinceTick.delete(node);
-      return false;
-    }
-    const since = this.#keepsUpSinceTick.get(node) ?? tick;
-    this.#keepsUpSinceTick.set(node, since);
+  /** Updates the tick since which the voter has kept up. */
+  #updateKeepUp(node: NodeId, tick: number): void {
+    if (this.#failsToKeepUp(node, tick)) this.#keepsUpSinceTick.delete(node);
+    else if (!this.#keepsUpSinceTick.has(node)) this.#keepsUpSinceTick.set(node, tick);
+  }
+
+  #hasKeptUpLongEnough(node: NodeId, tick: number): boolean {
+    const since = this.#keepsUpSinceTick.get(node);
+    if (since === undefined) return false;
     return tick - since >= this.#state.config.yieldTicks;
   }
 }

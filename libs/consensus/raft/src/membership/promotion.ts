@@ -19,10 +19,7 @@ interface Round {
   /** The leader's last index when the round began. */
   readonly target: LogIndex;
   readonly beganAtTick: number;
-  /**
-   * True if the previous round was short, so that the log counts as caught up. Cleared once this
-   * round has lasted an election timeout.
-   */
+  /** True if the previous round was short. Cleared once this round has lasted an election timeout. */
   readonly followsShort: boolean;
 }
 
@@ -66,9 +63,13 @@ export class Promotion {
     if (round === undefined || matchIndex >= round.target) {
       // The learner must also have answered recently. While the log is idle, even a dead learner
       // would complete every round at once.
-      const followsShort = isShort && this.#tracker.isActive(node, tick);
-      this.#rounds.set(node, { target: log.last.index, beganAtTick: tick, followsShort });
-      return followsShort;
+      const isLogCaughtUp = isShort && this.#tracker.isActive(node, tick);
+      this.#rounds.set(node, {
+        target: log.last.index,
+        beganAtTick: tick,
+        followsShort: isLogCaughtUp,
+      });
+      return isLogCaughtUp;
     }
     if (!isShort) this.#rounds.set(node, { ...round, followsShort: false });
     return round.followsShort && isShort;

@@ -61,17 +61,17 @@ export class Lease {
 
   /** Records that a majority has answered heartbeat round `number` or a later one. */
   confirm(number: number): void {
-    let confirmed = 0;
+    let confirmedCount = 0;
     while (
-      confirmed < this.#sentRounds.length &&
-      (this.#sentRounds[confirmed] as SentRound).number <= number
+      confirmedCount < this.#sentRounds.length &&
+      (this.#sentRounds[confirmedCount] as SentRound).number <= number
     ) {
-      confirmed++;
+      confirmedCount++;
     }
-    const newest = this.#sentRounds[confirmed - 1];
+    const newest = this.#sentRounds[confirmedCount - 1];
     if (newest === undefined) return;
     this.#time = { sentAtMs: newest.atMs, durationMs: this.#durationMs };
-    this.#sentRounds.splice(0, confirmed);
+    this.#sentRounds.splice(0, confirmedCount);
   }
 
   giveUp(): void {

@@ -62,7 +62,7 @@ export class Replication {
         this.#sendBase(progress);
         return;
       }
-      // The position before `next`. `progress` has it if the last append determined it.
+      // `progress` has this position only if the last append determined it.
       const previous = progress.previous ?? log.positionAt(logIndex(next - 1));
       // An append may be due even if there are no new entries, or the in-flight limits leave no
       // room. It is then sent empty.

@@ -37,7 +37,7 @@ export interface MonitoredClocks {
   /**
    * Provides log time, and tracks the "majority's time": the latest time that a majority of the
    * voters' wall clocks have reached. With three voters, that is the time of the middle clock.
-   * `clusterClock.aheadMs` is how far the majority's time is ahead of log time.
+   * `ClusterClock` calls this time its reference.
    */
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
@@ -109,7 +109,8 @@ export class ClockMonitor {
   /** Called on each tick while this node leads. */
   tick(): void {
     this.#skew.check(this.aheadMs, this.#options.clock.monotonicMs());
-    if (!this.#pollTimeRequest()) this.#checkClocks();
+    this.#closeTimeRequestIfDone();
+    if (this.#timeRequest === undefined) this.#checkClocks();
   }
 
   /** How far the clock of each member, gateway and backup service is ahead of the majority's time. */
@@ -137,10 +138,7 @@ export class ClockMonitor {
     return time;
   }
 
-  /**
-   * `ClusterTime.aheadMs` is how far log time is ahead of the majority's time: the opposite of
-   * `clusterClock.aheadMs`.
-   */
+  /** Log time, and how far log time is ahead of the majority's time. */
   get time(): ClusterTime {
     const { clusterClock } = this.#options;
     return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.aheadMs };
@@ -148,7 +146,8 @@ export class ClockMonitor {
 
   /** Whether writes have to wait for a moment. Called before each entry, so it usually reads only two clocks. */
   get holdsWrites(): boolean {
-    if (this.#pollTimeRequest()) return true;
+    this.#closeTimeRequestIfDone();
+    if (this.#timeRequest !== undefined) return true;
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const wallJumpMs = Math.abs(clock.wallMs() - nowMs - this.#wallMinusMonotonicMs);
@@ -171,13 +170,16 @@ export class ClockMonitor {
     this.#wallMinusMonotonicMs = wallMs - this.#checkedAtMs;
     const { aheadMs } = clusterClock;
     if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
-    const localAheadMs = wallMs - logMs;
+    const behindMs = -aheadMs;
     // The notice is rearmed only below half the threshold, so that a difference near the threshold
     // is not reported repeatedly.
-    if (-aheadMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs: -aheadMs });
-    else if (-aheadMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
+    if (behindMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs });
+    else if (behindMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
+
+    const localAheadMs = wallMs - logMs;
     this.#baselineLocalAheadMs = Math.min(this.#baselineLocalAheadMs, localAheadMs);
-    if (localAheadMs - this.#baselineLocalAheadMs <= JUMP_MS) return false;
+    const localJumpMs = localAheadMs - this.#baselineLocalAheadMs;
+    if (localJumpMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
     return true;
   }
@@ -197,8 +199,7 @@ export class ClockMonitor {
   }
 
   /**
-   * Returns true if the request for the other voters' time is still open. Closes the request once
-   * enough is known.
+   * Closes the request for the other voters' time once enough is known.
    *
    * If the clocks of a majority already show the jump, that is enough. Otherwise the remaining
    * voters are awaited until the timeout. For example, three voters have slept, and the first to
@@ -207,27 +208,27 @@ export class ClockMonitor {
    *
    * `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
    */
-  #pollTimeRequest(): boolean {
-    if (this.#timeRequest === undefined) return false;
+  #closeTimeRequestIfDone(): void {
+    if (this.#timeRequest === undefined) return;
     const { askedAtMs, isConfirmed } = this.#timeRequest;
-    if (!isConfirmed) return true;
+    if (!isConfirmed) return;
     const { clock, clusterClock } = this.#options;
     clusterClock.now();
     const hasTimedOut = clock.monotonicMs() - askedAtMs >= REPLY_TIMEOUT_MS;
     const hasEnoughAnswers =
       clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
-    if (!hasEnoughAnswers && !hasTimedOut) return true;
+    if (!hasEnoughAnswers && !hasTimedOut) return;
     this.#timeRequest = undefined;
     // Reset the baseline, so that the same jump does not cause another request. The next
     // `#checkClocks` lowers the baseline from infinity to its actual value.
     this.#baselineLocalAheadMs = Number.POSITIVE_INFINITY;
     this.#checkedAtMs = Number.NEGATIVE_INFINITY;
-    return false;
   }
 
   /** Starts an election, so that log time steps forward. Returns true if one was started. */
   #followJump(aheadMs: number): boolean {
-    if (!this.#refillAndCheckTokens()) {
+    this.#refillElectionTokens();
+    if (this.#electionTokens < 1) {
       this.#reportOnce({ kind: 'clocks-ahead', aheadMs, isFollowed: false });
       return false;
     }
@@ -239,12 +240,11 @@ export class ClockMonitor {
     return true;
   }
 
-  #refillAndCheckTokens(): boolean {
+  #refillElectionTokens(): void {
     const nowMs = this.#options.clock.monotonicMs();
     const earned = (nowMs - this.#tokensRefilledAtMs) / ELECTION_EVERY_MS;
     this.#electionTokens = Math.min(ELECTIONS_MAX, this.#electionTokens + earned);
     this.#tokensRefilledAtMs = nowMs;
-    return this.#electionTokens >= 1;
   }
 
   #reportOnce(notice: ClockNotice): void {

@@ -35,7 +35,7 @@ export class ClusterClock {
   #nowMs = 0;
   #readAtMs = 0;
   #lastStamp = 0;
-  #aheadMs = 0;
+  #referenceAheadMs = 0;
 
   constructor(clock: Clock, referenceMs: () => number | undefined) {
     this.#clock = clock;
@@ -65,9 +65,9 @@ export class ClusterClock {
     const elapsed = Math.min(readAt - this.#readAtMs, GAP_MS_MAX);
     this.#nowMs += elapsed;
     this.#readAtMs = readAt;
-    this.#aheadMs = (this.#referenceMs() ?? this.#nowMs) - this.#nowMs;
+    this.#referenceAheadMs = (this.#referenceMs() ?? this.#nowMs) - this.#nowMs;
     const slewMs = SLEW_MAX * elapsed;
-    this.#nowMs += Math.min(slewMs, Math.max(-slewMs, this.#aheadMs));
+    this.#nowMs += Math.min(slewMs, Math.max(-slewMs, this.#referenceAheadMs));
     return logTimeMs(Math.max(this.#lastStamp, Math.floor(this.#nowMs)));
   }
 
@@ -76,7 +76,7 @@ export class ClusterClock {
    * unknown.
    */
   get aheadMs(): number {
-    return this.#aheadMs;
+    return this.#referenceAheadMs;
   }
 
   /** The stamp for the next entry. */

@@ -43,10 +43,10 @@ export class FullDisk {
   tick(): void {
     const { node, log, probe, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const wasFull = this.#lastFullAtMs !== undefined;
+    const isGraceOver =
+      this.#lastFullAtMs !== undefined && nowMs - this.#lastFullAtMs >= this.#graceMs;
     if (log.spaceError !== undefined) this.#lastFullAtMs = nowMs;
-    else if (wasFull && nowMs - (this.#lastFullAtMs ?? 0) >= this.#graceMs)
-      this.#lastFullAtMs = undefined;
+    else if (isGraceOver) this.#lastFullAtMs = undefined;
     const state = probe?.fault ?? (this.#lastFullAtMs === undefined ? 'ok' : 'disk-full');
     if (state !== this.#state) this.#disks.set(node, state);
     this.#state = state;

@@ -299,7 +299,7 @@ export function cutIndex(
   // least `bytes` in the log.
   const sparingCut = log.findCutIndex(lastUnneeded, logReserveBytes);
   const forcedCut = log.findCutIndex(limit, Math.max(logReserveBytes, logLagBytesMax));
-  return forcedCut === undefined || (sparingCut !== undefined && sparingCut > forcedCut)
-    ? sparingCut
-    : forcedCut;
+  if (forcedCut === undefined) return sparingCut;
+  if (sparingCut === undefined) return forcedCut;
+  return sparingCut > forcedCut ? sparingCut : forcedCut;
 }

@@ -16,7 +16,7 @@ export interface RecoveredLog {
   readonly configurations: readonly Entry[];
   /**
    * The torn (partly written) tail that was truncated while opening, if any. The caller must report
-   * it to the operator. Unrelated to `LogStore.cut`, which compacts.
+   * it to the operator.
    */
   readonly cut:
     { readonly file: string; readonly offset: number; readonly bytes: number } | undefined;

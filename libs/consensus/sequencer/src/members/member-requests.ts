@@ -142,29 +142,28 @@ export class MemberRequests {
         const diskIdOrFailure = await this.#fetchDiskId(request.node);
         if (typeof diskIdOrFailure === 'object') return diskIdOrFailure;
         diskId = diskIdOrFailure;
-        if (diskIdOrFailure === undefined) {
+        const isNodeStarting = diskId === undefined;
+        if (isNodeStarting) {
           timeoutFailure = busy(
             `${request.node} has not reached any member yet: check its initial_cluster.`,
           );
-          await new Promise<void>((resolve) =>
-            this.#sequencer.timers.after(HELLO_RETRY_MS, resolve),
-          );
+          await this.#sleep(HELLO_RETRY_MS);
         }
         continue;
       }
       if (step.kind === 'change' && !hasStarted) {
-        const refusal = this.#propose(step.change);
-        if (refusal === undefined) {
+        const outcome = this.#propose(step.change);
+        if (outcome === 'appended') {
           hasStarted = true;
           this.#sequencer.advance();
           continue;
         }
-        if (refusal === 'storages-behind') {
+        if (outcome === 'storages-behind') {
           timeoutFailure = storagesBehind(this.#sequencer.raft.status());
           await this.#waitForStorages();
           continue;
         }
-        if (refusal !== 'later') return refusal;
+        if (outcome !== 'later') return outcome;
       }
       await this.#waitForNextEvent();
     }
@@ -196,12 +195,12 @@ export class MemberRequests {
   }
 
   /**
-   * Returns undefined if the change was appended. 'later' and 'storages-behind' mean that the
-   * caller should wait and retry.
+   * Proposes the change to the Raft core. 'later' and 'storages-behind' mean that the caller should
+   * wait and retry. A `MemberReply` ends the request.
    */
-  #propose(change: Change): MemberReply | 'later' | 'storages-behind' | undefined {
+  #propose(change: Change): MemberReply | 'appended' | 'later' | 'storages-behind' {
     const proposed = this.#sequencer.raft.changeMembers([change]);
-    if (proposed.kind === 'appended') return undefined;
+    if (proposed.kind === 'appended') return 'appended';
     if (proposed.kind === 'not-leader') return this.#notLeaderReply;
     return refusalOf(proposed.reason, change.node, this.#sequencer.raft.status());
   }
@@ -285,6 +284,10 @@ export class MemberRequests {
       this.#sequencer.config,
       this.#sequencer.canStore,
     );
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#sequencer.timers.after(ms, resolve));
   }
 
   #waitForNextEvent(): Promise<void> {

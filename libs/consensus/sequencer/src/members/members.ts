@@ -74,6 +74,11 @@ export class Members {
     const reached = this.#quorum.reached((voter) => valueOf(voter) ?? UNKNOWN);
     return reached === UNKNOWN ? undefined : reached;
   }
+
+  /** Whether the voters that satisfy `isCounted` are too few for a majority. False if there are no voters. */
+  lacksMajority(isCounted: (voter: NodeId) => boolean): boolean {
+    return this.reachedByMajority((voter) => (isCounted(voter) ? 1 : 0)) === 0;
+  }
 }
 
 function quorumOf({ voters, outgoing }: Configuration): JointQuorum {

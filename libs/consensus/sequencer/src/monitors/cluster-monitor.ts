@@ -101,9 +101,7 @@ export class ClusterMonitor {
     // The default `-SILENT_MS` makes a member that has never sent a message count as silent.
     const isResponsive = (other: NodeId): boolean =>
       other === node || nowMs - (this.#lastSeenMs.get(other) ?? -SILENT_MS) < SILENT_MS;
-    // `reachedByMajority` returns the highest score that a majority of the voters has. A responsive
-    // voter scores 1 and a silent one 0, so a result of 0 means that the majority is lost.
-    if (members.reachedByMajority((voter) => Number(isResponsive(voter))) !== 0) return;
+    if (!members.lacksMajority(isResponsive)) return;
     const { voters, outgoing } = members.inForce;
     const silent = [...new Set([...voters, ...outgoing])]
       .filter((other) => !isResponsive(other))

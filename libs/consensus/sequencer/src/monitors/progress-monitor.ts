@@ -70,10 +70,12 @@ export class ProgressMonitor {
     for (const { node, part, index } of this.#options.positions()) {
       const name = `${part} ${node}`;
       const previousStandstill = this.#behind.get(name);
-      const looks = previousStandstill?.index === index ? previousStandstill.looks + 1 : 0;
-      if (index < commitIndex) nowBehind.set(name, { index, looks });
-      if (looks === CHECKS_MAX[part]) this.#options.onNotice({ kind: 'stuck', node, part, index });
-      else if (looks === 0 && this.isStuck(part, node)) {
+      const unchangedChecks =
+        previousStandstill?.index === index ? previousStandstill.looks + 1 : 0;
+      if (index < commitIndex) nowBehind.set(name, { index, looks: unchangedChecks });
+      if (unchangedChecks === CHECKS_MAX[part])
+        this.#options.onNotice({ kind: 'stuck', node, part, index });
+      else if (unchangedChecks === 0 && this.isStuck(part, node)) {
         // The index has just moved, and `isStuck` still shows the result of the previous check.
         this.#options.onNotice({ kind: 'advances-again', node, part });
       }

@@ -6,7 +6,7 @@
 import { type Configuration, priorityOf, type RaftStatus } from '@kvstore/raft';
 import { backoffMs, type NodeId } from '@kvstore/std';
 import type { SequencerNotice } from '../sequencer-report.ts';
-import { type Prospect, prospects, type YieldTime } from '../members/succession.ts';
+import { prospects, type YieldTime } from '../members/succession.ts';
 
 /**
  * How long a state must hold before it is reported. Longer than a new leader takes to find out
@@ -59,7 +59,14 @@ export class SuccessionMonitor {
     const predictions = prospects(status, this.#yieldTime);
     for (const node of this.#seen.keys()) if (!predictions.has(node)) this.#seen.delete(node);
     for (const [node, prospect] of predictions) {
-      if (!this.#observe(node, prospect, nowMs)) continue;
+      const state = prospect.kind === 'leads' ? prospect.kind : prospect.by;
+      const seen = this.#seen.get(node);
+      if (seen?.what !== state) {
+        this.#seen.set(node, { what: state, sinceMs: nowMs });
+        continue;
+      }
+      if (!this.#isReportDue(node, seen, nowMs)) continue;
+      this.#recordReport(node, state, nowMs);
       const priority = priorityOf(configuration, node);
       const own = priorityOf(configuration, status.leader as NodeId);
       // In both notices, `priority` is the member's priority and `own` is the leader's. `by` is the
@@ -73,26 +80,17 @@ export class SuccessionMonitor {
     }
   }
 
-  /**
-   * Records the member's state. Returns true if a report is due, and then counts that report as
-   * made. A report is due if the state has held for `SETTLED_MS`, differs from the last reported
-   * state, and the pause after that last report is over.
-   */
-  #observe(node: NodeId, prospect: Prospect, nowMs: number): boolean {
-    const what = prospect.kind === 'leads' ? prospect.kind : prospect.by;
-    const seen = this.#seen.get(node);
-    if (seen?.what !== what) this.#seen.set(node, { what, sinceMs: nowMs });
-    if (seen?.what !== what || nowMs - seen.sinceMs < SETTLED_MS) return false;
+  #isReportDue(node: NodeId, seen: ObservedState, nowMs: number): boolean {
+    if (nowMs - seen.sinceMs < SETTLED_MS) return false;
     const reported = this.#reported.get(node);
-    if (
-      reported !== undefined &&
-      (reported.what === what ||
-        nowMs - reported.atMs < backoffMs(REPORT_BACKOFF, reported.earlierReports))
-    ) {
-      return false;
-    }
+    if (reported === undefined) return true;
+    if (reported.what === seen.what) return false;
+    return nowMs - reported.atMs >= backoffMs(REPORT_BACKOFF, reported.earlierReports);
+  }
+
+  #recordReport(node: NodeId, state: string, nowMs: number): void {
+    const reported = this.#reported.get(node);
     const earlierReports = reported === undefined ? 0 : reported.earlierReports + 1;
-    this.#reported.set(node, { what, atMs: nowMs, earlierReports });
-    return true;
+    this.#reported.set(node, { what: state, atMs: nowMs, earlierReports });
   }
 }

@@ -26,8 +26,8 @@ export class CommitTimer {
 
   /** `arrivedMs` is when the entry's first batch was received. */
   recordProposed(index: LogIndex, arrivedMs: number): void {
-    const atMs = this.#clock.monotonicMs();
-    this.#pending.set(index, { waitMs: atMs - arrivedMs, atMs });
+    const proposedAtMs = this.#clock.monotonicMs();
+    this.#pending.set(index, { waitMs: proposedAtMs - arrivedMs, atMs: proposedAtMs });
   }
 
   /** Called when all entries up to `durableIndex` are on the local disk. */

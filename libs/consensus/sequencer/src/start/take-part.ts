@@ -158,17 +158,16 @@ class StartHandshake {
     await Promise.all(this.#unansweredMembers.map((member) => this.#ask(member)));
     const reporter = [...this.#answers].find(([, { forgotten }]) => forgotten !== undefined)?.[0];
     const isAlone = [...voters, ...outgoing].every((voter) => voter === node);
-    // `isDoubted` means that this log was already found to lack entries that it had acknowledged.
-    const isOlderCopy =
-      (reporter !== undefined || starts.isDoubted) && !this.#hasBegunRepair && !isAlone;
-    if (isOlderCopy) {
+    const isOlderCopy = reporter !== undefined || starts.isDoubted;
+    if (isOlderCopy && !this.#hasBegunRepair && !isAlone) {
       this.#reportOnce({ kind: 'older-copy', reporter });
       await this.#tryBeginRepair();
       return false;
     }
     // Check whether this member and those that have answered make a majority: for example, 2
     // answers with 5 voters. `outgoing` lists the old voters during a membership change.
-    if (this.#answers.size >= Math.floor(Math.max(voters.length, outgoing.length) / 2)) return true;
+    const answersNeeded = Math.floor(Math.max(voters.length, outgoing.length) / 2);
+    if (this.#answers.size >= answersNeeded) return true;
     const hasSeenForeignMember = this.#reported.has('foreign-member');
     if (!hasSeenForeignMember)
       this.#reportIfDue({ kind: 'start-waits', missing: this.#unansweredMembers });

@@ -77,9 +77,8 @@ export class LiveLane {
     this.#buffered.push({ entry, routes });
     this.#bufferedBytes += entry.body.length;
     const nowMs = clock.monotonicMs();
-    const dueMs =
-      this.#flushedAtMs +
-      (nowMs < this.#hasReadersUntilMs ? READERS_PAUSE_MS : NO_READERS_PAUSE_MS);
+    const pauseMs = nowMs < this.#hasReadersUntilMs ? READERS_PAUSE_MS : NO_READERS_PAUSE_MS;
+    const dueMs = this.#flushedAtMs + pauseMs;
     if (dueMs <= nowMs || this.#bufferedBytes > BUFFERED_BYTES_MAX) return this.flush();
     if (this.#buffered.length === 1) this.#flushAlarm.set(dueMs);
     // Each route names the home storage of a gateway that has writes in this entry. These storages

@@ -32,9 +32,9 @@ export class StorageFeed {
   /** The notice comes from the leader of `leaderTerm`. */
   onCommitNotice(notice: CommitNotice, leaderTerm: Term): void {
     const { raft } = this.#options;
-    // Advance the Raft core's commit index. The call returns false if the notice does not match
-    // this log.
-    if (!raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm)) return;
+    // Advance the Raft core's commit index.
+    const matchesLog = raft.learnCommitted(leaderTerm, notice.lastIndex, notice.lastTerm);
+    if (!matchesLog) return;
     const next = this.#deliverFromMemory(notice, notice.firstIndex);
     if (next <= notice.lastIndex && this.#diskReadCount < DISK_READS_MAX)
       this.#deliverFromDisk(notice, next).catch(crash);

@@ -22,10 +22,7 @@ interface LastBeacon {
 /** How long the log is kept for a storage that receives a snapshot without making progress. */
 const HOLD_MS_MAX = 10 * 60_000;
 
-/**
- * Keeps the log from entry `needs` on, for a storage that is receiving a snapshot. `atMs` is the
- * time of that storage's last beacon.
- */
+/** Keeps the log from entry `needs` on, for a storage that is receiving a snapshot. */
 interface SnapshotHold {
   readonly needs: LogIndex;
   /** When the storage first reported that it needs this index. */
@@ -44,7 +41,8 @@ export class Storages {
   }
 
   recordBeacon(node: NodeId, beacon: Beacon, nowMs: number): void {
-    if (!this.#isMember(node)) return;
+    this.#forgetFormerMembers();
+    if (!this.#members.all.includes(node)) return;
     this.#lastBeacons.set(node, { beacon, atMs: nowMs });
     this.#updateHold(node, beacon.needs, nowMs);
     this.recordWallClock(node, beacon.wallMs, nowMs);
@@ -73,7 +71,8 @@ export class Storages {
 
   /** `wallMs` is the wall clock of a node when it sent the message that has just arrived. */
   recordWallClock(node: NodeId, wallMs: number, nowMs: number): void {
-    if (this.#isMember(node)) this.#wallClocks.set(node, { wallMs, atMs: nowMs });
+    this.#forgetFormerMembers();
+    if (this.#members.all.includes(node)) this.#wallClocks.set(node, { wallMs, atMs: nowMs });
   }
 
   /**
@@ -192,17 +191,13 @@ export class Storages {
     return hasHeardAny ? 'idle' : 'unheard';
   }
 
-  /**
-   * Whether `node` is a current member. As a side effect, forgets former members, so that all maps
-   * stay bounded.
-   */
-  #isMember(node: NodeId): boolean {
+  /** Keeps the maps bounded. */
+  #forgetFormerMembers(): void {
     const { all } = this.#members;
     for (const byNode of [this.#lastBeacons, this.#holds, this.#wallClocks]) {
       if (byNode.size <= all.length) continue;
       for (const knownNode of byNode.keys()) if (!all.includes(knownNode)) byNode.delete(knownNode);
     }
-    return all.includes(node);
   }
 }
 

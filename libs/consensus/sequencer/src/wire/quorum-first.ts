@@ -19,6 +19,7 @@ import type { Configuration, Message } from '@kvstore/raft';
 import { Alarm, type Clock, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 
 type Append = Extract<Message, { kind: 'append-request' }>;
+type Heartbeat = Extract<Message, { kind: 'heartbeat-request' }>;
 
 /** The quorum's answers count as late after this multiple of its average response time. */
 const HOLD_RESPONSE_TIME_FACTOR = 8;
@@ -38,7 +39,7 @@ export interface QuorumFirstOptions {
 export class QuorumFirst {
   readonly #options: QuorumFirstOptions;
   readonly #bufferedAppends = new Map<NodeId, Append>();
-  readonly #bufferedHeartbeats = new Map<NodeId, Extract<Message, { kind: 'heartbeat-request' }>>();
+  readonly #bufferedHeartbeats = new Map<NodeId, Heartbeat>();
   readonly #appendAlarm: Alarm;
   readonly #heartbeatAlarm: Alarm;
   /** When each follower was last sent an append. */
@@ -68,18 +69,23 @@ export class QuorumFirst {
   }
 
   /**
-   * Sends or buffers a message. Appends are left to `#sendOrBufferAppend`. A heartbeat is buffered if its
-   * follower is spare, and replaces an older buffered one. Any other message goes out at once,
+   * Sends a message. Appends and heartbeats may be buffered. Any other message goes out at once,
    * after everything that is buffered.
    */
   send(message: Message): void {
     if (this.#configuration !== this.#options.configuration()) this.reset();
     const nowMs = this.#options.clock.monotonicMs();
     if (message.kind === 'append-request') this.#sendOrBufferAppend(message, nowMs);
-    else if (message.kind !== 'heartbeat-request') {
+    else if (message.kind === 'heartbeat-request') this.#sendOrBufferHeartbeat(message, nowMs);
+    else {
       this.flush();
       this.#options.transmit(message);
-    } else if (this.#heartbeatRanking.isSpare(message.to)) {
+    }
+  }
+
+  /** A heartbeat for a spare follower is buffered, and replaces an older buffered one. */
+  #sendOrBufferHeartbeat(message: Heartbeat, nowMs: number): void {
+    if (this.#heartbeatRanking.isSpare(message.to)) {
       if (this.#bufferedHeartbeats.size === 0)
         this.#heartbeatAlarm.set(nowMs + this.#heartbeatRanking.holdMs);
       this.#bufferedHeartbeats.set(message.to, message);
@@ -151,21 +157,26 @@ export class QuorumFirst {
   }
 
   /**
-   * First merges `next` with the append buffered for its follower, or sends the buffered one if
-   * they cannot be merged. The resulting append is buffered if the follower is spare, the deadline
-   * has not passed, and the append is small enough. Otherwise it is sent.
+   * Takes the follower's buffered append, and returns it merged with `next`. If the two cannot be
+   * merged, sends the buffered one and returns `next`.
    */
+  #mergeWithBuffered(next: Append, nowMs: number): Append {
+    const buffered = this.#bufferedAppends.get(next.to);
+    if (buffered === undefined) return next;
+    this.#bufferedAppends.delete(next.to);
+    if (!areContiguous(buffered, next) || bytesOf(next) > BUFFERED_BYTES_MAX) {
+      this.#transmit(buffered);
+      return next;
+    }
+    const areEarlierEntriesCommitted = next.commitIndex >= next.previousIndex;
+    if (areEarlierEntriesCommitted) this.#quorumKeptUpAtMs = nowMs;
+    return mergeAppends(buffered, next);
+  }
+
+  /** Buffers the append if its follower is spare, the deadline has not passed, and it is small enough. */
   #sendOrBufferAppend(next: Append, nowMs: number): void {
     const { to } = next;
-    const buffered = this.#bufferedAppends.get(to);
-    this.#bufferedAppends.delete(to);
-    const canMerge =
-      buffered !== undefined &&
-      areContiguous(buffered, next) &&
-      bytesOf(next) <= BUFFERED_BYTES_MAX;
-    if (buffered !== undefined && !canMerge) this.#transmit(buffered);
-    const append = canMerge ? mergeAppends(buffered, next) : next;
-    if (canMerge && next.commitIndex >= next.previousIndex) this.#quorumKeptUpAtMs = nowMs;
+    const append = this.#mergeWithBuffered(next, nowMs);
     let dueMs = this.#dueMs(to);
     const isSpare = this.#appendRanking.isSpare(to);
     if (isSpare && nowMs < dueMs && bytesOf(append) <= BUFFERED_BYTES_MAX) {

@@ -264,13 +264,13 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.beacon, decodeBeacon);
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
-    if (this.#isFromOurCluster(received.body)) listener.beacon(node, received.body);
+    if (this.#checkClusterTag(received.body)) listener.beacon(node, received.body);
   }
 
   #onMark(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
-    if (this.#isFromOurCluster(received.body)) listener.mark(received.body);
+    if (this.#checkClusterTag(received.body)) listener.mark(received.body);
     else listener.onForeignCluster(received.frame.sender.name);
   }
 
@@ -280,7 +280,7 @@ export class Wire {
       FrameKind.commitNotice,
       decodeCommitNotice,
     );
-    if (received === undefined || !this.#isFromOurCluster(received.body)) return;
+    if (received === undefined || !this.#checkClusterTag(received.body)) return;
     listener.onCommitNotice(received.body, received.frame.term);
   }
 
@@ -288,11 +288,11 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.raft, decodeMessage);
     if (received === undefined) return;
     const { sender } = received.frame;
-    if (!this.#isFromOurCluster(received.body)) {
+    if (!this.#checkClusterTag(received.body)) {
       listener.onForeignCluster(sender.name);
       return;
     }
-    const { message: raftMessage, wallMs, restMs } = received.body;
+    const { message: raftMessage, wallMs, restMs: restField } = received.body;
     if (raftMessage.from !== sender.name) return;
     if (this.#formerStarts.isFromEarlierStart(sender)) {
       this.frames.recordRefusal(FrameRefusal.former);
@@ -301,12 +301,12 @@ export class Wire {
     const isResponse = isFollowerResponse(raftMessage);
     listener.raft(raftMessage, {
       wallMs,
-      restMs: isResponse ? 0 : restMs,
+      restMs: isResponse ? 0 : restField,
       disk:
         raftMessage.kind === 'heartbeat-response'
-          ? (DISK_STATE_BY_CODE.get(restMs) ?? 'ok')
+          ? (DISK_STATE_BY_CODE.get(restField) ?? 'ok')
           : undefined,
-      feedsStorage: isResponse ? restMs === FEEDS_STORAGE : undefined,
+      feedsStorage: isResponse ? restField === FEEDS_STORAGE : undefined,
     });
   }
 
@@ -325,7 +325,7 @@ export class Wire {
    * Whether the message is from this founded cluster. A message from another cluster is counted as
    * refused.
    */
-  #isFromOurCluster({ clusterTag }: { readonly clusterTag: number }): boolean {
+  #checkClusterTag({ clusterTag }: { readonly clusterTag: number }): boolean {
     if (clusterTag === this.#clusterTag) return true;
     this.frames.recordRefusal(FrameRefusal.foreign);
     return false;
