@@ -49,7 +49,7 @@ export class KeySampler implements KeyMonitor {
   }
 
   read(namespace: string, key: Uint8Array): void {
-    if (--this.#untilNextSample === 0) this.#sample(namespace, key, 'reads');
+    this.#countAccess(namespace, key, 'reads');
   }
 
   /**
@@ -63,22 +63,17 @@ export class KeySampler implements KeyMonitor {
       // Only the state machine knows which branch runs. Assume `success`, as most transactions
       // succeed.
       for (const { kind, key } of request.success) {
-        if (--this.#untilNextSample === 0)
-          this.#sample(namespace, key, kind === 'get' ? 'reads' : 'writes');
+        this.#countAccess(namespace, key, kind === 'get' ? 'reads' : 'writes');
       }
     } else if (request.kind === 'nested-transaction') {
       for (const each of request.success) {
         if (each.kind !== 'put' && each.kind !== 'delete') continue;
         const isRange = each.kind === 'delete' && each.end !== undefined;
         if (isRange) continue;
-        if (--this.#untilNextSample === 0) this.#sample(namespace, each.key, 'writes');
+        this.#countAccess(namespace, each.key, 'writes');
       }
-    } else if (
-      'key' in request &&
-      request.kind !== 'upload-begin' &&
-      --this.#untilNextSample === 0
-    ) {
-      this.#sample(namespace, request.key, 'writes');
+    } else if ('key' in request && request.kind !== 'upload-begin') {
+      this.#countAccess(namespace, request.key, 'writes');
     }
   }
 
@@ -100,6 +95,11 @@ export class KeySampler implements KeyMonitor {
       : { ...own, keys: sumByKey([own, ...others].flatMap(({ keys }) => keys)) };
   }
 
+  #countAccess(namespace: string, key: Uint8Array, kind: 'reads' | 'writes'): void {
+    this.#untilNextSample -= 1;
+    if (this.#untilNextSample === 0) this.#sample(namespace, key, kind);
+  }
+
   #sample(namespace: string, bytes: Uint8Array, kind: 'reads' | 'writes'): void {
     const window = this.#rotate(this.#nowMs());
     const key = decodeKey(bytes);
@@ -110,10 +110,12 @@ export class KeySampler implements KeyMonitor {
         const sorted = [...window.keys].sort(([, a], [, b]) => hottestFirst(a, b));
         window.keys = new Map(sorted.slice(0, KEYS_MAX / 2));
       }
-      window.keys.set(id, (accesses = { namespace, key, reads: 0, writes: 0 }));
+      accesses = { namespace, key, reads: 0, writes: 0 };
+      window.keys.set(id, accesses);
     }
     accesses[kind] += this.#stride;
-    if (++window.samples % SAMPLES_PER_DOUBLING === 0) {
+    window.samples += 1;
+    if (window.samples % SAMPLES_PER_DOUBLING === 0) {
       this.#stride = Math.min(2 * this.#stride, STRIDE_MAX);
     }
     // The gap is uniform from 1 to 2 × stride − 1, so its mean is the stride.

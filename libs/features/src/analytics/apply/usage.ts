@@ -35,7 +35,10 @@ export function runUsage(
 ): void {
   writeReadPoint(writer, at);
   // An invalid namespace gives an empty result: no groups, and no key to resume at.
-  if (!isNamespace(query.namespace)) return void writer.u32(0).bytes16(NONE);
+  if (!isNamespace(query.namespace)) {
+    writer.u32(0).bytes16(NONE);
+    return;
+  }
   // This query has no `from` or `to` of its own. `query.prefix` and `query.resumeAt` set the bounds.
   const bounds = boundsOf({ ...query, from: NONE, to: undefined, reverse: false });
   const walk = new KeyWalk(store, { ...bounds, reverse: false }, at, slice);
@@ -63,7 +66,8 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
     // decoded from it is shorter, so a buffer of the same capacity is enough.
     if (walk.keyLength > keyBuffer.length) keyBuffer = new Uint8Array(walk.key.length);
     const userKeyLength = copyUserKey(walk.key, walk.keyLength, userKeyOffset, keyBuffer);
-    if (folder === undefined || !isInFolder(keyBuffer, userKeyLength, folder)) {
+    const startsGroup = folder === undefined || !isInFolder(keyBuffer, userKeyLength, folder);
+    if (startsGroup) {
       if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
       groupCount += 1;
       // A key's folder ends with the first delimiter after the query's prefix: under the prefix

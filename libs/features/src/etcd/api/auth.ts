@@ -17,17 +17,16 @@ const LDAP_SESSION_LEVEL = 24;
 
 export function serveAuth(registry: EtcdRegistry): void {
   const { keyspace, tokens } = registry;
-  // Reads from the store before it checks whether authentication is enabled. The store may have
-  // users that this gateway does not know yet, and the read refreshes its access rules. If they now
-  // have users, `context.client` verifies the credentials and replaces its anonymous caller, which
-  // changes `principal`.
-  const readAuthStatus = async (context: OperationContext) => ({
-    header: keyspace.header(
-      (await historyOf(keyspace, context, keyspace.serializableReadOptions)).currentRevision,
-    ),
+  // The store may have users that this gateway does not know yet, so authentication could wrongly
+  // seem disabled. The function therefore reads from the store first, which refreshes the gateway's
+  // access rules. If the rules now have users, `context.client` verifies the credentials, and its
+  // `principal` is no longer anonymous.
+  const readAuthStatus = async (context: OperationContext) => {
+    const history = await historyOf(keyspace, context, keyspace.serializableReadOptions);
+    const header = keyspace.header(history.currentRevision);
     // Callers are anonymous only while authentication is disabled.
-    enabled: context.client.principal !== ANONYMOUS.principal,
-  });
+    return { header, enabled: context.client.principal !== ANONYMOUS.principal };
+  };
   registry.unary('AuthStatus', (_, context) => readAuthStatus(context));
   // The password is not checked here: the call pipeline has already verified the login in this
   // request.

@@ -52,9 +52,10 @@ export class FirstRevision {
    * retries.
    */
   ensureReached(): Promise<void> {
-    return (this.#reaching ??= this.#ensureFirstRevision().finally(
-      () => (this.#reaching = undefined),
-    ));
+    this.#reaching ??= this.#ensureFirstRevision().finally(() => {
+      this.#reaching = undefined;
+    });
+    return this.#reaching;
   }
 
   async #ensureFirstRevision(): Promise<void> {
@@ -72,17 +73,17 @@ export class FirstRevision {
     // The history has no change if the current revision is also the oldest one.
     if (revision === result.oldest) {
       const done = await this.#putAndDelete(timeoutMs);
-      if (!isFailure(done)) ({ revision } = done);
-      // A standby cannot write, and serves reads without this step.
-      else if (done.code === 'NOT_PRIMARY') return;
-      else
+      if (isFailure(done)) {
+        // A standby cannot write, and serves reads without this step.
+        if (done.code === 'NOT_PRIMARY') return;
         throw new FailureException(
           failure('UNAVAILABLE', `The store has no first revision yet. ${done.detail}`),
         );
+      }
+      revision = done.revision;
     }
-    // `header` builds an etcd response header, but is called here for its side effect: it records
-    // the highest revision seen. Later serializable reads then see at least this revision.
-    this.#keyspace.header(revision);
+    // Later serializable reads must see at least this revision.
+    this.#keyspace.recordRevision(revision);
     this.isReached = true;
   }
 

@@ -61,15 +61,17 @@ export class EtcdKeyspace {
     return { namespace: this.namespace, principal, idempotencyKey: undefined };
   }
 
-  /**
-   * Builds a response header, and raises `highestRevision` to `revision`. The store must have
-   * reached that revision.
-   */
-  header(revision: number): ResponseHeader {
+  /** Raises `highestRevision` to `revision`. The store must have reached that revision. */
+  recordRevision(revision: number): void {
     if (revision > this.#threadHighestRevision) {
       this.#threadHighestRevision = revision;
       if (this.#sharedHighestRevision) atomicMax(this.#sharedHighestRevision, BigInt(revision));
     }
+  }
+
+  /** Builds a response header, and records its revision (see `recordRevision`). */
+  header(revision: number): ResponseHeader {
+    this.recordRevision(revision);
     return {
       cluster_id: this.#clusterId,
       member_id: this.memberId,

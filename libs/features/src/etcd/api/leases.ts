@@ -142,8 +142,9 @@ function serveKeepAlive(registry: EtcdRegistry): void {
           else if (!stream.send(response)) await drained(stream);
           pendingRenewals -= 1;
         });
+        pendingRenewals += 1;
         // Backpressure: returning a promise holds back the stream's next message until it resolves.
-        return ++pendingRenewals < CONCURRENT_RENEWALS_MAX ? undefined : lastResponseSent;
+        return pendingRenewals < CONCURRENT_RENEWALS_MAX ? undefined : lastResponseSent;
       },
       onHalfClose: () => lastResponseSent.then(() => stream.end()),
     };

@@ -34,11 +34,11 @@ interface RegionFence {
 export function regionFence(service: Service): RegionFence {
   const { mirror, failover } = regionOf(service);
   const refusal = () => failover?.refusal ?? refusalFor(mirror?.follower.unusableReason);
-  const problem = () => {
+  const unhealthyReason = () => {
     const isStandby = mirror?.follower.state?.role === 'standby';
     return refusal()?.detail ?? (isStandby ? STANDBY : undefined);
   };
-  return { client: failover?.client, refusal, problem };
+  return { client: failover?.client, refusal, problem: unhealthyReason };
 }
 
 /**

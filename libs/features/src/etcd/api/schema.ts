@@ -60,9 +60,9 @@ export function choice(number: number, values: Readonly<Record<string, number>>)
 
 export function nested<Message>(
   number: number,
-  of: () => Schema<Message>,
+  nestedSchema: () => Schema<Message>,
 ): Field<Message | undefined> {
-  return { number, kind: 'message', of };
+  return { number, kind: 'message', of: nestedSchema };
 }
 
 export function list<Value>(field: Field<Value>): Field<readonly NonNullable<Value>[]> {

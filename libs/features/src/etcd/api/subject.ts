@@ -46,26 +46,32 @@ interface Leased {
 export function etcdSubjectOf(namespace: string, request: object, response: Leased = {}): Subject {
   const messages = messagesIn(request as Message);
   const keys = [...new Set(messages.flatMap(keysOf))];
-  const ranges = rangesOf(messages);
-  // Pairs of name and value. The filter drops pairs with a falsy value, so `condition && value` is
-  // recorded only if the condition holds. Of two pairs with the same name the later one wins, so
-  // the response's lease overrides the request's.
-  const parameters = [
-    ...Object.entries(PARAMETERS).map(([field, name]) => [
-      name,
-      toAuditValue((request as Message)[field]),
-    ]),
-    ['lease', toAuditValue(response.ID ?? (response.leader ?? response).lease)],
-    ['disarm', (request as Message)['action'] === AlarmAction.DEACTIVATE],
-    ['ranges', ranges.length > 0 && ranges.slice(0, KEYS_MAX)],
-    ['range_count', ranges.length > KEYS_MAX && ranges.length],
-  ].filter(([, value]) => value) as [string, unknown][];
+  const parameters = parametersOf(request as Message, response, rangesOf(messages));
   return {
     namespace,
     keys: keys.length === 0 ? undefined : keys.slice(0, KEYS_MAX),
     count: keys.length > KEYS_MAX ? keys.length : undefined,
-    parameters: parameters.length === 0 ? undefined : Object.fromEntries(parameters),
+    parameters: parameters.size === 0 ? undefined : Object.fromEntries(parameters),
   };
+}
+
+/** Collects the audited parameters that are set. The response's lease overrides the request's. */
+function parametersOf(
+  request: Message,
+  response: Leased,
+  ranges: readonly object[],
+): Map<string, unknown> {
+  const parameters = new Map<string, unknown>();
+  for (const [field, name] of Object.entries(PARAMETERS)) {
+    const value = toAuditValue(request[field]);
+    if (value) parameters.set(name, value);
+  }
+  const responseLease = toAuditValue(response.ID ?? (response.leader ?? response).lease);
+  if (responseLease) parameters.set('lease', responseLease);
+  if (request['action'] === AlarmAction.DEACTIVATE) parameters.set('disarm', true);
+  if (ranges.length > 0) parameters.set('ranges', ranges.slice(0, KEYS_MAX));
+  if (ranges.length > KEYS_MAX) parameters.set('range_count', ranges.length);
+  return parameters;
 }
 
 /** Returns the message and all messages nested in it. */

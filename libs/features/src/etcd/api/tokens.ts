@@ -99,7 +99,9 @@ export class EtcdTokens {
 
   #cachedOrDecrypted(token: string): DecryptedToken | undefined {
     let login = this.#cache.get(token);
-    for (const secret of this.#secrets) login ??= secret && this.#decrypt(token, secret);
+    for (const secret of this.#secrets) {
+      if (secret !== undefined) login ??= this.#decrypt(token, secret);
+    }
     return login;
   }
 

@@ -70,13 +70,15 @@ export function isInSnapshot({ snapshot }: Cursor): boolean {
  */
 export function isAhead(a: Cursor, b: Cursor): boolean {
   if (!isInSnapshot(a) && !isInSnapshot(b)) {
-    return (a.revision - b.revision || a.taken - b.taken) > 0;
+    return a.revision === b.revision ? a.taken > b.taken : a.revision > b.revision;
   }
   if (a.snapshot === undefined || a.snapshot.run !== b.snapshot?.run) return false;
   // Both cursors belong to the same snapshot, and at least one is still within it. A cursor that
   // has finished the snapshot is ahead. If neither has, the one that has the higher `sent` is
   // ahead.
-  return !isInSnapshot(a) || (isInSnapshot(b) && a.snapshot.sent > b.snapshot.sent);
+  if (!isInSnapshot(a)) return true;
+  if (!isInSnapshot(b)) return false;
+  return a.snapshot.sent > b.snapshot.sent;
 }
 
 export function cursorText(cluster: string, { revision, taken, snapshot }: Cursor): string {
@@ -110,11 +112,9 @@ export function parseCursor(
     CURSOR_PATTERN.exec(text) ?? [];
   const revision = Number(revisionDigits) as Revision;
   const namesChangeOrSnapshot = n !== undefined || run !== undefined;
-  if (
-    !isCount(revision) ||
-    (namesChangeOrSnapshot && cursorCluster === undefined) ||
-    (n !== undefined && revision === 0)
-  ) {
+  const lacksCluster = namesChangeOrSnapshot && cursorCluster === undefined;
+  const namesChangeOfRevisionZero = n !== undefined && revision === 0;
+  if (!isCount(revision) || lacksCluster || namesChangeOfRevisionZero) {
     return invalid('is not a cursor: pass a page’s `next`, the id of a change, or a revision');
   }
   if (cursorCluster !== undefined && cursorCluster !== cluster) {

@@ -143,7 +143,7 @@ export class Feed {
       const allKeys = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
       return this.#pageBeforeWithheldExpiry(
         from,
-        await this.#ask({ kind: 'changes', ...allKeys, at }),
+        await this.#query({ kind: 'changes', ...allKeys, at }),
         eventsMax,
       );
     }
@@ -166,7 +166,7 @@ export class Feed {
     const page = this.#pageOf(from, result, eventsMax);
     if (!page.events.some(({ type }) => type === 'expire')) return page;
     const { expiryLimit, timers } = this.#dependencies;
-    const state = await this.#ask({ kind: 'mirror' });
+    const state = await this.#query({ kind: 'mirror' });
     const isDemoted = state.role === 'demoted';
     const limitRevision = expiryLimit === undefined ? Infinity : await expiryLimit(state);
     // `changedRevision` is the revision at which the store took its current role.
@@ -198,10 +198,14 @@ export class Feed {
   #pageOf(from: Cursor, { changes, next }: ChangesResult, eventsMax: number): Page {
     const cluster = clusterOf(this.#dependencies.client);
     const events: FeedEvent[] = [];
-    let [revision, taken] = [from.revision + 1, from.taken];
+    let revision = from.revision + 1;
+    let { taken } = from;
     for (const change of changes) {
       const { modRevision } = change.record;
-      if (modRevision !== revision) [revision, taken] = [modRevision, 0];
+      if (modRevision !== revision) {
+        revision = modRevision;
+        taken = 0;
+      }
       if (this.#isInRange(change)) {
         if (events.length === eventsMax) {
           return { events, next: { revision: (revision - 1) as Revision, taken } };
@@ -254,18 +258,19 @@ export class Feed {
     // snapshot.
     const at = { revision: from.revision, logTime: undefined };
     let { namespace, key } = decodePlace(encodedPlace);
-    // A snapshot of all namespaces reads them one after another. Look up the next namespace at the
-    // start, and whenever `key` is `AFTER_ALL_KEYS`. Comparing the length is enough, because no
-    // real key is that long.
+    // Comparing the length is enough, because no real key is that long.
+    const hasFinishedNamespace = key.length === AFTER_ALL_KEYS.length;
     if (onlyNamespace !== '') namespace = onlyNamespace;
-    else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
+    else if (namespace === '' || hasFinishedNamespace) {
+      // A snapshot of all namespaces reads them one after another. Look up the first or next one.
       const resumeAt = namespace === '' ? undefined : { namespace, key };
-      const found = await this.#ask({ kind: 'namespaces', at, resumeAt });
+      const found = await this.#query({ kind: 'namespaces', at, resumeAt });
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
       if (nextNamespace === undefined) return page([], END);
-      [namespace, key] = [nextNamespace, NOTHING];
+      namespace = nextNamespace;
+      key = NOTHING;
     }
-    const { entries, resumeAt } = await this.#ask({
+    const { entries, resumeAt } = await this.#query({
       kind: 'range',
       namespace,
       prefix: this.#prefix,
@@ -297,7 +302,7 @@ export class Feed {
     return isUtf8(key) ? event : { ...event, key_base64: Buffer.from(key).toString('base64') };
   }
 
-  async #ask<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
+  async #query<const Asked extends Query>(query: Asked): Promise<ResultOf<Asked>> {
     const answer = orThrow(await this.#dependencies.client.query(query, LINEARIZABLE, TIMEOUT_MS));
     return answer.result;
   }

@@ -103,7 +103,8 @@ export function rangeOf(request: { only_namespace: string; prefix: string }): Fe
   const { only_namespace: namespace, prefix } = request;
   // Called only to validate the prefix.
   watchBoundOf('prefix', prefix);
-  return { namespace: namespace || prefix ? validatedNamespace({ namespace }) : '', prefix };
+  if (!namespace && !prefix) return { namespace: '', prefix };
+  return { namespace: validatedNamespace({ namespace }), prefix };
 }
 
 /** Validates the name of a sink, which has the same syntax as a node id. */

@@ -50,9 +50,9 @@ export class IndexPage {
     // A key can have several terms, as in an index on array elements. Take the first term that the
     // query reaches. If `terms` or `range` is a string, it is an error message.
     const term =
-      Array.isArray(terms) &&
-      typeof range !== 'string' &&
-      firstTermWithin(terms, { ...range, reverse: query.reverse });
+      Array.isArray(terms) && typeof range !== 'string'
+        ? firstTermWithin(terms, { ...range, reverse: query.reverse })
+        : undefined;
     if (!stored || !term) throw new Error('an entry of an index page does not match its query');
     // An index row is the term followed by the key. An ascending cursor is inclusive, so append a
     // zero byte to start just after this row.

@@ -35,10 +35,10 @@ export function refusedByIndex(
     if (write?.content === undefined) continue;
     const where = namesOperations ? `operation ${position}: ` : '';
     // `write.at` is the key's state before the write. The loop visits each index that covers the
-    // key. `indexed.row` is the key's current row in that index.
+    // key.
     for (const indexed of indexedOf(write.at)) {
       const { index } = indexed;
-      // The key's row after the write. Undefined if the new value has no term. A string is the
+      // The key's rows after the write. Undefined if the new value has no term. A string is the
       // reason why the value cannot be indexed.
       const row = indexed.nextRowOrProblem(write.content);
       if (typeof row === 'string') {

@@ -238,7 +238,8 @@ export function keysEverIn(
     from: newestVersionKey(rowNamespace, from),
     to: newestVersionKey(rowNamespace, to),
   })) {
-    if (++versions > versionsMax) return undefined;
+    versions += 1;
+    if (versions > versionsMax) return undefined;
     const record = decodeRecord(pair.value);
     if (record.kind === 'value') keys.push(keyOfRow(userKeyOf(pair.key, keyOffset), record.value));
   }

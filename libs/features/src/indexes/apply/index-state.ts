@@ -20,6 +20,7 @@ const PHASES = ['building', 'ready', 'failed'] as const;
 /** This flag and the next are the two highest bits of the byte that holds the phase. */
 const HAS_LEFT_OUT_COUNT = 64;
 const INHERITED = 128;
+const PHASE_MASK = 63;
 
 export interface Index {
   readonly namespace: string;
@@ -28,10 +29,7 @@ export interface Index {
   readonly body: Uint8Array;
   readonly spec: IndexSpec;
   readonly state: IndexState;
-  /**
-   * The name of the reserved namespace that stores the index's rows. Not to be confused with the
-   * count `state.rows`.
-   */
+  /** The name of the reserved namespace that stores the index's rows. */
   readonly rows: string;
   readonly terms: TermReader;
 }
@@ -79,8 +77,7 @@ export function decodeIndexState(stored: Uint8Array): IndexState {
   const reader = new ByteReader(stored);
   const id = reader.u64();
   const phaseAndFlags = reader.u8();
-  // The phase is in the bits below the two flags.
-  const phase = PHASES[phaseAndFlags % HAS_LEFT_OUT_COUNT];
+  const phase = PHASES[phaseAndFlags & PHASE_MASK];
   if (phase === undefined) throw new DecodeError('unknown phase of an index');
   const rows = reader.u64();
   const readyAt = reader.u64() as Revision;
@@ -92,7 +89,7 @@ export function decodeIndexState(stored: Uint8Array): IndexState {
   return {
     id,
     phase,
-    isInherited: phaseAndFlags >= INHERITED,
+    isInherited: (phaseAndFlags & INHERITED) !== 0,
     rows,
     leftOut,
     readyAt,

@@ -1,7 +1,6 @@
 /**
  * Builds indexes, and removes the rows of dropped ones, in small steps. A term is the encoded form
  * of a value's indexed fields. A key may have several terms, and the index stores one row for each.
- * A `Row` object stands for all rows of one key.
  *
  * A step runs in a log entry without commands, and the leader adds such entries at its own pace
  * while work is left. So no process has to drive a build, and a build resumes after any crash.
@@ -112,12 +111,19 @@ function runBuildStep(keyspace: Keyspace, index: Index): void {
  */
 function buildPage(keyspace: Keyspace, index: Index): void {
   const indexes = keyspace.table(IndexTable);
-  const { rows, expired, leased, leftOut, unreadable, next } = readPage(keyspace, index);
+  const {
+    rows,
+    expired,
+    leased,
+    leftOut,
+    unreadable: firstUnindexable,
+    next,
+  } = readPage(keyspace, index);
   // `loadForWrite` removes a key that has expired.
   for (const key of expired) keyspace.loadForWrite(index.namespace, key);
   const buildFailure = isMirroredIndex(keyspace, index)
     ? undefined
-    : (unreadable ??
+    : (firstUnindexable ??
       firstDuplicate(keyspace, index, rows) ??
       overloadedLease(keyspace, index, leased));
   if (buildFailure !== undefined)
@@ -161,8 +167,8 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       page.expired.push(key);
       continue;
     }
-    // `rowFor` returns a row, undefined if the value has no term, or a string that says why the
-    // value cannot be indexed.
+    // `rowFor` returns the key's rows, undefined if the value has no term, or a string that says
+    // why the value cannot be indexed.
     const row = rowFor(index, record, keyspace.work);
     if (typeof row === 'object') {
       page.rows.push({ key, row });
@@ -173,7 +179,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     }
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
     // The cost of removing this key later: the deletion itself, finding its terms in this index,
-    // and removing its rows. `index.rows` is the namespace that stores the rows.
+    // and removing its rows.
     const work =
       leasedWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
       lookupWork(record.value.length) +

@@ -4,7 +4,6 @@
  * because `index-refusals.ts` has checked the write.
  *
  * Fields of an `Index`:
- *   - `rows` is the name of the namespace that stores the index's rows.
  *   - `state.rows` counts the keys that have rows, and `state.leftOut` the keys that have none.
  *   - `state.key` is the cursor of a build, which indexes the existing keys in order.
  *
@@ -226,8 +225,7 @@ export class IndexTable {
 
   /**
    * Updates a key's rows after a write. `indexed` is the result of `lookUp` from before the write,
-   * so `row` and `isLeftOut` of its elements describe the old value. `newValue` is undefined if the
-   * key was removed.
+   * so its elements describe the old value. `newValue` is undefined if the key was removed.
    */
   updateRows(
     indexed: readonly IndexedKey[],
@@ -245,8 +243,8 @@ export class IndexTable {
   }
 
   /**
-   * Replaces a key's rows in one index, and updates the count of keys that have rows. A `Row`
-   * stands for all the rows of one key, and is undefined if the key has none.
+   * Replaces a key's rows in one index, and updates the count of keys that have rows. `before` or
+   * `after` is undefined if the key has no rows at that point.
    */
   write(index: Index, key: Uint8Array, revision: Revision, before?: Row, after?: Row): void {
     this.rows.replace(index.rows, key, revision, before, after);
@@ -283,7 +281,7 @@ export class IndexTable {
     const spec = decodeIndexSpec(body);
     const namespaceOfRows = rowsNamespace(state.id);
     const terms = new TermReader(spec.fields);
-    const index = { namespace, name, body, spec, state, rows: namespaceOfRows, terms };
+    const index: Index = { namespace, name, body, spec, state, rows: namespaceOfRows, terms };
     const all = [...this.#indexesIn(namespace), index].toSorted((a, b) =>
       a.name < b.name ? -1 : 1,
     );

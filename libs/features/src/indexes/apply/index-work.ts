@@ -17,8 +17,7 @@ const LOOKUP_WORK = 64;
 
 /**
  * The work of writing `content` to the key, or of removing the key if `content` is undefined.
- * `indexedOf` gives the key's state in each index that covers it: `row` has its current terms, and
- * `nextRow` those after the write.
+ * `indexedOf` gives the key's state in each index that covers it.
  */
 export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
@@ -61,17 +60,21 @@ export function lookupWork(valueLength: number | undefined): number {
 }
 
 /**
- * The work of `IndexRows.replace`, including the work of finding the terms. `rows` is the name of
- * the namespace that stores the index's rows. `before` and `after` hold the terms of the key's old
- * and new value.
+ * The work of `IndexRows.replace`, including the work of finding the terms. `before` and `after`
+ * hold the terms of the key's old and new value.
  */
-export function replacementWork(rows: string, key: Uint8Array, before?: Row, after?: Row): number {
+export function replacementWork(
+  rowNamespace: string,
+  key: Uint8Array,
+  before?: Row,
+  after?: Row,
+): number {
   const hasReverse = before?.hasReverse === true || after?.hasReverse === true;
   return (
     termsWork(before?.terms) +
     termsWork(after?.terms) +
-    rowsWork(rows, key, termsOnlyIn(before, after)) +
-    rowsWork(rows, key, termsOnlyIn(after, before)) +
-    (hasReverse ? reverseWork(rows, key, after?.terms) : 0)
+    rowsWork(rowNamespace, key, termsOnlyIn(before, after)) +
+    rowsWork(rowNamespace, key, termsOnlyIn(after, before)) +
+    (hasReverse ? reverseWork(rowNamespace, key, after?.terms) : 0)
   );
 }

@@ -3,8 +3,7 @@
  * lazily, because they can take thousands of times the memory of the key, and a command that only
  * reads the key does not need them.
  *
- * A key has one index row for each of its terms. In this file, a `Row` stands for all of those rows
- * together.
+ * A key has one index row for each of its terms.
  */
 import { decodeRecord, type LoadedKey, scanWork, type WorkMeter } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
@@ -34,7 +33,7 @@ export class IndexedKey {
    */
   readonly isMaintained: boolean;
   readonly #lookup: LookedUpKey;
-  #row: Row | undefined | 'unread' = 'unread';
+  #currentRows: Row | undefined | 'unread' = 'unread';
   /**
    * The last new value whose terms were computed, with the result. Validating a write and
    * performing it both need those terms, and share this one computation.
@@ -47,10 +46,10 @@ export class IndexedKey {
     this.#lookup = lookup;
   }
 
-  /** The key's `Row` before the write. Must be read before the key's index rows are changed. */
+  /** The key's rows before the write. Must be read before the key's index rows are changed. */
   get row(): Row | undefined {
-    if (this.#row === 'unread') this.#row = this.#readRow();
-    return this.#row;
+    if (this.#currentRows === 'unread') this.#currentRows = this.#readCurrentRows();
+    return this.#currentRows;
   }
 
   /**
@@ -62,7 +61,7 @@ export class IndexedKey {
   }
 
   /**
-   * Returns the row for a new value of the key, undefined if the value has no term, or a string
+   * Returns the rows for a new value of the key, undefined if the value has no term, or a string
    * that says why it cannot be indexed.
    */
   nextRowOrProblem(content: Indexable): Row | string | undefined {
@@ -73,7 +72,7 @@ export class IndexedKey {
   }
 
   /**
-   * The key's row after `content` is written. Undefined `content` means that the key is removed. A
+   * The key's rows after `content` is written. Undefined `content` means that the key is removed. A
    * value that cannot be indexed has no row.
    */
   nextRow(content: Indexable | undefined): Row | undefined {
@@ -81,11 +80,10 @@ export class IndexedKey {
     return typeof row === 'string' ? undefined : row;
   }
 
-  #readRow(): Row | undefined {
+  #readCurrentRows(): Row | undefined {
     const { rows, work, key, record } = this.#lookup;
     if (!this.isMaintained || record === undefined) return undefined;
     if (record === 'large') {
-      // `index.rows` is the name of the reserved namespace that stores the index's rows.
       const terms = rows.readReverseRow(this.index.rows, key);
       work.spend(termsWork(terms));
       return terms && { terms, hasReverse: true };
@@ -105,7 +103,7 @@ export function indexedOf({ derived }: LoadedKey): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }
 
-/** Returns the row of a value, undefined if it has no term, or the reason why it cannot be indexed. */
+/** Returns the rows of a value, undefined if it has no term, or the reason why it cannot be indexed. */
 export function rowFor(
   index: Index,
   content: Indexable,

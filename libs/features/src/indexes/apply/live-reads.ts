@@ -114,10 +114,11 @@ function changeFilter(
   let examined = 0;
   let candidates: ReadonlySet<string> | undefined;
   return (key, revision) => {
-    if (examined++ === DIRECT_CHANGES) {
+    const shouldLoadCandidates = examined === DIRECT_CHANGES;
+    examined += 1;
+    if (shouldLoadCandidates) {
       // The candidates are the keys that had a term in the range at any readable revision. `keys`
       // is undefined if the range has too many rows, and every change is then tested directly.
-      // `termText` only turns bytes into a string for the set.
       const keys = keysEverIn(store, index.rows, range, CANDIDATE_ROWS_MAX);
       candidates = keys && new Set(keys.map(termText));
     }

@@ -71,13 +71,11 @@ async function conflictWith(
     }
     if (terms.size === 0) continue;
     for await (const present of restore.presentKeys(indexPrefix)) {
-      // `stays` means that the restore leaves the key in place, so its terms can conflict with the
-      // restored ones.
-      const existingTerms = present.stays ? reader.termsOf(present.record) : [];
-      if (
-        typeof existingTerms !== 'string' &&
-        existingTerms.some((term) => terms.has(termText(term)))
-      ) {
+      // Only a key that the restore leaves in place can conflict with the restored ones.
+      if (!present.stays) continue;
+      const existingTerms = reader.termsOf(present.record);
+      if (typeof existingTerms === 'string') continue;
+      if (existingTerms.some((term) => terms.has(termText(term)))) {
         return 'its value belongs to a key that stays, outside the restored range or with a lease';
       }
     }

@@ -51,11 +51,11 @@ export function runIndexQuery(
     isPartial,
   });
   const { resumeAt, prefix = NONE, equal } = query;
-  // A key has one row for each element of an array field, so the key can match several times. There
-  // are two exceptions:
-  //   - The index has no array field (`findIndex` returns -1).
-  //   - The query fixes the array field's value. `equal` holds the values of the leading fields.
-  const mayRepeat = index.spec.fields.findIndex(({ isArray }) => isArray) >= equal.length;
+  // A key has one row for each element of an array field, so the key can match several times,
+  // unless the query fixes that field's value. `equal` fixes the values of the leading fields.
+  const mayRepeat = index.spec.fields.some(
+    ({ isArray }, position) => isArray && position >= equal.length,
+  );
   const walk = new MatchWalk(store, index, { bounds, resumeAt, prefix, mayRepeat, at }, slice);
   try {
     writeReadPoint(writer, at);

@@ -52,7 +52,7 @@ const END = 1;
 /** No term begins with this byte. */
 const ABOVE_ALL_TERMS = Uint8Array.of(0xff);
 const NumberSign = { negative: 1, zero: 2, positive: 3 } as const;
-const [QUOTE, BACKSLASH, MINUS, DOT, ZERO] = [0x22, 0x5c, 0x2d, 0x2e, 0x30];
+const [BACKSLASH, MINUS, DOT, ZERO] = [0x5c, 0x2d, 0x2e, 0x30];
 /** The type of a JSON value by its first byte. Any other byte begins a number. */
 const JSON_TYPES = new Map(
   Object.entries({
@@ -151,10 +151,10 @@ export class TermReader {
    */
   termOfTexts(texts: readonly string[]): Uint8Array | string {
     const term = this.#termWriter.clear();
-    for (const [place, text] of texts.entries()) {
-      const field = this.#fields[place];
+    for (const [position, text] of texts.entries()) {
+      const field = this.#fields[position];
       if (field === undefined) {
-        return `the query names ${texts.length} fields, and the index has ${place}`;
+        return `the query names ${texts.length} fields, and the index has ${position}`;
       }
       const addedOrReason = addText(term, field, text);
       if (addedOrReason !== true) return `the value for ${fieldText(field)} ${addedOrReason}`;
@@ -173,16 +173,16 @@ export class TermReader {
   }
 
   #elementsOf(
-    { path, elements, place }: ArrayField,
+    { path, elements, place: position }: ArrayField,
     value: Uint8Array,
   ): readonly Uint8Array[] | string {
-    const from = this.#scanner?.starts[place] as number;
+    const from = this.#scanner?.starts[position] as number;
     const jsonType = jsonTypeAt(value, from);
     if (jsonType === 'null') return SINGLE_NULL;
     if (jsonType !== 'array') {
       return `${elements.pointer || 'the value'} has the type ${jsonType}, not array`;
     }
-    const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[place]));
+    const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[position]));
     if (typeof values === 'string') return `${path} ${values}`;
     return values.length === 0 ? SINGLE_NULL : values;
   }
@@ -195,7 +195,7 @@ export class TermReader {
     const term = this.#termWriter.clear();
     let isComplete = true;
     // The field's position among the scanner's JSON pointers. Tags have no pointer.
-    let place = 0;
+    let position = 0;
     for (const field of this.#fields) {
       let addedOrReason: boolean | string;
       if (field.type === 'tag') {
@@ -204,8 +204,8 @@ export class TermReader {
         const { starts, ends } = this.#scanner as JsonScanner;
         addedOrReason = field.isArray
           ? addJson(term, field, element, 0, element.length)
-          : addJson(term, field, value, starts[place] as number, ends[place] as number);
-        place += 1;
+          : addJson(term, field, value, starts[position] as number, ends[position] as number);
+        position += 1;
       }
       if (typeof addedOrReason === 'string') {
         return `${field.isArray ? 'an element of ' : ''}${field.path} ${addedOrReason}`;
@@ -238,11 +238,12 @@ function addJson(
   if (jsonType === 'null') return false;
   if (jsonType !== field.type) return `has the type ${jsonType}, not ${field.type}`;
   if (jsonType === 'number') return addNumber(term, json, from, to);
-  // Only strings and booleans remain. The length tells `true` from `false`.
-  if (json[from] !== QUOTE) return addBoolean(term, to - from === 'true'.length);
+  // The length distinguishes `true` from `false`.
+  if (jsonType === 'boolean') return addBoolean(term, to - from === 'true'.length);
   let at = from;
   while (at < to && json[at] !== BACKSLASH) at += 1;
-  if (at === to && !field.ignoresCase) return addString(term, json, from + 1, to - 1);
+  const hasEscapes = at < to;
+  if (!hasEscapes && !field.ignoresCase) return addString(term, json, from + 1, to - 1);
   const text = unescaped(json, from + 1, to - 1);
   // In UTF-8, a surrogate code point is ED followed by A0 or above.
   const hasSurrogate = text.some((byte, n) => byte === 0xed && (text[n + 1] as number) >= 0xa0);
@@ -292,11 +293,16 @@ function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number
   // Each collected digit before the dot raises the exponent, and each leading zero after the dot
   // lowers it. An `e` or `E` sorts above '9', and ends the loop.
   for (; at < to && (bytes[at] as number) <= ZERO + 9; at++) {
-    if (bytes[at] === DOT) isFraction = true;
-    else if (digits.length > 0 || bytes[at] !== ZERO) {
-      digits.push(bytes[at] as number);
+    const byte = bytes[at] as number;
+    const isLeadingZero = byte === ZERO && digits.length === 0;
+    if (byte === DOT) {
+      isFraction = true;
+    } else if (isLeadingZero) {
+      if (isFraction) exponent -= 1;
+    } else {
+      digits.push(byte);
       if (!isFraction) exponent += 1;
-    } else if (isFraction) exponent -= 1;
+    }
   }
   if (at < to) exponent += Number(String.fromCharCode(...bytes.subarray(at + 1, to)));
   while (digits.at(-1) === ZERO) digits.pop();

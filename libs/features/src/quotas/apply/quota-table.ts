@@ -143,8 +143,7 @@ export class QuotaTable {
     const entry = this.#entries.get(namespace);
     if (entry === undefined) return;
     entry.uploadBytes += bytes;
-    // Adds nothing, but checks the usage and marks it as changed.
-    this.#add(namespace, entry, 0, 0);
+    this.#markChanged(namespace, entry);
   }
 
   /** Writes each changed usage once, at the end of a log entry. */
@@ -159,6 +158,10 @@ export class QuotaTable {
   #add(namespace: string, entry: Entry, keys: number, bytes: number): void {
     entry.keys += keys;
     entry.bytes += bytes;
+    this.#markChanged(namespace, entry);
+  }
+
+  #markChanged(namespace: string, entry: Entry): void {
     assert(
       Math.min(entry.keys, entry.bytes, entry.uploadBytes) >= 0,
       'the usage of a quota must not be negative',

@@ -69,7 +69,8 @@ export class PatchTurns {
       // Keep the queue a little longer: a sequential client's next patch arrives only after this
       // one ends, and must count as a consecutive turn.
       setImmediate(() => {
-        if (--queue.waiting === 0) this.#queues.delete(key);
+        queue.waiting--;
+        if (queue.waiting === 0) this.#queues.delete(key);
       });
     }
   }
@@ -80,7 +81,8 @@ async function takeTurn(
   endMs: number,
   attempt: () => Promise<WriteResult>,
 ): Promise<WriteResult> {
-  if (++queue.turns % TURNS_IN_A_ROW === 0) {
+  queue.turns++;
+  if (queue.turns % TURNS_IN_A_ROW === 0) {
     await sleep(Math.min(PAUSE_TURNS * queue.attemptMs, PAUSE_MS_MAX));
   }
   while (performance.now() < endMs) {

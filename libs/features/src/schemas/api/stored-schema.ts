@@ -59,9 +59,10 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
       schema: parseExactJson(schema),
     }));
   // Drop the oldest versions until the body fits in a definition.
-  for (; ; stored.pop()) {
+  for (;;) {
     const body = Buffer.from(JSON.stringify(stored));
     if (body.length <= DEFINITION_BYTES_MAX || stored.length === 1) return body;
+    stored.pop();
   }
 }
 

@@ -84,7 +84,7 @@ export class ValidatedWrites {
   readonly #client: KvClient;
   /**
    * Has an entry for each namespace that is known to have schemas. The entry is a promise while
-   * they are being loaded, so `'digest' in entry` tests whether they have been loaded.
+   * they are being loaded.
    */
   readonly #cachedSchemas = new Map<
     string,
@@ -122,12 +122,8 @@ export class ValidatedWrites {
     if (!needsSchemaDigest(request.kind) || !hasSchemasOrEarlierWrite) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
-    if (
-      namespaceSchemas !== undefined &&
-      'digest' in namespaceSchemas &&
-      !hasEarlierWrite &&
-      request.kind !== 'patch'
-    ) {
+    const needsQueue = hasEarlierWrite || request.kind === 'patch';
+    if (isLoaded(namespaceSchemas) && !needsQueue) {
       if (writeSchemaPairs(namespaceSchemas, valueWritesOf(request)).length === 0) {
         return this.#client.write(
           { ...request, schemas: namespaceSchemas.digest },
@@ -152,10 +148,7 @@ export class ValidatedWrites {
     let result: WriteResult = refusal;
     for (let retries = 0; retries < SCHEMA_RETRIES_MAX && hasStaleSchemas(result); retries++) {
       const namespaceSchemas = this.#cachedSchemas.get(request.namespace) ?? EMPTY_SCHEMAS;
-      if (
-        'digest' in namespaceSchemas &&
-        namespaceSchemas.digest !== result.outcome.actualVersion
-      ) {
+      if (isLoaded(namespaceSchemas) && namespaceSchemas.digest !== result.outcome.actualVersion) {
         this.#reload(request.namespace);
       }
       result = await this.#validateAndWrite(request, deadlineMs, allowedBy);
@@ -215,12 +208,10 @@ export class ValidatedWrites {
       senderQueue
         .sendInOrder(request, validation, send)
         .catch(reject)
-        .finally(
-          () =>
-            senderQueue.isEmpty &&
-            this.#queuesBySender.get(senderKey) === senderQueue &&
-            this.#queuesBySender.delete(senderKey),
-        );
+        .finally(() => {
+          if (senderQueue.isEmpty && this.#queuesBySender.get(senderKey) === senderQueue)
+            this.#queuesBySender.delete(senderKey);
+        });
     });
   }
 
@@ -283,19 +274,20 @@ export class ValidatedWrites {
     schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
     deadlineMs: number,
   ): Promise<Stage<ValidationResult>> {
-    const namespaceSchemas =
-      'digest' in schemasOrPromise ? schemasOrPromise : await until(deadlineMs, schemasOrPromise);
+    const namespaceSchemas = isLoaded(schemasOrPromise)
+      ? schemasOrPromise
+      : await until(deadlineMs, schemasOrPromise);
     if (isFailure(namespaceSchemas))
       return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
     const pairs = writeSchemaPairs(namespaceSchemas, values);
     const validationResult = (verdicts: readonly Verdict[]): ValidationResult => {
       const firstProblemIndex = verdicts.findIndex((verdict) => verdict !== undefined);
-      const [verdict, writeAndSchema] = [verdicts[firstProblemIndex], pairs[firstProblemIndex]];
+      const verdict = verdicts[firstProblemIndex];
+      const writeAndSchema = pairs[firstProblemIndex];
       if (verdict === undefined || writeAndSchema === undefined)
         return { ...namespaceSchemas, finding: undefined };
-      const finding = isFailure(verdict)
-        ? verdict
-        : violationOf(writeAndSchema[0].key, writeAndSchema[1], verdict);
+      const [{ key }, schema] = writeAndSchema;
+      const finding = isFailure(verdict) ? verdict : violationOf(key, schema, verdict);
       return { ...namespaceSchemas, finding };
     };
     const stages = await Promise.all(
@@ -347,8 +339,7 @@ export class ValidatedWrites {
     // The invalid write was not refused for its missing digest, so the namespace may have no
     // schemas any more.
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
-    if (result.kind === 'decided' && namespaceSchemas && 'digest' in namespaceSchemas)
-      this.#reload(request.namespace);
+    if (result.kind === 'decided' && isLoaded(namespaceSchemas)) this.#reload(request.namespace);
     return result;
   }
 
@@ -385,8 +376,9 @@ async function deferPatch(
   schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
   deadlineMs: number,
 ): Promise<Stage<ValidationResult>> {
-  const namespaceSchemas =
-    'digest' in schemasOrPromise ? schemasOrPromise : await until(deadlineMs, schemasOrPromise);
+  const namespaceSchemas = isLoaded(schemasOrPromise)
+    ? schemasOrPromise
+    : await until(deadlineMs, schemasOrPromise);
   if (isFailure(namespaceSchemas))
     return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
   const validationResult = { digest: namespaceSchemas.digest, finding: undefined };
@@ -395,6 +387,12 @@ async function deferPatch(
   // The result is ready, but is returned in `later`. That makes `WriteOrder` hold back further
   // writes of the key until the patch has finished.
   return { later: Promise.resolve({ ...validationResult, deferred: namespaceSchemas }) };
+}
+
+function isLoaded(
+  cached: NamespaceSchemas | Promise<NamespaceSchemas | Failure> | undefined,
+): cached is NamespaceSchemas {
+  return cached !== undefined && 'digest' in cached;
 }
 
 function senderKeyOf({ namespace, principal }: WriteRequest): string {

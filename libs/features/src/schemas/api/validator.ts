@@ -73,9 +73,8 @@ export class Validator {
    */
   async validate(job: Job): Promise<Stage<Verdict>> {
     const verdict = await this.#quickThread.validate(job);
-    // A string is 'overrun' or 'declined' (see `ThreadVerdict`). Both move the value to the slow
-    // thread.
-    if (typeof verdict !== 'string') return { now: verdict };
+    // A value that the quick thread has not finished, or not tried, moves to the slow thread.
+    if (verdict !== 'overrun' && verdict !== 'declined') return { now: verdict };
     const later = this.validateOnSlowThread(job);
     return {
       // An overrun stays counted in `#overrunsByFlow` until the slow thread's verdict. A declined value
@@ -200,7 +199,8 @@ class ValidationThread {
     /** After the thread ran out of memory, this many values are validated one at a time, to find the cause. */
     let singleValueBatchesLeft = 0;
     while (this.#queue.length > 0) {
-      const batch = this.#takeBatch(singleValueBatchesLeft-- > 0 ? 1 : BATCH.values);
+      const batch = this.#takeBatch(singleValueBatchesLeft > 0 ? 1 : BATCH.values);
+      if (singleValueBatchesLeft > 0) singleValueBatchesLeft -= 1;
       if (batch.length === 0) continue;
       try {
         // Without a deadline, `run` never returns a `Failure`.
@@ -271,8 +271,10 @@ function taskOf(batch: readonly Job[], limitMs: number): Task {
   const values = new Uint8Array(batch.reduce((sum, { value }) => sum + value.length, 0));
   let end = 0;
   const items = batch.map(({ schema, value }) => {
-    values.set(value, end);
-    return { schema: schemas.indexOf(schema), start: end, end: (end += value.length) };
+    const start = end;
+    values.set(value, start);
+    end += value.length;
+    return { schema: schemas.indexOf(schema), start, end };
   });
   const sources = schemas.map(({ schema, dialect }) => ({ schema, dialect }));
   return { kind: 'validate', limitMs, schemas: sources, values, items };

@@ -54,14 +54,19 @@ export class WriteOrder {
     try {
       const stage = await validation;
       await previousTurn;
-      if ('now' in stage && this.#setAsideByKey.size === 0)
-        return void send(stage.now)?.catch(crash);
+      if ('now' in stage && this.#setAsideByKey.size === 0) {
+        void send(stage.now)?.catch(crash);
+        return;
+      }
       const keys = keysOf(request);
       // The set-aside writes that conflict with this write, and so must be sent before it.
       const conflicting = keys.includes(ANY_KEY)
         ? [...this.#setAsideByKey.values()]
         : [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);
-      if ('now' in stage && conflicting.length === 0) return void send(stage.now)?.catch(crash);
+      if ('now' in stage && conflicting.length === 0) {
+        void send(stage.now)?.catch(crash);
+        return;
+      }
       // Set this write aside: its validation is slow, or it shares a key with a write that is
       // already set aside.
       const sent = createLatch();

@@ -80,12 +80,12 @@ export class SchemaDigests {
     revision: Revision,
   ): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
-    // The current digest. The rejection carries it in the field that normally holds a key's
-    // version.
-    const version = this.#digests.get(namespace) ?? NO_SCHEMAS;
-    if (schemas === version || schemas === EXEMPT || !needsSchemaDigest(kind)) return undefined;
+    // The rejection carries the current digest in the field that normally holds a key's version.
+    const currentDigest = this.#digests.get(namespace) ?? NO_SCHEMAS;
+    if (schemas === currentDigest || schemas === EXEMPT || !needsSchemaDigest(kind))
+      return undefined;
     const detail = `the schemas of the namespace ${namespace} have changed`;
-    const actual = { modRevision: 0 as Revision, version };
+    const actual = { modRevision: 0 as Revision, version: currentDigest };
     return rejected(RejectCode.schemasChanged, revision, detail, actual);
   }
 }

@@ -111,10 +111,12 @@ function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 
   ajv.opts.unevaluated = false;
   // ajv sees only rounded numbers, so exact comparison needs our own versions of bounds such as
   // `minimum`.
-  for (const [keyword, bound] of comparesExactly ? BOUNDS : []) {
-    replaceKeyword(ajv, { keyword, type: 'number' }, (schema) =>
-      boundCheck(bound, schema[keyword] as JsonNumber),
-    );
+  if (comparesExactly) {
+    for (const [keyword, bound] of BOUNDS) {
+      replaceKeyword(ajv, { keyword, type: 'number' }, (schema) =>
+        boundCheck(bound, schema[keyword] as JsonNumber),
+      );
+    }
   }
   replaceKeyword(ajv, { keyword: 'enum', schemaType: 'array' }, (schema) => {
     const check = enumCheck(schema.enum ?? []);
@@ -174,11 +176,17 @@ function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }
   const faultParams = params as Readonly<Record<string, unknown>>;
   const missing = faultParams['missingProperty'];
   const unexpected = faultParams['additionalProperty'];
-  let [path, why] = [instancePath, message];
-  if (typeof missing === 'string') [path, why] = [below(path, missing), 'is required'];
-  else if (typeof unexpected === 'string')
-    [path, why] = [below(path, unexpected), 'is not allowed'];
-  else if (message === 'boolean schema is false') why = 'is not allowed';
+  let path = instancePath;
+  let why = message;
+  if (typeof missing === 'string') {
+    path = below(path, missing);
+    why = 'is required';
+  } else if (typeof unexpected === 'string') {
+    path = below(path, unexpected);
+    why = 'is not allowed';
+  } else if (message === 'boolean schema is false') {
+    why = 'is not allowed';
+  }
   const hint = FORMAT_HINTS.get(faultParams['format']);
   if (hint !== undefined) why += ` (${hint})`;
   const pointer = shortPointer(path);

@@ -47,7 +47,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
    * The value whose validation was most recently interrupted: its index in `items` (-1 for none),
    * the attempts made, and their total CPU time.
    */
-  let interrupted = { at: -1, attempts: 0, cpuMs: 0 };
+  let interrupted = { itemIndex: -1, attempts: 0, cpuMs: 0 };
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
     const wasUninterrupted = runWithTimeout(limitMs + SLICE_MS, () => {
@@ -60,8 +60,8 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
       } while (verdicts.length < items.length && performance.now() < endMs);
     });
     if (wasUninterrupted || verdicts.length === items.length) continue;
-    if (interrupted.at !== verdicts.length)
-      interrupted = { at: verdicts.length, attempts: 0, cpuMs: 0 };
+    if (interrupted.itemIndex !== verdicts.length)
+      interrupted = { itemIndex: verdicts.length, attempts: 0, cpuMs: 0 };
     interrupted.attempts += 1;
     const { user, system } = process.threadCpuUsage(before);
     interrupted.cpuMs += (user + system) / 1_000;
@@ -93,7 +93,8 @@ function compiledFor(source: SchemaSource): Validate {
   const found = compiledCache.get(key) ?? compileStored(source);
   // A cached schema is deleted here and set again below, which makes it the most recently used.
   // Only a new schema adds to the total size.
-  if (!compiledCache.delete(key)) compiledCharacters += found.characters;
+  const wasCached = compiledCache.delete(key);
+  if (!wasCached) compiledCharacters += found.characters;
   for (const [oldest, { characters }] of compiledCache) {
     if (compiledCharacters <= COMPILED_CHARACTERS_MAX) break;
     compiledCache.delete(oldest);

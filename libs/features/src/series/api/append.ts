@@ -32,7 +32,8 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   // A block's key contains a hash of its samples and of a number, the salt. Here the retention
   // serves as the salt. So repeating an append with the same samples and retention gives the same
   // keys, and overwrites the earlier blocks.
-  const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, retention));
+  const repeatableSalt = retention;
+  const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, repeatableSalt));
   if (keeping.length > 0) {
     checkDistinct(keeping);
     // Samples with `keep_others` are stored in addition to earlier ones of the same time. So their

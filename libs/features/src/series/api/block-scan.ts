@@ -25,7 +25,6 @@ export interface StoredBlock extends Block {
 
 interface BlockSlice {
   readonly blocks: Iterable<StoredBlock>;
-  /** Whether the deadline is near and the scan is incomplete. */
   readonly isLate: boolean;
 }
 

@@ -67,7 +67,9 @@ export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Arra
   for (const each of [salt, samples.length, firstTime, lastTime - firstTime])
     writeVarint(writer, each);
   writer.u8(scale === undefined ? FLOAT_ENCODING : digits);
-  let [previousTime, previousGap, scaled] = [firstTime, 0, 0];
+  let previousTime = firstTime;
+  let previousGap = 0;
+  let previousScaled = 0;
   for (const { time_ms: time, value } of samples) {
     if (time !== firstTime) writeSigned(writer, time - previousTime - previousGap);
     previousGap = time - previousTime;
@@ -77,8 +79,8 @@ export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Arra
       writer.u32(FLOAT_VIEW.getUint32(0)).u32(FLOAT_VIEW.getUint32(4));
     } else {
       const nextScaled = Math.round(value * scale);
-      writeSigned(writer, nextScaled - scaled);
-      scaled = nextScaled;
+      writeSigned(writer, nextScaled - previousScaled);
+      previousScaled = nextScaled;
     }
   }
   return writer.finish();
@@ -111,7 +113,8 @@ export class BlockReader {
   #scaledValue = 0;
 
   constructor(bytes: Uint8Array) {
-    const reader = (this.#reader = new ByteReader(bytes));
+    const reader = new ByteReader(bytes);
+    this.#reader = reader;
     if (reader.u8() !== FORMAT) throw new DecodeError('an unknown format');
     this.keepsOthers = readVarint(reader) >= KEEP_OTHERS_SALT_MIN;
     this.#remainingSamples = readVarint(reader);
@@ -138,9 +141,10 @@ export class BlockReader {
       this.time += this.#gapMs;
       if (this.#gapMs < 1 || this.time > this.last) throw new DecodeError('times out of order');
     }
-    if (this.#scale !== undefined)
-      this.value = (this.#scaledValue += readSigned(reader)) / this.#scale;
-    else {
+    if (this.#scale !== undefined) {
+      this.#scaledValue += readSigned(reader);
+      this.value = this.#scaledValue / this.#scale;
+    } else {
       FLOAT_VIEW.setUint32(0, reader.u32());
       FLOAT_VIEW.setUint32(4, reader.u32());
       this.value = FLOAT_VIEW.getFloat64(0);

@@ -45,16 +45,20 @@ export class Merge {
   /** Adds the block's samples at or after `from`. Throws `FailureException`. */
   add(block: Block, from: number): void {
     // Skip the samples before `from`, and drop the block if it has no others.
-    do if (!this.#advance(block)) return;
-    while (block.samples.time < from);
+    do {
+      const hasSample = this.#advance(block);
+      if (!hasSample) return;
+    } while (block.samples.time < from);
     this.#heldBytes += block.bytes + BLOCK_BYTES;
     if (this.#heldBytes > HELD_BYTES_MAX) throw tooManyBlocks(block.key);
     const heap = this.#heap;
     // Insert the block at the end of the heap, and sift it up.
     let at = heap.length;
-    for (let parent = (at - 1) >> 1; at > 0; at = parent, parent = (at - 1) >> 1) {
+    while (at > 0) {
+      const parent = (at - 1) >> 1;
       if (!isBefore(block, heap[parent] as Block)) break;
       heap[at] = heap[parent] as Block;
+      at = parent;
     }
     heap[at] = block;
   }
@@ -95,11 +99,12 @@ export class Merge {
   #siftDown(block: Block): void {
     const heap = this.#heap;
     let at = 0;
-    for (let child = 1; child < heap.length; at = child, child = 2 * at + 1) {
+    for (let child = 1; child < heap.length; child = 2 * at + 1) {
       if (child + 1 < heap.length && isBefore(heap[child + 1] as Block, heap[child] as Block))
         child++;
       if (!isBefore(heap[child] as Block, block)) break;
       heap[at] = heap[child] as Block;
+      at = child;
     }
     heap[at] = block;
   }

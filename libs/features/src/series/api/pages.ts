@@ -43,10 +43,10 @@ export async function ascendingPage(
   limit: number,
 ): Promise<Page> {
   const buckets = new Buckets(bucketing, limit);
-  // Near the deadline, the page may end early. The next page then begins at `openAt`, the start of
-  // the bucket being filled. The callback allows that only after some progress: a bucket is
-  // complete (`closed`), and `openAt` is past this page's start. Otherwise the client would request
-  // the same page again.
+  // Near the deadline, the page may end early. The next page then begins at the start of the bucket
+  // being filled. If that were this page's start, the client would request the same page again. So
+  // the callback allows an early end only once a bucket is complete, and the bucket being filled
+  // starts later than this page.
   const hasReadWholeRange = await fillBuckets(
     buckets,
     scan,
@@ -70,7 +70,6 @@ export async function descendingPage(
   let { to } = range;
   let blocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
-    // `isLate` means that the request's deadline is near.
     if (scan.isLate && hasMadeProgress()) return { samples: pageBuckets, next: to - 1 };
     // The window ends at `to`, and `blocks` is its length in blocks. The window is extended back to
     // the start of a bucket, so that no bucket is split between two windows.
@@ -80,8 +79,8 @@ export async function descendingPage(
     // Only the window's latest buckets are needed. One more than `limit` shows whether there is a
     // next page.
     const buckets = new LastBuckets(bucketing, limit + 1);
-    if (!(await fillBuckets(buckets, scan, { from, to }, hasMadeProgress)))
-      return { samples: pageBuckets, next: to - 1 };
+    const hasReadWholeWindow = await fillBuckets(buckets, scan, { from, to }, hasMadeProgress);
+    if (!hasReadWholeWindow) return { samples: pageBuckets, next: to - 1 };
     pageBuckets = pageBuckets.concat(buckets.closed.toReversed());
     // A bucket beyond the limit belongs to the next page, which begins at that bucket's last
     // millisecond.
@@ -119,7 +118,6 @@ async function fillBuckets(
       if (buckets.isFull) return false;
       if (block.samples.last >= from && block.samples.first < to) mergedSamples.add(block, from);
     }
-    // Report the bytes that are still held, for memory accounting.
     scan.retain(mergedSamples.heldBytes + buckets.closed.length * DECODED_SAMPLE_BYTES);
     if (isLate && hasMadeProgress()) return false;
   }

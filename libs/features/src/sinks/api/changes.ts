@@ -95,12 +95,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const limit = request.limit || LIMIT_MAX;
   const readFromStart = () => {
     const feed = new Feed(feedParts, range, checkAccess, start.run);
-    return readPage(
-      feed,
-      { from: start.from, present: currentRevision, limit, wait },
-      sinkRequest,
-      context,
-    );
+    return readPage(feed, { from: start.from, currentRevision, limit, wait }, sinkRequest, context);
   };
   const timeoutMs = sinkRequest.leftMs + Math.max(wait.ms, 0);
   // `memory.read` reserves memory for the page. If the page does not fit, `readFromStart` is called
@@ -146,7 +141,7 @@ function createAccessCheck(
 interface PageRequest {
   readonly from: Cursor;
   /** The revision of the store when the request arrived. */
-  readonly present: Revision;
+  readonly currentRevision: Revision;
   readonly limit: number;
   /** How long the caller wants to wait for a new change. */
   readonly wait: TimeLeft;
@@ -159,7 +154,7 @@ interface PageRequest {
  */
 async function readPage(
   feed: Feed,
-  { from, present: currentRevision, limit, wait }: PageRequest,
+  { from, currentRevision, limit, wait }: PageRequest,
   sinkRequest: SinkRequest,
   { call, gateway, timeoutMs }: OperationContext,
 ): Promise<Page> {

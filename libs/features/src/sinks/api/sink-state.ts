@@ -31,9 +31,9 @@ export async function sinkDocument(
   const { settings, cursor } = sink;
   // The gateway that delivers the sink's changes, if one holds an unexpired claim on the sink.
   const gateway = claim !== undefined && claim.expiresAt > logTimeMs ? claim.holder : undefined;
-  // Build the access check and run it at once. The result is a failure if the sink's owner may no
-  // longer read the sink's keys.
-  const denied = await ownerAccessCheck(stores, sink)();
+  // The check returns a failure if the sink's owner may no longer read the sink's keys.
+  const checkOwnerAccess = ownerAccessCheck(stores, sink);
+  const denied = await checkOwnerAccess();
   const stopped = stoppedState(id.name, sink, history);
   const deniedState = denied && { state: 'denied', detail: denied.detail };
   const state = stopped ?? deniedState ?? activeState(id.name, sink, gateway, logTimeMs);

@@ -147,8 +147,8 @@ export class Delivery {
    * holds reserved memory.
    */
   get #mayReadAhead(): boolean {
-    if (this.#pagesDroppedController.signal.aborted || (this.isFailing && !this.#memory.isEmpty))
-      return false;
+    if (this.#pagesDroppedController.signal.aborted) return false;
+    if (this.isFailing && !this.#memory.isEmpty) return false;
     const queuedEventCount = this.#queuedPages.reduce((sum, { events }) => sum + events.length, 0);
     return (
       queuedEventCount < READ_AHEAD_MAX.events && this.#queuedPages.length < READ_AHEAD_MAX.pages
@@ -225,7 +225,8 @@ export class Delivery {
     const last = pages.at(-1);
     if (last === undefined) return this.#queueChanged.promise;
     this.#wakeLoops();
-    if (!(await sender.send(pages.flatMap(({ events }) => events)))) return;
+    const areAllSent = await sender.send(pages.flatMap(({ events }) => events));
+    if (!areAllSent) return;
     for (const page of pages) this.#memory.release(page);
     this.#acknowledgedCursor = last.next;
     // Clear a denial here too, because pages without events do not trigger `onSent`.
@@ -273,8 +274,8 @@ export class Delivery {
     change: (version: number) => Promise<DefinitionChangedOutcome | Failure> | undefined,
   ): Promise<void> {
     this.#lastSinkWrite = this.#lastSinkWrite.then(async () => {
-      const outcome =
-        this.#storedVersion === undefined ? undefined : await change(this.#storedVersion);
+      if (this.#storedVersion === undefined) return;
+      const outcome = await change(this.#storedVersion);
       if (outcome === undefined) return;
       this.#storedVersion = isFailure(outcome) ? undefined : outcome.version;
       if (isFailure(outcome)) this.stop();

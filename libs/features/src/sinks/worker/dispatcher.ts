@@ -133,7 +133,7 @@ export class Dispatcher {
    * delivering, this gateway claims the sink and starts a delivery.
    */
   async #reconcile(found: FoundDefinition, retention: Retained): Promise<void> {
-    const { destinations, gateway, clock, log } = this.#parts;
+    const { destinations, gateway, clock } = this.#parts;
     const { id, version, claim } = found;
     const sink = decodeSink(found);
     const destination = destinations.get(sink.settings.destination);
@@ -142,14 +142,7 @@ export class Dispatcher {
     // A sink is lost if changes that it has not delivered were compacted away. That cannot be
     // checked for a restored sink, whose cursor counts revisions of the original store.
     const isLost = sink.mode !== 'restored' && hasGap(sink, retention.oldest);
-    if (isLost && tracked.isLost !== true) {
-      const remedy =
-        sink.settings.onGap === 'stop'
-          ? `run kvstore sink resume ${id.name} --resync`
-          : 'none: it will resync from the current keys';
-      const message = `the sink ${id.name} is lost: the changes after revision ${sink.cursor.revision} are compacted`;
-      log.event('error', message, { remedy });
-    }
+    if (isLost && tracked.isLost !== true) this.#logLost(id.name, sink);
     tracked.isLost = isLost;
     if (isLost || sink.mode !== 'active') {
       tracked.turn?.delivery.stop();
@@ -163,12 +156,8 @@ export class Dispatcher {
     const isHeldByOther = claim !== undefined && claim.holder !== gateway;
     const isOtherClaimValid = isHeldByOther && claim.expiresAt > clock.wallMs();
     const isHolderSilent = clock.monotonicMs() - tracked.sinceMs >= HOLDER_SILENT_MS;
-    if (
-      tracked.turn !== undefined ||
-      (isOtherClaimValid && !isHolderSilent) ||
-      this.#stopController.signal.aborted
-    )
-      return;
+    if (isOtherClaimValid && !isHolderSilent) return;
+    if (tracked.turn !== undefined || this.#stopController.signal.aborted) return;
     const claimed = await this.#definitions.claim(
       id,
       gateway,
@@ -196,6 +185,15 @@ export class Dispatcher {
       .catch((error: unknown) => this.#logBug(error))
       .finally(() => (tracked.turn = undefined));
     tracked.turn = { delivery, ended };
+  }
+
+  #logLost(name: string, sink: Sink): void {
+    const remedy =
+      sink.settings.onGap === 'stop'
+        ? `run kvstore sink resume ${name} --resync`
+        : 'none: it will resync from the current keys';
+    const message = `the sink ${name} is lost: the changes after revision ${sink.cursor.revision} are compacted`;
+    this.#parts.log.event('error', message, { remedy });
   }
 
   #track({ id, version }: FoundDefinition): TrackedSink {

@@ -51,7 +51,9 @@ export class PageMemory {
     const bytes = bytesOf(page);
     if (bytes <= UNRESERVED_BYTES_MAX && this.#pendingHold === undefined)
       return withCopiedValues(page);
-    const hold = (this.#pendingHold ??= this.#pools[isFailing ? 'failing' : 'working'].hold(bytes));
+    const pool = isFailing ? this.#pools.failing : this.#pools.working;
+    this.#pendingHold ??= pool.hold(bytes);
+    const hold = this.#pendingHold;
     if (!hold.isGranted) return undefined;
     this.#pendingHold = undefined;
     // A page that was read again may differ in size from the one for which the memory was
@@ -90,7 +92,6 @@ export class PageMemory {
     this.#pendingHold = undefined;
   }
 
-  /** Releases all reservations. The object can still be used afterwards. */
   close(): void {
     this.cancelWait();
     for (const page of this.#held.keys()) this.release(page);

@@ -109,7 +109,8 @@ export class Sender {
 
   async #makeBatch(events: readonly FeedEvent[], signal: AbortSignal): Promise<Batch> {
     const { sink, destination } = this.#parts;
-    const connection = (this.#connection ??= await destination.open(sink, signal));
+    this.#connection ??= await destination.open(sink, signal);
+    const connection = this.#connection;
     const batch = this.#encode(events, connection.eventBytesMax);
     return { count: batch.length, send: () => connection.deliver(batch, signal) };
   }

@@ -3,9 +3,8 @@
  * enums by name, defaults left out. A request may also use JSON numbers, lowerCamelCase names and
  * unknown fields.
  *
- * A `Layout` describes a message type, and has one `Slot` for each field. A slot's `of` is the
- * layout of a nested message, and its `names` are the values of an enum. The kinds `int` and `id`
- * are both 64-bit integers, but an `id` is held as a bigint.
+ * A `Layout` describes a message type. The field kinds `int` and `id` are both 64-bit integers, but
+ * an `id` is held as a bigint.
  */
 import { StringDecoder } from 'node:string_decoder';
 import { itemsIn } from '@kvstore/api';
@@ -47,9 +46,9 @@ export function encodeJson(layout: Layout, message: object): string {
  */
 export function jsonPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [Buffer.from(encodeJson(layout, message))];
-  const members = layout.slots.flatMap((slot) => {
-    const pieces = fieldPieces(message, slot);
-    return pieces === undefined ? [] : [[Buffer.from(`"${slot.name}":`), ...pieces]];
+  const members = layout.slots.flatMap((field) => {
+    const pieces = fieldPieces(message, field);
+    return pieces === undefined ? [] : [[Buffer.from(`"${field.name}":`), ...pieces]];
   });
   return enclosed('{', members, '}');
 }
@@ -58,12 +57,12 @@ export function jsonPieces(layout: Layout, message: Message): Piece[] {
  * Encodes one field, or returns undefined if it has its default value. The field holds a scalar,
  * paged rows, one nested message, or a list of messages.
  */
-function fieldPieces(message: Message, slot: Slot): Piece[] | undefined {
-  const { name, of: nestedLayout, isList } = slot;
+function fieldPieces(message: Message, field: Slot): Piece[] | undefined {
+  const { name, of: nestedLayout, isList } = field;
   const value = message[name];
   if (nestedLayout === undefined)
-    return value ? [Buffer.from(JSON.stringify(toJsonValue(slot, value)))] : undefined;
-  const rows = pagedRowsOf(message, slot);
+    return value ? [Buffer.from(JSON.stringify(toJsonValue(field, value)))] : undefined;
+  const rows = pagedRowsOf(message, field);
   if (rows !== undefined) {
     const encode = (page: readonly object[], isFirst: boolean) =>
       Buffer.from((isFirst ? '' : ',') + page.map((row) => encodeJson(nestedLayout, row)).join());
@@ -126,15 +125,16 @@ function readMessage(
     refuse('A message is not a JSON object.');
   const message = { ...layout.blank };
   for (const [name, value] of Object.entries(input)) {
-    const slot = layout.byName.get(name);
-    if (slot === undefined || value === null) continue;
-    if (slot.isList !== Array.isArray(value))
-      refuse(`${name} must ${slot.isList ? '' : 'not '}be a list.`);
-    for (const item of slot.isList ? (value as unknown[]) : [value]) {
-      const decoded = slot.of
-        ? readMessage(slot.of, item, nestingLimit, depth + 1)
-        : scalarOf(slot, item);
-      assign(message, layout, slot, decoded ?? refuse(`${name} must be ${expectedOf(slot)}.`));
+    const field = layout.byName.get(name);
+    if (field === undefined || value === null) continue;
+    if (field.isList !== Array.isArray(value))
+      refuse(`${name} must ${field.isList ? '' : 'not '}be a list.`);
+    for (const item of field.isList ? (value as unknown[]) : [value]) {
+      const decoded = field.of
+        ? readMessage(field.of, item, nestingLimit, depth + 1)
+        : scalarOf(field, item);
+      if (decoded === undefined) refuse(`${name} must be ${expectedOf(field)}.`);
+      assign(message, layout, field, decoded);
     }
   }
   return message;
@@ -160,14 +160,14 @@ function expectedOf({ kind, names: enumNames }: Slot): string {
   return kind === 'enum' || kind === 'message' ? `one of ${enumNames.join(', ')}` : EXPECTED[kind];
 }
 
-function toJsonObject({ slots }: Layout, message: Message): Message {
+function toJsonObject({ slots: fields }: Layout, message: Message): Message {
   const json: Message = {};
-  for (const slot of slots) {
-    const value = message[slot.name];
+  for (const field of fields) {
+    const value = message[field.name];
     if (!value || (value as { length?: number }).length === 0) continue;
-    json[slot.name] = slot.isList
-      ? (value as unknown[]).map((item) => toJsonValue(slot, item))
-      : toJsonValue(slot, value);
+    json[field.name] = field.isList
+      ? (value as unknown[]).map((item) => toJsonValue(field, item))
+      : toJsonValue(field, value);
   }
   return json;
 }
@@ -175,7 +175,8 @@ function toJsonObject({ slots }: Layout, message: Message): Message {
 function toJsonValue({ kind, names: enumNames, of: nestedLayout }: Slot, value: unknown): unknown {
   if (nestedLayout !== undefined) return toJsonObject(nestedLayout, value as Message);
   if (kind === 'enum') return enumNames[value as number] ?? value;
-  if (kind !== 'bytes') return kind === 'bool' ? value : String(value);
+  if (kind === 'bool') return value;
+  if (kind !== 'bytes') return String(value);
   const { buffer, byteOffset, length } = value as Uint8Array;
   return Buffer.from(buffer, byteOffset, length).toString('base64');
 }

@@ -5,7 +5,7 @@ import { blank, type Field, type Schema } from '../schema.ts';
 
 export type Message = Record<string, unknown>;
 
-/** One field of a message. For an enum field, `names` lists the enum's values by number. */
+/** One field of a message. For an enum field, `enumNames` lists the enum's values by number. */
 export interface Slot extends Pick<Field, 'number' | 'kind'> {
   readonly name: string;
   readonly isList: boolean;
@@ -33,7 +33,7 @@ const layouts = new Map<Schema, Layout>();
 export function layoutOf(schema: Schema): Layout {
   const known = layouts.get(schema);
   if (known !== undefined) return known;
-  const slots = Object.entries(schema.fields).map(
+  const fields = Object.entries(schema.fields).map(
     ([name, { number, kind, isList = false, names = [] }]): Slot => ({
       name,
       number,
@@ -44,23 +44,23 @@ export function layoutOf(schema: Schema): Layout {
     }),
   );
   const byNumber: Slot[] = [];
-  for (const slot of slots) byNumber[slot.number] = slot;
-  const layout = {
+  for (const field of fields) byNumber[field.number] = field;
+  const layout: Layout = {
     schema,
-    slots,
+    slots: fields,
     byNumber,
     byName: new Map(
-      slots.flatMap((slot) =>
-        [slot.name, camelCase(slot.name)].map((name) => [name, slot] as const),
+      fields.flatMap((field) =>
+        [field.name, camelCase(field.name)].map((name) => [name, field] as const),
       ),
     ),
     blank: blank(schema) as Message,
   };
   // The layout is cached first, because its fields may refer back to it.
   layouts.set(schema, layout);
-  for (const slot of slots) {
-    const nested = schema.fields[slot.name]?.of?.();
-    slot.of = nested && layoutOf(nested);
+  for (const field of fields) {
+    const nested = schema.fields[field.name]?.of?.();
+    field.of = nested && layoutOf(nested);
   }
   return layout;
 }
@@ -69,10 +69,10 @@ export function layoutOf(schema: Schema): Layout {
  * Sets a field, or appends to it if it is a list. In a oneof, the other fields are reset. The
  * default empty list is shared, so the first item replaces it with a new list.
  */
-export function assign(message: Message, layout: Layout, slot: Slot, value: unknown): void {
-  const { name } = slot;
+export function assign(message: Message, layout: Layout, field: Slot, value: unknown): void {
+  const { name } = field;
   if (layout.schema.isOneOf) Object.assign(message, layout.blank);
-  if (!slot.isList) message[name] = value;
+  if (!field.isList) message[name] = value;
   else if (message[name] === layout.blank[name]) message[name] = [value];
   else (message[name] as unknown[]).push(value);
 }

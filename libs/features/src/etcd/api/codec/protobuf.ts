@@ -1,10 +1,8 @@
 /**
  * Encodes and decodes etcd's messages as protobuf. Decoded byte fields are views of the input.
  *
- * A `Layout` describes a message type, and has one `Slot` for each field. If a field holds a nested
- * message, the slot's `of` is the layout of that message. A field of the kind `id` is a 64-bit
- * integer that is held as a bigint. The writer's `entry…` methods write a value even if it is 0 or
- * empty.
+ * A `Layout` describes a message type. A field of the kind `id` is a 64-bit integer that is held as
+ * a bigint. The writer's `entry…` methods write a value even if it is 0 or empty.
  */
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { KeyValue, ResponseHeader } from '../messages.ts';
@@ -39,15 +37,15 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
  */
 export function protobufPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [encodeProtobuf(layout, message)];
-  return layout.slots.flatMap((slot): Piece[] => {
-    const { name, number: fieldNumber, of: nestedLayout } = slot;
+  return layout.slots.flatMap((field): Piece[] => {
+    const { name, number: fieldNumber, of: nestedLayout } = field;
     const encode = (value: unknown) => encodeProtobuf(layout, { [name]: value });
-    const rows = pagedRowsOf(message, slot);
+    const rows = pagedRowsOf(message, field);
     if (rows !== undefined) {
       return [
         {
           rows,
-          encode: (page) => encode(slot.isList ? page : page[0]),
+          encode: (page) => encode(field.isList ? page : page[0]),
           encodeLarge: (large) => largeRowParts(fieldNumber, large),
         },
       ];
@@ -107,18 +105,18 @@ function readMessage(
   limit.count(depth);
   const message = { ...layout.blank };
   for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
-    const slot = layout.byNumber[fieldNumber];
-    if (slot === undefined) reader.skip();
-    else if (slot.of !== undefined) {
+    const field = layout.byNumber[fieldNumber];
+    if (field === undefined) reader.skip();
+    else if (field.of !== undefined) {
       if (!reader.matchOrSkip(WireType.bytes)) continue;
-      assign(message, layout, slot, readMessage(slot.of, reader.message(), limit, depth + 1));
-    } else if (slot.kind === 'enum' && slot.isList && reader.wireType === WireType.bytes) {
+      assign(message, layout, field, readMessage(field.of, reader.message(), limit, depth + 1));
+    } else if (field.kind === 'enum' && field.isList && reader.wireType === WireType.bytes) {
       // A packed list: the enum values follow each other within one length-prefixed field.
       const packed = reader.message();
-      while (!packed.done) assign(message, layout, slot, packed.int64());
+      while (!packed.done) assign(message, layout, field, packed.int64());
     } else {
-      const value = readScalar(slot, reader);
-      if (value !== undefined) assign(message, layout, slot, value);
+      const value = readScalar(field, reader);
+      if (value !== undefined) assign(message, layout, field, value);
     }
   }
   return message;
@@ -137,13 +135,13 @@ function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
  * Writes a message's fields. As usual in protobuf, default values (0, false, empty text or bytes)
  * are omitted, except as items of a list.
  */
-function writeFields(writer: ProtoWriter, { slots }: Layout, message: Message): void {
-  for (const slot of slots) {
-    const value = message[slot.name];
+function writeFields(writer: ProtoWriter, { slots: fields }: Layout, message: Message): void {
+  for (const field of fields) {
+    const value = message[field.name];
     if (!value) continue;
-    if (slot.isList) for (const item of value as unknown[]) writeValue(writer, slot, item);
-    else if (slot.kind !== 'bytes' || (value as Uint8Array).length > 0)
-      writeValue(writer, slot, value);
+    if (field.isList) for (const item of value as unknown[]) writeValue(writer, field, item);
+    else if (field.kind !== 'bytes' || (value as Uint8Array).length > 0)
+      writeValue(writer, field, value);
   }
 }
 

@@ -58,8 +58,9 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
   registry.serverStream('Observe', async ({ name }, stream) => {
     const queue = queueOf(name, stream.context);
     const { memory } = registry.watches;
-    observe(queue, announce(await queue.holder(), stream, memory), stream, memory).catch(
-      (error: unknown) => stream.end(stream.failureOf(error)),
+    const first = announce(await queue.holder(), stream, memory);
+    observe(queue, first, stream, memory).catch((error: unknown) =>
+      stream.end(stream.failureOf(error)),
     );
   });
 }
@@ -113,7 +114,9 @@ function announce(
 ): Announced {
   const { header, kv } = holder;
   const announced = { revision: header?.revision ?? 0, key: kv && Uint8Array.from(kv.key) };
-  if (kv === undefined || stream.send(holder)) return { ...announced, drained: undefined };
+  if (kv === undefined) return { ...announced, drained: undefined };
+  const hasRoom = stream.send(holder);
+  if (hasRoom) return { ...announced, drained: undefined };
   memory.countUnsent(stream.connection);
   return { ...announced, drained: new Promise((resolve) => (stream.onDrain = resolve)) };
 }

@@ -118,14 +118,12 @@ export class KvService {
         };
     const outcome = orThrow(await kv.transact(command, timeoutMs));
     const decision = outcome.kind === 'nested' ? outcome : decisionOf(outcome);
-    // `before` is the state that the Txn started from. If the two revisions are equal, the Txn has
-    // changed nothing.
     const { before, revision } = decision;
+    const hasChangedKeys = revision !== before.revision;
     const keyReader = this.#openKeyReader(context, LINEARIZABLE);
     // The rows of a large response are read while it is sent, after this method has returned.
     // `lateFailureOf` makes a failure at that stage also say that the write was committed.
-    if (revision !== before.revision)
-      keyReader.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
+    if (hasChangedKeys) keyReader.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
     try {
       keyReader.follow(revision);
       return await new TxnAnswer(decision, keyReader).buildResponse(
@@ -133,7 +131,7 @@ export class KvService {
         this.#keyspace.header(revision),
       );
     } catch (error) {
-      if (!(error instanceof FailureException) || revision === before.revision) throw error;
+      if (!(error instanceof FailureException) || !hasChangedKeys) throw error;
       throw new FailureException(readFailedAfterCommit(revision, error.failure));
     } finally {
       keyReader.close();
@@ -178,10 +176,7 @@ export class KvService {
     }
   }
 
-  /**
-   * Creates the object through which one request reads its keys. After `keyReader.follow(revision)`,
-   * further reads skip the leader and use a storage that has reached that revision.
-   */
+  /** Creates the object through which one request reads its keys. */
   #openKeyReader(context: OperationContext, options: QueryOptions): Reads {
     return new Reads(this.#keyspace.namespace, context, options, this.#delivery);
   }

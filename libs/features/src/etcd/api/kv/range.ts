@@ -63,10 +63,13 @@ export async function readRange(
   if ('rows' in rowsOrReadPoint) return rangeResponse(request, rowsOrReadPoint, header, reads);
   // A span without an end is a single key, which needs no sorting.
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
-  const pagedWithSort = request.sort_target === SortTarget.VALUE ? pagedByValue : pagedByAttribute;
-  return reads.runSerially(() =>
-    (isInKeyOrder ? pagedByKey : pagedWithSort)(request, rowsOrReadPoint, header, reads),
-  );
+  const pageReadPoint = rowsOrReadPoint;
+  return reads.runSerially(() => {
+    if (isInKeyOrder) return pagedByKey(request, pageReadPoint, header, reads);
+    if (request.sort_target === SortTarget.VALUE)
+      return pagedByValue(request, pageReadPoint, header, reads);
+    return pagedByAttribute(request, pageReadPoint, header, reads);
+  });
 }
 
 /** Serves a large range in key order. The scan has that order already, so its pages are streamed. */
@@ -151,7 +154,7 @@ async function pagedByValue(
 
 /**
  * Builds the response from rows in memory, which were read by `scanOf(request)`. A large value is
- * stored in chunks, which the scan has not read. `reads.whole` reads them: for all rows if they are
+ * stored in chunks, which the scan has not read. The chunks are read here: for all rows if they are
  * sorted by value, and otherwise only for the selected rows. If the selected rows turn out too
  * large, the response is paged after all.
  */
@@ -182,10 +185,11 @@ export function selectRows(
   if (request.count_only) return { header, kvs: undefined, more: false, count };
   const { sort_order: order, sort_target: target } = request;
   const limit = limitOf(request);
-  let kvs = hasFilter(request) ? rows.filter((row) => matchesFilters(request, row)) : rows;
+  const isFiltered = hasFilter(request);
+  let kvs = isFiltered ? rows.filter((row) => matchesFilters(request, row)) : rows;
   // Without a filter, the scan may have stopped at the limit, so `count` (all keys in the range)
   // tells whether there are more.
-  const more = (kvs === rows ? count : kvs.length) > limit;
+  const more = (isFiltered ? kvs.length : count) > limit;
   if (target !== SortTarget.KEY) {
     const ascending = COMPARATORS[target] as Comparator;
     kvs = kvs.toSorted(order === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending);

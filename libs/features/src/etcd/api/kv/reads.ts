@@ -171,13 +171,12 @@ export class Reads {
     scanOptions: Scan,
     bytesMax = this.#smallBytesMax,
   ): Promise<Scanned | ReadPoint> {
-    // A span without an end is a single key. Even above `bytesMax`, the result is kept if the key
-    // is missing or only counted, because there is then no row to send.
+    // A span without an end is a single key.
     if (span.end === undefined) {
       const page = await this.#readKey(span.key, at);
-      return this.#memory.bytes > bytesMax && page.count > 0 && scanOptions.give !== 'count'
-        ? this.#abandonSmallScan([page])
-        : page;
+      const hasRowToSend = page.count > 0 && scanOptions.give !== 'count';
+      if (this.#memory.bytes > bytesMax && hasRowToSend) return this.#abandonSmallScan([page]);
+      return page;
     }
     const pages: Page[] = [];
     let chunkedBytes = 0;
@@ -534,7 +533,8 @@ function* encodingBatchesOf(rows: readonly Row[]): Generator<Row[]> {
   for (let end = 1; end <= rows.length; end++) {
     const { key, value, chunked } = rows[end - 1] as Row;
     bytes += ROW_OVERHEAD_BYTES + key.length + value.length;
-    if (end === rows.length || bytes >= ENCODING_BATCH_BYTES || chunked || rows[end]?.chunked) {
+    const isThisOrNextChunked = chunked !== undefined || rows[end]?.chunked !== undefined;
+    if (end === rows.length || bytes >= ENCODING_BATCH_BYTES || isThisOrNextChunked) {
       yield rows.slice(start, end);
       start = end;
       bytes = 0;

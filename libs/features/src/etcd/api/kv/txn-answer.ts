@@ -77,10 +77,10 @@ export class TxnAnswer {
    */
   async buildResponse(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
     const response = this.#answerTxn(request, header);
-    while (this.#pendingReads.length > 0)
-      await Promise.all(
-        this.#pendingReads.splice(0, this.#reads.rangeConcurrency).map((read) => read()),
-      );
+    while (this.#pendingReads.length > 0) {
+      const batch = this.#pendingReads.splice(0, this.#reads.rangeConcurrency);
+      await Promise.all(batch.map((read) => read()));
+    }
     return response;
   }
 
@@ -239,13 +239,11 @@ function filterBySpans(
   // A stack with the lowest span on top. A span is popped once the rows have passed it.
   const remainingSpans = spans.toSorted((a, b) => byKey(b, a));
   return rows.filter((row) => {
-    for (
-      let span = remainingSpans.at(-1);
-      span && byKey(span, row) <= 0;
-      span = remainingSpans.at(-1)
-    ) {
+    let span = remainingSpans.at(-1);
+    while (span !== undefined && byKey(span, row) <= 0) {
       if (contains(span, row.key)) return keepInside;
       remainingSpans.pop();
+      span = remainingSpans.at(-1);
     }
     return !keepInside;
   });

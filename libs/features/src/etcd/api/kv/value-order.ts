@@ -40,15 +40,15 @@ export async function sortedByValue<Item>(
     const ranks = await ranksOf(group.items, valuesOf);
     ranks.sort((a, b) => direction * compareRanks(a, b));
     // Push the groups of tied ranks from the last to the first, so that the first is popped next.
-    for (let last = ranks.at(-1); last !== undefined; last = ranks.at(-1)) {
-      const rank = last;
-      // Remove the ranks at the end of the array that tie with the last one.
-      const ties = ranks.splice(ranks.findLastIndex((each) => compareRanks(each, rank) !== 0) + 1);
+    while (ranks.length > 0) {
+      const last = ranks.at(-1) as Rank<Item>;
+      const firstTieIndex = ranks.findLastIndex((each) => compareRanks(each, last) !== 0) + 1;
+      const ties = ranks.splice(firstTieIndex);
       // An excerpt shorter than `EXCERPT_BYTES` reaches the end of its value. The tied values are
       // then equal, and need no further pass.
       stack.push({
         items: ties.map(({ item }) => item),
-        isSorted: rank.excerpt.length < EXCERPT_BYTES,
+        isSorted: last.excerpt.length < EXCERPT_BYTES,
       });
     }
   }
@@ -73,11 +73,12 @@ async function ranksOf<Item>(
 
 function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<Item> {
   const length = Math.min(value.length, pivot.length);
-  let shared = 0;
-  while (shared < length && value[shared] === pivot[shared]) shared += 1;
-  const next = value.subarray(shared, shared + EXCERPT_BYTES);
-  const side = Math.sign(compareBytes(next, pivot.subarray(shared)));
-  return { item, side, shared, excerpt: Buffer.from(next).toString('latin1') };
+  let sharedPrefixLength = 0;
+  while (sharedPrefixLength < length && value[sharedPrefixLength] === pivot[sharedPrefixLength])
+    sharedPrefixLength += 1;
+  const next = value.subarray(sharedPrefixLength, sharedPrefixLength + EXCERPT_BYTES);
+  const side = Math.sign(compareBytes(next, pivot.subarray(sharedPrefixLength)));
+  return { item, side, shared: sharedPrefixLength, excerpt: Buffer.from(next).toString('latin1') };
 }
 
 /**
@@ -86,6 +87,8 @@ function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<It
  * pivot `mm`, the value `mz` (one shared byte) sorts before `z` (none), and `ma` sorts after `a`.
  */
 function compareRanks<Item>(a: Rank<Item>, b: Rank<Item>): number {
-  const byExcerpt = Number(a.excerpt > b.excerpt) - Number(a.excerpt < b.excerpt);
-  return a.side - b.side || a.side * (b.shared - a.shared) || byExcerpt;
+  if (a.side !== b.side) return a.side - b.side;
+  if (a.shared !== b.shared) return a.side * (b.shared - a.shared);
+  if (a.excerpt === b.excerpt) return 0;
+  return a.excerpt < b.excerpt ? -1 : 1;
 }

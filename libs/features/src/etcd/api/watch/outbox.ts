@@ -142,9 +142,8 @@ export class Outbox<Watch extends Recipient> {
    * unless it is empty.
    */
   get isFull(): boolean {
-    return (
-      this.#queuedBytes >= (this.#source.memory.revisions.isFull ? 1 : this.#limits.waitingBytes)
-    );
+    if (this.#source.memory.revisions.isFull) return this.#queuedBytes > 0;
+    return this.#queuedBytes >= this.#limits.waitingBytes;
   }
 
   /** Whether everything was sent, and the output has room. */
@@ -173,9 +172,9 @@ export class Outbox<Watch extends Recipient> {
       this.#send({ id: recipient.id, revision, events });
       return true;
     }
-    // Count at most `waitingBytes` for a revision. A larger revision fills the queue and so pauses
-    // its watch. The paused watch keeps memory reserved for the whole revision, so the excess is
-    // counted there. All streams share that reservation.
+    // A revision above `waitingBytes` fills the queue, and so pauses its watch. A paused watch
+    // keeps memory reserved for the whole revision, in a reservation that all streams share. The
+    // excess is counted there, so count at most `waitingBytes` here.
     this.#enqueue({
       to: recipient,
       revision,
@@ -233,7 +232,7 @@ export class Outbox<Watch extends Recipient> {
    * items in order. The memory stays reserved if a response is still unfinished.
    */
   async #sendBatch(): Promise<void> {
-    const { batchEvents, fragmentBytes } = this.#limits;
+    const { batchEvents: batchEventsMax, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
     // A response can span several batches, but only its first batch reserves memory: `reserve` has
     // no effect while a reservation is held. So if more items are queued, reserve enough for the
@@ -241,7 +240,7 @@ export class Outbox<Watch extends Recipient> {
     const isLastBatch = this.#queue.length === 0;
     const bytes = isLastBatch
       ? worstCaseBytes(batch, fragmentBytes)
-      : batchEvents * Limits.inlineBytesMax + fragmentBytes;
+      : batchEventsMax * Limits.inlineBytesMax + fragmentBytes;
     if (bytes > SMALL_MESSAGE_BYTES) await this.#memory.reserve(bytes);
     const previousResults = await Promise.all(batch.map((item) => this.#readPrevious(item)));
     for (const [index, item] of batch.entries()) {
@@ -261,10 +260,11 @@ export class Outbox<Watch extends Recipient> {
 
   /** Takes whole items, or one slice of a revision with more events than a batch. */
   #takeBatch(): Item<Watch>[] {
-    const { batchEvents } = this.#limits;
+    const { batchEvents: batchEventsMax } = this.#limits;
     const [first] = this.#queue;
-    if (first !== undefined && 'changes' in first && first.changes.length > batchEvents) {
-      const changes = first.changes.slice(this.#eventsTaken, (this.#eventsTaken += batchEvents));
+    if (first !== undefined && 'changes' in first && first.changes.length > batchEventsMax) {
+      const changes = first.changes.slice(this.#eventsTaken, this.#eventsTaken + batchEventsMax);
+      this.#eventsTaken += batchEventsMax;
       if (this.#eventsTaken < first.changes.length && !first.to.hasFailed)
         return [{ ...first, changes, isLast: false, bytes: 0 }];
       // This is the last slice, or the watch has failed and needs no further slices.
@@ -275,7 +275,7 @@ export class Outbox<Watch extends Recipient> {
     let events = 0;
     const end = this.#queue.findIndex((item) => {
       events += 'response' in item ? 1 : item.changes.length;
-      return events > batchEvents;
+      return events > batchEventsMax;
     });
     return this.#queue.splice(0, end < 0 ? this.#queue.length : end);
   }
@@ -301,7 +301,7 @@ export class Outbox<Watch extends Recipient> {
     { to: recipient, revision, changes, isLast }: RevisionEvents<Watch>,
     previousResults: readonly (KvEntry | Failure | undefined)[],
   ): Promise<void> {
-    const { fragmentBytes, responseBytes } = this.#limits;
+    const { fragmentBytes, responseBytes: responseBytesMax } = this.#limits;
     try {
       for (const [index, change] of changes.entries()) {
         const previousEntry = orThrow(previousResults[index]);
@@ -311,8 +311,8 @@ export class Outbox<Watch extends Recipient> {
         this.#partialBytes += bytes;
         // A single event is exempt from the limit, so that every value that the store has accepted
         // can be watched.
-        if (this.#partialEvents.length > 0 && this.#partialBytes > responseBytes)
-          throw new FailureException(tooLarge(responseBytes));
+        if (this.#partialEvents.length > 0 && this.#partialBytes > responseBytesMax)
+          throw new FailureException(tooLarge(responseBytesMax));
         // The response has outgrown the batch's reservation, so reserve memory for a response of
         // the maximum size.
         if (this.#partialBytes > fragmentBytes && !this.#isClosed) await this.#memory.enlarge();
@@ -404,11 +404,12 @@ export class Outbox<Watch extends Recipient> {
   }
 
   /**
-   * Writes a response. If that fills the output (`send` returns false), later responses wait for
-   * `resume`.
+   * Writes a response. If that fills the output, later responses wait for `resume`.
    */
   #send(response: StreamResponse): void {
-    if (this.#isClosed || this.#output.send(response)) return;
+    if (this.#isClosed) return;
+    const hasRoom = this.#output.send(response);
+    if (hasRoom) return;
     this.#drainWaiter = Promise.withResolvers();
     // `backlogs` tracks the connections whose clients are slow to read.
     this.#source.memory.backlogs.recordWrite(this.#output.connection);

@@ -27,7 +27,6 @@ import {
 import type { History, WatchSource } from './watch-source.ts';
 
 interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
-  /** Whether the server chose the id. */
   readonly isAssigned: boolean;
   /** If the stream broke, the client would resume this watch after this revision. */
   resumeAfter: number;
@@ -65,13 +64,9 @@ export class WatchStream {
   #highestRevision = 0;
   #requestQueueTail: Promise<void> = Promise.resolve();
   #queuedRequestBytes = 0;
-  /**
-   * The state of `#answerProgress`:
-   *   idle         no progress request is pending
-   *   asked-again  a request, possibly the first, waits for the next pass of the loop
-   *   answering    a pass is running, and no request has arrived since it began
-   */
-  #progressState: 'idle' | 'answering' | 'asked-again' = 'idle';
+  #isAnsweringProgress = false;
+  /** Set while a progress request waits for the next pass of the loop in `#answerProgress`. */
+  #isProgressRequested = false;
   /** Set while a request waits for room in the outbox. */
   #outboxSpace: PromiseWithResolvers<void> | undefined;
   #isClosed = false;
@@ -109,7 +104,8 @@ export class WatchStream {
     this.#requestQueueTail = this.#endStreamOnError(
       this.#requestQueueTail.then(async () => {
         if (this.#outbox.isFull && !this.#isClosed) {
-          await (this.#outboxSpace = Promise.withResolvers()).promise;
+          this.#outboxSpace = Promise.withResolvers();
+          await this.#outboxSpace.promise;
         }
         this.#queuedRequestBytes -= REQUEST_OVERHEAD_BYTES + keyBytes;
         if (this.#isClosed) return;
@@ -254,7 +250,8 @@ export class WatchStream {
   #cancel(id: bigint): void {
     const watch = this.#watches.get(id);
     if (watch !== undefined) this.#closeStoreWatch(watch);
-    if (!this.#watches.delete(id) && !this.#retiredIds.delete(id)) return;
+    const wasKnown = this.#watches.delete(id) || this.#retiredIds.delete(id);
+    if (!wasKnown) return;
     this.#outbox.add({ id, revision: this.#highestRevision, isCanceled: true });
   }
 
@@ -298,15 +295,15 @@ export class WatchStream {
    * further answer.
    */
   async #answerProgress(): Promise<void> {
-    const isAnswering = this.#progressState !== 'idle';
-    this.#progressState = 'asked-again';
-    if (isAnswering) return;
-    while (this.#progressState === 'asked-again' && !this.#isClosed) {
-      this.#progressState = 'answering';
-      if ((await this.#readHistory()).kind === 'history')
-        await this.#sendProgress(this.#highestRevision);
+    this.#isProgressRequested = true;
+    if (this.#isAnsweringProgress) return;
+    this.#isAnsweringProgress = true;
+    while (this.#isProgressRequested && !this.#isClosed) {
+      this.#isProgressRequested = false;
+      const history = await this.#readHistory();
+      if (history.kind === 'history') await this.#sendProgress(this.#highestRevision);
     }
-    this.#progressState = 'idle';
+    this.#isAnsweringProgress = false;
   }
 
   /**

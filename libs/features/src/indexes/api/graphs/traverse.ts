@@ -62,13 +62,13 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
       const targetsOrReason = reader.targetsOf(record as ValueRecord);
       edgeCount += 1;
       // A string says why the edge has no valid target.
-      if (typeof targetsOrReason !== 'string') {
-        for (const { identity, id } of targetsOrReason)
-          yield { identity, id, key: () => decodeKey(key) };
+      if (typeof targetsOrReason === 'string') {
+        skippedEdgeCount += 1;
+        skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targetsOrReason}.`;
         continue;
       }
-      skippedEdgeCount += 1;
-      skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targetsOrReason}.`;
+      for (const { identity, id } of targetsOrReason)
+        yield { identity, id, key: () => decodeKey(key) };
     }
     memory.release(pageFootprint(found));
     found.page.release();

@@ -193,14 +193,14 @@ class Comparison {
     const candidates = (branchesOf(union) ?? [])
       .map((branch, index) => ({
         reader: this.#readerConstraints(branch),
-        place: below(below(pointer, union.kind), index),
+        childPointer: below(below(pointer, union.kind), index),
       }))
       .filter(({ reader }) => !this.#areDisjoint(writer, reader, DISCRIMINATOR_DEPTH_MAX));
     let loss: Loss;
     if (union.kind === 'oneOf' && candidates.length > 1) {
       loss = this.#describeLoss(pointer, 'has several branches of oneOf that one value may match');
     } else {
-      for (const { reader, place: childPointer } of candidates) {
+      for (const { reader, childPointer } of candidates) {
         const branchLoss = this.#tryWithRollback(() =>
           this.#compareConstraints(writer, reader, childPointer),
         );
@@ -233,7 +233,8 @@ class Comparison {
     const required = requiredOf(writer);
     const patterns = patternsOf(reader);
     // A writer without groups counts as having one empty group, which has no patterns.
-    if ((groups.length > 0 ? groups : [{}]).every((each) => !hasExactPatterns(each, patterns))) {
+    const groupsOrEmptyGroup = groups.length > 0 ? groups : [{}];
+    if (!groupsOrEmptyGroup.some((each) => hasExactPatterns(each, patterns))) {
       return undecidableLoss(pointer, 'patternProperties');
     }
     const samePatternGroups = groups.filter((each) => hasExactPatterns(each, patterns));
@@ -322,11 +323,12 @@ class Comparison {
    * rolled back.
    */
   #tryWithRollback(comparison: () => Loss): Loss {
-    const [visitedCountBefore, assumed] = [this.#visitOrder.length, this.assumed.length];
+    const visitedCountBefore = this.#visitOrder.length;
+    const assumedCountBefore = this.assumed.length;
     const loss = comparison();
     if (loss === undefined) return undefined;
     for (const pair of this.#visitOrder.splice(visitedCountBefore)) this.#visitedPairs.delete(pair);
-    this.assumed.length = assumed;
+    this.assumed.length = assumedCountBefore;
     return loss;
   }
 

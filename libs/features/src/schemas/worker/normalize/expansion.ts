@@ -43,7 +43,7 @@ export function checkExpansion(
     schema: definitions.get(name) as Subschema,
     pointer,
   }));
-  const sizeOf = (schema: Subschema, pointer: string): number => {
+  const checkedSizeOf = (schema: Subschema, pointer: string): number => {
     if (typeof schema === 'boolean') return 0;
     const known = sizes.get(schema);
     if (known !== undefined) return known;
@@ -60,8 +60,8 @@ export function checkExpansion(
     const refersToGenerated = schema.$ref !== undefined && targetPointer === undefined;
     let size =
       (refersToGenerated ? 0 : 1) +
-      sizeOf(referredBy(schema, definitions), targetPointer ?? pointer);
-    for (const inner of subschemasOf(schema, IN_PLACE)) size += sizeOf(inner, pointer);
+      checkedSizeOf(referredBy(schema, definitions), targetPointer ?? pointer);
+    for (const inner of subschemasOf(schema, IN_PLACE)) size += checkedSizeOf(inner, pointer);
     if (size > EXPANDED_MAX) {
       throw new UnusableSchema(
         `${shortPointer(pointer)} expands to more than ${EXPANDED_MAX} subschemas for one value`,
@@ -70,7 +70,7 @@ export function checkExpansion(
     sizes.set(schema, size);
     return size;
   };
-  // `sizeOf` is called for its checks, which throw. It also appends to `pending`, and this loop
+  // `checkedSizeOf` is called for its checks, which throw. It also appends to `pending`, and this loop
   // visits the appended schemas too.
-  for (const { schema, pointer } of pending) sizeOf(schema, pointer);
+  for (const { schema, pointer } of pending) checkedSizeOf(schema, pointer);
 }

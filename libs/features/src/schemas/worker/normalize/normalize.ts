@@ -81,11 +81,8 @@ class Normalizer implements Normalized {
   readonly #dialect: Dialect;
   readonly #references: References;
   readonly #hasUnevaluated: boolean;
-  /**
-   * The targets of references, keyed by pointer and dynamic scope. A `Located` is a subschema as
-   * the user wrote it, with its location.
-   */
-  readonly #targets = new Map<string, { name: string; at: Located; scope: DynamicScope }>();
+  /** The targets of references, keyed by pointer and dynamic scope. */
+  readonly #targets = new Map<string, { name: string; located: Located; scope: DynamicScope }>();
   #subschemaCount = 0;
 
   constructor(schema: Json, dialect: Dialect) {
@@ -95,7 +92,7 @@ class Normalizer implements Normalized {
     this.root = this.#referenceTo(this.#references.root, new Map());
     const pointerByTargetName = new Map<string, string>();
     // Translating a target may add further targets to the map. The loop visits them too.
-    for (const { name, at: located, scope } of this.#targets.values()) {
+    for (const { name, located, scope } of this.#targets.values()) {
       this.definitions.set(name, this.#translate(located, scope));
       pointerByTargetName.set(name, located.pointer);
     }
@@ -112,7 +109,7 @@ class Normalizer implements Normalized {
     const key = JSON.stringify([located.pointer, anchors]);
     const target = this.#targets.get(key) ?? {
       name: `target${this.#targets.size}`,
-      at: located,
+      located,
       scope,
     };
     this.#targets.set(key, target);
@@ -128,7 +125,8 @@ class Normalizer implements Normalized {
 
   #translate(located: Located, outerScope: DynamicScope): Subschema {
     const { schema, resource } = located;
-    if (++this.#subschemaCount > SUBSCHEMAS_MAX) {
+    this.#subschemaCount += 1;
+    if (this.#subschemaCount > SUBSCHEMAS_MAX) {
       throw new UnusableSchema(`its references expand to more than ${SUBSCHEMAS_MAX} subschemas`);
     }
     if (typeof schema === 'boolean') return schema;
@@ -173,8 +171,8 @@ class Normalizer implements Normalized {
       return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
     const translateChild = (child: Located): Json => {
       // In `dependencies` and `dependentRequired`, a list of names means that they are required.
-      if (keyword.startsWith('dependen') && Array.isArray(child.schema))
-        return { required: child.schema };
+      const isDependencyKeyword = keyword.startsWith('dependen');
+      if (isDependencyKeyword && Array.isArray(child.schema)) return { required: child.schema };
       const schema = this.#translate(child, scope);
       return this.#hasUnevaluated && EVALUATED_ALONE.has(keyword)
         ? this.#addDefinition(schema)

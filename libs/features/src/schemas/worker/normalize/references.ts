@@ -68,7 +68,8 @@ export class References {
     }
     // If a `$dynamicRef` names a dynamic anchor, the outermost anchor of that name in `scope`
     // replaces the target.
-    return target.resource.dynamicAnchors.has(fragment) ? (scope?.get(fragment) ?? target) : target;
+    if (!target.resource.dynamicAnchors.has(fragment)) return target;
+    return scope?.get(fragment) ?? target;
   }
 
   #followPointer(uri: string, pointer: string, from: Located): Located | undefined {

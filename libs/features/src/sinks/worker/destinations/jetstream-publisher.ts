@@ -197,7 +197,8 @@ export class StreamPublisher implements Connection {
   async #flush(): Promise<void> {
     let messages: readonly Message[] = this.#unsent.splice(0);
     if (this.#parts.stream.messageId === 'event') {
-      messages = await this.#unconfirmedMessages(await this.#publish(messages));
+      const duplicates = await this.#publish(messages);
+      messages = await this.#unconfirmedMessages(duplicates);
     }
     await this.#publish(messages.map(withDigest));
   }
@@ -248,7 +249,8 @@ export class StreamPublisher implements Connection {
     this.#unacknowledgedCount = messages.length;
     this.#duplicateSeqByPosition.clear();
     this.#parts.socket.write(commands.join(''));
-    await (this.#allAcknowledged = Promise.withResolvers()).promise;
+    this.#allAcknowledged = Promise.withResolvers();
+    await this.#allAcknowledged.promise;
     return Array.from(this.#duplicateSeqByPosition, ([position, seq]) => ({
       message: messages[position] as Message,
       seq,
@@ -260,12 +262,12 @@ export class StreamPublisher implements Connection {
     const ack = parseAck(reply);
     const failure = failureOf(ack, this.#parts.stream);
     if (failure !== undefined) return this.#fail(failure);
-    if (ack?.duplicate)
-      this.#duplicateSeqByPosition.set(
-        Number(reply.subject.slice(this.#inbox.length + 1)),
-        ack.seq,
-      );
-    if (--this.#unacknowledgedCount === 0) this.#allAcknowledged?.resolve();
+    if (ack?.duplicate) {
+      const position = Number(reply.subject.slice(this.#inbox.length + 1));
+      this.#duplicateSeqByPosition.set(position, ack.seq);
+    }
+    this.#unacknowledgedCount -= 1;
+    if (this.#unacknowledgedCount === 0) this.#allAcknowledged?.resolve();
   }
 
   /**

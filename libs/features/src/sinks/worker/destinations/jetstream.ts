@@ -30,9 +30,11 @@ export const jetstream: DestinationType = {
     ...TLS_FIELDS,
   ],
   create(fields, log, siblings) {
-    // `place` is the servers' addresses as shown in messages. `isPlain` is true if traffic leaves
-    // this machine unencrypted.
-    const { hasTls, place, isPlain } = serversOf(fields, 'nats', DEFAULT_PORT);
+    const {
+      hasTls,
+      place: displayAddress,
+      isPlain: isUnencrypted,
+    } = serversOf(fields, 'nats', DEFAULT_PORT);
     // `siblings` are the other `jetstream` destinations. A stream deduplicates by message id across
     // all its subjects, and an event has the same id at every destination. So if two destinations
     // share a stream, the second copy of an event would be dropped. To prevent that, their message
@@ -53,8 +55,8 @@ export const jetstream: DestinationType = {
       ...(hasTls && { tls: {}, readTls }),
     };
     return {
-      place: `${stream.name} at ${place}`,
-      isPlain,
+      place: `${stream.name} at ${displayAddress}`,
+      isPlain: isUnencrypted,
       async open(sink, signal) {
         // Set by `onSocket` during the dial, before `connecting` resolves.
         let socket: Socket;

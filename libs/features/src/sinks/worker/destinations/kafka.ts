@@ -36,7 +36,12 @@ const REFUSALS: Readonly<Record<string, RefusedError['code']>> = {
 export const kafka: DestinationType = {
   fields: ['url', 'topic', 'max_event_size', 'sasl', 'user', 'password', ...TLS_FIELDS],
   create(fields, log) {
-    const { addresses, hasTls, place, isPlain } = serversOf(fields, 'kafka', 9092);
+    const {
+      addresses,
+      hasTls,
+      place: displayAddress,
+      isPlain: isUnencrypted,
+    } = serversOf(fields, 'kafka', 9092);
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
     const requestBytesMax = fields.size('max_event_size', '1MB');
@@ -48,8 +53,8 @@ export const kafka: DestinationType = {
       ...saslOf(fields),
     };
     return {
-      place: `${topic} at ${place}`,
-      isPlain,
+      place: `${topic} at ${displayAddress}`,
+      isPlain: isUnencrypted,
       async open(sink, signal) {
         const { Producer, ProduceAcks, compatibilityPartitioner } =
           await import('@platformatic/kafka');

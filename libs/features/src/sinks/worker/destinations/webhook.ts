@@ -43,8 +43,7 @@ export const webhook: DestinationType = {
     );
     const eventBytesMax = fields.size('max_event_size', '1MB');
     return {
-      // `place` names the destination in messages. Use only the origin, because the path and the
-      // query may hold a token.
+      // Show only the origin, because the path and the query may hold a token.
       place: url.origin,
       async open() {
         const client = new HttpClient({ tls, keepAlive: true });
