@@ -74,13 +74,21 @@ function executeAction(
   // One fetch from the peer returns a page of parts, and `isFirst` marks the first of them. The
   // chunks of a large value all arrive within one page. So drop the chunks of an unfinished value,
   // unless this action continues the same page.
-  if (action.kind !== 'merge' || action.isFirst)
-    discardUpload(keyspace, uploadSlotOf(keyspace, state));
+  const continuesPage = action.kind === 'merge' && !action.isFirst;
+  if (!continuesPage) discardUpload(keyspace, uploadSlotOf(keyspace, state));
   if (action.kind === 'remove') {
     activeTable.stop(state, 'removed');
     return undefined;
   }
-  const whyNotApplied = action.kind === 'merge' ? merge(keyspace, state, action.part) : undefined;
+  if (action.kind === 'report') {
+    activeTable.update(namespace, {
+      problem: action.problem,
+      step: step + 1,
+      holder: action.holder,
+    });
+    return undefined;
+  }
+  const whyNotApplied = merge(keyspace, state, action.part);
   // The part has exceeded the work budget, so only its first writes were applied. Skip a step
   // number, so that the gateway fetches again.
   if (whyNotApplied === PARTIALLY_APPLIED) {
@@ -95,15 +103,13 @@ function executeAction(
   if (whyNotApplied !== undefined) return whyNotApplied;
   // `action.syncedAt` is the time at which the peer had nothing newer to send, or 0 while it has
   // more writes.
-  const progress =
-    action.kind === 'merge'
-      ? {
-          problem: '',
-          isBehind: action.syncedAt === 0,
-          syncedAt: action.syncedAt || state.syncedAt,
-        }
-      : { problem: action.problem };
-  activeTable.update(namespace, { ...progress, step: step + 1, holder: action.holder });
+  activeTable.update(namespace, {
+    problem: '',
+    isBehind: action.syncedAt === 0,
+    syncedAt: action.syncedAt || state.syncedAt,
+    step: step + 1,
+    holder: action.holder,
+  });
   return undefined;
 }
 

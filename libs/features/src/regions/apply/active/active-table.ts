@@ -179,7 +179,8 @@ export class ActiveTable {
     const bounds = { from: backlogKey(namespace, after + 1), to: backlogKey(namespace, last + 1) };
     for (const { key, value } of this.#store.scan(bounds)) {
       const entry = { key: value.slice(), stamp: readU64(key, key.length - 8) };
-      if (entries.push(entry) === limit) break;
+      entries.push(entry);
+      if (entries.length === limit) break;
     }
     return entries;
   }

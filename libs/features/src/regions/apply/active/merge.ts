@@ -59,18 +59,18 @@ export function merge(
   if (firstItem?.kind === 'chunk')
     return addChunk(keyspace, namespace, firstItem.bytes, uploadSlot);
 
-  const stepBudget = new ChangeRoom(keyspace, STEP_WORK);
-  // The writes that fit into one step go to `stepBudget.changes`. The call returns the rest.
-  const [firstOmitted] = stepBudget.acceptWhileFitting(part.items as readonly MirroredChange[]);
-  const writes = stepBudget.changes.map((change, n) => {
+  const changeBatch = new ChangeRoom(keyspace, STEP_WORK);
+  // `changeBatch` keeps the writes that fit into one step. The call returns the rest.
+  const [firstOmitted] = changeBatch.acceptWhileFitting(part.items as readonly MirroredChange[]);
+  const writes = changeBatch.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     // The stamp of the conflicting local write, or undefined if there is no conflict.
     const localStamp = activeTable.stampOf(state, change.key);
     const peerWins =
       localStamp === undefined || stamp > localStamp || (stamp === localStamp && !state.winsTies);
-    return { change, own: localStamp, wins: peerWins };
+    return { change, localStamp, peerWins };
   });
-  const winners = writes.filter(({ wins: peerWins }) => peerWins);
+  const winners = writes.filter(({ peerWins }) => peerWins);
   const changes = winners.map(({ change }) => change);
   const applyRefusal = activeTable.applyFromPeer(() => applyChanges(keyspace, changes, uploadSlot));
   // Clear the slot. If its upload is still unused, as when its write lost a conflict, the chunks
@@ -78,7 +78,7 @@ export function merge(
   discardUpload(keyspace, uploadSlot);
   if (applyRefusal !== undefined) return applyRefusal;
   // A local write that has lost its conflict no longer needs to be sent to the peer.
-  for (const { change, own: localStamp } of winners) {
+  for (const { change, localStamp } of winners) {
     if (localStamp !== undefined)
       activeTable.removeBacklogEntry(namespace, { key: change.key, stamp: localStamp });
   }
@@ -87,10 +87,9 @@ export function merge(
   activeTable.update(namespace, {
     cursor,
     clock: Math.max(state.clock, cursor.stamp),
-    conflicts:
-      state.conflicts + writes.filter(({ own: localStamp }) => localStamp !== undefined).length,
+    conflicts: state.conflicts + writes.filter(({ localStamp }) => localStamp !== undefined).length,
   });
-  return firstOmitted && PARTIALLY_APPLIED;
+  return firstOmitted === undefined ? undefined : PARTIALLY_APPLIED;
 }
 
 /**
@@ -125,8 +124,6 @@ export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): Up
  * `part` are from the sender's view, so `part.peerEpoch` should be this region's epoch.
  */
 function refusalOf(state: ActiveState, part: Part): string | undefined {
-  const { namespace, cursor } = state;
-  const { next, stamps, items } = part;
   if (state.peerEpoch !== 0 && state.peerEpoch !== part.epoch) {
     return 'the namespace was removed and added again in the other region, but not here';
   }
@@ -140,15 +137,17 @@ function refusalOf(state: ActiveState, part: Part): string | undefined {
   if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
   // A peer that acknowledges less than it did before must have lost writes itself.
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
+  return isWellFormed(state, part) ? undefined : 'its writes are invalid';
+}
+
+function isWellFormed({ namespace, cursor }: ActiveState, { next, stamps, items }: Part): boolean {
   const isChunk = items.length === 1 && items[0]?.kind === 'chunk';
   const isInNamespace = (item: MirrorItem): boolean =>
     'key' in item && item.namespace === namespace && isKey(item.key);
-  const isValid =
-    (isChunk || (items.length === stamps.length && items.every(isInNamespace))) &&
-    stamps.every((stamp) => stamp <= next.stamp) &&
-    next.stamp >= cursor.stamp &&
-    next.stamp <= STAMP_MAX;
-  return isValid ? undefined : 'its writes are invalid';
+  const hasValidItems = isChunk || (items.length === stamps.length && items.every(isInNamespace));
+  if (!hasValidItems) return false;
+  if (stamps.some((stamp) => stamp > next.stamp)) return false;
+  return next.stamp >= cursor.stamp && next.stamp <= STAMP_MAX;
 }
 
 function tryDecodePart(bytes: Uint8Array): Part | undefined {

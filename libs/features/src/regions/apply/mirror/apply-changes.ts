@@ -105,7 +105,8 @@ export function discardIncomplete(keyspace: Keyspace): void {
   const mirror = keyspace.table(MirrorTable);
   for (let part = 0; part < mirror.state.stagedParts; part++) {
     for (const change of mirror.stagedPart(part)) {
-      const upload = change.kind === 'put-upload' && uploadOfChange(keyspace, change, mirror);
+      if (change.kind !== 'put-upload') continue;
+      const upload = uploadOfChange(keyspace, change, mirror);
       if (upload) keyspace.uploads.discard(upload);
     }
   }
@@ -152,7 +153,8 @@ function writeChange(
   slot: UploadSlot,
 ): void {
   if (change.kind === 'delete') {
-    return void keyspace.delete(loadedKey, change.hasExpired ? 'expire' : 'delete');
+    keyspace.delete(loadedKey, change.hasExpired ? 'expire' : 'delete');
+    return;
   }
   const { expiresAt } = change.content;
   const ttlMs = expiresAt === undefined ? undefined : Math.max(expiresAt - keyspace.logTime, 0);

@@ -144,13 +144,12 @@ class StepApplier {
    * invalid item, and returns the reason.
    *
    * If the entry's work budget runs out, the remaining items become the backlog. The first item is
-   * always tried, so that every entry makes progress. The "step" in `isStepBudgetSpent` is not a
-   * mirror step.
+   * always tried, so that every entry makes progress.
    */
   #applyItems(items: readonly MirrorItem[]): string | undefined {
     for (const [itemIndex, item] of items.entries()) {
-      const stopReason =
-        itemIndex > 0 && this.#keyspace.work.isStepBudgetSpent ? UNFINISHED : this.#applyItem(item);
+      const isOutOfBudget = itemIndex > 0 && this.#keyspace.work.isStepBudgetSpent;
+      const stopReason = isOutOfBudget ? UNFINISHED : this.#applyItem(item);
       if (stopReason === UNFINISHED) return this.#moveToBacklog(items.slice(itemIndex));
       if (stopReason !== undefined) return stopReason;
     }
@@ -171,14 +170,16 @@ class StepApplier {
     switch (item.kind) {
       case 'put':
       case 'delete':
-        return void this.#pending.push(item);
+        this.#pending.push(item);
+        return undefined;
       // 'put-chunks' writes a large value, whose bytes came in the preceding 'chunk' items. From
       // `TRANSACTION_UPLOADS_LEVEL` on, a revision may have several large values. So `attachChunks`
       // binds the chunks to this change now, and the next chunk begins another value.
       case 'put-chunks':
-        return void this.#pending.push(
+        this.#pending.push(
           keyspace.featureLevel < TRANSACTION_UPLOADS_LEVEL ? item : attachChunks(keyspace, item),
         );
+        return undefined;
       // This kind is created only locally, by `attachChunks`. A source must not send it.
       case 'put-upload':
         return 'items that cannot be decoded';
@@ -285,7 +286,8 @@ class StepApplier {
     mirror.clearStaged();
     this.#pending = [...changeBatch.acceptWhileFitting(this.#pending)];
     const invalidReason = applyChanges(keyspace, changeBatch.changes);
-    return invalidReason ?? (this.#pending.length > 0 ? UNFINISHED : undefined);
+    if (invalidReason !== undefined) return invalidReason;
+    return this.#pending.length > 0 ? UNFINISHED : undefined;
   }
 
   /** Stores the changes that are still pending at the end of a step as one part, for a later `#writeChanges`. */

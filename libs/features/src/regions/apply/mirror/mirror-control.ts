@@ -176,7 +176,6 @@ function beginNextTurn(keyspace: Keyspace): void {
   // commands, including this one, wait until the backlog is applied. Only a restore from files can
   // get here with a backlog.
   mirror.takeBacklog();
-  // Drop the data of a source revision that has arrived only in part.
   discardIncomplete(keyspace);
   // `step` counts the mirror commands that have been applied in the turn.
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });

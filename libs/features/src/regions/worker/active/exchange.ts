@@ -108,7 +108,7 @@ export class Exchange {
   get ageMs(): number {
     const { logTimeMs } = this.#dependencies.client;
     const ages = this.#observed.map(
-      ({ state, firstAt }) => logTimeMs - (state.syncedAt || firstAt),
+      ({ state, firstAt: firstSeenAt }) => logTimeMs - (state.syncedAt || firstSeenAt),
     );
     return Math.max(0, ...ages);
   }
@@ -123,7 +123,8 @@ export class Exchange {
     const found = await client.query(ALL_NAMESPACES_QUERY, EVENTUAL, RETRY_MS);
     if (isFailure(found) || this.#signal.aborted) return;
     this.#observed = found.result.states.map((state) => this.#observe(state));
-    for (const { state, stepMs: stepSeenAtMs } of mayPull ? this.#observed : []) {
+    if (!mayPull) return;
+    for (const { state, stepMs: stepSeenAtMs } of this.#observed) {
       const { namespace, phase, holder } = state;
       const mayTakeNextStep =
         holder === '' || holder === gateway || performance.now() - stepSeenAtMs > SILENT_MS;
@@ -155,11 +156,8 @@ export class Exchange {
     return link.edge === undefined && (client.featureLevel ?? 0) >= ACTIVE_LEVEL;
   }
 
-  #observe(state: ActiveState): ObservedState {
+  #logProblemChange(previous: ObservedState | undefined, state: ActiveState): void {
     const { namespace } = state;
-    // Here `epoch` is a random id that a namespace gets each time it is made active-active. It is
-    // unrelated to the archive's epoch.
-    const previous = this.#observed.find((each) => each.state.epoch === state.epoch);
     const oldProblem = previous && problemOf(previous.state);
     const newProblem = problemOf(state);
     if (newProblem && !oldProblem)
@@ -172,6 +170,13 @@ export class Exchange {
         'info',
         `the active-active namespace ${namespace} is replicating again`,
       );
+  }
+
+  #observe(state: ActiveState): ObservedState {
+    // Here `epoch` is a random id that a namespace gets each time it is made active-active. It is
+    // unrelated to the archive's epoch.
+    const previous = this.#observed.find((each) => each.state.epoch === state.epoch);
+    this.#logProblemChange(previous, state);
     if (previous === undefined)
       return { state, firstAt: this.#dependencies.client.logTimeMs, stepMs: performance.now() };
     // Ignore a stale state: this storage may lag behind the one that answered the previous poll.
@@ -204,8 +209,10 @@ export class Exchange {
       if (problem === storedProblem || this.#signal.aborted) return;
       await change(client, namespace, { kind: 'report', step, holder, problem });
     };
-    for (let position = positionText(state.cursor); !this.#signal.aborted;) {
-      const [askedAt, askedWallMs] = [client.logTimeMs, Date.now()];
+    let position = positionText(state.cursor);
+    while (!this.#signal.aborted) {
+      const askedAt = client.logTimeMs;
+      const askedWallMs = Date.now();
       const page = await this.#fetch(state, position).catch(failureOf);
       if (isFailure(page)) return storeProblem(page.detail);
       if (page.time !== undefined) this.skew.measure(askedWallMs, page.time);
@@ -226,7 +233,8 @@ export class Exchange {
         }
         // The state machine signals a partially applied part by skipping a step number.
         if (next !== step + 1) return 'cut-short';
-        [step, storedProblem] = [next, ''];
+        step = next;
+        storedProblem = '';
       }
       position = page.next;
       if (!page.more) await this.#pause(BATCH_DELAY_MS);

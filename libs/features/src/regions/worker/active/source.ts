@@ -78,16 +78,19 @@ export async function readActivePage(
   const endMs = performance.now() + PAGE_LIMITS.ms;
   const parts: string[] = [];
   const requestedPosition = parsePosition(position);
+  let after = requestedPosition;
+  let bytes = 0;
   // Each pass reads one batch of writes and adds it to the page. While there is nothing to send,
   // the loop polls until `endMs`. The page is returned when no writes are left, time is up, the
   // page is full, or there is no memory for another batch.
-  for (let after = requestedPosition, bytes = 0; ;) {
+  for (;;) {
     const result = await ask(client, { kind: 'active', namespace, after });
     const [state] = result.states;
     checkPairing(state, requester, requestedPosition);
     const { writes, next, more } = result;
     const isTimeUp = performance.now() >= endMs;
-    if (parts.length === 0 && writes.length === 0 && !more && !isTimeUp) {
+    const hasNothingToSend = parts.length === 0 && writes.length === 0 && !more;
+    if (hasNothingToSend && !isTimeUp) {
       await delay(POLL_MS);
       continue;
     }
@@ -103,13 +106,13 @@ export async function readActivePage(
       bytes += part.length;
     }
     after = next;
-    if (more && !isTimeUp && bytes < PAGE_LIMITS.bytes && room.fits(bytes + Limits.entryBytesMax))
-      continue;
+    const wantsAnotherBatch = more && !isTimeUp && bytes < PAGE_LIMITS.bytes;
+    if (wantsAnotherBatch && room.fits(bytes + Limits.entryBytesMax)) continue;
     room.finish(bytes);
-    // The peer must never receive a stamp above `state.offered`, because `checkPairing` takes that
-    // as proof that this store has lost writes. So if this page has a higher stamp, an `offer`
-    // command first raises `offered` to the highest stamp so far. `offered` is undefined until the
-    // first `offer`, which needs `REGION_CHECKS_LEVEL`.
+    // `state.offered` is the highest stamp that this store may have sent. If the peer came back
+    // with a higher stamp, `checkPairing` would conclude that this store has lost writes. So before
+    // a page with a higher stamp is sent, an `offer` command raises `offered` to the highest stamp
+    // so far. `offered` is undefined until the first `offer`, which needs `REGION_CHECKS_LEVEL`.
     const { offered } = state;
     const needsOffer =
       offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
@@ -224,7 +227,8 @@ function checkPairing(
 
 /** Reads the chunks of a large value. Returns an empty list for any other record. */
 async function chunksOf(client: MirrorClient, record: StoredRecord | undefined) {
-  const { upload = 0, count = 0 } = (record?.kind === 'value' && record.chunks) || {};
+  if (record?.kind !== 'value' || record.chunks === undefined) return [];
+  const { upload, count } = record.chunks;
   const chunks: Uint8Array[] = [];
   for (let n = 0; n < count; n++) {
     const { chunk } = await ask(client, { kind: 'chunk', upload, n });

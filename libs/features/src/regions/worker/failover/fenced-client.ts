@@ -140,7 +140,8 @@ export class FencedClient implements KvClient {
 
   /** Checks the lease both before and after the read, because it may expire in between. */
   async #fenced<Result>(read: () => Promise<Result>): Promise<Result | Failure> {
-    const result = this.#refusal() ?? (await read());
+    const refusalBeforeRead = this.#refusal();
+    const result = refusalBeforeRead ?? (await read());
     return this.#refusal() ?? result;
   }
 }

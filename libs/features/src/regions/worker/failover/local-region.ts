@@ -43,8 +43,8 @@ export class LocalRegion {
    * writes again.
    */
   async read(): Promise<Region | Failure> {
-    const all = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
-    if (isFailure(all)) return all;
+    const storedStates = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
+    if (isFailure(storedStates)) return storedStates;
     const mirror = await this.#client.query({ kind: 'mirror' }, LINEARIZABLE, this.#timeoutMs);
     if (isFailure(mirror)) return mirror;
     // `source` is the cluster that this region follows or has followed. `turn` counts the region's
@@ -53,7 +53,7 @@ export class LocalRegion {
     const cluster = this.#cluster();
     const generation = generationOf(mirror.revision);
     const { name } = this.#idOf({ cluster, generation });
-    const found = all.find(({ id }) => id.name === name);
+    const found = storedStates.find(({ id }) => id.name === name);
     // 'copying' stands for any store that lacks some of its source's data: an edge (a mirror of one
     // prefix), or a standby whose copy is incomplete.
     const isCopying = role === 'edge' || isIncomplete(mirror.result);
@@ -75,24 +75,24 @@ export class LocalRegion {
    */
   async store(region: Region, state: FailoverState): Promise<number | undefined> {
     const body = encodeUtf8(JSON.stringify(state));
-    const done = await this.#definitions.set(
+    const result = await this.#definitions.set(
       this.#idOf(region),
       body,
       region.version,
       this.#timeoutMs,
     );
-    return isFailure(done) ? undefined : done.version;
+    return isFailure(result) ? undefined : result.version;
   }
 
   /** Returns the failure, or undefined on success. */
   async promote(): Promise<Failure | undefined> {
-    const done = await promote(this.#client, { kind: 'forced' }, this.#timeoutMs);
-    return isFailure(done) ? done : undefined;
+    const result = await promote(this.#client, { kind: 'forced' }, this.#timeoutMs);
+    return isFailure(result) ? result : undefined;
   }
 
   async demote(): Promise<Failure | undefined> {
-    const done = await demote(this.#client, this.#timeoutMs);
-    return isFailure(done) ? done : undefined;
+    const result = await demote(this.#client, this.#timeoutMs);
+    return isFailure(result) ? result : undefined;
   }
 
   /**
@@ -109,8 +109,8 @@ export class LocalRegion {
     const body = encodeUtf8(JSON.stringify(state));
     const stored = await this.#definitions.set(id, body, 0, this.#timeoutMs);
     if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
-    const done = await advance(this.#client, generation, this.#timeoutMs);
-    return isFailure(done) ? done : undefined;
+    const result = await advance(this.#client, generation, this.#timeoutMs);
+    return isFailure(result) ? result : undefined;
   }
 
   #idOf({ cluster, generation }: Pick<Region, 'cluster' | 'generation'>): DefinitionId {

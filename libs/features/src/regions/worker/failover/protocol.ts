@@ -183,9 +183,9 @@ export class Protocol {
     // If the role has changed since this region yielded, and is now 'primary', an operator has
     // promoted the region (invariant 5).
     if (role === 'primary' && turn > yieldedTurn) {
-      // Skip `successor + 1`, because the peer may take that generation meanwhile. The peer is now
-      // at `successor`, and would move up by one on becoming this region's standby. The two regions
-      // must not share a generation.
+      // The peer is now at the generation `successor`. If it becomes this region's standby
+      // meanwhile, it moves up to `successor + 1`. The two regions must not share a generation, so
+      // this region moves to `successor + 2`.
       yield* request('advance', region, successor + 2, { phase: 'new', pair, times, binding });
       return;
     }
@@ -203,29 +203,42 @@ export class Protocol {
    *   3. Begins a takeover: takes the lock if needed, and stores the phase 'taking-over'.
    */
   *#handleNewPhase(region: Region, { peer, lock }: Answers): Steps {
-    const { generation, role, state } = region;
+    const { role, state } = region;
     const next = stateFromSource(region, peer) ?? this.#newPairState(region, peer);
-    if (next !== undefined) return void (yield* request('store', region, next));
+    if (next !== undefined) {
+      yield* request('store', region, next);
+      return;
+    }
     if (role === 'primary' && grantsLease(region, peer)) {
-      return void (yield* request('store', region, { ...state, phase: 'established' }));
+      yield* request('store', region, { ...state, phase: 'established' });
+      return;
     }
     // Neither role can take over. 'copying' is a standby whose first copy is not complete.
     if (role === 'copying' || role === 'demoted') return;
-    // Unless the old primary has yielded, a takeover needs the lock. A region takes the lock by
-    // writing its own generation into it. If the lock has that generation already, an earlier round
-    // or another gateway of this region has taken it.
+    // Unless the old primary has yielded, a takeover needs the lock.
     if (!hasPeerYielded(region, peer)) {
-      if (typeof lock !== 'object' || !isBound(state, lock)) return;
-      const isPrimarySilent =
-        this.#clock.monotonicMs() - this.#silentSinceMs >= this.#configuredTimes.promiseMs;
-      // A standby takes the lock only once the old primary has fallen silent. If this region's role
-      // is already 'primary', an operator has promoted it, so it takes the lock at once.
-      if (lock.generation < generation && (isPrimarySilent || role === 'primary')) {
-        if (!(yield* request('swap', lock, { ...lock, generation }))) return;
-      } else if (lock.generation !== generation) return;
+      const holdsLock = yield* this.#tryTakeLock(region, lock);
+      if (!holdsLock) return;
     }
     const version = yield* request('store', region, { ...state, phase: 'taking-over' });
     if (version !== undefined) this.#startOrMeasureWait(region);
+  }
+
+  /**
+   * Takes the lock, if allowed, by writing this region's generation into it. Returns whether the
+   * region now holds the lock.
+   */
+  *#tryTakeLock({ generation, role, state }: Region, lock: Answers['lock']): Steps<boolean> {
+    if (typeof lock !== 'object' || !isBound(state, lock)) return false;
+    const isPrimarySilent =
+      this.#clock.monotonicMs() - this.#silentSinceMs >= this.#configuredTimes.promiseMs;
+    // A standby takes the lock only once the old primary has fallen silent. If this region's role
+    // is already 'primary', an operator has promoted it, so it takes the lock at once.
+    if (lock.generation < generation && (isPrimarySilent || role === 'primary')) {
+      return yield* request('swap', lock, { ...lock, generation });
+    }
+    // An earlier round, or another gateway of this region, may have taken the lock already.
+    return lock.generation === generation;
   }
 
   /**
@@ -262,7 +275,10 @@ export class Protocol {
     // `times` say, and each limits its leases to the stored length.
     const waitMs = Math.max(this.#configuredTimes.waitMs, region.state.times?.waitMs ?? 0);
     if (this.#startOrMeasureWait(region) < waitMs && !maySkipWait) return;
-    if (region.role === 'standby' && !(yield* request('promote', region))) return;
+    if (region.role === 'standby') {
+      const isPromoted = yield* request('promote', region);
+      if (!isPromoted) return;
+    }
     // The binding counts as confirmed at once, because this region has no standby yet that could
     // use another lock. A later standby copies the binding from here (`stateFromSource`).
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
@@ -296,9 +312,8 @@ export class Protocol {
       yield* request('store', region, { ...state, binding: next, isConfirmed: false });
     } else if (!isConfirmed && isGrantedByPeer) {
       const isBindingAgreed =
-        hasPeerYielded(region, peer) || (peer && isSameBinding(peer.state, state));
-      if (isBindingAgreed === true)
-        yield* request('store', region, { ...state, isConfirmed: true });
+        hasPeerYielded(region, peer) || (peer !== undefined && isSameBinding(peer.state, state));
+      if (isBindingAgreed) yield* request('store', region, { ...state, isConfirmed: true });
     } else if (lock.generation < generation || this.#isHeartbeatDue()) {
       yield* request('swap', lock, { ...lock, generation, beat: lock.beat + 1 });
     }
@@ -389,8 +404,8 @@ function stateFromSource(
 ): FailoverState | undefined {
   if (peer?.cluster !== source || peer.generation >= generation) return undefined;
   const { pair, times, binding } = peer.state;
-  // Copy nothing if the source has no pair yet, or if this region already belongs to another pair.
-  if (pair === undefined || pair !== (state.pair ?? pair)) return undefined;
+  const belongsToAnotherPair = state.pair !== undefined && state.pair !== pair;
+  if (pair === undefined || belongsToAnotherPair) return undefined;
   const isCurrent = pair === state.pair && isSameBinding(peer.state, state);
   return isCurrent ? undefined : { ...state, pair, times, binding };
 }

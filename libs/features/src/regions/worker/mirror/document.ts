@@ -94,14 +94,12 @@ function primaryFields(
  * copied this store.
  */
 function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
-  // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if
-  // unknown. If both are unknown, assume that nothing was copied, and use the revision at which
-  // this store began.
-  //
   // A store always begins at a multiple of `REVISIONS_APART` (2^44): an original primary at 0, and
-  // a standby at the next multiple above its source's revisions. So rounding `changedRevision` down
-  // gives this store's starting revision.
-  const copied = cursor || commonRevision || changedRevision - (changedRevision % REVISIONS_APART);
+  // a standby at the next multiple above its source's revisions.
+  const startingRevision = changedRevision - (changedRevision % REVISIONS_APART);
+  // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if
+  // unknown. If both are unknown, assume that nothing was copied.
+  const copied = cursor || commonRevision || startingRevision;
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };
   const detail = `This store does not accept writes. Writes from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;

@@ -96,7 +96,7 @@ export class Follower {
       this.#stopController.signal,
       () => this.active.documents.length > 0,
     );
-    const { metrics, thread } = parts;
+    const { thread } = parts;
     // Every thread opens the channel. The main thread (index 0) answers on it with this callback,
     // and the other threads ask.
     const reportChannel = thread?.channel<undefined, CopyReport>('mirror', () => ({
@@ -104,6 +104,10 @@ export class Follower {
       skewMs: this.active.skew.currentMs,
     }));
     this.#channelToMainThread = thread?.index === 0 ? undefined : reportChannel;
+    this.#registerMetrics(parts.metrics);
+  }
+
+  #registerMetrics(metrics: MetricRegistry): void {
     metrics.gauge(
       'kvstore_gateway_mirror_two_primaries',
       '1 if both regions are primaries, or one was set up again and does not follow the other. 0 with active-active.',
@@ -125,7 +129,8 @@ export class Follower {
         `${help} 0 unless the store is a mirror.`,
         () => {
           const state = this.#state;
-          return state && (isMirror(state) ? read(this.withProblem(state)) : 0);
+          if (state === undefined) return undefined;
+          return isMirror(state) ? read(this.withProblem(state)) : 0;
         },
       );
     addMirrorGauge('lag_revisions', 'Known revisions of the source that are not copied.', lagOf);
@@ -134,7 +139,8 @@ export class Follower {
       'Time since a mirror last had all writes of its source, or since it became a mirror. For other roles: the highest age of an active-active namespace, or 0.',
       () => {
         const state = this.#state;
-        if (state === undefined || !isMirror(state)) return state && this.active.ageMs / 1_000;
+        if (state === undefined) return undefined;
+        if (!isMirror(state)) return this.active.ageMs / 1_000;
         const { logTimeMs } = this.#parts.client;
         return (ageMsOf(state, logTimeMs) ?? Math.max(logTimeMs - state.changedAt, 0)) / 1_000;
       },
@@ -314,11 +320,7 @@ export class Follower {
         // Start the work for the role, unless it is still running from an earlier poll, as copying
         // does for a whole turn. An error is only logged: reads do not depend on copying, and the
         // next turn resumes at the stored cursor.
-        this.#roleWork ??= (
-          this.#channelToMainThread
-            ? this.#syncFromMainThread(state, this.#channelToMainThread)
-            : this.#runRole(state)
-        )
+        this.#roleWork ??= this.#startRoleWork(state)
           .catch((error: unknown) => log.event('error', 'the mirror has failed', { err: error }))
           .finally(() => (this.#roleWork = undefined));
         // Every thread reads the state of the active-active namespaces, but only the main thread of
@@ -328,6 +330,11 @@ export class Follower {
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
     }
+  }
+
+  #startRoleWork(state: MirrorState): Promise<void> {
+    const channel = this.#channelToMainThread;
+    return channel === undefined ? this.#runRole(state) : this.#syncFromMainThread(state, channel);
   }
 
   #updateState(state: MirrorState): void {
@@ -369,10 +376,10 @@ export class Follower {
       return this.#setLocalProblem(isFailure(followResult) ? followResult.detail : '');
     }
     if (state.role === 'standby') return this.#claimAndCopy(state);
-    this.#setLocalProblem(
-      state.role === 'edge' ? 'This store is an edge: start it with follow, not mirror.peer.' : '',
-    );
-    if (state.role !== 'edge') await this.#checkPeer(state);
+    if (state.role === 'edge')
+      return this.#setLocalProblem('This store is an edge: start it with follow, not mirror.peer.');
+    this.#setLocalProblem('');
+    await this.#checkPeer(state);
   }
 
   /**
@@ -466,10 +473,8 @@ export class Follower {
     // When called from `prepareEdge`, no poll may have set the state yet.
     this.#state ??= state;
     if (state.role !== 'edge') return { cause: `follow: the role of this store is ${state.role}` };
-    const [storedRange, configuredRange] = [
-      `${state.namespace}/${decodeUtf8(state.prefix)}`,
-      `${namespace}/${prefix}`,
-    ];
+    const storedRange = `${state.namespace}/${decodeUtf8(state.prefix)}`;
+    const configuredRange = `${namespace}/${prefix}`;
     if (storedRange === configuredRange) return undefined;
     return {
       cause: `follow: this store is an edge of ${JSON.stringify(storedRange)}, not of ${JSON.stringify(configuredRange)}`,

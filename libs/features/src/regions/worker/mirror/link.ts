@@ -117,8 +117,9 @@ function authorizationOf(
  * `StartError` unless the file is PEM.
  */
 function pemOf(name: string, path: string | undefined, readFile: ReadFile): Buffer | undefined {
-  const pem = path === undefined ? undefined : read(name, path, readFile);
-  if (pem?.includes('-----BEGIN ') !== false) return pem;
+  if (path === undefined) return undefined;
+  const pem = read(name, path, readFile);
+  if (pem.includes('-----BEGIN ')) return pem;
   return refuse(`${name}: ${path} is not in PEM format`, 'Convert it with openssl.');
 }
 

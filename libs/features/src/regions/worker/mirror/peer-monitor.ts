@@ -144,10 +144,10 @@ export class PeerMonitor {
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
       if (this.isConfirmed(state) || !(await isNewStore(client, state))) return undefined;
-      // Return `ROLES_UNKNOWN` instead of the check's own failure. The check may have failed while
-      // writing the demotion, and the caller would mistake that failure for the outcome of its own
-      // write.
-      if ((await this.#startOrJoinCheck(state)) !== undefined) break;
+      // A check may fail while it writes the demotion. The caller would mistake that failure for
+      // the outcome of its own write, so it gets `ROLES_UNKNOWN` instead.
+      const checkFailure = await this.#startOrJoinCheck(state);
+      if (checkFailure !== undefined) return ROLES_UNKNOWN;
     }
     return ROLES_UNKNOWN;
   }
@@ -168,7 +168,8 @@ export class PeerMonitor {
    */
   async #checkPeer(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
-    const askedMs = (this.#lastAskedMs = performance.now());
+    const askedMs = performance.now();
+    this.#lastAskedMs = askedMs;
     const peerReply = await peerStatus(link.peer, ASK_PEER_MS, this.#signal);
     if (isFailure(peerReply)) {
       this.#unansweredCount += 1;
@@ -181,7 +182,10 @@ export class PeerMonitor {
       // record its turn.
       await rememberDemotion(client, state, peerReply);
       const recreated = await this.#recreatedRegion(peerReply, state);
-      if (recreated === 'own' && (await this.#demoteIfNew(state))) return;
+      if (recreated === 'own') {
+        const wasDemoted = await this.#demoteIfNew(state);
+        if (wasDemoted) return;
+      }
       const isPeerRivalPrimary = isRivalPrimary(peerReply, state, clusterOf(client));
       // Yielding demotes this store, and records the peer's promotion. A primary may always yield.
       //
@@ -219,7 +223,8 @@ export class PeerMonitor {
     if (hasWitness || state.turn > 0) return false;
     // Check again: the role may have changed while the peer was asked.
     if (!(await isNewStore(client, await ask(client, { kind: 'mirror' })))) return false;
-    this.#setAlarm(RECREATED_ALARMS.own, orThrow(await demote(client, TIMEOUT_MS)));
+    const demotedState = orThrow(await demote(client, TIMEOUT_MS));
+    this.#setAlarm(RECREATED_ALARMS.own, demotedState);
     return true;
   }
 

@@ -28,10 +28,7 @@ export interface Position {
  * in the copy.
  */
 export const END = '~';
-/**
- * The position text that asks for a new full copy. Unlike `END`, which is a value of `place`,
- * `START` stands for the whole text.
- */
+/** The whole text of a position that asks for a new full copy. */
 export const START = '';
 const TEXT = /^(\d{1,16})[.](\d{1,9})[.](\d{1,2})[.](|~|[a-z0-9._-]{0,63}\/[\w-]{0,1400})$/;
 

@@ -99,13 +99,12 @@ export async function promote(client: Client, how: Promotion, timeoutMs: number)
 
 /** Moves a primary to a later generation. */
 export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
-  // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
-  // unreadable, on purpose.
-  //
   // When two regions have diverged, an export lists the changes since their last common revision.
   // If that is unknown, the export starts at the generation's first revision, and so would silently
-  // miss the keys written in earlier generations. With that revision unreadable, the export fails
-  // instead.
+  // miss the keys written in earlier generations.
+  //
+  // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
+  // unreadable, so that such an export fails instead.
   const base = revision(generation * REVISIONS_APART + 1);
   return control(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -161,16 +160,7 @@ export function follow(
     // lost.
     const discards =
       options.discards || (await isDemotedAndFullyCopied(client, peer, state, timeoutMs));
-    const nextGenerationStart =
-      (Math.floor(Math.max(sourceInfo.revision ?? 0, ownRevision) / REVISIONS_APART) + 1) *
-      REVISIONS_APART;
-    // `base` is where this store's revisions continue. A standby starts at the beginning of the
-    // next generation. An edge must not share revisions with a standby or with another edge, so it
-    // starts at a random offset: the generation is divided into 2^10 slots of 2^34 revisions, and
-    // the edge takes one of the upper 512.
-    const base = revision(
-      nextGenerationStart + (edge === undefined ? 0 : randomInt(2 ** 9, 2 ** 10) * 2 ** 34),
-    );
+    const base = baseRevisionOfMirror(role, Math.max(sourceInfo.revision ?? 0, ownRevision));
     const range = { namespace: edge?.namespace ?? '', prefix: encodeUtf8(edge?.prefix ?? '') };
     const action = {
       kind: 'follow',
@@ -185,6 +175,19 @@ export function follow(
     if (!isFailure(reply) || !reply.detail.includes('not empty')) return reply;
     return { ...reply, detail: `${reply.detail} ${notEmptyRemedyOf(state)}` };
   });
+}
+
+/**
+ * Returns the revision from which a new mirror's own revisions continue. A standby starts at the
+ * beginning of the generation after that of `highestRevision`.
+ */
+function baseRevisionOfMirror(role: 'standby' | 'edge', highestRevision: number) {
+  const nextGenerationStart = (generationOf(highestRevision) + 1) * REVISIONS_APART;
+  if (role === 'standby') return revision(nextGenerationStart);
+  // An edge must not share revisions with a standby or with another edge. So the generation is
+  // divided into 2^10 slots of 2^34 revisions, and the edge takes one of the upper 512 at random.
+  const slot = randomInt(2 ** 9, 2 ** 10);
+  return revision(nextGenerationStart + slot * 2 ** 34);
 }
 
 export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) {
@@ -230,9 +233,9 @@ async function isDemotedAndFullyCopied(
 ) {
   if (state.role !== 'demoted') return false;
   const statusOfPeer = orThrow(await peerStatus(peer, timeoutMs));
-  // `changedRevision` is this store's revision at its demotion. `copiedBy` returns the last
-  // revision of this store that the peer has, or undefined if that is unknown.
-  return ((await copiedBy(client, statusOfPeer)) ?? -1) >= state.changedRevision;
+  // `changedRevision` is this store's revision at its demotion.
+  const copiedRevision = await copiedBy(client, statusOfPeer);
+  return copiedRevision !== undefined && copiedRevision >= state.changedRevision;
 }
 
 function notEmptyRemedyOf({ role }: MirrorState): string {

@@ -38,8 +38,9 @@ export function isSuccessor(region: Status, other: Status): boolean {
  *   3. `region` had handed the primary role over to `other`.
  */
 function knewOf(region: Status, other: Status): boolean {
-  // Case 1. Without a recorded turn, the -1 makes the comparison false.
-  if ((knownTurn(region, other) ?? -1) >= (other.turn ?? 0)) return true;
+  // Case 1.
+  const seenTurn = knownTurn(region, other);
+  if (seenTurn !== undefined && seenTurn >= (other.turn ?? 0)) return true;
   // Case 2.
   if (isSuccessor(region, other)) {
     if (!isReinstated(other)) return true;
@@ -59,7 +60,8 @@ function knewOf(region: Status, other: Status): boolean {
   // such a region only on seeing it demoted, so a recorded turn already proves the demotion.
   const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
   const hasHandedOver = isSuccessor(other, region) && wasDemoted;
-  const hasChangedRoleSince = (region.turn ?? 0) > (knownTurn(other, region) ?? Infinity);
+  const recordedTurn = knownTurn(other, region);
+  const hasChangedRoleSince = recordedTurn !== undefined && (region.turn ?? 0) > recordedTurn;
   return hasHandedOver && hasChangedRoleSince;
 }
 

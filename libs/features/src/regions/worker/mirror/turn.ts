@@ -281,12 +281,15 @@ export class Turn {
     );
     // Find the items to write: new or changed definitions, and all other settings. Each definition
     // of the source is also removed from `unmatched`, which leaves the definitions to delete.
-    const changed = items.filter((item) => {
-      if (item.kind !== 'definition') return true;
-      const stored = unmatched.get(textOf(item.id));
-      unmatched.delete(textOf(item.id));
-      return stored === undefined || compareBytes(stored.body, item.body ?? NOTHING) !== 0;
-    });
+    const changed: MirrorItem[] = [];
+    for (const item of items) {
+      if (item.kind === 'definition') {
+        const stored = unmatched.get(textOf(item.id));
+        unmatched.delete(textOf(item.id));
+        if (stored !== undefined && compareBytes(stored.body, item.body ?? NOTHING) === 0) continue;
+      }
+      changed.push(item);
+    }
     const deletions = Array.from(unmatched.values(), ({ id }): MirrorItem => ({
       kind: 'definition',
       id,
@@ -330,7 +333,8 @@ export class Turn {
   async #storeProgress(progress: Partial<Progress>): Promise<void> {
     const { log } = this.#dependencies;
     const { problem: previousProblem } = this.#progress;
-    const { problem } = (this.#progress = { ...this.#progress, ...progress });
+    this.#progress = { ...this.#progress, ...progress };
+    const { problem } = this.#progress;
     if (problem !== '' && previousProblem === '')
       log.event('warn', `the mirror is not copying: ${problem}`);
     if (problem === '' && previousProblem !== '') log.event('info', 'the mirror is copying again');
@@ -363,7 +367,8 @@ export class Turn {
    * the step fails.
    */
   async #writeStep(items: Uint8Array): Promise<Outcome> {
-    const step = { turn: this.#stateAtClaim.turn, step: (this.#lastStepNumber += 1), items };
+    this.#lastStepNumber += 1;
+    const step = { turn: this.#stateAtClaim.turn, step: this.#lastStepNumber, items };
     const { outcome } = orThrow(
       await this.#dependencies.client.write(
         { kind: 'mirror-apply', ...ORIGIN, ...step },

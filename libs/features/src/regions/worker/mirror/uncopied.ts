@@ -32,8 +32,8 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
     return undefined;
   // This store has lost writes if the cursor is beyond its revision, or if the fingerprint of the
-  // copied history does not match (`isForeign`). The store may then have reused revisions, so the
-  // cursor proves nothing.
+  // copied history does not match this store's history. The store may then have reused revisions,
+  // so the cursor proves nothing.
   const hasLostWrites =
     cursor > revision || (await isForeign(client, known?.fingerprint ?? '', revision));
   return hasLostWrites ? undefined : cursor;

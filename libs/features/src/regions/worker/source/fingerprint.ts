@@ -46,13 +46,8 @@ export async function isForeign(
 ): Promise<boolean> {
   if (fingerprint === '') return false;
   const [revision = 0, changeRevision = 0, time] = fingerprint.split('.').map(Number);
-  if (
-    !isCount(revision) ||
-    !isCount(changeRevision) ||
-    changeRevision === 0 ||
-    revision > currentRevision
-  )
-    return true;
+  const isWellFormed = isCount(revision) && isCount(changeRevision) && changeRevision !== 0;
+  if (!isWellFormed || revision > currentRevision) return true;
   // The fingerprint is this store's own if revision C has a change with the same log time, and no
   // change follows up to revision R. Undefined if that part of the history is compacted away.
   const isOwn = await unlessCompacted(async () => {
@@ -73,7 +68,10 @@ async function lastChange(client: MirrorClient, upTo: Revision): Promise<StoredR
     const middle = low + Math.floor((high - low) / 2);
     const found = await firstChange(client, middle, high);
     if (found === undefined) high = middle - 1;
-    else [last, low] = [found, found.modRevision + 1];
+    else {
+      last = found;
+      low = found.modRevision + 1;
+    }
   }
   return last;
 }

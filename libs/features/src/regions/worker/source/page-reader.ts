@@ -52,7 +52,6 @@ export class PageReader {
   /** The encoded items of the page. */
   readonly parts = new Parts();
   readonly #client: MirrorClient;
-  /** The page's memory reservation. `fits` extends the reservation if that is possible without waiting. */
   readonly #reservation: PageRoom;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
@@ -93,20 +92,20 @@ export class PageReader {
     // merely waits for a change, and should hold no memory meanwhile.
     if (!isDone()) await this.#reservation.reserve(2 * READ_BYTES_MAX);
     do position = await (isCopy ? this.#readKeys(position) : this.#readChanges(position));
-    while (!isDone() && !this.#isFull && performance.now() < this.#endMs);
+    while (!isDone() && this.#tryReserveNextRead() && performance.now() < this.#endMs);
     this.#reservation.finish(this.parts.bytes);
     return position;
   }
 
   /**
-   * Whether the page has reached its size limit, or there is no memory for another read. If the
-   * page is not full, that memory is reserved as a side effect. An empty `#namespace` (all
-   * namespaces) means that the mirror is a standby.
+   * Reserves memory for another read. Returns false if the page has reached its size limit, or that
+   * memory is not available.
    */
-  get #isFull(): boolean {
+  #tryReserveNextRead(): boolean {
     const { bytes } = this.parts;
+    // Only a standby copies all namespaces.
     const bytesMax = this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge;
-    return bytes >= bytesMax || !this.#reservation.fits(bytes + READ_BYTES_MAX);
+    return bytes < bytesMax && this.#reservation.fits(bytes + READ_BYTES_MAX);
   }
 
   /**
@@ -122,10 +121,14 @@ export class PageReader {
     // `revision` is the revision being read, whereas a `Position` names the complete one before it.
     // `chunk` can be above 0 only for the first change, if the previous page ended within its
     // value.
-    let [revision, { taken, chunk }] = [from.revision + 1, from];
+    let revision = from.revision + 1;
+    let { taken, chunk } = from;
     for (const change of result.changes) {
       const { modRevision } = change.record;
-      if (modRevision !== revision) [revision, taken] = [modRevision, 0];
+      if (modRevision !== revision) {
+        revision = modRevision;
+        taken = 0;
+      }
       const lastComplete = (revision - 1) as Revision;
       // The first change of a revision shows that all earlier revisions are complete. Add a
       // 'commit' item for them before sending this change. Even if this change is outside the
@@ -137,7 +140,8 @@ export class PageReader {
       // The page has filled up within a large value, and `nextChunk` is the chunk to continue at.
       if (nextChunk !== undefined)
         return { revision: lastComplete, taken, chunk: nextChunk, place: '' };
-      [taken, chunk] = [taken + 1, 0];
+      taken += 1;
+      chunk = 0;
     }
     // `result.next` names the next revision to read, whereas a `Position` names the complete one
     // before it.
@@ -155,7 +159,8 @@ export class PageReader {
   #addCommitItem(revision: Revision): void {
     if (revision <= this.#lastReportedRevision) return;
     this.parts.add({ kind: 'commit', revision });
-    [this.#lastReportedRevision, this.#needsCommitItem] = [revision, false];
+    this.#lastReportedRevision = revision;
+    this.#needsCommitItem = false;
   }
 
   /** Returns undefined if there are no new changes yet. */
@@ -201,7 +206,8 @@ export class PageReader {
       // stopped.
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
       if (nextNamespace === undefined) return recordProgress(END);
-      [namespace, key] = [nextNamespace, NOTHING];
+      namespace = nextNamespace;
+      key = NOTHING;
     }
     const { entries, resumeAt } = await ask(this.#client, {
       kind: 'range',
@@ -252,7 +258,7 @@ export class PageReader {
       return undefined;
     }
     for (let n = firstChunk; n < chunks.count; n++) {
-      if (this.#isFull) return n;
+      if (!this.#tryReserveNextRead()) return n;
       const { chunk: bytes } = await ask(this.#client, { kind: 'chunk', upload: chunks.upload, n });
       if (bytes === undefined) {
         throw new FailureException(

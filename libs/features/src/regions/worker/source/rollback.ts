@@ -29,14 +29,13 @@ import { type MirrorClient, ORIGIN, TIMEOUT_MS } from '../mirror/store.ts';
 import { findHold, type Standby, storeHold } from './hold.ts';
 
 /**
- * Pauses the sinks and records the proof, unless it is already recorded. `present` is this store's
- * current revision. Returns a revision up to which the standby has the same history. Throws
- * `FailureException`.
+ * Pauses the sinks and records the proof, unless it is already recorded. Returns a revision up to
+ * which the standby has the same history. Throws `FailureException`.
  */
 export async function recordRollback(
   client: MirrorClient,
   standby: Standby,
-  present: Revision,
+  currentRevision: Revision,
 ): Promise<number> {
   const hold = await findHold(client, standby);
   // `contact` is what the hold stores about the standby. A stored proof counts only if it is for
@@ -49,7 +48,7 @@ export async function recordRollback(
     // There is no hold if this store was rolled back to a time before the standby existed. In that
     // case, create one in the paused mode `restored`. That mode tells the check below that the
     // standby never acknowledged the hold's cursor.
-    const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(present) } as const);
+    const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(currentRevision) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }
   // The hold's cursor is the last revision that the standby acknowledged. It survived the rollback,
@@ -57,7 +56,7 @@ export async function recordRollback(
   if (hold !== undefined && hold.mode !== 'restored') return hold.cursor.revision;
   // No acknowledgement is known. Revisions are numbered in blocks (generations) of
   // `REVISIONS_APART`, so fall back to the start of this store's current block.
-  return generationOf(present) * REVISIONS_APART;
+  return generationOf(currentRevision) * REVISIONS_APART;
 }
 
 /**
