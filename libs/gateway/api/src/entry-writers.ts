@@ -94,7 +94,7 @@ const protoContentTypes = new LiteralCache((name) => name);
 
 /**
  * Writes an entry as a complete JSON object. The value is written as text if it is valid UTF-8, and
- * otherwise as base64: for invalid bytes, `JsonWriter.utf8` writes nothing and returns false.
+ * otherwise as base64.
  */
 export function writeEntryJson(
   writer: JsonWriter,
@@ -105,8 +105,11 @@ export function writeEntryJson(
   const { value, chunks, contentEncoding } = record;
   beginJson(writer, key).literal(jsonNamespaces.get(namespace));
   if (chunks !== undefined) writer.literal(OMITTED_BYTES).int(chunks.bytes);
-  else if (writer.literal(VALUE).utf8(value, 0, value.length)) writer.literal(AS_UTF8);
-  else writer.base64(value).literal(AS_BASE64);
+  else {
+    const wasWrittenAsText = writer.literal(VALUE).utf8(value, 0, value.length);
+    if (wasWrittenAsText) writer.literal(AS_UTF8);
+    else writer.base64(value).literal(AS_BASE64);
+  }
   writer.literal(jsonContentTypes.get(record.contentType));
   if (contentEncoding !== undefined) writer.literal(CONTENT_ENCODING).text(contentEncoding);
   writer.commit(putJsonNumbers(writer.reserve(JSON_NUMBERS_BYTES_MAX), writer.length, record));

@@ -112,7 +112,11 @@ export class AuditLog {
   addAndWait(encoded: string): Promise<boolean> {
     // Queue the entry as important for every destination, and keep the deliveries that had room for
     // it.
-    const acceptingDeliveries = this.#deliveries.filter((delivery) => delivery.add(encoded, true));
+    const acceptingDeliveries: Delivery[] = [];
+    for (const delivery of this.#deliveries) {
+      const wasQueued = delivery.add(encoded, /* usesReserve */ true);
+      if (wasQueued) acceptingDeliveries.push(delivery);
+    }
     return this.#withTimeout((signal) =>
       Promise.any(acceptingDeliveries.map((each) => each.flush(signal))),
     );
@@ -159,7 +163,8 @@ export class AuditLog {
     if (this.#isClosed) return;
     const { anchorEveryMs } = this.#options;
     const anchorAndReschedule = async (): Promise<void> => {
-      await (this.#anchoring = this.#anchorChains());
+      this.#anchoring = this.#anchorChains();
+      await this.#anchoring;
       this.#scheduleAnchor(this.#anchorFailure === undefined ? anchorEveryMs : ANCHOR_RETRY_MS);
     };
     this.#anchorTimer = setTimeout(
@@ -172,9 +177,12 @@ export class AuditLog {
     const { log } = this.#options;
     // A head is the latest HMAC of one destination's chain. Destinations that fail or return no
     // head are left out.
-    const heads = await Promise.allSettled(this.#deliveries.map((each) => each.anchor()));
+    const results = await Promise.allSettled(this.#deliveries.map((each) => each.anchor()));
+    const heads = results
+      .filter((result) => result.status === 'fulfilled')
+      .flatMap(({ value }) => value ?? []);
     try {
-      await this.#anchors.save(heads.flatMap((head) => ('value' in head && head.value) || []));
+      await this.#anchors.save(heads);
       if (this.#anchorFailure !== undefined) log.event('info', 'the audit log is anchored');
       this.#anchorFailure = undefined;
     } catch (error) {

@@ -71,7 +71,7 @@ export class Delivery {
   /** The reason why delivery is failing, or undefined while it works. */
   get failing(): string | undefined {
     const reason = this.#writeFailure ?? this.#destination.refusal;
-    return reason && `audit records do not reach ${this.#place}: ${reason}`;
+    return reason && `audit records do not reach ${this.#displayAddress}: ${reason}`;
   }
 
   /** The number of records that the destination has accepted. */
@@ -131,20 +131,28 @@ export class Delivery {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     const lost = this.#queue.length + this.dropped - this.#droppedReported;
-    if (lost > 0) this.#log.event('error', `${lost} audit records did not reach ${this.#place}`);
+    if (lost > 0)
+      this.#log.event('error', `${lost} audit records did not reach ${this.#displayAddress}`);
     if (this.#destination.refusal !== undefined)
-      this.#log.event('error', `audit records that ${this.#place} has refused may be lost`);
+      this.#log.event(
+        'error',
+        `audit records that ${this.#displayAddress} has refused may be lost`,
+      );
     await Promise.all([this.#chainer.close(), this.#destination.close()]);
   }
 
-  get #place(): string {
+  get #displayAddress(): string {
     return this.#destination.place;
   }
 
   readonly #logDropped = rarely(() => {
-    this.#log.event('error', `audit records for ${this.#place} are dropped: its queue is full`, {
-      remedy: 'fix the destination, raise its queue_size, or audit fewer kinds of event',
-    });
+    this.#log.event(
+      'error',
+      `audit records for ${this.#displayAddress} are dropped: its queue is full`,
+      {
+        remedy: 'fix the destination, raise its queue_size, or audit fewer kinds of event',
+      },
+    );
   });
 
   #enqueue(entry: string): void {
@@ -228,18 +236,24 @@ export class Delivery {
   }
 
   #logFileLoss(how: string): void {
-    this.#log.event('warn', `the audit file ${this.#place} was ${how} while it was in use`, {
-      consequence: 'kvstore audit verify fails unless it is given a copy of its records',
-    });
+    this.#log.event(
+      'warn',
+      `the audit file ${this.#displayAddress} was ${how} while it was in use`,
+      {
+        consequence: 'kvstore audit verify fails unless it is given a copy of its records',
+      },
+    );
   }
 
   /** Logs the beginning and the end of a failure. */
   #logFailureChange(): void {
     const { failing } = this;
-    if (this.#isClosed || this.#isFailureLogged === (failing !== undefined)) return;
-    this.#isFailureLogged = failing !== undefined;
+    const isFailing = failing !== undefined;
+    if (this.#isClosed || this.#isFailureLogged === isFailing) return;
+    this.#isFailureLogged = isFailing;
     const consequence = 'they are queued, and dropped when the queue is full';
-    if (failing === undefined) this.#log.event('info', `audit records reach ${this.#place} again`);
+    if (failing === undefined)
+      this.#log.event('info', `audit records reach ${this.#displayAddress} again`);
     else this.#log.event('error', failing, { consequence });
   }
 }

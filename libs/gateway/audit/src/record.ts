@@ -106,8 +106,10 @@ let cachedRecordStart = '';
  * shortened and `truncated` is set.
  */
 export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date.now()): string {
-  if (nowMs !== cachedTimeMs)
-    cachedRecordStart = `${RECORD_START}${new Date((cachedTimeMs = nowMs)).toISOString()}",`;
+  if (nowMs !== cachedTimeMs) {
+    cachedTimeMs = nowMs;
+    cachedRecordStart = `${RECORD_START}${new Date(nowMs).toISOString()}",`;
+  }
   let json = asciiJson(entry);
   // Cut strings to `max` characters and arrays to `max / 16` items, and halve `max` until the entry
   // fits.
@@ -130,7 +132,8 @@ export function chainRecords(
   const name = `,${JSON.stringify({ gateway, destination, chain }).slice(1, -1)},"seq":`;
   let { seq, mac } = after;
   const lines = entries.map((entry) => {
-    const signed = `${entry}${name}${++seq},"prev":"${mac}"`;
+    seq += 1;
+    const signed = `${entry}${name}${seq},"prev":"${mac}"`;
     mac = key.mac(signed);
     return `${signed},"mac":"${mac}"}\n`;
   });

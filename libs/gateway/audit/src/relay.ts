@@ -1,8 +1,7 @@
 /**
  * Forwards the audit entries of a gateway's worker threads to the main thread in batches, so that
  * only one thread writes the audit log. A gateway then has a single HMAC chain of records, and each
- * destination has a single file. Each worker thread encodes its own entries. In `ask(0, …)`, 0 is
- * the index of the main thread.
+ * destination has a single file. Each worker thread encodes its own entries.
  *
  * Invariants
  *   1. The entries of one thread keep their order.
@@ -24,6 +23,7 @@ interface Batch {
   readonly dropped: number;
 }
 
+const MAIN_THREAD_INDEX = 0;
 const SETTINGS_TOPIC = 'audit settings';
 const BATCH_TOPIC = 'audit batch';
 const AWAITED_ENTRY_TOPIC = 'awaited audit entry';
@@ -71,7 +71,9 @@ export class AuditRelay implements AuditRecorder {
   }
 
   static async open(thread: GatewayThread): Promise<AuditRelay> {
-    const settings = await thread.channel<undefined, Settings>(SETTINGS_TOPIC).ask(0, undefined);
+    const settings = await thread
+      .channel<undefined, Settings>(SETTINGS_TOPIC)
+      .ask(MAIN_THREAD_INDEX, undefined);
     return new AuditRelay(thread, settings);
   }
 
@@ -98,7 +100,7 @@ export class AuditRelay implements AuditRecorder {
   /** Resolves with whether any destination has accepted the entry in time. */
   recordAndWait(entry: AuditEntry): Promise<boolean> {
     this.#flush().catch(crash);
-    return this.#awaitedEntryChannel.ask(0, encodeEntry(entry));
+    return this.#awaitedEntryChannel.ask(MAIN_THREAD_INDEX, encodeEntry(entry));
   }
 
   /** Resolves when the main thread has all entries. */
@@ -115,7 +117,11 @@ export class AuditRelay implements AuditRecorder {
   async #send(entries: readonly string[], isImportant: boolean): Promise<void> {
     const dropped = this.#dropped;
     this.#dropped = 0;
-    await this.#batchChannel.ask(0, { lines: entries.join('\n'), isImportant, dropped });
+    await this.#batchChannel.ask(MAIN_THREAD_INDEX, {
+      lines: entries.join('\n'),
+      isImportant,
+      dropped,
+    });
     for (const { length } of entries) this.#unconfirmedBytes -= length;
   }
 }

@@ -126,9 +126,12 @@ class Verifier {
      * gateway stopped writing there, so the next line decides how it is reported.
      */
     let incompletePlace: string | undefined;
-    let [lineNumber, nextOffset] = [0, 0];
+    let lineNumber = 0;
+    let nextOffset = 0;
     for await (const raw of lines) {
-      const [place, offset] = [`${name}:${++lineNumber}`, nextOffset];
+      lineNumber += 1;
+      const place = `${name}:${lineNumber}`;
+      const offset = nextOffset;
       nextOffset += raw.length + 1;
       // Strip a UTF-8 byte-order mark and a trailing carriage return.
       const line = raw.replace(/^\xef\xbb\xbf|\r$/g, '');
@@ -136,13 +139,13 @@ class Verifier {
       const record = this.#parse(line, place);
       if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, record);
       incompletePlace = record === 'incomplete' ? place : undefined;
-      if (typeof record !== 'object') continue;
+      if (record === undefined || record === 'incomplete') continue;
       if (isFileDestination(record))
         this.#checkNothingRemovedBefore(record, previousRecord, offset, place);
       this.#addRecord(record, runs, place);
       previousRecord = record;
     }
-    if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, 'incomplete');
+    if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, 'end-of-file');
   }
 
   /**
@@ -193,10 +196,13 @@ class Verifier {
     return this.#addFault(`${place}: the record was changed`);
   }
 
-  #reportIncomplete(place: string, next: SignedRecord | 'incomplete' | undefined): void {
-    // The gateway stopped writing here if an `open` record or another incomplete line follows. The
-    // end of the file is also passed as 'incomplete'.
-    const gatewayStoppedHere = next === 'incomplete' || next?.offset !== undefined;
+  #reportIncomplete(
+    place: string,
+    next: SignedRecord | 'incomplete' | 'end-of-file' | undefined,
+  ): void {
+    const isFollowedByOpenRecord = typeof next === 'object' && next.offset !== undefined;
+    const gatewayStoppedHere =
+      next === 'end-of-file' || next === 'incomplete' || isFollowedByOpenRecord;
     if (gatewayStoppedHere)
       this.#addNote(`${place}: an incomplete record, probably left by a crash`);
     else this.#addFault(`${place}: the record was changed`);
@@ -230,12 +236,8 @@ class Verifier {
   #addRecord(record: SignedRecord, runs: Map<string, Run>, place: string): void {
     const { chain, seq, prev, mac } = record;
     const run = runs.get(chain);
-    if (
-      run !== undefined &&
-      seq <= run.last.seq &&
-      seq >= run.first.seq &&
-      !isFileDestination(record)
-    ) {
+    const isAlreadyInRun = run !== undefined && seq <= run.last.seq && seq >= run.first.seq;
+    if (isAlreadyInRun && !isFileDestination(record)) {
       // A server may receive a record twice, because a batch is sent again if its answer was lost.
       // A gateway signs only one record for each number, so this one is a copy.
       return this.#addNote(`${place}: record ${seq} has arrived twice`);
@@ -265,8 +267,9 @@ class Verifier {
    * The run must then catch up: if the numbers go back from 9 to 5, the run must reach at least 9.
    */
   #checkStepBack({ place, first, last, stepsBackFrom }: Run): void {
-    if (stepsBackFrom === undefined || (!isFileDestination(first) && last.seq >= stepsBackFrom))
-      return;
+    if (stepsBackFrom === undefined) return;
+    const isResentBatch = !isFileDestination(first) && last.seq >= stepsBackFrom;
+    if (isResentBatch) return;
     this.#addFault(
       `${place}: record ${first.seq} is out of order: it follows record ${stepsBackFrom}`,
     );

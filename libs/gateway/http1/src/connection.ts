@@ -283,13 +283,16 @@ export class Http1Connection implements AnswerSink {
 
   /** Called when the response to `request` is ready. */
   answered(request: Http1Request): void {
-    if (this.#state === 'gone') {
-      // The connection is closed, but a handler may be awaiting its streamed response.
-      // `#streamResponse` then writes nothing, and only signals completion.
-      if (request.parts !== undefined) this.#streamResponse(request, request.parts).catch(crash);
-      return;
-    }
+    if (this.#state === 'gone') return this.#abandonResponse(request);
     if (request === this.#oldestRequest && !this.#isStreaming) this.#writeReadyResponses();
+  }
+
+  /**
+   * The connection is closed, but a handler may be awaiting its streamed response.
+   * `#streamResponse` then writes nothing, and only signals completion.
+   */
+  #abandonResponse(request: Http1Request): void {
+    if (request.parts !== undefined) this.#streamResponse(request, request.parts).catch(crash);
   }
 
   /**
@@ -394,8 +397,10 @@ export class Http1Connection implements AnswerSink {
   #resumePendingWork(): void {
     if (this.#state === 'open' && this.#isPaused) {
       if (!this.#isAtLimit) this.socket.resume();
-    } else if (this.#unwrittenResponses > 0 || this.#bufferedOutput !== '') return;
-    else if (this.#state === 'leaving') this.#handOver();
+      return;
+    }
+    if (this.#unwrittenResponses > 0 || this.#bufferedOutput !== '') return;
+    if (this.#state === 'leaving') this.#handOver();
     else if (this.#peerEnded) this.#endAfterPeerEnded();
     else if (this.#closesWhenIdle && this.#hasNoRequests) this.#end();
   }
@@ -485,11 +490,10 @@ export class Http1Connection implements AnswerSink {
   readonly #onClose = (): void => {
     this.#state = 'gone';
     this.#dropRequestChunks();
-    // End the streamed responses that are still queued: in the state 'gone', `answered` does
-    // nothing else. Skip a response that is already streaming, because `#wakeStreamedResponse` ends
-    // that one.
+    // End the streamed responses that are still queued. Skip a response that is already streaming,
+    // because `#wakeStreamedResponse` ends that one.
     let waiting = this.#isStreaming ? this.#oldestRequest?.next : this.#oldestRequest;
-    for (; waiting !== undefined; waiting = waiting.next) this.answered(waiting);
+    for (; waiting !== undefined; waiting = waiting.next) this.#abandonResponse(waiting);
     this.#oldestRequest = undefined;
     this.#newestRequest = undefined;
     this.#wakeStreamedResponse();

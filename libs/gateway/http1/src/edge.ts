@@ -102,7 +102,8 @@ export class Http1Edge implements ConnectionOwner {
    * one flush for all connections.
    */
   scheduleFlush(connection: Http1Connection): void {
-    if (this.#toFlush.push(connection) === 1) setImmediate(this.#flush);
+    this.#toFlush.push(connection);
+    if (this.#toFlush.length === 1) setImmediate(this.#flush);
   }
 
   handOver(connection: Http1Connection, socket: Socket): void {

@@ -234,7 +234,8 @@ export class HeadParser implements RequestHead {
     let length = 0;
     for (let at = start; at < end; at++) {
       const digit = (this.#bytes[at] as number) - ZERO;
-      if (digit < 0 || digit > 9 || (at === start && digit === 0 && digitCount > 1)) return false;
+      const isLeadingZero = at === start && digit === 0 && digitCount > 1;
+      if (digit < 0 || digit > 9 || isLeadingZero) return false;
       length = length * 10 + digit;
     }
     this.bodyBytes = length;

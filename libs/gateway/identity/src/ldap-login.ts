@@ -88,26 +88,34 @@ export class LdapLogin {
    * own users by the exact name. `wasRight` marks the recheck of a password that was correct
    * before, which bypasses the limit on failed attempts.
    */
-  check(username: string, password: string, wasRight = false): Promise<boolean | Failure> {
-    return this.#withBind({ username, password, wasRight }, 'check', async () => true);
+  check(username: string, password: string, isRevalidation = false): Promise<boolean | Failure> {
+    return this.#withBind(
+      { username, password, wasRight: isRevalidation },
+      'check',
+      async () => true,
+    );
   }
 
   /** Like `check`, but for a correct password it returns the configured `groups` that the user belongs to. */
   groupsOf(
     username: string,
     password: string,
-    wasRight = false,
+    isRevalidation = false,
   ): Promise<readonly string[] | false | Failure> {
     const { groups = [], userBase } = this.#options;
-    return this.#withBind({ username, password, wasRight }, 'groups', (client, bindName) => {
-      // Without `userBase`, the bind name is the DN of the user's entry, so only that entry is
-      // searched (`base`). Otherwise the whole subtree is searched (`sub`).
-      const where = {
-        base: userBase ?? bindName,
-        scope: userBase === undefined ? 'base' : 'sub',
-      } as const;
-      return groupsAmong(client, { ...where, ...this.#bindNames.attributeOf(username) }, groups);
-    });
+    return this.#withBind(
+      { username, password, wasRight: isRevalidation },
+      'groups',
+      (client, bindName) => {
+        // Without `userBase`, the bind name is the DN of the user's entry, so only that entry is
+        // searched (`base`). Otherwise the whole subtree is searched (`sub`).
+        const where = {
+          base: userBase ?? bindName,
+          scope: userBase === undefined ? 'base' : 'sub',
+        } as const;
+        return groupsAmong(client, { ...where, ...this.#bindNames.attributeOf(username) }, groups);
+      },
+    );
   }
 
   /**
@@ -115,7 +123,7 @@ export class LdapLogin {
    * one result.
    */
   async #withBind<Answer>(
-    { username, password, wasRight }: Login,
+    { username, password, wasRight: isRevalidation }: Login,
     purpose: string,
     afterBind: (client: Client, bindName: string) => Promise<Answer>,
   ): Promise<Answer | false | Failure> {
@@ -135,7 +143,7 @@ export class LdapLogin {
       foldUsername(username),
       [password, purpose],
       bindAndUse,
-      wasRight,
+      isRevalidation,
     );
   }
 }

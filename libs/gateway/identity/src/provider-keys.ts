@@ -69,11 +69,8 @@ export class ProviderKeys {
     this.#fetching = this.#fetch().then((isAnswered) => {
       this.#fetching = undefined;
       if (this.#isClosed) return;
-      const nextMs = isAnswered
-        ? REFRESH_MS
-        : this.#keys
-          ? FETCH_INTERVAL_MS_MIN
-          : INITIAL_RETRY_MS;
+      const retryMs = this.#keys === undefined ? INITIAL_RETRY_MS : FETCH_INTERVAL_MS_MIN;
+      const nextMs = isAnswered ? REFRESH_MS : retryMs;
       this.#timer = time.after(nextMs, () => this.#startFetch());
     });
   }

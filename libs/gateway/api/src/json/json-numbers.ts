@@ -25,7 +25,10 @@ export function putInt(view: DataView, at: number, value: number): number {
   let end = at + 1;
   for (let bound = 10; bound <= value; bound *= 10) end++;
   let rest = value | 0;
-  for (let next = end; rest >= 100; rest = (rest / 100) | 0) putPair(view, (next -= 2), rest % 100);
+  for (let pairAt = end - 2; rest >= 100; pairAt -= 2) {
+    putPair(view, pairAt, rest % 100);
+    rest = (rest / 100) | 0;
+  }
   if (rest >= 10) putPair(view, at, rest);
   else view.setUint8(at, ZERO + rest);
   return end;

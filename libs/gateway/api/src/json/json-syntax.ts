@@ -23,11 +23,10 @@ export function itemsIn(text: string): number {
 
 function closingQuote(text: string, start: number): number {
   for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
-    let before = at - 1;
-    while (text.charCodeAt(before) === BACKSLASH) before--;
-    // A quote ends the string if an even number of backslashes precedes it. `at - before` is that
-    // number plus one.
-    if ((at - before) % 2 === 1) return at;
+    let backslashes = 0;
+    while (text.charCodeAt(at - 1 - backslashes) === BACKSLASH) backslashes++;
+    // A quote ends the string if an even number of backslashes precedes it.
+    if (backslashes % 2 === 0) return at;
   }
   return text.length;
 }

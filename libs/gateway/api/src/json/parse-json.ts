@@ -126,8 +126,10 @@ export function levelsIn(text: string): number {
     const code = text.charCodeAt(at);
     if (code === QUOTE) isInString = !isInString;
     else if (isInString) at += code === BACKSLASH ? 1 : 0;
-    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) deepest = Math.max(deepest, ++open);
-    else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) open--;
+    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) {
+      open++;
+      deepest = Math.max(deepest, open);
+    } else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) open--;
   }
   return deepest;
 }

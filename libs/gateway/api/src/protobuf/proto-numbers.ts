@@ -56,9 +56,10 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
 
 /** Writes an integer below 2^28 with a single 32-bit store. */
 function putShort(view: DataView, at: number, value: number): number {
-  // The number of significant bits (32 - clz32), divided by 7. Adding 6 rounds up, hence 38. `| 1`
-  // gives the value 0 a length of one byte.
-  const length = ((38 - Math.clz32(value | 1)) / 7) | 0;
+  // `| 1` gives the value 0 a length of one byte.
+  const significantBits = 32 - Math.clz32(value | 1);
+  // Each byte holds 7 bits. Adding 6 rounds the division up.
+  const length = ((significantBits + 6) / 7) | 0;
   // The shifted mask sets the continuation bit in every byte of the varint except the last.
   view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);
   return at + length;

@@ -87,8 +87,9 @@ export class ProtoReader {
     const start = this.#offset;
     const value = this.uint64();
     const last = this.#offset - 1;
-    if (last - start < VARINT_BYTES_MAX - 1 || ((this.#bytes[last] as number) & 1) === 0)
-      return value;
+    const hasTenBytes = this.#offset - start === VARINT_BYTES_MAX;
+    const isNegative = hasTenBytes && ((this.#bytes[last] as number) & 1) === 1;
+    if (!isNegative) return value;
     // The number is negative. Its unsigned form is near 2^64, where a double loses precision. So
     // read the inverted bits, which give its distance below -1.
     let distance = 0;
@@ -129,8 +130,8 @@ export class ProtoReader {
 
   /** Returns a view of the input, not a copy. */
   bytes(): Buffer {
-    // The first argument is evaluated first, and moves `#offset` to the end of the value.
-    return this.#bytes.subarray(this.#skipDelimited(), this.#offset);
+    const start = this.#skipDelimited();
+    return this.#bytes.subarray(start, this.#offset);
   }
 
   text(): string {
@@ -148,7 +149,8 @@ export class ProtoReader {
 
   /** A nested message. */
   message(): ProtoReader {
-    return new ProtoReader(this.#bytes, this.#skipDelimited(), this.#offset);
+    const start = this.#skipDelimited();
+    return new ProtoReader(this.#bytes, start, this.#offset);
   }
 
   /** Advances past a length-delimited value, and returns its start offset. */

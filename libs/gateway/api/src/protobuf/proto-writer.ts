@@ -209,12 +209,19 @@ export class ProtoWriter {
     let combinedBits = 0;
     // For a few bytes, a loop copies faster than `subarray` and `set`. ORing the bytes together
     // shows whether all are ASCII.
-    for (let i = from; i < to; i++) combinedBits |= into[at++] = bytes[i] as number;
-    const isValid = combinedBits < 0x80 || isUtf8(bytes.subarray(from, to));
-    // If the bytes are invalid, discard the field and write it again. `toString` replaces the
+    for (let i = from; i < to; i++) {
+      const byte = bytes[i] as number;
+      into[at++] = byte;
+      combinedBits |= byte;
+    }
+    if (combinedBits < 0x80 || isUtf8(bytes.subarray(from, to))) {
+      this.#offset = at;
+      return this;
+    }
+    // The bytes are invalid, so discard the field and write it again. `toString` replaces the
     // invalid sequences.
-    this.#offset = isValid ? at : start;
-    return isValid ? this : this.text(field, Buffer.from(bytes.subarray(from, to)).toString());
+    this.#offset = start;
+    return this.text(field, Buffer.from(bytes.subarray(from, to)).toString());
   }
 
   entryBool(field: number, value: boolean): this {
@@ -277,7 +284,7 @@ export class ProtoWriter {
    */
   #writeLengthPrefix(start: number, prefixBytes: number): this {
     const length = this.#offset - start - prefixBytes;
-    const needed = length < 0x80 ? 1 : length < 0x4000 ? 2 : varintBytes(length);
+    const needed = varintBytes(length);
     if (needed !== prefixBytes) {
       this.#ensureCapacity(VARINT_BYTES_MAX);
       this.#buffer.copyWithin(start + needed, start + prefixBytes, this.#offset);
@@ -320,6 +327,8 @@ export class ProtoWriter {
 }
 
 function varintBytes(value: number): number {
+  if (value < 0x80) return 1;
+  if (value < 0x4000) return 2;
   let count = 1;
   for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) count++;
   return count;

@@ -55,7 +55,10 @@ export class SchemaWriters {
     const write = this.#valueWriter(field);
     if (rule === 'optional') return { name, write };
     const isDefault = defaultTestFor(field);
-    return { name, write: (writer, value) => void (isDefault(value) || write(writer, value)) };
+    const writeUnlessDefault: Write = (writer, value) => {
+      if (!isDefault(value)) write(writer, value);
+    };
+    return { name, write: writeUnlessDefault };
   }
 
   #listWriter(field: FieldSchema): Write {

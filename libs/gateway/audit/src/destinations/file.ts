@@ -55,7 +55,8 @@ export class FileDestination implements Destination {
     const found = await stat(path).catch(ignoreMissing);
     if (found?.isFile() === false) throw new Error('it is not a regular file');
     const isFull = found !== undefined && found.size >= bytesMax;
-    if (isFull || found?.ino !== this.#inode || found.size !== this.#bytes) {
+    const isAsLastWritten = found?.ino === this.#inode && found.size === this.#bytes;
+    if (isFull || !isAsLastWritten) {
       this.#previousFileLoss ??= await this.#findLoss();
       await this.#closeFile();
     }
@@ -99,7 +100,9 @@ export class FileDestination implements Destination {
       const isTorn = buffer[0] !== NEWLINE;
       if (isTorn) await file.appendFile('\n');
       await syncFolder(dirname(path));
-      [this.#inode, this.#bytes, this.#isJustOpened] = [ino, size + Number(isTorn), true];
+      this.#inode = ino;
+      this.#bytes = isTorn ? size + 1 : size;
+      this.#isJustOpened = true;
       return file;
     } catch (error) {
       await file.close();

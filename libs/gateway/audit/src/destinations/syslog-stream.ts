@@ -99,7 +99,8 @@ export class SyslogStream {
   }
 
   async #connect(signal: AbortSignal): Promise<SyslogConnection> {
-    const connection = (this.#connection = new SyslogConnection(this.#dial(), this.#time));
+    const connection = new SyslogConnection(this.#dial(), this.#time);
+    this.#connection = connection;
     this.#stage = 'probation';
     connection.closed.then(() => this.#onClosed(connection)).catch(crash);
     await connection.closeOnAbort(signal, connection.waitUntilConnected());

@@ -32,8 +32,8 @@ export const ACCEPTED_CODINGS = { 'grpc-accept-encoding': 'identity,deflate,gzip
 const SYNC_BYTES_MAX = 64 * 1024;
 const CHUNK_BYTES = 128 * 1024;
 const DECODERS = new Map([
-  ['gzip', { now: gunzipSync, later: gunzip }],
-  ['deflate', { now: inflateSync, later: inflate }],
+  ['gzip', { decodeSync: gunzipSync, decodeAsync: gunzip }],
+  ['deflate', { decodeSync: inflateSync, decodeAsync: inflate }],
 ]);
 const EMPTY = Buffer.alloc(0);
 
@@ -99,7 +99,7 @@ export class Decompressor {
     const decoder = DECODERS.get(coding);
     assert(decoder !== undefined, 'a queued call must have a known coding');
     const bounds = { maxOutputLength: this.#bytesMax, chunkSize: CHUNK_BYTES };
-    decoder.later(compressed, bounds, (error, bytes) => {
+    decoder.decodeAsync(compressed, bounds, (error, bytes) => {
       if (call.compressed !== undefined) {
         this.#deliver(call, error === null ? bytes : refusalOf(error, this.#bytesMax));
       }
@@ -124,7 +124,7 @@ export function decompressSync(
   if (decoder === undefined) return UNKNOWN_CODING;
   if (compressed.length === 0) return compressed;
   try {
-    return decoder.now(compressed, { maxOutputLength: bytesMax });
+    return decoder.decodeSync(compressed, { maxOutputLength: bytesMax });
   } catch (error) {
     return refusalOf(error as NodeJS.ErrnoException, bytesMax);
   }

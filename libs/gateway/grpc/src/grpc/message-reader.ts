@@ -162,10 +162,10 @@ export class MessageReader {
   #ensureCapacity(needed: number): boolean {
     const oldBuffer = this.#messageBuffer as Buffer;
     if (needed <= oldBuffer.length) return true;
-    // Grow to the next power of two. The initial flow-control window, normally 64 KiB, is also a
-    // power of two, so its data never needs a buffer larger than the window. That limits the memory
-    // of a request that waits for a memory permit (see `onLengthAnnounced` in `unary-call.ts`): its
-    // stream is paused, and the peer can send only the initial window.
+    // While a request waits for a memory permit (see `onLengthAnnounced` in `unary-call.ts`), its
+    // stream is paused, and the peer can send only the initial flow-control window, normally 64
+    // KiB. The buffer should then be no larger than that window. Growing to the next power of two
+    // ensures this, because the window is a power of two itself.
     const size = Math.min(
       this.#messageLength,
       Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),

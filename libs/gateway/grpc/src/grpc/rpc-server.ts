@@ -179,10 +179,7 @@ function refuseStream(stream: Http2Stream, answer: Buffer): StreamReceiver {
   return IGNORING_RECEIVER;
 }
 
-/**
- * The receiver of a call that was refused at once. `endsSoon` subjects the stream to the time limit
- * for sending a whole request.
- */
+/** The receiver of a call that was refused at once. */
 const IGNORING_RECEIVER: StreamReceiver = {
   endsSoon: true,
   data: () => undefined,

@@ -157,7 +157,8 @@ export class HeaderDecoder {
     const to = from + length;
     if (to > end) throw new BlockEndsError('a header string passes the end of its block');
     integerReader.at = to;
-    if ((bytes[start] as number) < 0x80) return bytes.toString('latin1', from, to);
+    const isHuffmanCoded = (bytes[start] as number) >= 0x80;
+    if (!isHuffmanCoded) return bytes.toString('latin1', from, to);
     // The shortest Huffman code has 5 bits, which bounds the decoded length.
     const decodedBytesMax = Math.ceil((length * 8) / 5);
     if (scratch.length < decodedBytesMax) scratch = Buffer.allocUnsafeSlow(decodedBytesMax);

@@ -23,6 +23,7 @@ const LENGTHS = [
   24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
 const EOS = 256;
+const SYMBOL_MASK = 0x1ff;
 const NO_SYMBOL = 0x1ff;
 const PADDING_BITS_MAX = 7;
 /** Number of inner nodes in the code's tree: one less than its leaves. */
@@ -34,7 +35,7 @@ const { children, endsWell } = buildTree();
 /**
  * The transition table, indexed by `(state << 4) | nibble`. A state is an inner node of the tree.
  * Each element has the decoded symbol or `NO_SYMBOL` in its low 9 bits, and the next state above
- * them. `NO_SYMBOL` is also the mask for those 9 bits.
+ * them.
  */
 const steps = buildSteps();
 
@@ -53,9 +54,9 @@ export function decodeHuffman(
   for (let at = start; at < end; at++) {
     const octet = bytes[at] as number;
     const high = steps[(state << 4) | (octet >> 4)] as number;
-    if ((high & NO_SYMBOL) !== NO_SYMBOL) out[length++] = high & NO_SYMBOL;
+    if ((high & SYMBOL_MASK) !== NO_SYMBOL) out[length++] = high & SYMBOL_MASK;
     const low = steps[((high >>> 9) << 4) | (octet & 0xf)] as number;
-    if ((low & NO_SYMBOL) !== NO_SYMBOL) out[length++] = low & NO_SYMBOL;
+    if ((low & SYMBOL_MASK) !== NO_SYMBOL) out[length++] = low & SYMBOL_MASK;
     state = low >>> 9;
   }
   if (state === FAILED) throw new HpackError('a header string holds the end-of-string code');

@@ -37,8 +37,8 @@ export class SplitBlock {
     const rest = part.subarray(skipped);
     const bytes =
       this.#partialField.length === 0 ? rest : Buffer.concat([this.#partialField, rest]);
-    // The decoder returns how many bytes it has consumed. The rest is an incomplete field.
-    const incompleteField = bytes.subarray(this.#decoder.add(bytes));
+    const consumedBytes = this.#decoder.add(bytes);
+    const incompleteField = bytes.subarray(consumedBytes);
     if (incompleteField.length <= HELD_BYTES_MAX) {
       this.#partialField = Buffer.from(incompleteField);
       return;
@@ -68,7 +68,8 @@ function literalEnd(bytes: Buffer): number {
   // A literal starts with the table index of its name, an HPACK integer that begins in the low 6 or
   // 4 bits of the first byte. Index 0 means that the name follows as a string. The value comes
   // last. Each string starts with its length, an integer that begins in the low 7 bits.
-  if (integerReader.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4) === 0) {
+  const nameIndex = integerReader.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4);
+  if (nameIndex === 0) {
     const nameLength = integerReader.read(bytes, integerReader.at, end, 7);
     valueStart = integerReader.at + nameLength;
   } else {

@@ -10,8 +10,7 @@
  *
  * A connection error is thrown (`ConnectionError`, `HpackError`) and leads to GOAWAY. A stream
  * error leads to RST_STREAM at once. Two token buckets stop floods. One limits the resets that the
- * peer causes. The other limits useless frames: those that advance no request ("idle frames" in
- * `Http2Limits`).
+ * peer causes. The other limits useless frames: those that advance no request.
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';
@@ -211,7 +210,6 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   dropStalled(): void {
     const beforeMs = this.nowMs - this.#limits.stalledMsMax;
     for (const stream of this.#streams.values()) {
-      // `endsSoon` means that the request is a single message, which the peer must finish in time.
       const awaitsRequestEnd = stream.remoteOpen && stream.receiver?.endsSoon === true;
       if (awaitsRequestEnd && stream.arrivedMs < beforeMs)
         this.resetStream(stream, ErrorCode.cancel);
@@ -354,7 +352,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * is not 5 bytes long, the frame is a stream error (RFC 9113, section 6.3).
    */
   #onPriority(id: number, length: number): void {
-    const stream = length === 5 ? undefined : this.#streams.get(id);
+    if (length === 5) return this.#chargeUselessFrame();
+    const stream = this.#streams.get(id);
     if (stream === undefined) this.#chargeUselessFrame();
     else this.#streamError(stream, ErrorCode.frameSizeError);
   }
@@ -442,8 +441,12 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #onFrameAfterEnd(id: number, stream: Http2Stream | undefined, hasBodyBytes: boolean): void {
     if (stream !== undefined) return this.#streamError(stream, ErrorCode.streamClosed);
     const wasEndedEarly = this.#endedEarly.has(id);
-    if (!wasEndedEarly || !hasBodyBytes) this.#chargeUselessFrame();
-    if (!wasEndedEarly) this.#writeReset(id, ErrorCode.streamClosed);
+    if (wasEndedEarly) {
+      if (!hasBodyBytes) this.#chargeUselessFrame();
+      return;
+    }
+    this.#chargeUselessFrame();
+    this.#writeReset(id, ErrorCode.streamClosed);
   }
 
   /**
@@ -484,9 +487,9 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #dropStream(stream: Http2Stream): void {
     this.#sender.dropQueue(stream);
     this.#closeStream(stream);
-    // `onReset` returns true if the handler is still working. The stream then counts against
-    // `streamsMax` until it is answered.
-    if (stream.receiver?.onReset() !== true) this.onWorkEnd(stream);
+    // While its handler is still working, the stream counts against `streamsMax`.
+    const isHandlerStillWorking = stream.receiver?.onReset() === true;
+    if (!isHandlerStillWorking) this.onWorkEnd(stream);
   }
 
   #closeStream(stream: Http2Stream): void {
@@ -529,13 +532,13 @@ function uint32(value: number): Buffer {
 }
 
 /**
- * Returns the length of the padding, which the payload's first byte gives. Throws unless the
- * padding fits in the rest of the payload. An empty payload lacks that byte, so `end` stands in as
- * a length that always fails the check.
+ * Returns the length of the padding, which the payload's first byte gives. Throws if that byte is
+ * missing, or the padding does not fit in the rest of the payload.
  */
 function paddingOf(bytes: Buffer, start: number, end: number): number {
-  const length = start < end ? (bytes[start] as number) : end;
-  if (length >= end - start) throw protocolError('padding longer than its frame');
+  const length = start < end ? bytes[start] : undefined;
+  if (length === undefined || length >= end - start)
+    throw protocolError('padding longer than its frame');
   return length;
 }
 

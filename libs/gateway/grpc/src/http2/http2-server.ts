@@ -100,7 +100,8 @@ export class Http2Server implements SessionOwner {
    * the flush for all.
    */
   scheduleFlush(session: Http2Session): void {
-    if (this.#toFlush.push(session) === 1) setImmediate(this.#flush);
+    this.#toFlush.push(session);
+    if (this.#toFlush.length === 1) setImmediate(this.#flush);
   }
 
   closed(session: Http2Session): void {

@@ -96,7 +96,7 @@ export class Sender implements StreamSender {
     message: Uint8Array,
     trailers: Buffer,
   ): void {
-    if (!this.#maySendElseEndWork(stream)) return;
+    if (!this.#maySend(stream)) return this.#host.onWorkEnd(stream);
     const length = prefix.length + message.length;
     const sendableBytes = Math.min(this.#connectionWindow, stream.sendWindow, FRAME_BYTES_MAX);
     if (length > sendableBytes || (length > UNQUEUED_BYTES_MAX && this.isBackedUp)) {
@@ -144,11 +144,12 @@ export class Sender implements StreamSender {
     stream.sendWindow -= length;
     const at = out.reserve(FRAME_HEAD_BYTES + length);
     writeFrameHead(out.bytes, at, length, FrameType.data, 0, stream.id);
-    copy(message, out.bytes, copy(prefix, out.bytes, at + FRAME_HEAD_BYTES));
+    const messageAt = copy(prefix, out.bytes, at + FRAME_HEAD_BYTES);
+    copy(message, out.bytes, messageAt);
   }
 
   sendTrailers(stream: Http2Stream, block: Buffer): void {
-    if (!this.#maySendElseEndWork(stream)) return;
+    if (!this.#maySend(stream)) return this.#host.onWorkEnd(stream);
     if (stream.queue === undefined) {
       this.#writeHeaderBlock(stream.id, block, Flag.endStream);
       this.#finishStream(stream);
@@ -200,7 +201,8 @@ export class Sender implements StreamSender {
   pump(): void {
     for (const stream of this.#queuedStreams) {
       if (this.#output.isBlocked || this.#connectionWindow <= 0) break;
-      if (!this.#sendDataFrame(stream) || stream.queue === undefined) continue;
+      const wasSent = this.#sendDataFrame(stream);
+      if (!wasSent || stream.queue === undefined) continue;
       // Move the stream to the end, or the first streams would use up the whole window. This loop
       // then reaches the stream again, after the others.
       this.#queuedStreams.delete(stream);
@@ -214,17 +216,15 @@ export class Sender implements StreamSender {
 
   /** Sends as much as possible of one stream. */
   #sendQueued(stream: Http2Stream): void {
-    while (stream.queue !== undefined && !this.#output.isBlocked && this.#sendDataFrame(stream));
+    while (stream.queue !== undefined && !this.#output.isBlocked) {
+      const wasSent = this.#sendDataFrame(stream);
+      if (!wasSent) return;
+    }
   }
 
-  /**
-   * Returns false if the stream no longer exists, or its response is already complete. `onWorkEnd`
-   * is then called.
-   */
-  #maySendElseEndWork(stream: Http2Stream): boolean {
-    if (stream.alive && stream.localOpen && stream.trailers === undefined) return true;
-    this.#host.onWorkEnd(stream);
-    return false;
+  /** False if the stream no longer exists, or its response is already complete. */
+  #maySend(stream: Http2Stream): boolean {
+    return stream.alive && stream.localOpen && stream.trailers === undefined;
   }
 
   #enqueue(stream: Http2Stream, prefix: Buffer, message: Uint8Array): void {

@@ -16,10 +16,7 @@ import type { SendQueue } from './send-queue.ts';
  * are referenced.
  */
 export interface StreamReceiver {
-  /**
-   * Whether the request is expected to end soon, because it is a single message. A peer that does
-   * not end it in time is cut off.
-   */
+  /** True if the request is a single message. A peer that does not end such a request in time is cut off. */
   readonly endsSoon: boolean;
   /** A part of the body. */
   data(bytes: Buffer, start: number, end: number): void;
