@@ -188,10 +188,9 @@ export class Calls {
    */
   authenticate(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { authenticator } = this.#parts;
-    return (
-      authenticator.verify(credentials)?.then(() => authenticator.admit(credentials)) ??
-      authenticator.admit(credentials)
-    );
+    const verification = authenticator.verify(credentials);
+    if (verification === undefined) return authenticator.admit(credentials);
+    return verification.then(() => authenticator.admit(credentials));
   }
 
   /**
@@ -263,17 +262,24 @@ export class Calls {
       // `admitRequest` charges the user's rate limit, and returns the caller's `Store` (invariant
       // 1) or a refusal.
       const store = isFailure(caller) ? caller : this.#parts.stores.admitRequest(caller);
-      if (isFailure(store)) return codec.fail(call, (callFailure = store));
+      if (isFailure(store)) {
+        callFailure = store;
+        return codec.fail(call, callFailure);
+      }
       const decoded = codec.decode(call, store.caller.principal);
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store, memory);
       callAudit?.setInput(input, store.client);
       // An audited change is written to the audit log before it runs, and is refused if that fails.
-      const refusal =
-        checkTimeout(context.timeoutMs) ??
-        (callAudit?.isChange === true ? await callAudit.recordBeforeRun() : undefined);
+      let refusal = checkTimeout(context.timeoutMs);
+      if (refusal === undefined && callAudit?.isChange === true) {
+        refusal = await callAudit.recordBeforeRun();
+      }
       const output = refusal ?? (await handler(input, context));
-      if (isFailure(output)) return codec.fail(call, (callFailure = output));
+      if (isFailure(output)) {
+        callFailure = output;
+        return codec.fail(call, callFailure);
+      }
       callAudit?.setOutput(output);
       const answer = codec.encode(call, output, input, context);
       return answer instanceof Promise ? await answer : answer;

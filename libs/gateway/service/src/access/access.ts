@@ -46,7 +46,7 @@ export class Access implements AccessView {
   readonly #initialRules: AccessDocument | undefined;
   #client: RulesClient | undefined;
   #wantedRevision = 0;
-  #reading: Promise<void> | undefined;
+  #runningCatchUp: Promise<void> | undefined;
   #stopped = false;
 
   /**
@@ -95,9 +95,11 @@ export class Access implements AccessView {
   waitForRevision(revision: number): Promise<void> {
     this.#wantedRevision = Math.max(this.#wantedRevision, revision);
     if (this.revision >= revision) return Promise.resolve();
-    this.#reading ??= this.#catchUp().finally(() => (this.#reading = undefined));
+    this.#runningCatchUp ??= this.#catchUp().finally(() => (this.#runningCatchUp = undefined));
     // Check again: the running catch-up may have ended just before it could see this revision.
-    return this.#reading.then(() => (this.#stopped ? undefined : this.waitForRevision(revision)));
+    return this.#runningCatchUp.then(() =>
+      this.#stopped ? undefined : this.waitForRevision(revision),
+    );
   }
 
   async loadRevisionOnAllThreads(revision: number): Promise<void> {

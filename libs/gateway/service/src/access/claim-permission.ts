@@ -92,26 +92,31 @@ export function expand(
   const distinctClaims = [...new Set(claims)];
   const valuesPerClaim = distinctClaims.map(valuesOf);
   if (valuesPerClaim.some(({ length }) => length === 0)) return [];
-  if (valuesPerClaim.reduce((count, { length }) => count * length, 1) > RANGES_MAX)
-    return undefined;
-  const combinations = valuesPerClaim.reduce<string[][]>(
-    (partials, values) => partials.flatMap((chosen) => values.map((value) => [...chosen, value])),
-    [[]],
-  );
-  return combinations.map((chosen) => {
+  const combinationCount = valuesPerClaim.reduce((count, { length }) => count * length, 1);
+  if (combinationCount > RANGES_MAX) return undefined;
+  return cartesianProduct(valuesPerClaim).map((chosen) => {
     // `String.raw` interleaves the literals with the chosen values.
     const key = String.raw(
       { raw: literals },
       ...claims.map((name) => chosen[distinctClaims.indexOf(name)]),
     );
-    const keys = unpooled((isPrefix ? keysWithPrefix : onlyKey)(Buffer.from(key)));
+    const keyBytes = Buffer.from(key);
+    const keys = unpooled(isPrefix ? keysWithPrefix(keyBytes) : onlyKey(keyBytes));
     return { text: `${head}${key}${isPrefix ? '*' : ''}`, service: 'kvstore', verbs, keys };
   });
 }
 
+/** Returns every way to choose one value from each list: `[[a, b], [x]]` gives `[[a, x], [b, x]]`. */
+function cartesianProduct(lists: readonly (readonly string[])[]): string[][] {
+  return lists.reduce<string[][]>(
+    (partials, values) => partials.flatMap((chosen) => values.map((value) => [...chosen, value])),
+    [[]],
+  );
+}
+
 /**
- * Copies the range, because a small Buffer would keep its whole pool alive for as long as the user
- * is logged in.
+ * A small Buffer is a slice of a shared pool, and would keep that whole pool alive for as long as
+ * the user is logged in. So this function copies the range's bounds.
  */
 function unpooled({ from, to }: KeyRange): KeyRange {
   return { from: new Uint8Array(from), to: to && new Uint8Array(to) };

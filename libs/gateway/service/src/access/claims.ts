@@ -60,8 +60,9 @@ export function valuesOf(claim: Claim, separators: readonly string[]): ClaimValu
   if (elements.length === 0) return { usable: [], fault: 'is empty' };
   const faults = elements.map((each) => faultOf(each, separators));
   const usable = new Set(elements.filter((_, i) => faults[i] === undefined).map(String));
-  const first = faults.find((each) => each !== undefined);
-  const fault = first && Array.isArray(value) ? `has an element that ${first}` : first;
+  const firstFault = faults.find((each) => each !== undefined);
+  const fault =
+    firstFault && Array.isArray(value) ? `has an element that ${firstFault}` : firstFault;
   return { usable: [...usable], fault };
 }
 

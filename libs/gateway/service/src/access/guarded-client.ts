@@ -109,7 +109,7 @@ export class GuardedClient implements KvClient {
    * The gate sends authorized writes to the cluster. It may check them further first, for example
    * against schemas.
    */
-  readonly #gate: WriteGate;
+  readonly #writeGate: WriteGate;
   /** Samples the keys that are read and written, for `sampledKeys`. */
   readonly #keyMonitor: KeyMonitor;
   #caller: Caller;
@@ -126,7 +126,7 @@ export class GuardedClient implements KvClient {
     this.#client = client;
     this.#access = access;
     this.#limits = limits;
-    this.#gate = gate;
+    this.#writeGate = gate;
     this.#keyMonitor = keyMonitor;
     this.#caller = caller;
   }
@@ -169,7 +169,10 @@ export class GuardedClient implements KvClient {
     return this.#client.upgradePending;
   }
 
-  /** Counts one request against the caller's rate limit, however many cluster calls it needs. */
+  /**
+   * Counts one request against the caller's rate limit, however many cluster calls it needs.
+   * Returns a failure if the limit is exceeded.
+   */
   refusalOfRequest(): Failure | undefined {
     const user = this.#authorizedUser;
     return user && this.#limits.request(user);
@@ -218,9 +221,12 @@ export class GuardedClient implements KvClient {
         if (refusal !== undefined) return refusal;
       }
       const user = this.#authorizedUser;
-      const leaseCheck = user && this.#checkLeases(user, request, leftMs);
+      const pendingLeaseCheck = user && this.#checkLeases(user, request, leftMs);
+      if (pendingLeaseCheck !== undefined) {
+        const leaseRefusal = await pendingLeaseCheck;
+        if (leaseRefusal !== undefined) return leaseRefusal;
+      }
       const refusal =
-        (leaseCheck && (await leaseCheck)) ??
         this.refusalOfIdempotencyKey(request.idempotencyKey) ??
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
@@ -230,9 +236,9 @@ export class GuardedClient implements KvClient {
       const command = this.#withCurrentPrincipal(
         user?.isGuest === true ? withGuestKey(request) : request,
       );
-      let result = await this.#gate.write(command, leftMs, revision);
+      let result = await this.#writeGate.write(command, leftMs, revision);
       // The gate may resend the write, for example after validating it against newer schemas.
-      const retried = this.#gate.retry?.(command, result, deadlineMs, revision);
+      const retried = this.#writeGate.retry?.(command, result, deadlineMs, revision);
       if (retried !== undefined) result = await retried;
       if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
         // This write changed the rules, and `outcome.access` is their new revision. Answer only
@@ -294,7 +300,8 @@ export class GuardedClient implements KvClient {
     const answer = await this.#client.query(query, options, timeoutMs);
     // Authorize again, because the rules may have changed while the query ran.
     const lateRefusal = await this.#authorize(needsOfQuery, query);
-    if (lateRefusal !== undefined || isFailure(answer)) return lateRefusal ?? answer;
+    if (lateRefusal !== undefined) return lateRefusal;
+    if (isFailure(answer)) return answer;
     // The required permissions depend on the prefix that the index covers, which is known only from
     // the answer.
     if (query.kind === 'index') {
@@ -355,8 +362,8 @@ export class GuardedClient implements KvClient {
     const limitedUser = this.#authorizedUser;
     const rateLimited = limitedUser && this.#limits.watch(limitedUser);
     const unsubscribe = this.#access.onChange(() => {
-      const why = this.#cachedRefusal(needsOfWatch, request);
-      if (why !== undefined) endWithRefusal(why);
+      const reason = this.#cachedRefusal(needsOfWatch, request);
+      if (reason !== undefined) endWithRefusal(reason);
     });
     const cleanUp = (): void => {
       const holdsSlot = !hasEnded && limitedUser !== undefined && rateLimited === undefined;
@@ -368,18 +375,18 @@ export class GuardedClient implements KvClient {
       cleanUp();
       watch.close();
     };
-    const endWithRefusal = (why: Failure): void => {
+    const endWithRefusal = (reason: Failure): void => {
       if (hasEnded) return;
       const { delivered } = watch;
       close();
-      sink.end(why, delivered);
+      sink.end(reason, delivered);
     };
     const watch = this.#client.watch(request, {
       open: (revision: Revision) => sink.open(revision),
       deliver: (revision) => sink.deliver(revision),
-      end: (why, delivered) => {
+      end: (reason, delivered) => {
         cleanUp();
-        sink.end(why, delivered);
+        sink.end(reason, delivered);
       },
     });
     const refusal = rateLimited ?? this.#cachedRefusal(needsOfWatch, request);
@@ -429,11 +436,14 @@ export class GuardedClient implements KvClient {
 
   async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
     const send = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
-    const report =
-      request.kind === 'list'
-        ? await this.#runWithLeaderlessAuthorization(needsOfBackups, request, send)
-        : ((await this.#authorizeByLatestRules(needsOfBackups, request, timeoutMs)) ??
-          (await send()));
+    let report: BackupReport | Failure;
+    if (request.kind === 'list') {
+      report = await this.#runWithLeaderlessAuthorization(needsOfBackups, request, send);
+    } else {
+      const refusal = await this.#authorizeByLatestRules(needsOfBackups, request, timeoutMs);
+      if (refusal !== undefined) return refusal;
+      report = await send();
+    }
     return isFailure(report) ? report : this.#filterBackupReport(report);
   }
 
@@ -496,11 +506,13 @@ export class GuardedClient implements KvClient {
   ): Promise<Failure | undefined> {
     const refusal = this.#cachedRefusal(needsOf, subject);
     if (refusal?.code === 'PERMISSION_DENIED') {
-      // Reload the rules: the permission may have been granted through another gateway. A denied
-      // request never reaches the store, so it would not discover the newer rules.
+      // The permission may have just been granted through another gateway. A denied request never
+      // reaches the store, so it would not discover the newer rules. Reload them before refusing.
       await this.#access.refresh(RULES_REFRESH_TIMEOUT_MS);
       return this.#cachedRefusal(needsOf, subject);
     }
+    // `verify` is set if the caller's credentials were not checked, because the store seemed to
+    // have no users. A refusal as UNAUTHENTICATED shows that it has users, so check them now.
     const { verify } = this.#caller;
     if (refusal?.code !== 'UNAUTHENTICATED' || verify === undefined) return refusal;
     const verifiedCaller = await verify();

@@ -18,8 +18,8 @@ export function initialRules(config: Settings): AccessDocument | undefined {
   const { roles, users } = config;
   if (roles === undefined && users === undefined) return undefined;
   const document = {
-    roles: listOf<Role>('RoleList', 'roles', roles).map(storedRole),
-    users: usersOf(users),
+    roles: decodeList<Role>('RoleList', 'roles', roles).map(storedRole),
+    users: decodeUsers(users),
   };
   // The configuration cannot hold a plain password. So a user who logs in by password needs a
   // `password_hash`, which `kvstore configure --secure` generates.
@@ -44,9 +44,9 @@ export function initialRules(config: Settings): AccessDocument | undefined {
  * Decodes the configured users. The API's codec does not know `password_hash`, so that field is
  * removed before decoding, and then validated and put back.
  */
-function usersOf(given: Config['users'] = []): readonly User[] {
+function decodeUsers(given: Config['users'] = []): readonly User[] {
   const fields = given.map(({ password_hash: _, ...others }) => others);
-  return listOf<User>('UserList', 'users', fields)
+  return decodeList<User>('UserList', 'users', fields)
     .map(withoutDefaults)
     .map((user, index) => {
       const hash = given[index]?.['password_hash'];
@@ -87,7 +87,7 @@ function refuseLockout(document: AccessDocument, config: Settings): void {
 }
 
 /** Decodes with the codec of the API, so that names and types are checked in the same way. */
-function listOf<Item>(
+function decodeList<Item>(
   operation: 'RoleList' | 'UserList',
   name: 'roles' | 'users',
   items: Config['roles'] = [],

@@ -85,7 +85,8 @@ export class RoleTable {
     const isMapped = 'sourceName' in user;
     const isGuest = user.auth_method === 'none';
     const bindings = isMapped ? bindingsOf(user) : [storedUserBinding(user)];
-    const prefixRange = keysWithPrefix(Buffer.from(isMapped ? '' : (user.namespace_prefix ?? '')));
+    const keyPrefix = isMapped ? '' : (user.namespace_prefix ?? '');
+    const prefixRange = keysWithPrefix(Buffer.from(keyPrefix));
     const expander = new ClaimExpander(claims, this.#separators);
     // A guest gets only permissions on keys (the service `kvstore`), whatever else its roles grant.
     const unnarrowedGrants = bindings.flatMap(({ roles, namespaces }) =>
@@ -108,7 +109,7 @@ export class RoleTable {
       isGuest,
       claimValues: expander.values.size === 0 ? undefined : Object.fromEntries(expander.values),
       allowed: [...new Set(unnarrowedGrants.map(({ text }) => text))],
-      grants: unnarrowedGrants.flatMap((grant) => narrowed(grant, prefixRange) ?? []),
+      grants: unnarrowedGrants.flatMap((grant) => narrowGrant(grant, prefixRange) ?? []),
       warnings: [
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
         ...missingRoles.map((role) => `The role ${role} does not exist.`),
@@ -181,7 +182,7 @@ function namespacesOf(bindings: readonly RoleBinding[]): readonly string[] | und
  * Restricts a grant to the keys in a range. Returns undefined if the grant has no key in that
  * range. Grants of other services than `kvstore` do not concern keys, and are not restricted.
  */
-function narrowed(grant: Grant, prefixRange: KeyRange): Grant | undefined {
+function narrowGrant(grant: Grant, prefixRange: KeyRange): Grant | undefined {
   const { service, verbs, namespaces } = grant;
   const keys = service === 'kvstore' ? common(grant.keys, prefixRange) : ALL_KEYS;
   return keys && { service, verbs, keys, namespaces };

@@ -77,9 +77,10 @@ export class Limits {
     if (needsOfWrite(request, this.#definitionKinds)[0]?.service === 'cluster') return undefined;
     const { isFollowUp = false } = request;
     const bytes = valueBytesOf(request);
+    const requestCount = isFollowUp ? 0 : 1;
     return (
       this.#charge(user, 'bytes_per_second', bytes, isFollowUp) ??
-      this.#charge(namespaceLimit, 'requests_per_second', isFollowUp ? 0 : 1) ??
+      this.#charge(namespaceLimit, 'requests_per_second', requestCount) ??
       this.#charge(namespaceLimit, 'bytes_per_second', bytes, isFollowUp)
     );
   }

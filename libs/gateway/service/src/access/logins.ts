@@ -74,10 +74,10 @@ export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | u
   if (hasAdminRole(rolesOf([...jwt.values(), ...ldap.values()]))) return undefined;
   // One element for each administrator: the option that would enable their login method, or
   // undefined if the method is already enabled.
-  const missing = document.users
+  const missingOptions = document.users
     .filter(({ roles }) => hasAdminRole(roles))
     .map((user) => logins.missing[user.auth_method]);
-  if (missing.length === 0) return { kind: 'no-administrator' };
-  if (missing.includes(undefined)) return undefined;
-  return { kind: 'no-login', options: [...new Set(missing)].join(' or ') };
+  if (missingOptions.length === 0) return { kind: 'no-administrator' };
+  if (missingOptions.includes(undefined)) return undefined;
+  return { kind: 'no-login', options: [...new Set(missingOptions)].join(' or ') };
 }

@@ -9,10 +9,10 @@ export type Rate = 'requests_per_second' | 'bytes_per_second';
 export interface Meter {
   /**
    * Charges `count` requests or bytes against the limit `perSecond`, and returns 0. If the limit is
-   * exceeded, charges nothing and returns the milliseconds to wait before a retry. `isAdmitted`
-   * means that the request was already let in, so the charge is never refused.
+   * exceeded, charges nothing and returns the milliseconds to wait before a retry. Set `cannotBeRefused`
+   * for a later step of a request that is already running.
    */
-  charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number;
+  charge(rate: Rate, perSecond: number, count: number, cannotBeRefused: boolean): number;
   /** Counts a watch, unless `max` are open. */
   tryAddWatch(max: number): boolean;
   removeWatch(): void;
@@ -45,18 +45,18 @@ export class CellMeter implements Meter {
     this.#offset = offset;
   }
 
-  charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
+  charge(rate: Rate, perSecond: number, count: number, cannotBeRefused: boolean): number {
     const nowMs = performance.now();
     const debtCell = DEBT_CELLS[rate];
-    const paid = ((nowMs - this.#get(debtCell + 1)) * perSecond) / SECOND_MS;
-    const owed = Math.max(this.#get(debtCell) - paid, 0);
+    const drained = ((nowMs - this.#get(debtCell + 1)) * perSecond) / SECOND_MS;
+    const debt = Math.max(this.#get(debtCell) - drained, 0);
     // The debt plus `count` must fit one second's allowance. A `count` that alone exceeds the
     // allowance is admitted if nothing is owed.
-    const excess = owed - Math.max(perSecond - count, 0);
-    if (excess > 0 && !isAdmitted) return Math.ceil((excess / perSecond) * SECOND_MS);
-    this.#set(debtCell, owed + count);
+    const excess = debt - Math.max(perSecond - count, 0);
+    if (excess > 0 && !cannotBeRefused) return Math.ceil((excess / perSecond) * SECOND_MS);
+    this.#set(debtCell, debt + count);
     this.#set(debtCell + 1, nowMs);
-    const paidOffAtMs = nowMs + ((owed + count) / perSecond) * SECOND_MS;
+    const paidOffAtMs = nowMs + ((debt + count) / perSecond) * SECOND_MS;
     this.#set(PAID_OFF_AT_CELL, Math.max(this.#get(PAID_OFF_AT_CELL), paidOffAtMs));
     return 0;
   }

@@ -54,19 +54,21 @@ export class OwnLeases {
       return Promise.resolve(NOT_FOR_GUESTS);
     }
     if (leases.length === 0 && this.#lastCheck === undefined) return undefined;
-    const refusals = leases.map((lease) => this.#refusal(user, request, lease, timeoutMs));
-    const check = Promise.all([Promise.all(refusals), this.#lastCheck]).then(([all]) =>
-      all.find(isFailure),
+    const refusals = leases.map((lease) => this.#checkOwner(user, request, lease, timeoutMs));
+    const previousCheck = this.#lastCheck;
+    const check = Promise.all([Promise.all(refusals), previousCheck]).then(([refusalPerLease]) =>
+      refusalPerLease.find(isFailure),
     );
     const clearLastCheck = (): void => {
-      if (this.#lastCheck === settled) this.#lastCheck = undefined;
+      const isStillLast = this.#lastCheck === settled;
+      if (isStillLast) this.#lastCheck = undefined;
     };
     const settled = check.then(clearLastCheck, clearLastCheck);
     this.#lastCheck = settled;
     return check;
   }
 
-  async #refusal(
+  async #checkOwner(
     { username }: KnownUser,
     request: WriteRequest,
     lease: LeaseId,
@@ -79,8 +81,8 @@ export class OwnLeases {
     // If the lease does not exist, refuse only a revoke or a renewal. Any other write is passed on,
     // because it may be the retry of a put that succeeded before the lease ended. The store
     // recognizes such a retry by its idempotency key, and repeats the answer.
-    const passes = found === undefined ? !isLeaseChange(request) : found.owner === username;
-    return passes ? undefined : leaseNotFound(answer.revision);
+    const isAllowed = found === undefined ? !isLeaseChange(request) : found.owner === username;
+    return isAllowed ? undefined : leaseNotFound(answer.revision);
   }
 }
 

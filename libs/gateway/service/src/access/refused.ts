@@ -29,13 +29,13 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   const keys = isForeignIndex(user, need) ? 'some' : need.keys;
   const keysClause = keysClauseOf(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
-  const remedy =
-    index === undefined || keys === 'some'
-      ? ''
-      : ' Set prefix to query only keys that this user may list and read.';
+  const canNarrowIndexQuery = index !== undefined && keys !== 'some';
+  const remedy = canNarrowIndexQuery
+    ? ' Set prefix to query only keys that this user may list and read.'
+    : '';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${allowedText(user, need)}.${remedy}${hintFor(user)}`,
+    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${grantedRangesText(user, need)}.${remedy}${hintFor(user)}`,
   );
 }
 
@@ -55,7 +55,7 @@ function keysClauseOf(keys: KeyRange | 'some', index: string | undefined): strin
  * Describes the ranges that the user may access in the requested namespace or, if there are none,
  * in another namespace.
  */
-function allowedText(user: KnownUser, need: KeyNeed): string {
+function grantedRangesText(user: KnownUser, need: KeyNeed): string {
   const { verb } = need;
   const grantedNamespaces = new Set(user.grants.flatMap(({ namespaces = [] }) => namespaces));
   const namespace = [need.namespace, ...grantedNamespaces].find(

@@ -104,8 +104,8 @@ export class Rules {
     if (cached !== undefined) return cached;
     const { principal, mapped: mappedUser, claims = NO_CLAIMS } = login;
     const user = mappedUser ?? this.#users.get(principal);
-    if (user === undefined || (mappedUser !== undefined && this.overrides(mappedUser)))
-      return undefined;
+    if (user === undefined) return undefined;
+    if (mappedUser !== undefined && this.overrides(mappedUser)) return undefined;
     if (this.#cachedGrantCount > CACHED_GRANTS_MAX) {
       this.#usersByLogin = new WeakMap();
       this.#cachedGrantCount = 0;
@@ -124,14 +124,14 @@ export function administratorRoles({ roles }: AccessDocument): ReadonlySet<strin
   return new Set(
     roles
       .filter(({ permissions }) =>
-        permissions.map(parsePermission).some((each) => permits(each, 'cluster', 'access')),
+        permissions.map(parsePermission).some((each) => includesVerb(each, 'cluster', 'access')),
       )
       .map(({ name }) => name),
   );
 }
 
 /** A `permission` that is a string could not be parsed, and permits nothing. */
-function permits(permission: Permission | string, service: Service, verb: Verb): boolean {
+function includesVerb(permission: Permission | string, service: Service, verb: Verb): boolean {
   if (typeof permission === 'string' || permission.service !== service) return false;
   return permission.verbs.includes(verb);
 }
@@ -142,7 +142,7 @@ function permits(permission: Permission | string, service: Service, verb: Verb):
  */
 export function allows(user: KnownUser, need: Need): boolean {
   if (need.service !== 'kvstore') {
-    return user.grants.some((grant) => permits(grant, need.service, need.verb));
+    return user.grants.some((grant) => includesVerb(grant, need.service, need.verb));
   }
   if (isForeignIndex(user, need)) return false;
   const { keys } = need;
@@ -156,7 +156,10 @@ export function rangesOf(
   { verb, namespace }: Pick<KeyNeed, 'verb' | 'namespace'>,
 ): readonly KeyRange[] {
   return grants
-    .filter((grant) => permits(grant, 'kvstore', verb) && isAmong(namespace, grant.namespaces))
+    .filter(
+      (grant) =>
+        includesVerb(grant, 'kvstore', verb) && isNamespaceCovered(namespace, grant.namespaces),
+    )
     .map(({ keys }) => keys);
 }
 
@@ -181,7 +184,7 @@ export function isIsolated(user: KnownUser): boolean {
  * An undefined `namespaces` stands for a grant in all namespaces. Only such a grant satisfies a
  * need that names no `namespace`.
  */
-function isAmong(
+function isNamespaceCovered(
   namespace: string | undefined,
   namespaces: readonly string[] | undefined,
 ): boolean {

@@ -152,8 +152,8 @@ function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
 
 function unsafeWorkLimit({ nodes }: Observed): readonly Advice[] {
   const view = workLimitView(nodes);
-  if (view?.limit === undefined || view.limit.isAutomatic || view.limit.bytes <= view.safeBytes)
-    return [];
+  if (view?.limit === undefined) return [];
+  if (view.limit.isAutomatic || view.limit.bytes <= view.safeBytes) return [];
   return [
     {
       node: view.smallestMember,

@@ -140,9 +140,12 @@ export class AnswerBudget {
     // bytes too.
     const heldBytes = this.#heldBytes + (account.isCounted ? bytes : answerBytesAfter);
     if (!this.#fitsNodeBudget(heldBytes)) return false;
-    if (!this.#fitsSharedThird(account, heldBytes) && !this.#claimPriority(account)) return false;
-    // Check the node's budget again. Another thread may have had priority during the first check,
-    // and taken more memory before it gave up the priority.
+    if (!this.#fitsSharedThird(account, heldBytes)) {
+      const hasPriority = this.#claimPriority(account);
+      if (!hasPriority) return false;
+    }
+    // Another thread may have had priority during the first check of the node's budget, and taken
+    // more memory before it gave up the priority. So check again.
     if (this.#priorityAccount === account && !this.#fitsNodeBudget(heldBytes)) return false;
     this.#setCountedBytes(account, answerBytesAfter);
     return true;
@@ -184,8 +187,9 @@ export class AnswerBudget {
   close(account: Account): void {
     if (account.isClosed) return;
     account.isClosed = true;
-    if (this.#priorityAccount === account) this.#dropPriority();
-    else if (!account.isCounted) return;
+    const hasPriority = this.#priorityAccount === account;
+    if (!hasPriority && !account.isCounted) return;
+    if (hasPriority) this.#dropPriority();
     this.#setCountedBytes(account, 0);
     this.#grantToWaiters();
   }
@@ -209,8 +213,8 @@ export class AnswerBudget {
    * of the shared third. An answer on a backed-up connection may fill that part only halfway.
    */
   #fitsSharedThird(account: Account, heldBytes: number): boolean {
-    const sharedBytes =
-      heldBytes - (this.#priorityAccount?.isCounted ? this.#priorityAccount.bytes : 0);
+    const priorityBytes = this.#priorityAccount?.isCounted ? this.#priorityAccount.bytes : 0;
+    const sharedBytes = heldBytes - priorityBytes;
     const sharedBytesMax = this.#sharedBytesMax;
     if (sharedBytes > sharedBytesMax) return false;
     return sharedBytes <= sharedBytesMax / 2 || !isBackedUp(account);
@@ -223,10 +227,11 @@ export class AnswerBudget {
    */
   #claimPriority(account: Account): boolean {
     if (this.#priorityAccount === undefined && !isBackedUp(account)) {
-      // False means that this thread must wait for another thread's turn to end, so the sweep tries
-      // again. Without a ledger there are no other threads.
-      if (this.#ledger?.claimPriority() === false) this.#scheduleSweep();
-      else this.#priorityAccount = account;
+      // Without a ledger there are no other threads. If it is another thread's turn, the sweep
+      // tries again.
+      const isThisThreadsTurn = this.#ledger?.claimPriority() ?? true;
+      if (isThisThreadsTurn) this.#priorityAccount = account;
+      else this.#scheduleSweep();
     }
     return this.#priorityAccount === account;
   }
@@ -268,10 +273,11 @@ export class AnswerBudget {
     }
     this.#grantToWaiters();
     this.#ledger?.setWaiting(this.#waiters.size);
-    // Leave the threads' queue for priority, unless an answer here still waits for it. A scheduled
-    // sweep is the sign of such an answer: `#grantToWaiters` has just called `#claimPriority`,
-    // which schedules a sweep if this thread must wait its turn.
-    if (!this.#isSweepScheduled) this.#ledger?.leaveQueue();
+    // `#grantToWaiters` has just tried to claim priority for the waiters. If this thread has to
+    // wait its turn, that attempt has scheduled a sweep. Otherwise no answer here needs the
+    // thread's place in the queue for priority, so give it up.
+    const isWaitingForPriority = this.#isSweepScheduled;
+    if (!isWaitingForPriority) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }
 

@@ -78,8 +78,8 @@ export class AnswerLedger {
   claimPriority(): boolean {
     // Keep this thread's ticket, or draw the next one. `Atomics.add` returns the value before the
     // addition.
-    const ticket =
-      Atomics.load(this.#tickets, this.#index) || Atomics.add(this.#lastTicket, 0, 1n) + 1n;
+    let ticket = Atomics.load(this.#tickets, this.#index);
+    if (ticket === 0n) ticket = Atomics.add(this.#lastTicket, 0, 1n) + 1n;
     const isFirst = this.#otherThreadValues(this.#tickets).every(
       (other) => other === 0 || other > ticket,
     );

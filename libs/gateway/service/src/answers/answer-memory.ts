@@ -78,9 +78,13 @@ export class AnswerMemory {
     const refusal = await this.reserve(bytes, timeoutMs);
     if (refusal !== undefined) return refusal;
     const result = await read(Math.max(1, Math.floor(endMs - performance.now())), true);
-    const grownBytes = (isFailure(result) ? 0 : bytesOf(result)) - bytes;
-    if (grownBytes <= 0) this.release(-grownBytes);
-    if (grownBytes <= 0 || this.tryReserve(grownBytes)) return result;
+    const newBytes = isFailure(result) ? 0 : bytesOf(result);
+    const grownBytes = newBytes - bytes;
+    if (grownBytes <= 0) {
+      this.release(-grownBytes);
+      return result;
+    }
+    if (this.tryReserve(grownBytes)) return result;
     this.release(bytes);
     return this.readAgain(bytes + grownBytes, read, bytesOf, endMs - performance.now());
   }

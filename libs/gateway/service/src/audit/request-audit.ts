@@ -37,8 +37,7 @@ interface Operation {
    */
   readonly event: AuditEvent | undefined;
   readonly isAdministrative: boolean;
-  /** True only for an administrative change that is audited. A write of ordinary data does not count. */
-  readonly isChange: boolean;
+  readonly isAuditedAdminChange: boolean;
   /**
    * Selects the request fields to record, such as namespace and keys. Default: `subjectOf` of
    * `subject.ts`.
@@ -82,8 +81,8 @@ export class RequestAudit {
     const isAdministrative =
       traits.isAdministrative ?? route?.path.startsWith('/api/v1/admin/') === true;
     const eventType = isAdministrative ? 'admin_operations' : 'data_access';
-    const event =
-      this.log.events.has(eventType) && traits.isRoutine !== true ? eventType : undefined;
+    const isAlwaysRecorded = this.log.events.has(eventType) && traits.isRoutine !== true;
+    const event = isAlwaysRecorded ? eventType : undefined;
     const isRead = traits.isRead ?? route?.method === 'GET';
     const isAuditedAdminChange = event === 'admin_operations' && !isRead;
     const operation = {
@@ -91,7 +90,7 @@ export class RequestAudit {
       name,
       event,
       isAdministrative,
-      isChange: isAuditedAdminChange,
+      isAuditedAdminChange,
       subjectOf: traits.subjectOf,
     } as const;
     return {
@@ -116,7 +115,7 @@ export class RequestAudit {
       name,
       event: undefined,
       isAdministrative: false,
-      isChange: false,
+      isAuditedAdminChange: false,
     };
     const request = new AuditedRequest(
       this.log,
@@ -172,12 +171,9 @@ class AuditedRequest {
     this.#address = clientAddressOf(sender);
   }
 
-  /**
-   * Whether the request is an audited administrative change. Such a change may run only after
-   * `recordBeforeRun` has succeeded.
-   */
+  /** An audited administrative change may run only after `recordBeforeRun` has succeeded. */
   get isChange(): boolean {
-    return this.#operation.isChange;
+    return this.#operation.isAuditedAdminChange;
   }
 
   setAuthentication(caller: Caller | Failure): void {
@@ -186,9 +182,9 @@ class AuditedRequest {
   }
 
   /**
-   * Keeps `client` instead of its principal, which may change before the entry is built. A caller
-   * starts as anonymous if the cached access rules have no users, and is then authenticated if
-   * newer rules do have users.
+   * A caller starts as anonymous if the cached access rules have no users, and is authenticated
+   * later if newer rules do have users. So its principal may change before the entry is built, and
+   * this method keeps `client` instead of copying the principal.
    */
   setInput(input: object, client: { readonly principal: string }): void {
     this.#input = input;
@@ -212,8 +208,8 @@ class AuditedRequest {
 
   /**
    * Records the request: as a refusal if access was refused, and otherwise under the operation's
-   * event, if it has one. The entry of an administrative change (`isChange`) may use the reserve
-   * space of the log's queue when that queue is full.
+   * event, if it has one. The entry of an administrative change may use the reserve space of the
+   * log's queue when that queue is full.
    */
   end(error: Failure | undefined): void {
     // A batch can succeed although some of its keys were denied. It then counts as an authorization

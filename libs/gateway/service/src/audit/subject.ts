@@ -97,12 +97,13 @@ function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Sub
  * fields that are explicitly listed.
  */
 export function parametersOf(input: object, kinds: DefinitionKinds): Subject {
-  const fields = Object.entries(input).filter(([field, value]) =>
-    ADMINISTRATIVE_TEXTS.has(field) ||
-    kinds.all.some(({ audit }) => audit.textFields.includes(field))
-      ? value !== ''
-      : typeof value === 'number' || typeof value === 'boolean',
-  );
+  const fields = Object.entries(input).filter(([field, value]) => {
+    const isListedText =
+      ADMINISTRATIVE_TEXTS.has(field) ||
+      kinds.all.some(({ audit }) => audit.textFields.includes(field));
+    if (isListedText) return value !== '';
+    return typeof value === 'number' || typeof value === 'boolean';
+  });
   if ('password' in input && input.password) fields.push(['password_set', true]);
   return { parameters: objectOf(fields) };
 }

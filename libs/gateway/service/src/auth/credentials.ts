@@ -10,10 +10,10 @@ import { randomUUID } from 'node:crypto';
  * The prefix of the internal form for a client certificate. Only this process knows the prefix, so
  * a client cannot forge that form in a header.
  */
-const CERTIFICATE = `certificate ${randomUUID()} `;
+const CERTIFICATE_PREFIX = `certificate ${randomUUID()} `;
 /** Another secret prefix, for a login that this process has read from a token of its cluster. */
-const LOGIN = `login ${randomUUID()} `;
-const LDAP_SESSION = `ldap-session ${randomUUID()} `;
+const LOGIN_PREFIX = `login ${randomUUID()} `;
+const LDAP_SESSION_PREFIX = `ldap-session ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
 const BASIC = /^basic /i;
 /** Separates a password from the address of the client that sent it. */
@@ -43,7 +43,7 @@ export type ParsedCredentials =
 
 /** The credentials of a connection whose certificate names `username`. */
 export function certificateOf(username: string): string {
-  return CERTIFICATE + username;
+  return CERTIFICATE_PREFIX + username;
 }
 
 /**
@@ -51,12 +51,12 @@ export function certificateOf(username: string): string {
  * then, so the credentials become invalid when the password changes.
  */
 export function earlierLoginOf(username: string, passwordId: string): string {
-  return `${LOGIN}${passwordId} ${username}`;
+  return `${LOGIN_PREFIX}${passwordId} ${username}`;
 }
 
 /** The credentials of a user who has logged in earlier through LDAP. */
 export function ldapLoginOf(session: LdapSession): string {
-  return LDAP_SESSION + JSON.stringify(session);
+  return LDAP_SESSION_PREFIX + JSON.stringify(session);
 }
 
 /**
@@ -75,15 +75,15 @@ export function withSenderAddress(address: string | undefined, authorization: st
 
 /** Returns undefined if the credentials are malformed or have an unknown scheme. */
 export function readCredentials(credentials: string): ParsedCredentials | undefined {
-  if (credentials.startsWith(CERTIFICATE)) {
-    return { kind: 'certificate', username: credentials.slice(CERTIFICATE.length) };
+  if (credentials.startsWith(CERTIFICATE_PREFIX)) {
+    return { kind: 'certificate', username: credentials.slice(CERTIFICATE_PREFIX.length) };
   }
-  if (credentials.startsWith(LOGIN)) {
-    const [passwordId = '', ...name] = credentials.slice(LOGIN.length).split(' ');
+  if (credentials.startsWith(LOGIN_PREFIX)) {
+    const [passwordId = '', ...name] = credentials.slice(LOGIN_PREFIX.length).split(' ');
     return { kind: 'login', username: name.join(' '), passwordId };
   }
-  if (credentials.startsWith(LDAP_SESSION)) {
-    const session = JSON.parse(credentials.slice(LDAP_SESSION.length)) as LdapSession;
+  if (credentials.startsWith(LDAP_SESSION_PREFIX)) {
+    const session = JSON.parse(credentials.slice(LDAP_SESSION_PREFIX.length)) as LdapSession;
     return { kind: 'ldap-session', ...session };
   }
   const [schemePrefix, scheme] = SCHEME.exec(credentials) ?? [];

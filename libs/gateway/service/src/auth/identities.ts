@@ -1,7 +1,6 @@
 /**
  * Resolves the credentials of a request to a user. The user is either a `StoredUser` of the access
- * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. Only a `MappedUser` has a
- * `sourceName` (its name in the directory or JWT), which is how the code tells the two apart.
+ * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups.
  *
  * Checking credentials may be slow, so its result is cached: for a password until it changes, for a
  * JWT until it expires.
@@ -9,7 +8,7 @@
  * Invariants
  *   1. Before credentials are refused, the access rules are read again, because this gateway's copy
  *      may be outdated. If the rules have changed, the check is repeated. A refusal is cached for
- *      `REFUSAL_MS`, or until this gateway sees new rules.
+ *      `REFUSAL_CACHE_MS`, or until this gateway sees new rules.
  *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
  *      expires, or its groups map to different roles.
  *   3. At most `ENTRIES_MAX` callers are cached, plus those that open watches have pinned. An
@@ -44,8 +43,8 @@ import type { Verifiers } from './verifiers.ts';
 const ENTRIES_MAX = 10_000;
 const REFUSALS_MAX = 1_000;
 /** The LDAP directory or JWT issuer is consulted again after this time. */
-const FRESH_MS = 60_000;
-const REFUSAL_MS = 1_000;
+const RECHECK_AFTER_MS = 60_000;
+const REFUSAL_CACHE_MS = 1_000;
 const RULES_REFRESH_TIMEOUT_MS = 2_000;
 const CHECK_ATTEMPTS_MAX = 3;
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -104,7 +103,7 @@ class CachedCaller implements Caller {
 
   constructor(login: Authenticated, onPinsChanged: () => void) {
     const { user } = login;
-    this.mapped = 'sourceName' in user ? user : undefined;
+    this.mapped = isMappedUser(user) ? user : undefined;
     this.principal = user.username;
     this.fingerprint = fingerprintOf(user);
     this.passwordId = passwordIdOf(user);
@@ -133,7 +132,7 @@ interface CachedRefusal {
  * A cached login. As in `CachedRefusal`, `answer` is what `admit` returns, and `verify` checks the
  * credentials again after `freshUntilMs`.
  */
-interface Entry {
+interface CachedLogin {
   readonly answer: CachedCaller;
   readonly freshUntilMs: number;
   readonly expiryTimer: NodeJS.Timeout | undefined;
@@ -151,7 +150,7 @@ export class Identities {
   readonly #verifiers: Verifiers;
   readonly #groupRoles: Logins['groupRoles'];
   /** Keyed by credentials. */
-  readonly #logins = new Map<string, Entry>();
+  readonly #logins = new Map<string, CachedLogin>();
   /** The credentials of the entries that are not pinned, oldest first. */
   readonly #evictable = new Set<string>();
   /** Keyed by credentials, oldest first. Separate from `#logins` because of invariant 4. */
@@ -171,7 +170,7 @@ export class Identities {
     this.#onRevoked = onRevoked;
     access.onChange(() => this.#onRulesChanged());
     // Fires when the identity provider's signing keys change.
-    verifiers.onIssuerKeysChanged?.(() => void this.#recheckTokens().catch(crash));
+    verifiers.onIssuerKeysChanged?.(() => void this.#recheckJwts().catch(crash));
   }
 
   /**
@@ -203,10 +202,10 @@ export class Identities {
     if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
     const result = await this.#checkWithCurrentRules(parsed, this.#logins.has(credentials));
     if (isFailure(result)) return this.#cacheRefusal(credentials, result);
-    const user = new CachedCaller(result, () => this.#updateEvictionOrder(credentials));
+    const caller = new CachedCaller(result, () => this.#updateEvictionOrder(credentials));
     // The password may have been changed during the check.
-    if (!this.#isStillValid(user)) return this.#authenticate(credentials);
-    this.#cacheCaller(credentials, user, result);
+    if (!this.#isStillValid(caller)) return this.#authenticate(credentials);
+    this.#cacheCaller(credentials, caller, result);
   }
 
   /**
@@ -243,7 +242,7 @@ export class Identities {
   }
 
   #cacheRefusal(credentials: string, refusal: Failure): void {
-    const freshUntilMs = Date.now() + REFUSAL_MS;
+    const freshUntilMs = Date.now() + REFUSAL_CACHE_MS;
     // Only UNAUTHENTICATED revokes a cached login. Any other code means that the check was not
     // possible, so the caller's open watches continue.
     if (refusal.code === 'UNAUTHENTICATED' && this.#logins.has(credentials)) {
@@ -276,7 +275,7 @@ export class Identities {
     // `#onRulesChanged` revokes it.
     const dependsOnRulesOnly =
       user.auth_method === 'certificate' || user.auth_method === 'password';
-    const freshUntilMs = dependsOnRulesOnly ? Infinity : nowMs + FRESH_MS;
+    const freshUntilMs = dependsOnRulesOnly ? Infinity : nowMs + RECHECK_AFTER_MS;
     this.#logins.set(credentials, {
       answer,
       freshUntilMs: Math.min(freshUntilMs, validUntilMs ?? Infinity),
@@ -326,7 +325,7 @@ export class Identities {
    * Revokes the JWTs that a withdrawn key has signed. Checks one at a time, because there may be
    * thousands.
    */
-  async #recheckTokens(): Promise<void> {
+  async #recheckJwts(): Promise<void> {
     for (const credentials of new Set([...this.#logins.keys(), ...this.#pendingChecks.keys()])) {
       if (readCredentials(credentials)?.kind !== 'jwt') continue;
       // A check in progress may still use the old keys.
@@ -341,21 +340,23 @@ export class Identities {
     for (const [credentials, { answer }] of this.#logins) {
       if (this.#isStillValid(answer)) continue;
       const why =
-        answer.mapped === undefined ? whyOutdated(rules.userOf(answer.principal)) : OVERRIDDEN;
+        answer.mapped === undefined
+          ? outdatedLoginFailure(rules.userOf(answer.principal))
+          : OVERRIDDEN;
       this.#revoke(credentials, why);
     }
     this.#onRevoked();
   }
 
   async #check(parsed: ParsedCredentials, wasAccepted: boolean): Promise<Authenticated | Failure> {
-    if (parsed.kind === 'jwt') return this.#checkToken(parsed.token);
+    if (parsed.kind === 'jwt') return this.#checkJwt(parsed.token);
     if (parsed.kind === 'ldap-session') return this.#checkLdapSession(parsed);
     if (parsed.kind === 'certificate') {
       const user = this.#access.rules.userOf(parsed.username);
       if (parsed.username === '') return NO_USER_IN_CERTIFICATE;
       return user?.auth_method === 'certificate'
         ? { user }
-        : unknownName(parsed.username, 'certificate');
+        : unknownUserFailure(parsed.username, 'certificate');
     }
     // These credentials stand for an earlier password login, and are valid until the password
     // changes.
@@ -363,7 +364,7 @@ export class Identities {
       const user = this.#access.rules.userOf(parsed.username);
       return user !== undefined && passwordIdOf(user) === parsed.passwordId
         ? { user }
-        : whyOutdated(user);
+        : outdatedLoginFailure(user);
     }
     return this.#checkPassword(parsed, wasAccepted);
   }
@@ -388,14 +389,16 @@ export class Identities {
       return isFailure(groups) ? groups : this.#mapGroups('ldap', name, groups);
     }
     const user = this.#access.rules.userOf(username);
-    if (user?.auth_method === 'ldap' && ldap === undefined) {
-      const detail = 'This gateway is not configured for LDAP: set ldap.url and ldap.user_dn.';
-      return failure('UNAVAILABLE', detail);
+    let verdict: boolean | Failure;
+    if (user?.auth_method === 'ldap') {
+      if (ldap === undefined) {
+        const detail = 'This gateway is not configured for LDAP: set ldap.url and ldap.user_dn.';
+        return failure('UNAVAILABLE', detail);
+      }
+      verdict = await ldap(username, password, wasAccepted, sender);
+    } else {
+      verdict = await this.#verifiers.password(username, password, user?.password_hash, sender);
     }
-    const verdict =
-      user?.auth_method === 'ldap' && ldap !== undefined
-        ? await ldap(username, password, wasAccepted, sender)
-        : await this.#verifiers.password(username, password, user?.password_hash, sender);
     // An object is a `Failure`: the password could not be checked.
     if (typeof verdict === 'object') return verdict;
     return verdict && user !== undefined ? { user } : WRONG_PASSWORD;
@@ -419,10 +422,10 @@ export class Identities {
     if (confirmation !== true) return confirmation;
     if (groups !== undefined) return this.#mapGroups('ldap', username, groups);
     const user = this.#access.rules.userOf(username);
-    return user?.auth_method === 'ldap' ? { user } : whyOutdated(user);
+    return user?.auth_method === 'ldap' ? { user } : outdatedLoginFailure(user);
   }
 
-  async #checkToken(token: string): Promise<Authenticated | Failure> {
+  async #checkJwt(token: string): Promise<Authenticated | Failure> {
     const { jwt } = this.#verifiers;
     if (jwt === undefined) {
       const detail =
@@ -441,7 +444,7 @@ export class Identities {
     const user = this.#access.rules.userOf(username);
     return user?.auth_method === 'jwt'
       ? { user, validUntilMs, claims }
-      : unknownName(username, 'jwt');
+      : unknownUserFailure(username, 'jwt');
   }
 
   /**
@@ -470,7 +473,8 @@ export class Identities {
     const needsGroups = mappings.size > 1 || !mappings.has(WILDCARD);
     const warning = needsGroups ? whyNoGroups : undefined;
     const user = { ...mapUser(source, name, groups, mappings), warning };
-    if (!isUsername(user.username) || rules.overrides(user)) return unknownName(name, source);
+    if (!isUsername(user.username) || rules.overrides(user))
+      return unknownUserFailure(name, source);
     const roles = rolesOf(bindingsOf(user));
     if (roles.some((role) => rules.roles.has(role))) return { user };
     const why =
@@ -482,9 +486,13 @@ export class Identities {
   }
 }
 
+function isMappedUser(user: StoredUser | MappedUser): user is MappedUser {
+  return 'sourceName' in user;
+}
+
 function claimsOf({ user, claims }: Authenticated): Claims {
   if (user.auth_method === 'jwt') return claimsOfJwt(claims);
-  if ('sourceName' in user) return claimsOfName('ldap', user.sourceName);
+  if (isMappedUser(user)) return claimsOfName('ldap', user.sourceName);
   return claimsOfName(user.auth_method, user.username);
 }
 
@@ -493,7 +501,7 @@ function claimsOf({ user, claims }: Authenticated): Claims {
  * mappings. A change invalidates earlier logins.
  */
 function fingerprintOf(user: StoredUser | MappedUser): string {
-  if ('sourceName' in user) return hash('sha256', JSON.stringify(user), 'base64url');
+  if (isMappedUser(user)) return hash('sha256', JSON.stringify(user), 'base64url');
   return `${user.auth_method} ${user.password_hash ?? ''}`;
 }
 
@@ -508,11 +516,11 @@ function passwordIdOf(user: StoredUser | MappedUser): string | undefined {
 }
 
 /** Why an earlier login no longer matches the stored user. */
-function whyOutdated(user: StoredUser | undefined): Failure {
+function outdatedLoginFailure(user: StoredUser | undefined): Failure {
   return user === undefined ? REMOVED : LOGIN_CHANGED;
 }
 
-function unknownName(username: string, method: AuthMethod): Failure {
+function unknownUserFailure(username: string, method: AuthMethod): Failure {
   const detail = `There is no user ${JSON.stringify(username.slice(0, 255))} with auth_method ${method}.`;
   return failure('UNAUTHENTICATED', detail);
 }

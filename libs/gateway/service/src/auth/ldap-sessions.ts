@@ -98,8 +98,9 @@ export class LdapSessions {
     // The issuer may not have confirmed this minute yet, or its clock may be ahead.
     for (const minute of [thisMinute, thisMinute - 1, thisMinute + 1]) {
       const found = await this.#hasLease(confirmationId(session, minute));
+      if (found === false) continue;
       if (found === true) await this.#setLease(usageId(session.id), IDLE_MS);
-      if (found !== false) return found;
+      return found;
     }
     return false;
   }

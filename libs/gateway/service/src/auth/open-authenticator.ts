@@ -29,15 +29,18 @@ export async function openAuthenticator(
   parts: Parts,
 ): Promise<Authenticator> {
   const { access, thread } = parts;
-  const tokens = await tokensOf(config.authTokenFile, parts);
+  const tokens = await openTokenAuthenticator(config.authTokenFile, parts);
   const logins = loginsOf(config);
   const open = () => openVerifiers(config, parts, logins);
   // With several gateway threads, only the main thread calls `open`. The other threads forward
   // their checks to its verifiers.
-  const verifiers =
-    thread === undefined
-      ? await open()
-      : await (await import('../threads/shared-verifiers.ts')).shareVerifiers(thread, open);
+  let verifiers;
+  if (thread === undefined) {
+    verifiers = await open();
+  } else {
+    const { shareVerifiers } = await import('../threads/shared-verifiers.ts');
+    verifiers = await shareVerifiers(thread, open);
+  }
   warnOfUnscopedGroups(logins, parts.log);
   return new GatewayAuthenticator({ access, tokens, verifiers, logins });
 }
@@ -54,7 +57,7 @@ function warnOfUnscopedGroups({ groupRoles }: Logins, log: EventLog): void {
   }
 }
 
-async function tokensOf(
+async function openTokenAuthenticator(
   path: string | undefined,
   { log, shutdown, lookMs, thread }: Parts,
 ): Promise<TokenAuthenticator | undefined> {

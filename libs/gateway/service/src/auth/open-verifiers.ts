@@ -86,8 +86,8 @@ async function openLdapSessions(
   const { LdapSessions } = await import('./ldap-sessions.ts');
   // The callback checks a session's password again. It returns the user's groups, or false if the
   // password is now wrong. Groups are looked up only if the user's roles come from group mappings
-  // (`isMapped`). The last argument, `true`, marks a password that was correct before, which
-  // bypasses the limit on failed attempts.
+  // (`isMapped`). `wasRight` marks a password that was correct before, which bypasses the limit on
+  // failed attempts.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
     if (isMapped) return ldapLogin.groupsOf(username, password, /* wasRight */ true);
     const answer = await ldapLogin.check(username, password, /* wasRight */ true);

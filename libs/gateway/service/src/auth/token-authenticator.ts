@@ -21,12 +21,12 @@ const OTHER_SCHEME = failure(
   'UNAUTHENTICATED',
   `The Authorization header is not a bearer token: ${REMEDY}`,
 );
-const UNKNOWN = failure(
+const UNKNOWN_TOKEN = failure(
   'UNAUTHENTICATED',
   'The token is not valid for this store, or has been replaced: compare it with the file that auth_token_file names.',
 );
 
-class Owner implements Caller {
+class TokenCaller implements Caller {
   readonly kind = 'caller';
   readonly principal = PRINCIPAL;
   readonly isOwner = true;
@@ -43,7 +43,7 @@ export class TokenAuthenticator implements Authenticator {
   readonly isOpen = false;
   /** Credentials are required even if the store has no users. */
   readonly isProtected = true;
-  #owners: readonly Owner[] = [];
+  #callers: readonly TokenCaller[] = [];
   readonly #listeners: (() => void)[] = [];
 
   constructor(tokens: readonly string[]) {
@@ -52,13 +52,13 @@ export class TokenAuthenticator implements Authenticator {
 
   /** A token that remains valid keeps its `Caller` object. */
   replaceTokens(tokens: readonly string[]): void {
-    const before = this.#owners;
-    this.#owners = tokens.map(
-      (token) => before.find((each) => each.token === token) ?? new Owner(token),
+    const before = this.#callers;
+    this.#callers = tokens.map(
+      (token) => before.find((each) => each.token === token) ?? new TokenCaller(token),
     );
-    const removed = before.filter((each) => !this.#owners.includes(each));
+    const removed = before.filter((each) => !this.#callers.includes(each));
     if (removed.length === 0) return;
-    for (const owner of removed) owner.revoked = UNKNOWN;
+    for (const caller of removed) caller.revoked = UNKNOWN_TOKEN;
     for (const listener of this.#listeners) listener();
   }
 
@@ -69,10 +69,10 @@ export class TokenAuthenticator implements Authenticator {
     if (credentials === undefined) return MISSING;
     const start = tokenStart(credentials);
     if (start === 0) return OTHER_SCHEME;
-    let found: Caller | Failure = UNKNOWN;
+    let found: Caller | Failure = UNKNOWN_TOKEN;
     // Continue after a match, so that the time does not show which token matched.
-    for (const owner of this.#owners) {
-      if (equalsInConstantTime(owner.token, credentials, start)) found = owner;
+    for (const caller of this.#callers) {
+      if (equalsInConstantTime(caller.token, credentials, start)) found = caller;
     }
     return found;
   }

@@ -26,7 +26,6 @@ export interface Lock {
 export type LockHolder = Pick<Found['entry'], 'lease' | 'createRevision'>;
 
 export interface LockStep {
-  /** Whether this step has changed the lock. */
   readonly isDone: boolean;
   /** The revision of the store when the step was decided. */
   readonly revision: Revision;

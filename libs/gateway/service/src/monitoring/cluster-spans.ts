@@ -46,12 +46,12 @@ export function clusterTracer(tracer: Tracer): CallTracer {
  */
 export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): void {
   const { queuedMs, answeredMs, sent, committed, home, commit, apply } = timing;
-  const firstMs = Math.min(sent?.firstMs ?? answeredMs, answeredMs);
-  trace.addSpan({ name: 'gateway batch', startMs: queuedMs, endMs: firstMs, attributes: {} });
+  const firstSentMs = Math.min(sent?.firstMs ?? answeredMs, answeredMs);
+  trace.addSpan({ name: 'gateway batch', startMs: queuedMs, endMs: firstSentMs, attributes: {} });
   if (sent === undefined) return;
   const writeSpanId = trace.addSpan({
     name: 'cluster write',
-    startMs: firstMs,
+    startMs: firstSentMs,
     endMs: answeredMs,
     attributes: { 'kvstore.attempts': sent.attempts, 'kvstore.log.index': committed?.index },
   });
@@ -59,18 +59,19 @@ export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): vo
     name: string,
     node: string | undefined,
     startMs: number,
-    ms: number,
+    durationMs: number,
     parent = writeSpanId,
   ) =>
     trace.addSpan(
-      { name, startMs, endMs: startMs + ms, attributes: { 'kvstore.node': node } },
+      { name, startMs, endMs: startMs + durationMs, attributes: { 'kvstore.node': node } },
       parent,
     );
   // The write may have been sent several times. Assume that the last attempt was committed. If the
   // reported durations exceed the time from that attempt to the answer, an earlier attempt was
   // committed, so start from the first attempt.
   const reportedDurationMs = (commit?.commitMs ?? 0) + (apply?.applyMs ?? 0);
-  const sentMs = sent.lastMs + reportedDurationMs <= answeredMs ? sent.lastMs : firstMs;
+  const fitsAfterLastAttempt = sent.lastMs + reportedDurationMs <= answeredMs;
+  const sentMs = fitsAfterLastAttempt ? sent.lastMs : firstSentMs;
   const unexplainedMs = Math.max(0, answeredMs - sentMs - reportedDurationMs);
   // The leader reports how long the entry's first batch waited to be proposed. This write's batch
   // may have arrived later, so the wait is capped.

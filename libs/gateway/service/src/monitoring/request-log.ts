@@ -81,7 +81,8 @@ export class RequestLog {
   admitLine(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
     if (this.#options.which === 'all') return true;
     if (this.#warningOf(code, durationMs, isLongRunning) === undefined) return false;
-    if (++this.#warningsThisSecond === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
+    this.#warningsThisSecond += 1;
+    if (this.#warningsThisSecond === 1) setTimeout(() => this.#endSecond(), 1_000).unref();
     return this.#warningsThisSecond <= this.#linesMax;
   }
 

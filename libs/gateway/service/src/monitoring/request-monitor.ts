@@ -48,13 +48,13 @@ export class RequestMonitor {
   readonly #metrics: MetricRegistry;
   readonly #log: RequestLog | undefined;
   readonly #recent = new Map<string, RecentRequests>();
-  readonly #threads: ThreadChannel<MinuteQuery, LastMinute> | undefined;
+  readonly #threadChannel: ThreadChannel<MinuteQuery, LastMinute> | undefined;
 
   constructor(metrics: MetricRegistry, { tracer, requestLog, thread }: RequestMonitorOptions = {}) {
     this.#metrics = metrics;
     this.tracer = tracer;
     this.#log = requestLog;
-    this.#threads = thread?.channel('last minute', (query: MinuteQuery) =>
+    this.#threadChannel = thread?.channel('last minute', (query: MinuteQuery) =>
       lastMinuteOf(this.#recent, query),
     );
   }
@@ -62,7 +62,8 @@ export class RequestMonitor {
   /** The requests of all threads of the gateway. */
   async lastMinute(query: MinuteQuery): Promise<LastMinute> {
     const own = lastMinuteOf(this.#recent, query);
-    return (await this.#threads?.askOthers(query))?.reduce(addMinute, own) ?? own;
+    const others = await this.#threadChannel?.askOthers(query);
+    return others === undefined ? own : others.reduce(addMinute, own);
   }
 
   monitorFor(
@@ -82,11 +83,8 @@ export class RequestMonitor {
         const nowMs = performance.now();
         const durationMs = nowMs - startedMs;
         metrics.record(code, startedMs, nowMs);
-        recent ??= this.#recentOf(op, isLongRunning);
-        const histogram =
-          servesConsole && isFromConsole(facts)
-            ? (recent.ofConsoles ??= new MinuteHistogram())
-            : (recent.ofOthers ??= new MinuteHistogram());
+        recent ??= this.#getOrCreateRecent(op, isLongRunning);
+        const histogram = getOrCreateHistogram(recent, servesConsole && isFromConsole(facts));
         histogram.record(durationMs, nowMs, isServerError(code));
         if (this.#log?.admitLine(code, durationMs, isLongRunning) === true) {
           const traceId = (trace ?? this.tracer?.current)?.traceId;
@@ -97,11 +95,20 @@ export class RequestMonitor {
     };
   }
 
-  #recentOf(op: string, isLongRunning: boolean): RecentRequests {
+  #getOrCreateRecent(op: string, isLongRunning: boolean): RecentRequests {
     const recent = this.#recent.get(op) ?? { isLongRunning };
     this.#recent.set(op, recent);
     return recent;
   }
+}
+
+function getOrCreateHistogram(recent: RecentRequests, isConsoleRequest: boolean): MinuteHistogram {
+  if (isConsoleRequest) {
+    recent.ofConsoles ??= new MinuteHistogram();
+    return recent.ofConsoles;
+  }
+  recent.ofOthers ??= new MinuteHistogram();
+  return recent.ofOthers;
 }
 
 /** A span contains no key or value: those who read traces may have no access to the data. */

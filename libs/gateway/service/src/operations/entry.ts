@@ -90,5 +90,9 @@ export function decodeKeys(keys: readonly Uint8Array[]): readonly string[] {
   if (combinedBits >= 0x80) return keys.map(decodeKey);
   const text = joined.toString('latin1');
   let end = 0;
-  return keys.map((key) => text.slice(end, (end += key.length)));
+  return keys.map((key) => {
+    const start = end;
+    end += key.length;
+    return text.slice(start, end);
+  });
 }

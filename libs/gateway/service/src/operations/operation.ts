@@ -62,8 +62,8 @@ export type PutInput = PutRequest | (PutAttributes & { readonly value: IncomingV
 export interface GetInput {
   readonly read: GetRequest;
   /**
-   * Long polling: if `isKnown` says that the client already has the key's current mod revision, the
-   * read waits up to `ms` for a change.
+   * Long polling: if the client already has the key's current mod revision, the read waits up to
+   * `ms` for a change.
    */
   readonly wait?: { readonly ms: number; isKnown(modRevision: Revision): boolean } | undefined;
 }

@@ -13,7 +13,7 @@ import type { AnswerMemory } from '../answers/answer-memory.ts';
  * A request should stop reading once this fraction of its timeout has passed. The remaining time is
  * for sending the response.
  */
-const LATE_AFTER = 0.75;
+const NEAR_DEADLINE_FRACTION = 0.75;
 
 export class QueryRun {
   readonly #client: KvClient;
@@ -36,7 +36,7 @@ export class QueryRun {
 
   /** Whether the deadline is near, so that an answer should end early if it can. */
   get isNearDeadline(): boolean {
-    return this.#endMs - performance.now() < (1 - LATE_AFTER) * this.#timeoutMs;
+    return this.#endMs - performance.now() < (1 - NEAR_DEADLINE_FRACTION) * this.#timeoutMs;
   }
 
   /** Throws `FailureException`. */

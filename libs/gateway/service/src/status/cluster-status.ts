@@ -120,8 +120,8 @@ function groupStatus(
 ): GroupStatus {
   const term = highest(nodes.map((node) => node.consensus?.term));
   const nodesInTerm = nodes.filter((node) => node.consensus?.term === term);
-  const leader = nodesInTerm.find((node) => node.consensus?.leader !== undefined)?.consensus
-    ?.leader;
+  const nodeThatKnowsLeader = nodesInTerm.find((node) => node.consensus?.leader !== undefined);
+  const leader = nodeThatKnowsLeader?.consensus?.leader;
   const leaderConsensus = nodes.find((node) => node.node === leader)?.consensus;
   // A member that is cut off from the majority stays in its old term, and keeps reporting that
   // term's leader, although the majority may have elected another. So a leader that did not answer

@@ -32,18 +32,18 @@ export interface RelatedStoresSource {
 
 export class StoreIdentity {
   readonly #cluster: Cluster;
-  readonly #relatives: RelatedStoresSource | undefined;
+  readonly #relatedSource: RelatedStoresSource | undefined;
   /**
    * The last accepted header. Clients send the same header every time, so most requests cost two
    * comparisons.
    */
   #accepted: { readonly expected: string; readonly clusterTag: number } | undefined;
   /** The cached id, because watches read it for each change. */
-  #own: { readonly id: string; readonly clusterTag: number } | undefined;
+  #cachedId: { readonly id: string; readonly clusterTag: number } | undefined;
 
   constructor(cluster: Cluster, relatives: RelatedStoresSource | undefined) {
     this.#cluster = cluster;
-    this.#relatives = relatives;
+    this.#relatedSource = relatives;
   }
 
   /**
@@ -53,8 +53,9 @@ export class StoreIdentity {
   get id(): string | undefined {
     const { clusterTag } = this.#cluster;
     if (clusterTag === undefined) return undefined;
-    if (this.#own?.clusterTag !== clusterTag) this.#own = { clusterTag, id: idOf(clusterTag) };
-    return this.#own.id;
+    if (this.#cachedId?.clusterTag !== clusterTag)
+      this.#cachedId = { clusterTag, id: idOf(clusterTag) };
+    return this.#cachedId.id;
   }
 
   /**
@@ -63,7 +64,7 @@ export class StoreIdentity {
    */
   get ids(): string | undefined {
     const { clusterTag } = this.#cluster;
-    const related = this.#relatives === undefined ? [] : this.#relatives.relatedStores;
+    const related = this.#relatedSource === undefined ? [] : this.#relatedSource.relatedStores;
     if (clusterTag === undefined || related === undefined) return undefined;
     return [idOf(clusterTag), ...related].join(',');
   }
@@ -83,13 +84,13 @@ export class StoreIdentity {
       return failure('INVALID_ARGUMENT', detail);
     }
     if (clusterTag === undefined || !expected.includes(idOf(clusterTag))) {
-      return this.#mismatch(expected);
+      return this.#refusalOfMismatch(expected);
     }
     this.#accepted = { expected, clusterTag };
     return undefined;
   }
 
-  #mismatch(expected: string): Failure | undefined {
+  #refusalOfMismatch(expected: string): Failure | undefined {
     const { ids } = this;
     if (ids === undefined) {
       // The client asks for the ids, but the gateway does not know them yet, as in a cluster that

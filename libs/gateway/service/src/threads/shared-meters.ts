@@ -70,15 +70,14 @@ class SharedMeter implements Meter {
   }
 
   /**
-   * Returns the milliseconds to wait before a retry, or 0 if the request may proceed. `isAdmitted`
-   * means that the request was accepted earlier, so this charge is never refused, even for lack of
-   * a slot.
+   * Returns the milliseconds to wait before a retry, or 0 if the request may proceed. With
+   * `cannotBeRefused`, the request proceeds even if the name has no slot.
    */
-  charge(rate: Rate, perSecond: number, count: number, isAdmitted: boolean): number {
+  charge(rate: Rate, perSecond: number, count: number, cannotBeRefused: boolean): number {
     const waitMs = this.#withLockedMeter((meter) =>
-      meter.charge(rate, perSecond, count, isAdmitted),
+      meter.charge(rate, perSecond, count, cannotBeRefused),
     );
-    return waitMs ?? (isAdmitted ? 0 : NO_SLOT_RETRY_MS);
+    return waitMs ?? (cannotBeRefused ? 0 : NO_SLOT_RETRY_MS);
   }
 
   tryAddWatch(max: number): boolean {

@@ -54,7 +54,8 @@ function serveSlots(thread: GatewayThread, client: Client): Slots {
     // `slots.run` occupies a slot until the promise of its work resolves. Keep that promise's
     // `resolve` function (`release`) until the other thread gives the slot back.
     const onSlotTaken = (release: () => void): void => {
-      releaseByGrantId.set(++lastGrantId, release);
+      lastGrantId += 1;
+      releaseByGrantId.set(lastGrantId, release);
       granted.resolve(lastGrantId);
     };
     slots.run(() => new Promise<void>(onSlotTaken)).catch(crash);

@@ -23,7 +23,7 @@ export async function shareVerifiers(
   const localVerifiers = thread.index === 0 ? withLoginHistory(await open()) : undefined;
   // Returns a function that any thread can call to execute `run` on the main thread. The other
   // threads never execute their own `run`, so it may be undefined there.
-  const onMain = <Args extends unknown[], Result>(
+  const proxyToMainThread = <Args extends unknown[], Result>(
     name: string,
     run: ((...args: Args) => Result | Promise<Result>) | undefined,
   ) => {
@@ -42,12 +42,11 @@ export async function shareVerifiers(
     groups: localVerifiers?.ldapGroups !== undefined,
     sessions: sessions !== undefined,
   });
-  const askMainForMethods = onMain('methods', localMethods);
+  const askMainForMethods = proxyToMainThread('methods', localMethods);
   const hasMethod = localVerifiers === undefined ? await askMainForMethods() : localMethods();
-  // Pass the result between threads as JSON text. An object would be copied by a structured clone,
-  // which fails if the token's claims are nested too deeply, and the request could not catch that
-  // error.
-  const jwt = onMain('jwt', async (token: string) =>
+  // An object is passed between threads by a structured clone. That fails if the token's claims are
+  // nested too deeply, and the request could not catch the error. So pass the result as JSON text.
+  const jwt = proxyToMainThread('jwt', async (token: string) =>
     JSON.stringify(await localVerifiers?.jwt?.(token)),
   );
   // This thread's listener for a change of the JWT issuer's keys. The main thread notices the
@@ -58,17 +57,19 @@ export async function shareVerifiers(
     () => void keysChangedChannel.askOthers(undefined).then(keysChangedListener, crash),
   );
   return {
-    password: onMain('password', localVerifiers?.password.bind(localVerifiers)),
+    password: proxyToMainThread('password', localVerifiers?.password.bind(localVerifiers)),
     jwt: hasMethod.jwt
       ? async (token) => JSON.parse(await jwt(token)) as VerifiedIdentity | Failure
       : undefined,
-    ldap: hasMethod.ldap ? onMain('ldap', localVerifiers?.ldap) : undefined,
-    ...(hasMethod.groups && { ldapGroups: onMain('ldap groups', localVerifiers?.ldapGroups) }),
+    ldap: hasMethod.ldap ? proxyToMainThread('ldap', localVerifiers?.ldap) : undefined,
+    ...(hasMethod.groups && {
+      ldapGroups: proxyToMainThread('ldap groups', localVerifiers?.ldapGroups),
+    }),
     ...(hasMethod.sessions && {
       ldapSessions: {
-        open: onMain('new session', sessions?.open.bind(sessions)),
-        passwordOf: onMain('own session', sessions?.passwordOf.bind(sessions)),
-        isConfirmed: onMain('other session', sessions?.isConfirmed.bind(sessions)),
+        open: proxyToMainThread('new session', sessions?.open.bind(sessions)),
+        passwordOf: proxyToMainThread('own session', sessions?.passwordOf.bind(sessions)),
+        isConfirmed: proxyToMainThread('other session', sessions?.isConfirmed.bind(sessions)),
       },
     }),
     onIssuerKeysChanged(listener) {

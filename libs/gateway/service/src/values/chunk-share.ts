@@ -45,7 +45,6 @@ export interface SmallWrites {
 }
 
 export class ChunkShare {
-  /** Called after each small write. */
   onWrite: (() => void) | undefined;
   readonly #widthMax: number;
   #width: number;

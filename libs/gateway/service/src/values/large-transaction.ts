@@ -36,9 +36,9 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   const chosen = puts.filter(({ value }) => value.length > Limits.inlineBytesMax);
   // Validate before measuring: an invalid field may be impossible to encode.
   const draftFailure = checkWrite(draftOf(request, chosen));
-  // If the draft is valid, `chosen` is enough. If it is invalid for a reason other than size, more
-  // uploads cannot help.
-  if (draftFailure?.code !== 'VALUE_TOO_LARGE') return draftFailure ?? chosen;
+  if (draftFailure === undefined) return chosen;
+  // More uploads can help only if the draft is too large.
+  if (draftFailure.code !== 'VALUE_TOO_LARGE') return draftFailure;
   let excessBytes =
     storedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
   // The transaction is still too large, so also upload values that are within
@@ -91,7 +91,8 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
     return true;
   };
   const uploadRemaining = async (): Promise<void> => {
-    while (await uploadNext());
+    let mayHaveMore = true;
+    while (mayHaveMore) mayHaveMore = await uploadNext();
   };
   // The first upload runs alone, because its rate-limit check admits or refuses the whole
   // transaction. The other uploads and the transaction itself are then follow-ups, which skip that
@@ -149,8 +150,9 @@ function withUploads<Request extends TransactionRequest>(
   type AnyOperation = Operation | NestedOperation;
   const withUploadReference = (each: AnyOperation): object => {
     if (each.kind === 'branch') return { ...each, ...rewrittenOperationsOf(each) };
-    const upload = each.kind === 'put' ? uploads.get(each) : undefined;
-    if (each.kind !== 'put' || upload === undefined) return each;
+    if (each.kind !== 'put') return each;
+    const upload = uploads.get(each);
+    if (upload === undefined) return each;
     const { chunks, checksum } = upload;
     // `whole` keeps the full value in the gateway, which validates it against schemas.
     return { ...each, value: EMPTY_VALUE, uploaded: { chunks, checksum, whole: each.value } };

@@ -79,19 +79,20 @@ export class Values {
     if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
     const rest = parts[Symbol.asyncIterator]();
     try {
-      const first: Uint8Array[] = [];
+      const leadingParts: Uint8Array[] = [];
       // Buffer the start of the value, to find out whether it fits in one command. Skip that if the
       // value is announced as large, so that the store can refuse the upload before any of it is
       // read.
       const isAnnouncedLarge = bytes !== undefined && bytes > Limits.inlineBytesMax;
-      if (!isAnnouncedLarge && (await bufferUpToInlineLimit(rest, first))) {
-        const [firstPart = new Uint8Array(0), ...laterParts] = first;
-        const value = laterParts.length === 0 ? firstPart : Buffer.concat(first);
+      const fitsOneCommand = !isAnnouncedLarge && (await bufferUpToInlineLimit(rest, leadingParts));
+      if (fitsOneCommand) {
+        const [firstPart = new Uint8Array(0), ...laterParts] = leadingParts;
+        const value = laterParts.length === 0 ? firstPart : Buffer.concat(leadingParts);
         return await steps.put({ ...attributes, value }, timeoutMs);
       }
       return await this.#upload(
         attributes,
-        { bytes, parts: prepended(first, rest) },
+        { bytes, parts: prepended(leadingParts, rest) },
         steps,
         timeoutMs,
       );
@@ -149,7 +150,8 @@ export class Values {
     work: (uploadContext: UploadContext) => Promise<Done>,
   ): Promise<Done | Failure> {
     try {
-      if (this.#uploadCount.add(1) > UPLOADS_MAX) return tooMany('large values are being written');
+      const uploadCount = this.#uploadCount.add(1);
+      if (uploadCount > UPLOADS_MAX) return tooMany('large values are being written');
       // The running uploads divide `CHUNKS_AT_ONCE` among them, with at least one chunk in flight
       // each. Further chunks would only wait for a slot, and hold memory meanwhile.
       const chunksPerUpload = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
@@ -183,11 +185,11 @@ export class Values {
   async read(entry: KvEntry, timeoutMs: number): Promise<OutgoingValue | Failure> {
     const parts = this.#readParts(entry, timeoutMs);
     try {
-      const first = await parts.next();
+      const firstResult = await parts.next();
       return {
         kind: 'value',
         bytes: sizeOf(entry),
-        parts: prepended(first.done === true ? [] : [first.value], parts),
+        parts: prepended(firstResult.done === true ? [] : [firstResult.value], parts),
       };
     } catch (error) {
       if (error instanceof FailureException) return error.failure;
@@ -202,8 +204,8 @@ export class Values {
       return;
     }
     try {
-      if (this.#readCount.add(1) > READS_MAX)
-        throw new FailureException(tooMany('large values are being read'));
+      const readCount = this.#readCount.add(1);
+      if (readCount > READS_MAX) throw new FailureException(tooMany('large values are being read'));
       const options = followUp(minRevision);
       let runningCrc = 0;
       for (let n = 0; n < chunks.count; n++) {
@@ -257,15 +259,16 @@ async function bufferUpToInlineLimit(
 }
 
 /**
- * Yields the parts in `first`, and then those of `rest`. Empties `first` as it goes, so that
+ * Yields the parts in `leadingParts`, and then those of `rest`. Empties `leadingParts` as it goes, so that
  * consumed parts can be freed.
  */
 async function* prepended(
-  first: Uint8Array[],
+  leadingParts: Uint8Array[],
   rest: AsyncIterator<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   try {
-    for (let part = first.shift(); part !== undefined; part = first.shift()) yield part;
+    for (let part = leadingParts.shift(); part !== undefined; part = leadingParts.shift())
+      yield part;
     for (let next = await rest.next(); next.done !== true; next = await rest.next())
       yield next.value;
   } finally {

@@ -84,8 +84,8 @@ export class ChangeQueue {
   /** The reservations of the message that is being built. Undefined if none is being built. */
   #buildingHolds: Hold[] | undefined;
   /**
-   * The reservations for the last message written. Defined (possibly empty) only while the output
-   * is full, so this field also serves as the "output is full" flag.
+   * The reservations (possibly none) of the message that filled the output. Undefined while the
+   * output has room.
    */
   #unsentHolds: readonly (Hold | undefined)[] | undefined;
   #isWatchPaused = false;
@@ -126,7 +126,7 @@ export class ChangeQueue {
     }
     // Even while the output is full, one revision is queued. Otherwise every short delay of the
     // client would make the watch reread the next revision from history.
-    const queuedMax = this.#unsentHolds === undefined ? QUEUED_MAX : 1;
+    const queuedMax = this.#isOutputFull ? 1 : QUEUED_MAX;
     // Pages of a snapshot go one at a time: the watch pauses until the page is written and the
     // output has room.
     this.#isWatchPaused =
@@ -150,7 +150,15 @@ export class ChangeQueue {
   }
 
   get #isIdle(): boolean {
-    return this.isEmpty && this.#unsentHolds === undefined;
+    return this.isEmpty && !this.#isOutputFull;
+  }
+
+  get #isOutputFull(): boolean {
+    return this.#unsentHolds !== undefined;
+  }
+
+  get #isBuildingMessage(): boolean {
+    return this.#buildingHolds !== undefined;
   }
 
   /**
@@ -184,13 +192,16 @@ export class ChangeQueue {
     if (declined === undefined && this.isEmpty && heapBytes <= TINY_BYTES)
       return { watched: watched.renderCached(detachedCopy), hold: undefined };
     const key = this.#sharingKeyOf(watched);
-    // True if this is the declined revision, read again. The reservation made for it is then
-    // reused.
-    const isDeclinedRevision = declined !== undefined && declined.key === key;
-    if (!isDeclinedRevision) declined?.hold.release();
-    const hold = isDeclinedRevision ? declined.hold : this.#memory.revisions.hold(heapBytes, key);
-    // A snapshot page may have a different size when it is read again.
-    if (isDeclinedRevision) hold.resize(heapBytes);
+    let hold: Hold<WatchedRevision>;
+    if (declined !== undefined && declined.key === key) {
+      // This is the declined revision, read again, so reuse the reservation made for it. A snapshot
+      // page may have a different size this time.
+      hold = declined.hold;
+      hold.resize(heapBytes);
+    } else {
+      declined?.hold.release();
+      hold = this.#memory.revisions.hold(heapBytes, key);
+    }
     if (hold.isGranted)
       return { watched: hold.getOrCreateValue(() => watched.renderCached(detachedCopy)), hold };
     this.#declined = { key, hold };
@@ -215,10 +226,13 @@ export class ChangeQueue {
    */
   #sendNext(): void {
     const { format } = this.#output;
-    while (!this.isClosed && this.#buildingHolds === undefined && this.#unsentHolds === undefined) {
+    while (!this.isClosed && !this.#isBuildingMessage && !this.#isOutputFull) {
       const [next] = this.#queued;
       if (next === undefined) return this.#resumeWatch();
-      if (format !== undefined) return void this.#buildAndWrite(next, format).catch(this.#onError);
+      if (format !== undefined) {
+        this.#buildAndWrite(next, format).catch(this.#onError);
+        return;
+      }
       this.#write(next.watched, next.hold);
       this.#queued.shift();
     }
@@ -249,13 +263,11 @@ export class ChangeQueue {
     const bytesMax = Math.min(messageBytesMax, format.bytesMax ?? Infinity);
     const reservedBytes = Math.min(this.#worstCaseBytes(watched, format), bytesMax);
     const key = this.#sharingKeyOf(watched);
-    // The second argument is the message's sharing key. A snapshot page or a format without a name
-    // makes that key undefined, and the message is then not shared.
-    const hold = this.#memory.holdMessage(
-      reservedBytes,
-      key && format.name && `${format.name} ${withPrevious} ${key}`,
-    );
-    const holds: Hold[] = (this.#buildingHolds = [hold]);
+    // A snapshot page or a format without a name has no sharing key, so its message is not shared.
+    const messageKey = key && format.name && `${format.name} ${withPrevious} ${key}`;
+    const hold = this.#memory.holdMessage(reservedBytes, messageKey);
+    const holds: Hold[] = [hold];
+    this.#buildingHolds = holds;
     await hold.granted;
     if (this.isClosed) return;
     const changesBytes = format.bytesOf(watched.renderCached(sizesOf));

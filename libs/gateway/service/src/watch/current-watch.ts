@@ -79,9 +79,8 @@ export class CurrentWatch implements Watch {
   /** The revision from which a client would resume. Undefined until the watch has opened. */
   get delivered(): Revision | undefined {
     if (!this.#hasReportedOpen) return undefined;
-    return this.#isFollowing
-      ? (this.#underlyingWatch?.delivered ?? this.#resumeAfter)
-      : this.#resumeAfter;
+    if (!this.#isFollowing) return this.#resumeAfter;
+    return this.#underlyingWatch?.delivered ?? this.#resumeAfter;
   }
 
   /** Called when the sink has room again. */
@@ -184,8 +183,8 @@ export class CurrentWatch implements Watch {
     if (page.changes.length === 0 && nextPageStart !== 'done') return nextPageStart;
     const pageFlags = { first: this.#isFirstPage, last: page.resumeAt === undefined };
     const pageRevision = pageFlags.last ? revision : INCOMPLETE;
-    if (this.#deliver(new WatchedRevision(pageRevision, page.changes, pageFlags)) === 'declined')
-      return pageStart;
+    const outcome = this.#deliver(new WatchedRevision(pageRevision, page.changes, pageFlags));
+    if (outcome === 'declined') return pageStart;
     this.#resumeAfter = pageRevision;
     this.#isFirstPage = false;
     return nextPageStart;

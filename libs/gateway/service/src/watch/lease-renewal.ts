@@ -62,8 +62,7 @@ export class LeaseRenewal {
       idempotencyKey: undefined,
       lease: this.#lease,
     };
-    // `refusalOfRequest` counts the renewal against the caller's rate limit, and returns a failure
-    // if that is exceeded.
+    // The renewal counts against the caller's rate limit.
     const outcome = client.refusalOfRequest() ?? (await kv.write(keepAlive, timeoutMs));
     if (!isFailure(outcome)) return Math.min(outcome.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
     // A renewal can be repeated, so an unknown outcome is an ordinary outage.

@@ -32,7 +32,7 @@ export class RegionWatch implements Watch, WatchSink {
   readonly #underlyingWatch: Watch;
   readonly #sink: WatchSink;
   readonly #expiryLimit: WatchExpiryLimit;
-  #held: WatchedRevision | undefined;
+  #heldBackRevision: WatchedRevision | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(open: (sink: WatchSink) => Watch, sink: WatchSink, limit: WatchExpiryLimit) {
@@ -42,13 +42,13 @@ export class RegionWatch implements Watch, WatchSink {
   }
 
   get delivered(): Revision | undefined {
-    return this.#held === undefined
+    return this.#heldBackRevision === undefined
       ? this.#underlyingWatch.delivered
-      : revision(this.#held.revision - 1);
+      : revision(this.#heldBackRevision.revision - 1);
   }
 
   resume(): void {
-    if (this.#held === undefined) this.#underlyingWatch.resume();
+    if (this.#heldBackRevision === undefined) this.#underlyingWatch.resume();
   }
 
   close(): void {
@@ -72,10 +72,10 @@ export class RegionWatch implements Watch, WatchSink {
   deliver(watched: WatchedRevision): Delivered {
     const limit = watched.changes.some(isExpiry) ? this.#expiryLimit() : Infinity;
     if (limit !== undefined && watched.revision <= limit) {
-      this.#held = undefined;
+      this.#heldBackRevision = undefined;
       return this.#sink.deliver(watched);
     }
-    this.#held = watched;
+    this.#heldBackRevision = watched;
     if (limit === undefined) {
       this.#retryLater(watched);
     } else {
@@ -87,7 +87,7 @@ export class RegionWatch implements Watch, WatchSink {
 
   end(why: Failure, delivered: Revision | undefined): void {
     clearTimeout(this.#timer);
-    this.#sink.end(why, this.#held === undefined ? delivered : this.delivered);
+    this.#sink.end(why, this.#heldBackRevision === undefined ? delivered : this.delivered);
   }
 
   /**
@@ -95,7 +95,7 @@ export class RegionWatch implements Watch, WatchSink {
    * as delivered, and will not repeat it.
    */
   #retryLater(watched: WatchedRevision): void {
-    this.#held = watched;
+    this.#heldBackRevision = watched;
     this.#timer = setTimeout(() => {
       const outcome = this.deliver(watched);
       if (outcome === 'declined') this.#retryLater(watched);

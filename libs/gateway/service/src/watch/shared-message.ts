@@ -57,7 +57,8 @@ export class SharedMessage {
    */
   read(watch: WaitingWatch): Promise<WatchedRevision | undefined> {
     this.#waitingWatches.push(watch);
-    return (this.#result ??= this.#build());
+    this.#result ??= this.#build();
+    return this.#result;
   }
 
   /**
@@ -90,19 +91,20 @@ export class SharedMessage {
       const batch = changes.slice(from, from + readsMax);
       const entries = await Promise.all(batch.map((change) => this.#readPrevious(change)));
       for (const [index, change] of batch.entries()) {
-        let entry = entries[index];
-        if (entry !== undefined) {
-          const contentBytes =
-            format.bytesOf(new EventSizes().add(change, entry)) -
-            format.bytesOf(bareSizesOf([change]));
-          const fits = contentBytes <= roomForValues;
-          if (fits) roomForValues -= contentBytes;
-          // Copy the value: it is a view into a reply buffer, and would keep the large values of
-          // other reads in that buffer alive.
-          entry = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
-          this.previousSizes.add(change, entry);
+        const entry = entries[index];
+        if (entry === undefined) {
+          previous.push(undefined);
+          continue;
         }
-        previous.push(entry);
+        const fullBytes = format.bytesOf(new EventSizes().add(change, entry));
+        const contentBytes = fullBytes - format.bytesOf(bareSizesOf([change]));
+        const fits = contentBytes <= roomForValues;
+        if (fits) roomForValues -= contentBytes;
+        // The value is a view into a reply buffer, and would keep the large values of other reads
+        // in that buffer alive. So copy it.
+        const kept = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
+        this.previousSizes.add(change, kept);
+        previous.push(kept);
       }
       if (format.bytesOf(this.previousSizes) > roomForPrevious) return undefined;
     }

@@ -58,10 +58,7 @@ export class Watching implements WatchSink {
   readonly #queue: ChangeQueue;
   #underlying = NOT_STARTED;
   #storeId: string | undefined;
-  /**
-   * Sends the progress messages. Undefined until the output is opened, so it also shows whether the
-   * watch is open.
-   */
+  /** Sends the progress messages. Undefined until the output is opened. */
   #progressTimer: NodeJS.Timeout | undefined;
 
   constructor(parts: WatchingParts, target: WatchTarget, output: WatchOutput) {
@@ -111,7 +108,7 @@ export class Watching implements WatchSink {
   open(revision: Revision): void {
     // A replacement of the underlying watch calls this method again, but the output is opened only
     // once.
-    if (this.#progressTimer !== undefined) return;
+    if (this.#hasOpenedOutput) return;
     this.#storeId = this.#target.store?.id;
     // A client that resumes passes its last revision (`after`), and the id of the store that the
     // revision came from (`afterStore`). Without an id, the revision is assumed to come from this
@@ -157,8 +154,16 @@ export class Watching implements WatchSink {
     }
   }
 
+  get #hasOpenedOutput(): boolean {
+    return this.#progressTimer !== undefined;
+  }
+
   async #prepareAndStart(): Promise<void> {
-    while (!this.#queue.isClosed && !(await this.#prepare())) await sleep(RETRY_MS);
+    while (!this.#queue.isClosed) {
+      const isPrepared = await this.#prepare();
+      if (isPrepared) break;
+      await sleep(RETRY_MS);
+    }
     if (!this.#queue.isClosed) this.#underlying = this.#startUnderlying(this.#target.after);
   }
 
@@ -178,11 +183,10 @@ export class Watching implements WatchSink {
       await renewal?.start(timeoutMs, (error) => this.#endWithError(error));
       return true;
     } catch (error) {
-      const why = error instanceof FailureException ? error.failure : undefined;
+      if (!waitsForStore || !(error instanceof FailureException)) throw error;
       // NOT_PRIMARY counts as an outage, but is not retried here: the client has to move to the
       // other region.
-      if (waitsForStore && why !== undefined && isOutage(why) && why.code !== 'NOT_PRIMARY')
-        return false;
+      if (isOutage(error.failure) && error.failure.code !== 'NOT_PRIMARY') return false;
       throw error;
     }
   }
@@ -196,8 +200,8 @@ export class Watching implements WatchSink {
     const { range } = this.#queue;
     const { current: startsWithSnapshot = false } = this.#target;
     // With `waitsForStore`, the start waits through an outage instead of failing. A watch that is
-    // already open, and so has a progress timer, always waits.
-    const waitsForStore = this.#target.waitsForStore === true || this.#progressTimer !== undefined;
+    // already open always waits.
+    const waitsForStore = this.#target.waitsForStore === true || this.#hasOpenedOutput;
     const request = { range, after, timeoutMs, waitsForStore };
     if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
     const snapshotOptions = {

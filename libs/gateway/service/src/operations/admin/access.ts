@@ -37,8 +37,8 @@ type Edit = (document: AccessDocument) => AccessDocument | Failure;
 
 export const accessHandlers = {
   WhoAmI: async (_request, { client }) => {
-    const standing = await client.whoAmI();
-    return isFailure(standing) ? standing : { ...standing, time: client.logTimeMs };
+    const callerInfo = await client.whoAmI();
+    return isFailure(callerInfo) ? callerInfo : { ...callerInfo, time: client.logTimeMs };
   },
   RoleList: async (_request, context) => {
     const stored = await readAccess(context, context.timeoutMs);
@@ -62,7 +62,7 @@ export const accessHandlers = {
         return { ...document, roles: roles.filter((role) => role.name !== name) };
       }
       const names = holders.slice(0, 10).map(({ username }) => username);
-      return refused(`users have the role ${name}: ${names.join(', ')}`);
+      return conflictFailure(`users have the role ${name}: ${names.join(', ')}`);
     }),
   UserList: async (_request, context) => {
     const stored = await readAccess(context, context.timeoutMs);
@@ -73,7 +73,7 @@ export const accessHandlers = {
     };
   },
   UserSet: async (request, context) => {
-    const password_hash = await hashOf(request.password);
+    const password_hash = await validateAndHashPassword(request.password);
     return editRulesAndGetRevision(context, ({ users, ...rest }) => {
       const { username } = request;
       const before = users.find((user) => user.username === username);
@@ -170,7 +170,7 @@ async function editRules(
       return rejection(outcome);
     }
     const hasLostRace = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
-    if (!hasLostRace) return refused('the store rejected the rules');
+    if (!hasLostRace) return conflictFailure('the store rejected the rules');
   }
   const detail = 'Other requests kept changing the access rules. Nothing was changed. Try again.';
   return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
@@ -197,20 +197,20 @@ function checkLockout(
   const staysOpen = before.users.length === 0 && edited.users.length === 0 && !assignsRoles(logins);
   if (staysOpen) return undefined;
   if (lockout.kind === 'no-login') {
-    return refused(
+    return conflictFailure(
       `no administrator could log in, because this gateway has no ${lockout.options}. Set that first, or keep an administrator with a password`,
     );
   }
-  return refused(
+  return conflictFailure(
     'no user would be left with the permission cluster:access, which is needed to manage users and roles. Create such a user first, or send the token of auth_token_file',
   );
 }
 
-function refused(why: string): Failure {
+function conflictFailure(why: string): Failure {
   return failure('CONDITION_FAILED', `Nothing was changed: ${why}.`, { http: HTTP_CONFLICT });
 }
 
-async function hashOf(password: string): Promise<string | undefined> {
+async function validateAndHashPassword(password: string): Promise<string | undefined> {
   if (password === '') return undefined;
   // Loaded on demand: few requests need it.
   const { hashPassword, invalidPassword } = await import('@kvstore/identity');

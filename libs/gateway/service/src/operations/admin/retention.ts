@@ -35,19 +35,19 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
     ageMs,
     revisions,
   } as const;
-  const done = await kv.write(command, timeoutMs);
-  return isFailure(done) ? done : retentionReply(done);
+  const outcome = await kv.write(command, timeoutMs);
+  return isFailure(outcome) ? outcome : retentionReply(outcome);
 };
 
 export const compact: Handler<'Compact'> = async (request, { kv, principal, timeoutMs }) => {
   const revision = revisionOf(request.revision, 'revision') ?? refuseField('revision is 0');
-  const done = await kv.write(
+  const outcome = await kv.write(
     { kind: 'compact', ...UNUSED_WRITE_FIELDS, principal, revision },
     timeoutMs,
   );
-  if (isFailure(done)) return done;
+  if (isFailure(outcome)) return outcome;
   // The reply to `Compact` is that of `Retention` without the two limits.
-  const { age_seconds: _, revisions: __, ...reply } = retentionReply(done);
+  const { age_seconds: _, revisions: __, ...reply } = retentionReply(outcome);
   return reply;
 };
 

@@ -11,24 +11,22 @@ import type { Handler } from '../operation.ts';
  */
 export const status: Handler<'Status'> = async (_request, context) => {
   const { kv, identity, timeoutMs, features } = context;
-  // `open` lists the gateways that require no credentials. `duties` says which node runs the backup
-  // service, and which nodes stand by.
-  const [nodes, open = [], addresses, duties, unfinishedImport, readByFeatures] = await Promise.all(
-    [
+  // An open gateway is one that requires no credentials.
+  const [nodes, openGateways = [], addresses, backupStatus, unfinishedImport, featureFields] =
+    await Promise.all([
       kv.status(timeoutMs),
       identity.openGateways?.(timeoutMs),
       identity.addresses?.(),
       identity.backups?.(),
       identity.unfinishedImport?.(timeoutMs),
       Promise.all(features.flatMap((feature) => feature.readStatus?.(context) ?? [])),
-    ],
-  );
+    ]);
   if (isFailure(nodes)) return nodes;
-  const backups = duties && {
-    running: duties.isRunning,
-    node: duties.node,
-    standby: duties.standby,
-    troubles: (duties.troubles ?? []).map(({ node, code, message, remedy }) => ({
+  const backups = backupStatus && {
+    running: backupStatus.isRunning,
+    node: backupStatus.node,
+    standby: backupStatus.standby,
+    troubles: (backupStatus.troubles ?? []).map(({ node, code, message, remedy }) => ({
       node,
       code,
       message,
@@ -37,7 +35,7 @@ export const status: Handler<'Status'> = async (_request, context) => {
   };
   const reply = {
     ...clusterStatus(identity, nodes, kv, addresses),
-    open_gateways: open,
+    open_gateways: openGateways,
     warnings: [
       ...clusterWarnings(identity, nodes).map(({ names, text }) => `${names}: ${text}`),
       ...(unfinishedImport === undefined ? [] : [unfinishedImport]),
@@ -55,6 +53,6 @@ export const status: Handler<'Status'> = async (_request, context) => {
   // A feature can add fields in two ways: `status` derives them from the nodes' reports, and
   // `readStatus`, called above, reads them itself.
   for (const feature of features) Object.assign(reply, feature.status?.(nodes));
-  Object.assign(reply, ...readByFeatures);
+  Object.assign(reply, ...featureFields);
   return reply;
 };

@@ -29,8 +29,8 @@ export const workLimitHandlers = {
   },
 
   WorkLimitSet: async ({ bytes, automatic }, { kv, principal, timeoutMs }) => {
-    if (automatic === (bytes !== undefined))
-      refuseField('bytes or automatic is required, but not both');
+    const hasBothOrNeither = automatic === (bytes !== undefined);
+    if (hasBothOrNeither) refuseField('bytes or automatic is required, but not both');
     if (bytes !== undefined && (bytes < WORK_LIMIT_MIN || bytes > WORK_LIMIT_MAX)) {
       refuseField(
         `bytes is ${bytes}: use ${sizeText(WORK_LIMIT_MIN)} to ${sizeText(WORK_LIMIT_MAX)}`,
@@ -51,8 +51,8 @@ export const workLimitHandlers = {
       // Replace the limit even if an operator has set it.
       ifAutomatic: false,
     } as const;
-    const done = await kv.write(command, Math.max(time.ms, 1));
-    return isFailure(done) ? done : { limit: toReply(done, view) };
+    const outcome = await kv.write(command, Math.max(time.ms, 1));
+    return isFailure(outcome) ? outcome : { limit: toReply(outcome, view) };
   },
 } satisfies Partial<Handlers>;
 

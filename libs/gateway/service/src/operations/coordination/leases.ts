@@ -20,8 +20,8 @@ export const leaseHandlers = {
       idempotencyKey: idempotencyKey || undefined,
       ttlMs: seconds * 1_000,
     };
-    const done = await kv.write(grant, timeoutMs);
-    return isFailure(done) ? done : leasedReply(done);
+    const outcome = await kv.write(grant, timeoutMs);
+    return isFailure(outcome) ? outcome : leasedReply(outcome);
   },
   LeaseKeepAlive: async (request, { kv, principal, timeoutMs }) => {
     const keepAlive = {
@@ -31,8 +31,8 @@ export const leaseHandlers = {
       idempotencyKey: undefined,
       lease: leaseIdOf(request),
     };
-    const done = await kv.write(keepAlive, timeoutMs);
-    return isFailure(done) ? done : leasedReply(done);
+    const outcome = await kv.write(keepAlive, timeoutMs);
+    return isFailure(outcome) ? outcome : leasedReply(outcome);
   },
   LeaseGet: async (request, { client, memory, timeoutMs }) => {
     const namespace = validatedNamespace(request);
@@ -63,8 +63,8 @@ export const leaseHandlers = {
       idempotencyKey: request.idempotency_key || undefined,
       lease: leaseIdOf(request),
     };
-    const done = await kv.write(revoke, timeoutMs);
-    return isFailure(done) ? done : { deleted: done.deleted, revision: done.revision };
+    const outcome = await kv.write(revoke, timeoutMs);
+    return isFailure(outcome) ? outcome : { deleted: outcome.deleted, revision: outcome.revision };
   },
 } satisfies Partial<Handlers>;
 

@@ -35,7 +35,6 @@ export const lockHandlers = {
         return failure('DEADLINE_EXCEEDED', 'The client has disconnected.');
       const found = await takeLock({ ...context, time }, lock, { lease, value });
       if (isFailure(found)) return found;
-      // `isDone` means that the step has changed the lock, here by taking it.
       if (found.isDone) return { name, revision: found.revision };
       const { holder, revision } = found;
       assert(holder !== undefined, 'a lock that could not be taken must have a holder');

@@ -23,7 +23,7 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
   if (refusal !== undefined) return refusal;
   const { from, to } = boundsOf(request);
   const time = new TimeLeft(timeoutMs);
-  const done = { deleted: 0, revision: 0, steps: 0 };
+  const totals = { deleted: 0, revision: 0, steps: 0 };
   let next: Uint8Array | undefined = from;
   let notAfter: Revision | undefined;
   while (next !== undefined) {
@@ -31,26 +31,26 @@ export const deleteRange: Handler<'DeleteRange'> = async (request, context) => {
       kind: 'delete-range',
       namespace: namespaceOf(request),
       principal,
-      idempotencyKey: partKey(request.idempotency_key, done.steps),
+      idempotencyKey: partKey(request.idempotency_key, totals.steps),
       from: next,
       to,
       notAfter,
     };
     const outcome = await kv.write(step, Math.max(time.ms, 1));
-    if (isFailure(outcome)) return done.steps === 0 ? outcome : partlyDeleted(outcome, done);
+    if (isFailure(outcome)) return totals.steps === 0 ? outcome : partlyDeleted(outcome, totals);
     // Later commands skip keys that are newer than the revision before the first command.
     notAfter ??= outcome.before;
-    done.deleted += outcome.deleted;
-    done.revision = outcome.revision;
-    done.steps += 1;
+    totals.deleted += outcome.deleted;
+    totals.revision = outcome.revision;
+    totals.steps += 1;
     next = outcome.next;
   }
-  return done;
+  return totals;
 };
 
 /** Reports a partial deletion. The original failure would claim that nothing was written. */
-function partlyDeleted({ detail }: Failure, done: ReplyOf<'DeleteRange'>): Failure {
-  const deleted = done.deleted ?? 0;
+function partlyDeleted({ detail }: Failure, totals: ReplyOf<'DeleteRange'>): Failure {
+  const deleted = totals.deleted ?? 0;
   const message = `${deleted} keys were deleted, but others may remain: repeat the request. ${detail}`;
   return failure('COMMIT_UNKNOWN', message, { extra: { deleted } });
 }

@@ -26,24 +26,24 @@ export const get: Handler<'Get'> = async ({ read, wait }, context) => {
   // Reserve memory for the entry. If none is free, wait for it and read the entry again.
   if (!shouldWait) return reserveOrReread(found, read, context);
   // The client has this value, so the wait need not keep it in memory.
-  const known = { ...found, entry: { ...found.entry, value: NO_VALUE } };
-  return getIfChanged(known, read, wait.ms, context);
+  const foundWithoutValue = { ...found, entry: { ...found.entry, value: NO_VALUE } };
+  return getIfChanged(foundWithoutValue, read, wait.ms, context);
 };
 
 /**
- * Waits up to `waitMs` for the key to change, and then reads it again. Returns `known` if it does
+ * Waits up to `waitMs` for the key to change, and then reads it again. Returns `foundWithoutValue` if it does
  * not change.
  */
 async function getIfChanged(
-  known: Found,
+  foundWithoutValue: Found,
   read: GetRequest,
   waitMs: number,
   context: OperationContext,
 ): Promise<Found | Failure> {
   const { kv, timeoutMs } = context;
-  const changed = await kv.waitForChange(read, known.revision, waitMs);
-  // `changed` is false if the wait timed out, or a `Failure` if the wait failed.
-  if (changed !== true) return changed || known;
+  const changedOrFailure = await kv.waitForChange(read, foundWithoutValue.revision, waitMs);
+  if (changedOrFailure === false) return foundWithoutValue;
+  if (changedOrFailure !== true) return changedOrFailure;
   const time = new TimeLeft(timeoutMs);
   // `isFollowUp` exempts this read from the rate limits, which the first read has passed.
   const found = await kv.get({ ...read, isFollowUp: true }, timeoutMs);

@@ -116,7 +116,8 @@ export class ListPage {
           yield json.finish();
           json.clear();
         }
-        if (count++ > 0) json.literal(COMMA);
+        if (count > 0) json.literal(COMMA);
+        count += 1;
         if (canWriteDirectly(cursor, form)) writeJsonDirectly(this.#namespace, cursor);
         else yield* writeDecodedJson(this.#namespace, cursor, form);
       }

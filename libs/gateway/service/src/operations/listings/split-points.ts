@@ -51,20 +51,18 @@ export async function splitPoints(
   const { limit: pointsMax } = new PageRoom(limit);
   // Each of these results holds exactly one key.
   const pointResults: RangeResult[] = [];
-  let {
-    at: readPoint,
-    skip: keysToSkip,
-    resumeAt,
-  } = cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
+  const start = cursor === '' ? { ...query, skip: 0 } : decodeCursor(cursor, listing, readPosition);
+  let { at: readPoint, skip: keysToSkip, resumeAt } = start;
   do {
     // While keys remain to be skipped, the query reads up to that many, and they are discarded.
     // When none remain, the query reads a single key: the next split point.
-    const next = { ...query, at: readPoint, resumeAt, limit: keysToSkip || 1 };
-    const result: RangeResult = await (keysToSkip === 0
+    const isAtSplitPoint: boolean = keysToSkip === 0;
+    const next = { ...query, at: readPoint, resumeAt, limit: isAtSplitPoint ? 1 : keysToSkip };
+    const result: RangeResult = await (isAtSplitPoint
       ? run.askReservingMemory(next, memory, rangeFootprint)
       : run.ask(next));
     ({ at: readPoint, resumeAt } = result);
-    if (keysToSkip === 0 && result.count > 0) {
+    if (isAtSplitPoint && result.count > 0) {
       if (result.entries.every(({ key }) => isUtf8(key))) pointResults.push(result);
       // The next split point is `every` keys further on. The subtraction below counts the key just
       // read.

@@ -34,10 +34,15 @@ export function executedOperations(
 }
 
 /** The revision of a value that has to be read, or 0 if there is none. */
-export function revisionToRead({ result }: ExecutedOperation): Revision {
+function revisionToRead({ result }: ExecutedOperation): Revision {
   return result.kind === 'got' && result.record === undefined
     ? result.modRevision
     : (0 as Revision);
+}
+
+/** Whether the operation is a get whose value is not in the outcome, and must be read separately. */
+export function needsSeparateRead(operation: ExecutedOperation): boolean {
+  return revisionToRead(operation) !== 0;
 }
 
 /**
@@ -57,7 +62,8 @@ export async function readLargeValues(
   const smallBytes = executed.reduce((sum, { entry }) => sum + (entry?.value.length ?? 0), 0);
   const entryReads = new EntryReads(context, time, TOO_LARGE, smallBytes);
   const readIntoOperation = async (operation: ExecutedOperation): Promise<void> => {
-    const [key, atRevision] = [bytesOf(operation.key), revisionToRead(operation)];
+    const key = bytesOf(operation.key);
+    const atRevision = revisionToRead(operation);
     const getRequest = { namespace, key, atRevision, ...followUp(revision) };
     const found = await entryReads.get(getRequest);
     if (isFailure(found)) throw readError(found);
@@ -65,8 +71,7 @@ export async function readLargeValues(
   };
   for (let at = 0; at < executed.length; at += READ_CONCURRENCY) {
     const part = executed.slice(at, at + READ_CONCURRENCY);
-    // The filter drops the operations without a large value, for which `revisionToRead` is 0.
-    await Promise.all(part.filter(revisionToRead).map(readIntoOperation));
+    await Promise.all(part.filter(needsSeparateRead).map(readIntoOperation));
   }
 }
 

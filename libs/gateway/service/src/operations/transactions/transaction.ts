@@ -17,7 +17,7 @@ import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 import { TransactionAnswer } from './transaction-answer.ts';
 import { checkForm } from './transaction-form.ts';
-import { executedOperations, readLargeValues, revisionToRead } from './transaction-results.ts';
+import { executedOperations, needsSeparateRead, readLargeValues } from './transaction-results.ts';
 
 export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
@@ -45,16 +45,14 @@ export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { succeeded, revision } = outcome;
   if (!succeeded && !isBranching) return conflictFailure(outcome, conditions);
   const executed = executedOperations(succeeded ? onSuccess : request.failure, outcome);
-  // `revisionToRead` is non-zero for a get whose value is not in the outcome, and must be read
-  // separately.
-  if (executed.some(revisionToRead))
+  if (executed.some(needsSeparateRead))
     await readLargeValues(executed, revision, command.namespace, context, timeLeft);
   return new TransactionAnswer(command.namespace, outcome, executed);
 };
 
 const HTTP_CONFLICT = 409;
 
-/** A condition of one operation. `place` is the index of that operation in the request. */
+/** A condition of one operation of the request. */
 interface Condition {
   readonly place: number;
   readonly key: string;

@@ -109,8 +109,8 @@ export class Backlogs {
     // are closed.
     const stallTimeoutMs = this.#stallTimeoutMs;
     for (const [connection, backlog] of this.#backlogs) {
-      if (backlog.stalledMs < stallTimeoutMs * (1 + backlog.unsentBytes / BACKLOG_STEP_BYTES))
-        continue;
+      const connectionTimeoutMs = stallTimeoutMs * (1 + backlog.unsentBytes / BACKLOG_STEP_BYTES);
+      if (backlog.stalledMs < connectionTimeoutMs) continue;
       this.#stallTimeoutMs = Math.max(STALLED_MS_MIN, stallTimeoutMs / 2);
       this.#backlogs.delete(connection);
       this.disconnects += 1;

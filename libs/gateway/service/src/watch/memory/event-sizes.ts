@@ -20,7 +20,8 @@ export class EventSizes {
   attributeJson = 0;
 
   add({ namespace, key, order, left }: WatchedChange, entry: KvEntry | undefined): this {
-    const liveBytes = order !== undefined || left ? LIVE_FIELD_BYTES + (order?.length ?? 0) : 0;
+    const hasLiveField = order !== undefined || left;
+    const liveBytes = hasLiveField ? LIVE_FIELD_BYTES + (order?.length ?? 0) : 0;
     this.events += 1;
     this.rawBytes += namespace.length + key.length + liveBytes;
     this.nameJson += namespace.length + escapedLength(key, REPLACEMENT_BYTES) + liveBytes;

@@ -65,7 +65,9 @@ export class MemoryPool<Value = unknown> {
       getOrCreateValue: (make) => (reservation.value ??= make()),
       resize: (bytes) => this.#resize(reservation, bytes),
       release: () => {
-        if (!isReleased && --reservation.holders === 0) this.#remove(reservation);
+        if (isReleased) return;
+        reservation.holders -= 1;
+        if (reservation.holders === 0) this.#remove(reservation);
         isReleased = true;
       },
     };
