@@ -38,7 +38,7 @@ export class ArchiveKeys {
   readonly #options: ArchiveKeysOptions;
   readonly #streams: LogStreams;
   /** The streams that have messages. */
-  #known: readonly Stream[] = [];
+  #knownStreams: readonly Stream[] = [];
 
   constructor(options: ArchiveKeysOptions) {
     this.#options = options;
@@ -50,7 +50,8 @@ export class ArchiveKeys {
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
-    for (const { key, bytes } of this.#options.source.state === undefined ? [] : this.#known) {
+    const streams = this.#isLeader ? this.#knownStreams : [];
+    for (const { key, bytes } of streams) {
       if (key === undefined) plaintextBytes += bytes;
       else bytesByMasterKey[key.masterKey] = (bytesByMasterKey[key.masterKey] ?? 0) + bytes;
     }
@@ -59,24 +60,29 @@ export class ArchiveKeys {
 
   /** One data key of each encrypted stream. */
   get keysInUse(): readonly WrappedKey[] {
-    if (this.#options.source.state === undefined) return [];
-    return this.#known.flatMap(({ key }) => key ?? []);
+    if (!this.#isLeader) return [];
+    return this.#knownStreams.flatMap(({ key }) => key ?? []);
+  }
+
+  get #isLeader(): boolean {
+    return this.#options.source.state !== undefined;
   }
 
   async refresh(): Promise<Unavailable | undefined> {
-    const newest = this.#options.source.state?.epoch ?? 0;
+    const newestEpoch = this.#options.source.state?.epoch ?? 0;
     // This node is not the leader, or the archive has no stream yet.
-    if (newest === 0) return undefined;
+    if (newestEpoch === 0) return undefined;
     const found = await this.#streams.epochs();
     if (found.kind === 'unavailable') return found;
     const streams: Stream[] = [];
-    for (const epoch of found.epochs.filter((each) => each <= newest)) {
+    for (const epoch of found.epochs.filter((each) => each <= newestEpoch)) {
       const stream = await this.#inspect(epoch);
-      // Only `Unavailable` has a `kind`.
-      if (stream !== undefined && 'kind' in stream) return stream;
-      if (stream !== undefined) streams.push(stream);
+      if (stream === undefined) continue;
+      const isUnavailable = 'kind' in stream;
+      if (isUnavailable) return stream;
+      streams.push(stream);
     }
-    this.#known = streams;
+    this.#knownStreams = streams;
     return undefined;
   }
 
@@ -89,7 +95,7 @@ export class ArchiveKeys {
     const { source, keyring } = this.#options;
     const failure = await this.refresh();
     if (failure !== undefined) return `JetStream does not answer (${failure.detail})`;
-    for (const { epoch, key } of this.#known) {
+    for (const { epoch, key } of this.#knownStreams) {
       const { state } = source;
       if (state === undefined) return undefined;
       if (key !== undefined && keyring.isCurrentMaster(key)) continue;
@@ -101,21 +107,23 @@ export class ArchiveKeys {
       if (mustWaitForArchiver) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);
       if (deleted.kind === 'unavailable') return `${name} cannot be deleted (${deleted.detail})`;
-      this.#known = this.#known.filter((stream) => stream.epoch !== epoch);
+      this.#knownStreams = this.#knownStreams.filter((stream) => stream.epoch !== epoch);
     }
     return undefined;
   }
 
   /**
    * Describes the stream of `epoch`. Returns undefined if the stream is missing or empty. The key
-   * is read only once per stream, and then taken from `#known`.
+   * is read only once per stream, and then taken from `#knownStreams`.
    */
   async #inspect(epoch: number): Promise<Stream | Unavailable | undefined> {
     const metadata = await this.#streams.readMetadata(epoch);
     if (metadata.kind === 'unavailable') return metadata;
     if (metadata.kind === 'missing' || metadata.messages === 0) return undefined;
     const { created, bytes } = metadata;
-    const known = this.#known.find((each) => each.epoch === epoch && each.created === created);
+    const known = this.#knownStreams.find(
+      (each) => each.epoch === epoch && each.created === created,
+    );
     if (known !== undefined) return { ...known, bytes };
     const first = await this.#streams.message(epoch, metadata.firstSequence);
     if (first.kind === 'unavailable') return first;

@@ -283,8 +283,9 @@ export class Archiver {
     if (tenure.tidied < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // The stream may be created, or created again, if this leader began its epoch and no append has
     // been acknowledged. No reader relies on such a stream.
-    const mayCreate =
-      tenure.asked === state.epoch && (knownStream === undefined || knownStream.sequence === 0);
+    const hasBegunEpoch = tenure.asked === state.epoch;
+    const isUnwritten = knownStream === undefined || knownStream.sequence === 0;
+    const mayCreate = hasBegunEpoch && isUnwritten;
     this.counters.inspections += 1;
     const acknowledgedEnd = mayCreate ? undefined : knownStream;
     // The verdict is `whole` if the stream is intact, `new` if it has never had a message, `lost`

@@ -54,8 +54,9 @@ export class FormerStreams {
     const found = await streams.epochs();
     if (found.kind === 'unavailable') return found;
     for (const former of found.epochs) {
-      if (former >= epoch || (former === epoch - 1 && (await this.#isWithinSizeLimit(former))))
-        continue;
+      if (former >= epoch) continue;
+      const isPreviousEpoch = former === epoch - 1;
+      if (isPreviousEpoch && (await this.#isWithinSizeLimit(former))) continue;
       const deleted = await streams.delete(former);
       if (deleted.kind === 'unavailable') return deleted;
       if (deleted.kind === 'missing') continue;

@@ -99,9 +99,9 @@ export class StreamArchive implements EntryArchive {
     let message = await this.#locate(epoch, fromIndex, deadlineMs);
     while (message !== undefined) {
       this.#lastReadMessage = message;
-      // `fromIndex + found.length` is the index of the next entry needed. Skip the message's
-      // entries before it.
-      for (const entry of message.entries.slice(fromIndex + found.length - message.first)) {
+      // Skip the message's entries before the next one that is needed.
+      const nextIndex = fromIndex + found.length;
+      for (const entry of message.entries.slice(nextIndex - message.first)) {
         bytes += entry.body.length;
         if (found.length > 0 && bytes > maxBytes) return found;
         found.push(entry);

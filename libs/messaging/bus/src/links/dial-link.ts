@@ -44,7 +44,6 @@ export async function dialLink(
   signal.addEventListener('abort', end, { once: true });
   try {
     await waitUntilConnected(socket, signal);
-    // `checkDialled` throws unless the peer's certificate is valid and signed by a trusted CA.
     if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
     socket.setNoDelay(true);
     const link = await initiateHandshake(socket, identity, { lane, to });

@@ -101,8 +101,13 @@ export class LinkListener {
   }
 
   /** Starts accepting the messages of a lane. */
-  serve(lane: string, handler: MessageHandler, isSingle = true, receiptMs = RECEIPT_MS): void {
-    this.#lanes.set(lane, { onMessage: handler, isSingle, receiptMs });
+  serve(
+    lane: string,
+    handler: MessageHandler,
+    hasOneLinkPerPeer = true,
+    receiptMs = RECEIPT_MS,
+  ): void {
+    this.#lanes.set(lane, { onMessage: handler, isSingle: hasOneLinkPerPeer, receiptMs });
   }
 
   async close(): Promise<void> {

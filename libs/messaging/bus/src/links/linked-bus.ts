@@ -1,6 +1,6 @@
 /**
  * A bus with direct links to peers, for subjects that only one peer subscribes to. Everything else,
- * and messages for which there is no link, goes over the fallback bus (`behind`).
+ * and messages for which there is no link, goes over the fallback bus.
  *
  * Invariants
  *   1. A link carries messages only while the peer acknowledges earlier ones. Messages that a link
@@ -45,8 +45,8 @@ export interface LinkedBusOptions {
    */
   readonly hasBeats?: boolean;
   /**
-   * How long a message may stay unacknowledged before the link is suspect: its `isTrusted` turns
-   * false, and the fallback bus is preferred.
+   * How long a message may stay unacknowledged before the link is suspect, and the fallback bus is
+   * preferred.
    */
   readonly ackTimeoutMs?: number;
   readonly onEvent?: (event: LinkEvent) => void;
@@ -86,10 +86,7 @@ const ACK_TIMEOUT_MS = 150;
 export class LinkedBus implements Bus {
   readonly #options: LinkedBusOptions;
   readonly #fallback: Bus;
-  /**
-   * A `PeerLink` manages the link to one peer across reconnects. Its field `open` is the current
-   * link, or undefined if there is none.
-   */
+  /** A `PeerLink` manages the link to one peer across reconnects. */
   readonly #peerLinks = new Map<string, PeerLink>();
   readonly #peerOptions: PeerLinkOptions;
   readonly #handlers = new Map<string, Set<{ readonly handler: Handler }>>();

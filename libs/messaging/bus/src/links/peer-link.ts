@@ -114,7 +114,7 @@ export class PeerLink {
       return;
     }
     this.#endpoint = located ?? this.#endpoint;
-    if (this.#endpoint === undefined) this.#pause();
+    if (this.#endpoint === undefined) this.#backOff();
     else await this.#dialAt(this.#endpoint, located !== undefined, signal);
   }
 
@@ -137,7 +137,7 @@ export class PeerLink {
       onEvent({ kind: 'opened', peer, endpoint });
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
-      this.#pause();
+      this.#backOff();
       if (!isPeerUp || signal.aborted || !this.#shouldReport(error.code)) return;
       this.#reportedFault = error.code;
       this.#reportedAtMs = performance.now();
@@ -154,12 +154,12 @@ export class PeerLink {
     this.#link = undefined;
     if (this.#isClosed) return;
     if (performance.now() - this.#openedAtMs >= STABLE_MS) this.#backoff.reset();
-    this.#pause();
+    this.#backOff();
     this.#options.onEvent({ kind: 'lost', peer: this.#peer, why });
   }
 
   /** Backs off with jitter, so that peers do not all dial a restarted process at once. */
-  #pause(): void {
+  #backOff(): void {
     const limitMs = this.#endpoint && this.#options.pauseMsMax?.(this.#endpoint);
     const pauseMs = Math.min(this.#backoff.nextMs(), limitMs ?? Infinity);
     this.#nextDialAtMs = performance.now() + pauseMs * (0.5 + Math.random() / 2);

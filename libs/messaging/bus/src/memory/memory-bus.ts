@@ -25,15 +25,15 @@ export type Delivery = (subject: string, deliver: () => void) => void;
 export class MemoryBus implements Bus {
   readonly #delivery: Delivery | undefined;
   readonly #exchange: MemoryExchange;
-  readonly #hearsItself: boolean;
+  readonly #receivesOwnMessages: boolean;
   readonly #requests = new PendingRequests<Payload>();
   readonly #unsubscribers = new Set<() => void>();
   #isClosed = false;
 
-  constructor(delivery?: Delivery, exchange = new MemoryExchange(), hearsItself = true) {
+  constructor(delivery?: Delivery, exchange = new MemoryExchange(), receivesOwnMessages = true) {
     this.#delivery = delivery;
     this.#exchange = exchange;
-    this.#hearsItself = hearsItself;
+    this.#receivesOwnMessages = receivesOwnMessages;
   }
 
   /**
@@ -41,7 +41,7 @@ export class MemoryBus implements Bus {
    * subscribers. Messages sent through the new bus are not delivered to its own subscriptions.
    */
   withoutEcho(): MemoryBus {
-    return new MemoryBus(this.#delivery, this.#exchange, /* hearsItself */ false);
+    return new MemoryBus(this.#delivery, this.#exchange, /* receivesOwnMessages */ false);
   }
 
   get status(): BusStatus {
@@ -70,7 +70,7 @@ export class MemoryBus implements Bus {
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
     if (this.#isClosed) return { unsubscribe: ignore };
-    const listener = { owner: this, hearsItself: this.#hearsItself, handler };
+    const listener = { owner: this, hearsItself: this.#receivesOwnMessages, handler };
     const stopListening = this.#exchange.listen(subject, listener);
     this.#unsubscribers.add(stopListening);
     return {
@@ -102,7 +102,7 @@ export class MemoryBus implements Bus {
     subject: string,
     payload: Payload,
     onAnswer: ((answer: Payload) => void) | undefined,
-    noResponders: () => void,
+    onNoResponders: () => void,
   ): boolean {
     checkSize(payload);
     if (this.#isClosed || this.#exchange.isFull) return false;
@@ -112,7 +112,7 @@ export class MemoryBus implements Bus {
       isRequest: onAnswer !== undefined,
       respond: (answer: Payload) => this.#respond(subject, answer, onAnswer),
       from: this,
-      noResponders,
+      noResponders: onNoResponders,
     };
     if (this.#delivery === undefined) this.#exchange.post(posted);
     else this.#delivery(subject, () => this.#exchange.post(posted));

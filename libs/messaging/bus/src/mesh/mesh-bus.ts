@@ -84,13 +84,12 @@ export class MeshBus implements Bus {
   constructor(options: MeshBusOptions) {
     this.#options = options;
     const { listener, lane, peers } = options;
-    // With `isSingle` false, a peer's previous link stays open when a new link arrives under the
-    // same name. The links may come from two processes, and `#onAnnouncement` decides which process
-    // keeps the name.
+    // A peer's previous link stays open when a new link arrives under the same name. The links may
+    // come from two processes, and `#onAnnouncement` decides which process keeps the name.
     listener.serve(
       lane,
       (message, from, address) => this.#onMessage(message, from, address),
-      /* isSingle */ false,
+      /* hasOneLinkPerPeer */ false,
       RECEIPT_DELAY_MS,
     );
     peers.onChange(() => this.#syncLinks());
@@ -117,14 +116,13 @@ export class MeshBus implements Bus {
     const payload = payloadBytes(outgoing);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
-    // `meshName` builds the subject of the link message from the message kind, the request id (0,
-    // as this is not a request) and the bus subject.
-    const name = meshName(MeshKind.publish, 0, subject);
+    // The request id is 0, because this is not a request.
+    const header = meshName(MeshKind.publish, 0, subject);
     let hasFailedSend = false;
     let hasSent = false;
     for (const [peer, subjects] of this.#interests) {
       if (!subjects.has(subject)) continue;
-      if (this.#send(peer, name, payload)) hasSent = true;
+      if (this.#send(peer, header, payload)) hasSent = true;
       else hasFailedSend = true;
     }
     // Fail only if there are subscribers and none of them could be reached.
@@ -140,8 +138,8 @@ export class MeshBus implements Bus {
       if (peer !== undefined) {
         return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
       }
-      // Reject in a microtask, because `open` registers the request only after this callback has
-      // returned true. Returning false would fail the request with NOT_SENT instead.
+      // Reject in a microtask, because `#requests` registers the request only after this callback
+      // has returned true. Returning false would fail the request with NOT_SENT instead.
       queueMicrotask(() => this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers'));
       return true;
     });
@@ -283,20 +281,33 @@ export class MeshBus implements Bus {
   // --- incoming messages ------------------------------------------------------------------------
 
   /**
-   * Returns false if the message is not valid in a mesh. A link message's subject is a "mesh name",
-   * which encodes the message kind, the request id and the bus subject.
+   * Returns false if the message is not valid in a mesh. A link message's subject is an encoded
+   * `MeshHeader`: the message kind, the request id and the bus subject.
    */
-  #onMessage({ subject: name, payload }: LinkMessage, from: string, address: string): AcceptResult {
+  #onMessage(
+    { subject: header, payload }: LinkMessage,
+    from: string,
+    address: string,
+  ): AcceptResult {
     if (this.#isClosed) return true;
     try {
-      const { kind, id, subject } = readMeshName(name);
-      if (kind === MeshKind.publish) this.#deliver(subject, payload, undefined);
-      else if (kind === MeshKind.request) this.#onRequest(from, id, subject, payload);
-      else if (kind === MeshKind.answer) this.#requests.resolve(id, payload);
-      else if (kind === MeshKind.none) {
-        this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers');
-      } else return this.#onAnnouncement(from, address, payload);
-      return true;
+      const { kind, id, subject } = readMeshName(header);
+      switch (kind) {
+        case MeshKind.publish:
+          this.#deliver(subject, payload, undefined);
+          return true;
+        case MeshKind.request:
+          this.#onRequest(from, id, subject, payload);
+          return true;
+        case MeshKind.answer:
+          this.#requests.resolve(id, payload);
+          return true;
+        case MeshKind.none:
+          this.#requests.reject(id, 'NO_RESPONDERS', 'no subscribers');
+          return true;
+        case MeshKind.interest:
+          return this.#onAnnouncement(from, address, payload);
+      }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return false;
@@ -312,7 +323,8 @@ export class MeshBus implements Bus {
     } = decodeInterest(payload);
     const { peers } = this.#options;
     const holderProcessId = this.#processIds.get(from);
-    if (holderProcessId !== undefined && holderProcessId !== processId && this.canReach(from)) {
+    const isHeldByOtherProcess = holderProcessId !== undefined && holderProcessId !== processId;
+    if (isHeldByOtherProcess && this.canReach(from)) {
       // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
       // link closes, so the new process succeeds when it retries.
       this.#send(from, meshName(MeshKind.interest), this.#announcement);

@@ -13,7 +13,6 @@ import type { LinkEndpoint } from '../links/dial-link.ts';
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {
-  /** The name of this process. */
   readonly own: string;
   /** A random id that changes each time the process starts. */
   readonly process = randomBytes(8).toString('hex');
@@ -84,7 +83,8 @@ export class MeshPeers {
   nextEndpoint(name: string): LinkEndpoint | undefined {
     const reported = this.#alternativeEndpoints.get(name);
     if (reported === undefined) return this.#endpoints.get(name);
-    if (this.#lastDialledAtAlternative.delete(name)) return this.#endpoints.get(name);
+    const wasAlternativeLast = this.#lastDialledAtAlternative.delete(name);
+    if (wasAlternativeLast) return this.#endpoints.get(name);
     this.#lastDialledAtAlternative.add(name);
     return reported;
   }
@@ -95,7 +95,8 @@ export class MeshPeers {
    * must then try again later.
    */
   markDeparted(name: string, nowMs = performance.now()): void {
-    if (nowMs < (this.#visitsUntilMs.get(name) ?? nowMs)) return;
+    const visitUntilMs = this.#visitsUntilMs.get(name);
+    if (visitUntilMs !== undefined && nowMs < visitUntilMs) return;
     this.#visitsUntilMs.delete(name);
     this.#departed.add(name);
     this.#alternativeEndpoints.delete(name);

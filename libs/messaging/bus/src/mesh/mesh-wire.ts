@@ -41,8 +41,8 @@ const HEADER = /^([prani])([0-9a-z]{0,7}):(.*)$/;
 const PEERS_MAX = 255;
 
 /**
- * Builds the subject of a link message, such as `r1z:SUBJECT`. It is called a "name" here, to tell
- * it from the bus subject that it contains. An `id` of 0 means none.
+ * Encodes a `MeshHeader`, such as `r1z:SUBJECT`, which is sent as the subject of a link message. An
+ * `id` of 0 means none.
  */
 export function meshName(kind: MeshKind, id = 0, subject = ''): string {
   return `${kind}${id === 0 ? '' : id.toString(36)}:${subject}`;
@@ -57,10 +57,11 @@ export function readMeshName(name: string): MeshHeader {
 
 export function encodeInterest({ process, endpoint, peers, subjects }: Interest): Uint8Array {
   const announced = [...peers].slice(0, PEERS_MAX);
-  const writer = writeEndpoint(new ByteWriter(1_024).bytes8(encodeUtf8(process)), endpoint).u8(
-    announced.length,
-  );
-  for (const [name, where] of announced) writeEndpoint(writer.bytes8(encodeUtf8(name)), where);
+  const writer = new ByteWriter(1_024).bytes8(encodeUtf8(process));
+  writeEndpoint(writer, endpoint);
+  writer.u8(announced.length);
+  for (const [name, peerEndpoint] of announced)
+    writeEndpoint(writer.bytes8(encodeUtf8(name)), peerEndpoint);
   writer.u16(subjects.length);
   for (const subject of subjects) writer.bytes8(encodeUtf8(subject));
   return writer.finish();

@@ -251,7 +251,7 @@ export class NatsBus implements Bus {
     const payload = payloadBytes(outgoing);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     const socket = this.#socket;
-    if (socket?.writable !== true || this.#isFull(socket, payload.length)) {
+    if (socket?.writable !== true || this.#checkAndReportFull(socket, payload.length)) {
       this.#counters.dropped += 1;
       return false;
     }
@@ -268,7 +268,7 @@ export class NatsBus implements Bus {
    * Whether the bytes would exceed the buffer limit (invariant 2). Also emits the event `slow`,
    * which is not repeated until the buffer has fallen below half of the limit.
    */
-  #isFull(socket: Socket, additionalBytes: number): boolean {
+  #checkAndReportFull(socket: Socket, additionalBytes: number): boolean {
     const waitingBytes = socket.writableLength;
     if (waitingBytes + additionalBytes <= WAITING_BYTES_MAX) {
       if (waitingBytes < WAITING_BYTES_MAX / 2) this.#isSlowReported = false;

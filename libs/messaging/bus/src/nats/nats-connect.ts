@@ -183,8 +183,9 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
       const wasPreviousDialRefused = refusal !== undefined;
       cause = error;
       // A dial cut short by the deadline proves nothing, so the previous refusal is kept.
-      refusal =
-        (await refusalOf(error, options)) ?? (error instanceof DialTimeout ? refusal : undefined);
+      const keptRefusal: BusConnectError | undefined =
+        error instanceof DialTimeout ? refusal : undefined;
+      refusal = (await refusalOf(error, options)) ?? keptRefusal;
       if (refusal !== undefined && wasPreviousDialRefused) break;
     }
     const waitMs = randomReconnectWaitMs();
@@ -232,7 +233,9 @@ function withTimeout(attempt: Promise<Connected>, timeoutMs: number): Promise<Co
 
 async function dialOnce(options: NatsConnectOptions): Promise<Connected> {
   let latestSocket: Socket;
-  const onSocket = (socket: Socket): void => void (latestSocket = socket);
+  const onSocket = (socket: Socket): void => {
+    latestSocket = socket;
+  };
   const transportOptions: TransportOptions = { ...connectionOptions(options), onSocket };
   return {
     connection: await NatsConnectionImpl.connect(transportOptions),

@@ -120,7 +120,6 @@ export function isExpiry(code: unknown): boolean {
   return code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID';
 }
 
-/** `at` describes the server in error messages. */
 interface Handshake {
   readonly at: string;
   readonly server: string;
@@ -142,12 +141,13 @@ async function handshakeFault(
   } catch (error) {
     const code = tlsErrorCode(error);
     if (code === undefined) return undefined;
-    return code === 'ERR_TLS_CERT_ALTNAME_INVALID'
-      ? { code: 'OTHER_SERVER', message: `${serverLabel} has a certificate for other names` }
-      : {
-          code: isExpiry(code) ? 'EXPIRED' : 'SERVER_NOT_TRUSTED',
-          message: `the certificate of ${serverLabel} is refused (${code})`,
-        };
+    if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
+      return { code: 'OTHER_SERVER', message: `${serverLabel} has a certificate for other names` };
+    }
+    return {
+      code: isExpiry(code) ? 'EXPIRED' : 'SERVER_NOT_TRUSTED',
+      message: `the certificate of ${serverLabel} is refused (${code})`,
+    };
   }
   try {
     // In TLS 1.3, the server checks the client certificate only after the client's side of the
