@@ -25,10 +25,11 @@ const READ_REPLY: BodyFormat<OpenedAnswer<ReadReply>> = {
 
 const READ_REPLY_UNDER_RULES: BodyFormat<OpenedAnswer<ReadReply>> = {
   kind: FrameKind.readReplyUnderRules,
-  encode: ({ access, body }) => encodeUnderRules(access, encodeReadReply(body)),
+  encode: ({ access: accessRevision, body }) =>
+    encodeUnderRules(accessRevision, encodeReadReply(body)),
   decode: (bytes) => {
-    const { access, body } = decodeUnderRules(bytes);
-    return { access, body: decodeReadReply(body) };
+    const { access: accessRevision, body } = decodeUnderRules(bytes);
+    return { access: accessRevision, body: decodeReadReply(body) };
   },
 };
 
@@ -36,8 +37,15 @@ const READ_REPLY_UNDER_RULES: BodyFormat<OpenedAnswer<ReadReply>> = {
  * The reply may be passed on without encoding, so its records must be copies, not views into reused
  * buffers (see `payload.ts`).
  */
-export function wrapReadReply(frames: FrameCodec, access: number, body: ReadReply): Payload {
-  return frames.wrap(access === 0 ? READ_REPLY : READ_REPLY_UNDER_RULES, term(0), { access, body });
+export function wrapReadReply(
+  frames: FrameCodec,
+  accessRevision: number,
+  body: ReadReply,
+): Payload {
+  return frames.wrap(accessRevision === 0 ? READ_REPLY : READ_REPLY_UNDER_RULES, term(0), {
+    access: accessRevision,
+    body,
+  });
 }
 
 /** Undefined if the frame is refused. */
@@ -53,9 +61,17 @@ export function unwrapReadReply(
  * Encodes the reply as a frame immediately, unlike `wrapReadReply`. Encoding copies `body`, which
  * is necessary because its buffer is reused.
  */
-export function sealQueryReply(frames: FrameCodec, access: number, body: Uint8Array): Uint8Array {
-  if (access === 0) return frames.seal(FrameKind.queryReply, term(0), body);
-  return frames.seal(FrameKind.queryReplyUnderRules, term(0), encodeUnderRules(access, body));
+export function sealQueryReply(
+  frames: FrameCodec,
+  accessRevision: number,
+  body: Uint8Array,
+): Uint8Array {
+  if (accessRevision === 0) return frames.seal(FrameKind.queryReply, term(0), body);
+  return frames.seal(
+    FrameKind.queryReplyUnderRules,
+    term(0),
+    encodeUnderRules(accessRevision, body),
+  );
 }
 
 /** Undefined if the frame is refused. Throws `DecodeError`. */
@@ -66,16 +82,16 @@ export function openQueryReply(frames: FrameCodec, payload: Payload): OpenedAnsw
   return kind === FrameKind.queryReply ? { access: 0, body } : decodeUnderRules(body);
 }
 
-function encodeUnderRules(access: number, body: Uint8Array): Uint8Array {
+function encodeUnderRules(accessRevision: number, body: Uint8Array): Uint8Array {
   return ByteWriter.pooled(8 + body.length)
-    .u64(access)
+    .u64(accessRevision)
     .raw(body)
     .finish();
 }
 
 function decodeUnderRules(bytes: Uint8Array): OpenedAnswer {
   const reader = new ByteReader(bytes);
-  const access = reader.u64();
-  if (access === 0) throw new DecodeError('an answer under access rules that do not exist');
-  return { access, body: reader.raw(reader.remaining) };
+  const accessRevision = reader.u64();
+  if (accessRevision === 0) throw new DecodeError('an answer under access rules that do not exist');
+  return { access: accessRevision, body: reader.raw(reader.remaining) };
 }

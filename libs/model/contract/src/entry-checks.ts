@@ -51,7 +51,7 @@ export function checkTags(tags: readonly Tag[]): Failure | undefined {
   for (const { name, value } of tags) {
     if (!TAG_NAME.test(name)) return invalid('A tag name must match [a-z0-9._-]{1,64}.');
     if (names.has(name)) return invalid(`The tag ${name} is given twice.`);
-    if (LONE_SURROGATE.test(value) || isLonger(value, Limits.tagValueBytesMax)) {
+    if (LONE_SURROGATE.test(value) || exceedsUtf8Bytes(value, Limits.tagValueBytesMax)) {
       return invalid(`A tag value must be at most ${Limits.tagValueBytesMax} bytes of UTF-8.`);
     }
     names.add(name);
@@ -69,7 +69,7 @@ export function checkTtl(ttlMs: number | 'keep' | undefined): Failure | undefine
  * Whether `text` takes more than `bytes` bytes in UTF-8. A UTF-16 code unit takes at most three
  * bytes, so a short text need not be encoded to find out.
  */
-function isLonger(text: string, bytes: number): boolean {
+function exceedsUtf8Bytes(text: string, bytes: number): boolean {
   return 3 * text.length > bytes && encodeUtf8(text).length > bytes;
 }
 

@@ -368,16 +368,16 @@ export class FrameCodec {
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
       const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
-      const isLocalOrFirstSecret = isLocal || this.#mac.hasValidMac(bytes);
+      const needsSecondSecret = !isLocal && !this.#mac.hasValidMac(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
-      if (!isLocalOrFirstSecret && this.#secondMac?.hasValidMac(bytes) !== true) {
+      if (needsSecondSecret && this.#secondMac?.hasValidMac(bytes) !== true) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
       const { role, name } = claimedSender;
       if (role === undefined || !sendersOf[kind].includes(role)) return FrameRefusal.role;
       if (recentSender === undefined)
         this.#recentSenders = [claimedSender, ...this.#recentSenders].slice(0, RECENT_SENDERS_MAX);
-      if (!isLocalOrFirstSecret && !isArchived) {
+      if (needsSecondSecret && !isArchived) {
         const sender = `${role}/${name}`;
         this.#secondSecretCounts.set(sender, (this.#secondSecretCounts.get(sender) ?? 0) + 1);
       }

@@ -89,15 +89,15 @@ type Fields<Value> = { readonly [Name in keyof Value]?: unknown };
 /** Throws `DecodeError`. Fields that this build does not know are dropped. */
 export function decodeHello(body: Uint8Array): Hello {
   const { role, name, process, running, member } = decodeControl(body) as Fields<Hello>;
-  const known = Object.values(SenderRole).find((each) => each === role);
+  const knownRole = Object.values(SenderRole).find((each) => each === role);
   const isValid =
     typeof name === 'string' && typeof process === 'string' && typeof running === 'boolean';
-  if (known === undefined || !isValid) throw new DecodeError('not a hello');
-  const hello = { role: known, name, process, running };
-  return member === undefined ? hello : { ...hello, member: memberOf(member) };
+  if (knownRole === undefined || !isValid) throw new DecodeError('not a hello');
+  const hello = { role: knownRole, name, process, running };
+  return member === undefined ? hello : { ...hello, member: decodeMemberHello(member) };
 }
 
-function memberOf(value: unknown): MemberHello {
+function decodeMemberHello(value: unknown): MemberHello {
   if (typeof value !== 'object' || value === null) throw new DecodeError('not a member');
   const fields = value as Fields<MemberHello>;
   const { disk, clusterId, founders, admitted, removed } = fields;
@@ -108,10 +108,10 @@ function memberOf(value: unknown): MemberHello {
   return {
     disk,
     clusterId,
-    founders: founders === undefined ? undefined : disksOf(founders),
-    ...(admitted === undefined ? {} : { admitted: disksOf(admitted) }),
-    ...(removed === undefined ? {} : { removed: nodesOf(removed) }),
-    ...(fields.term === undefined ? {} : { term: termOf(fields.term) }),
+    founders: founders === undefined ? undefined : decodeDiskIds(founders),
+    ...(admitted === undefined ? {} : { admitted: decodeDiskIds(admitted) }),
+    ...(removed === undefined ? {} : { removed: decodeNodeIds(removed) }),
+    ...(fields.term === undefined ? {} : { term: decodeTerm(fields.term) }),
     ...(fields.start === undefined ? {} : { start: decodeOwnStart(fields.start) }),
     ...(fields.forgotten === undefined ? {} : { forgotten: decodeStartMark(fields.forgotten) }),
     ...(typeof fields.link === 'string' ? { link: fields.link } : {}),
@@ -120,12 +120,12 @@ function memberOf(value: unknown): MemberHello {
   };
 }
 
-function termOf(value: unknown): number {
+function decodeTerm(value: unknown): number {
   if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number;
   throw new DecodeError('not a term');
 }
 
-function disksOf(value: unknown): Readonly<Record<NodeId, string>> {
+function decodeDiskIds(value: unknown): Readonly<Record<NodeId, string>> {
   if (typeof value !== 'object' || value === null)
     throw new DecodeError('not a map of node ids to disk ids');
   const isValid = Object.entries(value).every(
@@ -135,7 +135,7 @@ function disksOf(value: unknown): Readonly<Record<NodeId, string>> {
   return value as Readonly<Record<NodeId, string>>;
 }
 
-function nodesOf(value: unknown): readonly NodeId[] {
+function decodeNodeIds(value: unknown): readonly NodeId[] {
   const isValid = (nodes: readonly unknown[]): nodes is NodeId[] =>
     nodes.every((node) => typeof node === 'string' && isNodeId(node));
   if (!Array.isArray(value) || !isValid(value)) throw new DecodeError('not a list of nodes');

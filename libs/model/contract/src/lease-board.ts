@@ -86,7 +86,8 @@ export class LeaseBoard {
       const sentMs = this.#get(MONOTONIC_US) / 1000;
       const sentWallMs = this.#get(WALL_MS);
       const durationMs = this.#get(DURATION_US) / 1000;
-      if (version % 2 === 1 || this.#get(VERSION) !== version) continue;
+      const overlapsWrite = version % 2 === 1 || this.#get(VERSION) !== version;
+      if (overlapsWrite) continue;
       // Read the clocks last: the lease must be valid at a moment when the index just read was the
       // commit index.
       const { monotonicMs, wallMs } = this.now();

@@ -41,16 +41,22 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 export function faultsOf(member: MemberHealth): readonly string[] {
   const { raft_state: state, healthy, fault, storage } = member;
   const faults: string[] = [];
-  if (!state) faults.push('consensus does not answer');
-  else if (!healthy)
-    faults.push(`consensus ${DESCRIPTIONS[fault ?? ''] ?? 'lags or has a full disk'}`);
-  if (!storage) faults.push('storage does not answer');
-  else if (!storage.healthy) {
-    faults.push(
-      `storage ${DESCRIPTIONS[storage.fault ?? ''] ?? 'does not serve or has a full disk'}`,
-    );
+  if (!state) {
+    faults.push('consensus does not answer');
+  } else if (!healthy) {
+    faults.push(`consensus ${descriptionOf(fault) ?? 'lags or has a full disk'}`);
+  }
+  if (!storage) {
+    faults.push('storage does not answer');
+  } else if (!storage.healthy) {
+    faults.push(`storage ${descriptionOf(storage.fault) ?? 'does not serve or has a full disk'}`);
   }
   return faults;
+}
+
+/** Returns undefined if the fault code is missing, or unknown to this version. */
+function descriptionOf(fault: PartHealth['fault']): string | undefined {
+  return DESCRIPTIONS[fault ?? ''];
 }
 
 /**

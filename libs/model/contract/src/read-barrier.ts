@@ -44,18 +44,18 @@ export interface BarrierRequest extends ReadIndexRequest {
 export class ReadBarrier<Request extends BarrierRequest> {
   readonly #clock: Clock;
   readonly #release: (requests: readonly Request[]) => void;
-  readonly #due: Alarm;
+  readonly #releaseAlarm: Alarm;
   readonly #busyUntilMs = new Map<string, number>();
-  /** The busy gateways that have a request in `#held`. */
-  readonly #arrived = new Set<string>();
-  #held: Request[] = [];
+  /** The busy gateways that have a request in `#heldRequests`. */
+  readonly #arrivedGateways = new Set<string>();
+  #heldRequests: Request[] = [];
   #releasedAtMs = Number.NEGATIVE_INFINITY;
 
   /** `release` receives the requests that share a round. */
   constructor(clock: Clock, timers: Timers, release: (requests: readonly Request[]) => void) {
     this.#clock = clock;
     this.#release = release;
-    this.#due = new Alarm(clock, timers, () => this.flush());
+    this.#releaseAlarm = new Alarm(clock, timers, () => this.flush());
   }
 
   add(request: Request): void {
@@ -66,30 +66,30 @@ export class ReadBarrier<Request extends BarrierRequest> {
       return;
     }
     const nowMs = this.#clock.monotonicMs();
-    if (this.#held.length === 0) this.#forgetIdle(nowMs);
+    if (this.#heldRequests.length === 0) this.#forgetIdle(nowMs);
     if (isBusy) busy.set(gateway, nowMs + BUSY_MS);
-    if (busy.has(gateway)) this.#arrived.add(gateway);
-    this.#held.push(request);
+    if (busy.has(gateway)) this.#arrivedGateways.add(gateway);
+    this.#heldRequests.push(request);
     const dueMs = this.#releasedAtMs + READ_BARRIER_MS;
-    if (this.#isComplete || dueMs <= nowMs) this.flush();
-    else this.#due.set(dueMs);
+    if (this.#hasEnoughRequests || dueMs <= nowMs) this.flush();
+    else this.#releaseAlarm.set(dueMs);
   }
 
   /** Releases all requests that wait. */
   flush(): void {
-    const held = this.#held;
+    const held = this.#heldRequests;
     if (held.length === 0) return;
-    this.#held = [];
-    this.#arrived.clear();
-    this.#due.cancel();
+    this.#heldRequests = [];
+    this.#arrivedGateways.clear();
+    this.#releaseAlarm.cancel();
     this.#releasedAtMs = this.#clock.monotonicMs();
     this.#release(held);
   }
 
-  get #isComplete(): boolean {
+  get #hasEnoughRequests(): boolean {
     const busy = this.#busyUntilMs.size;
-    if (busy < BUSY_GATEWAYS_MIN || this.#held.length >= HELD_MAX) return true;
-    return this.#arrived.size >= Math.floor(AWAITED_SHARE * busy);
+    if (busy < BUSY_GATEWAYS_MIN || this.#heldRequests.length >= HELD_MAX) return true;
+    return this.#arrivedGateways.size >= Math.floor(AWAITED_SHARE * busy);
   }
 
   #forgetIdle(nowMs: number): void {

@@ -132,7 +132,8 @@ function decideVerdict(
   const masterKeyWarning = status.ownWarnings?.find(({ topic }) => topic === 'master-key');
   if (masterKeyWarning !== undefined)
     reasons.push(`${node} would not be able to start again, because ${masterKeyWarning.text}`);
-  const warnings = stopWarningsOf(node, otherVoters.length > 0 && list.leader === node, status);
+  const leadsOthers = otherVoters.length > 0 && list.leader === node;
+  const warnings = stopWarningsOf(node, leadsOthers, status);
   return reasons.length === 0
     ? { can_stop: true, reasons, warnings: [...faultLines(node), ...faultsOfOthers, ...warnings] }
     : { can_stop: false, reasons: [...reasons, ...faultsOfOthers], warnings };
@@ -140,10 +141,13 @@ function decideVerdict(
 
 function unfitReason(report: Report, targetIndex: number): string | undefined {
   const reached = reachedIndexOf(report);
-  const lagText = report.match_index
+  const fault = faultLineOf(report);
+  if (fault !== undefined) return fault;
+  const isBehind = reached < targetIndex;
+  if (!isBehind) return undefined;
+  return report.match_index
     ? `lags, at entry ${reached} of ${targetIndex}`
     : 'no leader has confirmed its log yet';
-  return faultLineOf(report) ?? (reached < targetIndex ? lagText : undefined);
 }
 
 /**

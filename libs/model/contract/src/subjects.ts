@@ -138,7 +138,9 @@ export class Subjects {
     );
     if (byName.size >= CACHED_NAMES_MAX) byName.clear();
     const subject = `${this.#prefix}.${role}.${name}.${operation}`;
-    byName.set(name, (byName.get(name) ?? new Map<string, string>()).set(operation, subject));
+    const byOperation = byName.get(name) ?? new Map<string, string>();
+    byOperation.set(operation, subject);
+    byName.set(name, byOperation);
     return subject;
   }
 }

@@ -60,7 +60,7 @@ export class AccessRules {
 
   get stored(): StoredRules {
     const bytes = this.#store.get(ACCESS_RULES_KEY);
-    return bytes === undefined ? NONE : readRules(bytes);
+    return bytes === undefined ? NONE : decodeStoredRules(bytes);
   }
 
   /** Returns the new revision. */
@@ -80,7 +80,7 @@ export class AccessRules {
   }
 }
 
-function readRules(bytes: Uint8Array): StoredRules {
+function decodeStoredRules(bytes: Uint8Array): StoredRules {
   const reader = new ByteReader(bytes);
   const rules = readStoredRules(reader);
   reader.end();

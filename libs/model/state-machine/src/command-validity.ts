@@ -24,6 +24,9 @@ const IDEMPOTENCY_KEY_BYTES_MAX = 255;
 const LEASE_TTL_MS_MIN = 1_000;
 const LEASE_TTL_MS_MAX = 86_400_000;
 const WIDE_LEASE_TTL_MS_MAX = 9e12;
+const DOT = 0x2e;
+const UNDERSCORE = 0x5f;
+const HYPHEN = 0x2d;
 
 /**
  * Checks the fields that all writes have. `principal` and `digest` (a hash of the request) are
@@ -119,9 +122,13 @@ function isDuration(ms: number): boolean {
 function isName(text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
-    if (!isLetterOrDigit(unit) && unit !== 0x2e && unit !== 0x5f && unit !== 0x2d) return false;
+    if (!isLetterOrDigit(unit) && !isNamePunctuation(unit)) return false;
   }
   return text.length > 0;
+}
+
+function isNamePunctuation(unit: number): boolean {
+  return unit === DOT || unit === UNDERSCORE || unit === HYPHEN;
 }
 
 function isLetterOrDigit(unit: number): boolean {

@@ -33,24 +33,26 @@ export class CompactionMarks {
   }
 
   /** Why the namespace cannot be read at this revision. Undefined if it can. */
-  refusalOfRead(namespace: string, at: number): Rejected | undefined {
-    if (at > this.#state.revision) return this.#futureRevisionRejection(at);
+  refusalOfRead(namespace: string, requestedRevision: number): Rejected | undefined {
+    if (requestedRevision > this.#state.revision)
+      return this.#futureRevisionRejection(requestedRevision);
     // Reads have the same lower bound as watches, except that the current revision is always
     // readable.
-    return at < Math.min(this.#state.revision, this.oldestWatchableRevision(namespace))
+    return requestedRevision <
+      Math.min(this.#state.revision, this.oldestWatchableRevision(namespace))
       ? this.#compactedRejection(namespace)
       : undefined;
   }
 
-  /** Moves the mark to `at`, or returns the reason why it cannot move. */
-  advanceMark(namespace: string, at: Revision): Rejected | undefined {
+  /** Moves the mark to `requestedRevision`, or returns the reason why it cannot move. */
+  advanceMark(namespace: string, requestedRevision: Revision): Rejected | undefined {
     const { revision, watermark } = this.#state;
-    if (at > revision) return this.#futureRevisionRejection(at);
-    const isMarked = at <= (this.#markOf(namespace) ?? -1);
-    // Refuse a revision that an earlier mark or retention has already covered. A watermark of 0
-    // means that retention has dropped nothing.
-    if (isMarked || (watermark > 0 && at <= watermark)) return this.#compactedRejection(namespace);
-    this.#store.put(compactionMarkKey(namespace), u64Bytes(at));
+    if (requestedRevision > revision) return this.#futureRevisionRejection(requestedRevision);
+    const isAlreadyCompacted = requestedRevision <= (this.#markOf(namespace) ?? -1);
+    // A watermark of 0 means that retention has dropped nothing.
+    const isDroppedByRetention = watermark > 0 && requestedRevision <= watermark;
+    if (isAlreadyCompacted || isDroppedByRetention) return this.#compactedRejection(namespace);
+    this.#store.put(compactionMarkKey(namespace), u64Bytes(requestedRevision));
     return undefined;
   }
 
@@ -61,9 +63,9 @@ export class CompactionMarks {
     return stored && readU64(stored, 0);
   }
 
-  #futureRevisionRejection(at: number): Rejected {
+  #futureRevisionRejection(requestedRevision: number): Rejected {
     const { revision } = this.#state;
-    const detail = `revision ${at} is above the present one, ${revision}`;
+    const detail = `revision ${requestedRevision} is above the present one, ${revision}`;
     return rejected(RejectCode.futureRevision, revision, detail);
   }
 

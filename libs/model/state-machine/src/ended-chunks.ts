@@ -1,7 +1,7 @@
 /**
  * Tracks the chunks that wait to be removed. A large value is stored in chunks, under one upload
- * id. When the value is replaced or deleted, its chunks are released ("ended") and listed in this
- * table, in the order of the releasing revisions:
+ * id. When the value is replaced or deleted, its chunks are released and listed in this table, in
+ * the order of the releasing revisions:
  *
  *   key:   revision, upload id
  *   value: u64 log time of the revision, u32 number of chunks that are not removed yet
@@ -43,9 +43,15 @@ export class EndedChunks {
   }
 
   add(revision: Revision, upload: number, chunks: number): void {
-    const { logTime: at } = this.#state;
-    const ended = { key: endedChunksKey(revision, upload), revision, upload, at, chunks };
-    this.#write(ended);
+    const { logTime: releasedAt } = this.#state;
+    const entry = {
+      key: endedChunksKey(revision, upload),
+      revision,
+      upload,
+      at: releasedAt,
+      chunks,
+    };
+    this.#write(entry);
     const first = this.first;
     // `first` may be a cached value from before the write above. Replace it if the new entry sorts
     // earlier.
@@ -53,7 +59,7 @@ export class EndedChunks {
       first === undefined ||
       revision < first.revision ||
       (revision === first.revision && upload < first.upload);
-    if (isFirst) this.#setFirst(ended);
+    if (isFirst) this.#setFirst(entry);
   }
 
   /** The chunks that were released earliest, or undefined if none are left. */
@@ -101,9 +107,9 @@ export class EndedChunks {
     return chunks - left;
   }
 
-  #write({ key, at, chunks }: ReleasedEntry): void {
+  #write({ key, at: releasedAt, chunks }: ReleasedEntry): void {
     const bytes = new Uint8Array(12);
-    writeU64(bytes, 0, at);
+    writeU64(bytes, 0, releasedAt);
     writeU32(bytes, 8, chunks);
     this.#store.put(key, bytes);
   }

@@ -48,7 +48,8 @@ export class Expirer {
     }
     // Use the remaining item count to remove chunks of large values that no read can reach any
     // more. If the count is used up, more such chunks may be left.
-    return keyspace.uploads.removeEnded(itemsLeft) === itemsLeft;
+    const removedChunks = keyspace.uploads.removeEnded(itemsLeft);
+    return removedChunks === itemsLeft;
   }
 
   /**
@@ -63,11 +64,17 @@ export class Expirer {
       // 'extended' means that the lease was kept alive, and has only been rescheduled.
       const lease = keyspace.leases.firstDue();
       if (lease === undefined) return itemsLeft;
-      // Removing a large lease may take all the work that one entry is allowed, and so may a
-      // command. Together they could exceed that limit, so a large lease waits for an entry without
-      // commands.
-      if (hasCommands && lease !== 'extended' && (lease.work ?? 0) > STEP_WORK) return 0;
-      itemsLeft -= lease === 'extended' ? 1 : 1 + endLease(keyspace, lease, 'expire');
+      if (lease === 'extended') {
+        itemsLeft -= 1;
+      } else {
+        // Removing a large lease may take all the work that one entry is allowed, and so may a
+        // command. Together they could exceed that limit, so a large lease waits for an entry
+        // without commands.
+        const isLarge = (lease.work ?? 0) > STEP_WORK;
+        if (isLarge && hasCommands) return 0;
+        const removedKeys = endLease(keyspace, lease, 'expire');
+        itemsLeft -= 1 + removedKeys;
+      }
       if (keyspace.work.isStepBudgetSpent) return 0;
     }
     return itemsLeft;

@@ -33,7 +33,7 @@ export class ExpiryIndex {
   /** Invariant: no entry is before this key. */
   #firstKey: Uint8Array;
   /** When the first entry is due, or Infinity if there is none. Only a lower bound unless `#isFirstExact`. */
-  #earliest = 0;
+  #earliestDueAt = 0;
   /** Whether `#firstKey` is the key of the first entry, or there is no entry. */
   #isFirstExact = false;
 
@@ -46,35 +46,36 @@ export class ExpiryIndex {
   insert(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
     const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.put(key, NO_VALUE);
-    if (dueAt > this.#earliest) return;
-    if (dueAt === this.#earliest && compareBytes(key, this.#firstKey) > 0) return;
+    if (dueAt > this.#earliestDueAt) return;
+    if (dueAt === this.#earliestDueAt && compareBytes(key, this.#firstKey) > 0) return;
     this.#cacheFirst(key);
   }
 
   remove(dueAt: number, kind: ExpiryKind, id: Uint8Array): void {
     assert(
-      dueAt >= this.#earliest,
+      dueAt >= this.#earliestDueAt,
       'a removed expiry entry must not be due before the earliest one',
     );
     const key = expiryKey(dueAt, kind, id, this.#table);
     this.#store.delete(key);
-    if (dueAt === this.#earliest && equalBytes(key, this.#firstKey)) this.#isFirstExact = false;
+    if (dueAt === this.#earliestDueAt && equalBytes(key, this.#firstKey))
+      this.#isFirstExact = false;
   }
 
   /** When the first entry is due. Undefined if there is none. */
   get earliest(): number | undefined {
     if (!this.#isFirstExact) this.#findFirst();
-    return this.#earliest === Infinity ? undefined : this.#earliest;
+    return this.#earliestDueAt === Infinity ? undefined : this.#earliestDueAt;
   }
 
   /**
    * Up to `limit` entries that are due at or before `now`, earliest first. The caller owns them.
    */
   dueItems(now: number, limit: number): readonly ExpiryItem[] {
-    if (this.#earliest > now) return [];
-    // `#earliest` may have been only a lower bound. Make it exact, and check again.
+    if (this.#earliestDueAt > now) return [];
+    // `#earliestDueAt` may have been only a lower bound. Make it exact, and check again.
     this.#findFirst();
-    if (this.#earliest > now) return [];
+    if (this.#earliestDueAt > now) return [];
     const items: ExpiryItem[] = [];
     const bounds = { from: this.#firstKey, to: expiryFrom(now + 1, this.#table) };
     for (const { key } of this.#store.scan(bounds)) {
@@ -95,7 +96,7 @@ export class ExpiryIndex {
 
   #cacheFirst(key: Uint8Array | undefined): void {
     this.#firstKey = key ?? expiryEnd(this.#table);
-    this.#earliest = key === undefined ? Infinity : dueAtOf(key);
+    this.#earliestDueAt = key === undefined ? Infinity : dueAtOf(key);
     this.#isFirstExact = true;
   }
 }

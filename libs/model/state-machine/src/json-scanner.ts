@@ -55,13 +55,9 @@ export class JsonScanner {
     this.#bytes = bytes;
     this.starts.fill(-1);
     const hasBom = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-    // The last argument is a mask with one bit for each pointer. All bits are set, because every
-    // pointer starts at the root value.
-    let end = this.#scanValue(
-      this.#skipSpace(hasBom ? 3 : 0),
-      0,
-      (1 << this.#pointerSegments.length) - 1,
-    );
+    // The mask has one bit for each pointer. Every pointer starts at the root value.
+    const allPointers = (1 << this.#pointerSegments.length) - 1;
+    let end = this.#scanValue(this.#skipSpace(hasBom ? 3 : 0), /* depth */ 0, allPointers);
     if (end !== FAILED && this.#skipSpace(end) < bytes.length)
       end = this.#failAsNotJson(this.#skipSpace(end));
     this.#bytes = NOTHING;
@@ -215,10 +211,8 @@ export function numberEnd(bytes: Uint8Array, from: number): number {
   if (offset !== FAILED && bytes[offset] === DOT) offset = digitsEnd(bytes, offset + 1);
   // 0x65 and 0x45 are `e` and `E`, which begin an exponent.
   if (offset === FAILED || (bytes[offset] !== 0x65 && bytes[offset] !== 0x45)) return offset;
-  return digitsEnd(
-    bytes,
-    bytes[offset + 1] === PLUS || bytes[offset + 1] === MINUS ? offset + 2 : offset + 1,
-  );
+  const hasSign = bytes[offset + 1] === PLUS || bytes[offset + 1] === MINUS;
+  return digitsEnd(bytes, hasSign ? offset + 2 : offset + 1);
 }
 
 /**
@@ -236,28 +230,34 @@ export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Arr
       offset += 2;
     } else {
       const unit = hexAt(bytes, offset + 2);
-      const low =
-        bytes[offset + 6] === BACKSLASH &&
-        bytes[offset + 7] === LETTER_U &&
-        hexAt(bytes, offset + 8);
+      const hasNextUnit = bytes[offset + 6] === BACKSLASH && bytes[offset + 7] === LETTER_U;
+      const nextUnit = hasNextUnit ? hexAt(bytes, offset + 8) : 0;
       // 0x36 and 0x37 are the top six bits of a high and a low surrogate.
-      const isPair = unit >> 10 === 0x36 && low !== false && low >> 10 === 0x37;
-      pushUtf8(text, isPair ? 0x1_0000 + ((unit & 0x3ff) << 10) + (low & 0x3ff) : unit);
+      const isPair = unit >> 10 === 0x36 && nextUnit >> 10 === 0x37;
+      pushUtf8(text, isPair ? 0x1_0000 + ((unit & 0x3ff) << 10) + (nextUnit & 0x3ff) : unit);
       offset += isPair ? 12 : 6;
     }
   }
   return Uint8Array.from(text);
 }
 
-/** Appends a code point in UTF-8. Shifting 0xff80 gives the first byte's prefix: 110, 1110 or 11110. */
+/** Appends a code point in UTF-8. */
 function pushUtf8(text: number[], code: number): void {
-  const continuationBytes = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x1_0000 ? 2 : 3;
-  text.push(
-    continuationBytes === 0
-      ? code
-      : ((0xff80 >> continuationBytes) & 0xff) | (code >> (6 * continuationBytes)),
-  );
-  for (let n = continuationBytes - 1; n >= 0; n--) text.push(0x80 | ((code >> (6 * n)) & 0x3f));
+  if (code < 0x80) {
+    text.push(code);
+  } else if (code < 0x800) {
+    text.push(0xc0 | (code >> 6), continuationByte(code));
+  } else if (code < 0x1_0000) {
+    text.push(0xe0 | (code >> 12), continuationByte(code >> 6), continuationByte(code));
+  } else {
+    text.push(0xf0 | (code >> 18), continuationByte(code >> 12));
+    text.push(continuationByte(code >> 6), continuationByte(code));
+  }
+}
+
+/** The UTF-8 continuation byte that holds the lowest six of `bits`. */
+function continuationByte(bits: number): number {
+  return 0x80 | (bits & 0x3f);
 }
 
 function segmentOf(text: string): Segment {
@@ -298,13 +298,23 @@ function hexAt(bytes: Uint8Array, from: number): number {
 function sequenceLength(bytes: Uint8Array, offset: number): number {
   const first = bytes[offset] as number;
   if (!isWithin(first, 0xc2, 0xf4)) return 0;
-  // `low` and `high` bound the second byte. They exclude overlong encodings, surrogates, and code
-  // points above U+10FFFF.
-  const low = first === 0xe0 ? 0xa0 : first === 0xf0 ? 0x90 : 0x80;
-  const high = first === 0xed ? 0x9f : first === 0xf4 ? 0x8f : 0xbf;
-  const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+  const length = lengthFromFirstByte(first);
   for (let n = 2; n < length; n++) if (!isWithin(bytes[offset + n], 0x80, 0xbf)) return 0;
-  return isWithin(bytes[offset + 1], low, high) ? length : 0;
+  return isValidSecondByte(first, bytes[offset + 1]) ? length : 0;
+}
+
+function lengthFromFirstByte(first: number): number {
+  if (first < 0xe0) return 2;
+  return first < 0xf0 ? 3 : 4;
+}
+
+/** The narrower ranges exclude overlong encodings, surrogates, and code points above U+10FFFF. */
+function isValidSecondByte(first: number, second: number | undefined): boolean {
+  if (first === 0xe0) return isWithin(second, 0xa0, 0xbf);
+  if (first === 0xf0) return isWithin(second, 0x90, 0xbf);
+  if (first === 0xed) return isWithin(second, 0x80, 0x9f);
+  if (first === 0xf4) return isWithin(second, 0x80, 0x8f);
+  return isWithin(second, 0x80, 0xbf);
 }
 
 function isWithin(byte: number | undefined, low: number, high: number): boolean {

@@ -64,8 +64,8 @@ export function netGrowth(changes: KeyChanges): Growth {
   const net = { keys: 0, bytes: 0 };
   for (const change of changes) {
     if (change === undefined) continue;
-    const { at, content } = change;
-    const { keys, bytes } = growthOf(at, content?.chunks?.bytes ?? content?.value.length);
+    const { at: loadedKey, content } = change;
+    const { keys, bytes } = growthOf(loadedKey, content?.chunks?.bytes ?? content?.value.length);
     net.keys += keys;
     net.bytes += bytes;
   }

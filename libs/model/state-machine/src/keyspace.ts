@@ -102,10 +102,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly counts: CountCache;
   readonly definitions: DefinitionTable;
   readonly features: Features;
-  /**
-   * The revision up to which etcd clients have compacted each namespace. Unrelated to the leader's
-   * marks.
-   */
+  /** The revision up to which etcd clients have compacted each namespace. */
   readonly marks: CompactionMarks;
   readonly retention: Retention;
   readonly uploads: UploadTable;
@@ -154,11 +151,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * here with its own revision. So no command sees an expired key.
    */
   loadForWrite(namespace: string, key: Uint8Array): LoadedKey {
-    const keyState = this.peek(namespace, key);
-    const { live } = keyState;
-    if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return keyState;
+    const loadedKey = this.peek(namespace, key);
+    const { live } = loadedKey;
+    if (live?.expiresAt === undefined || live.expiresAt > this.#state.logTime) return loadedKey;
     const { spent: spentBefore } = this.work;
-    this.#remove(keyState, live, 'expire');
+    this.#remove(loadedKey, live, 'expire');
     // `recordExpiryWork` may throw, to defer a command that has spent too much work on expired
     // keys. That must not happen within `atOnce`, where the command may be partly written.
     if (this.#changesInRevision === undefined)
@@ -169,9 +166,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /** Looks a key up and changes nothing, so an expired key is found as live. */
   peek(namespace: string, key: Uint8Array): LoadedKey {
-    const keyState = this.loadFromRecord(namespace, key, this.#newestRecord(namespace, key));
-    this.work.spend(PAIR_WORK + readWork(keyState.recordBytes));
-    return keyState;
+    const loadedKey = this.loadFromRecord(namespace, key, this.#newestRecord(namespace, key));
+    this.work.spend(PAIR_WORK + readWork(loadedKey.recordBytes));
+    return loadedKey;
   }
 
   /** Like `peek`, for a key whose newest record the caller has read. */
@@ -179,7 +176,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     // `live` and `record` are both undefined if the key has no record, or the newest is a
     // tombstone.
     const live = newest && readVersion(newest);
-    const record = live && newest;
+    const record = live === undefined ? undefined : newest;
     const recordBytes = record?.length ?? 0;
     const stored = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
     const derived = this.features.lookUpDerived(namespace, key, record);
@@ -245,8 +242,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * Returns the decoded record of the key's live version, or undefined if the key does not exist.
    * Must be called before the key is written.
    */
-  recordOf(keyState: LoadedKey): ValueRecord | undefined {
-    const bytes = this.#readLiveRecord(keyState);
+  recordOf(loadedKey: LoadedKey): ValueRecord | undefined {
+    const bytes = this.#readLiveRecord(loadedKey);
     const record = bytes && decodeRecord(bytes);
     assert(record?.kind !== 'tombstone', 'a live key must have a value');
     return record;
@@ -264,22 +261,22 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * The beginning of a key's value, at least `length` bytes if the value is that long. Small values
    * are returned whole. Undefined if the key does not exist.
    */
-  valueUpTo(keyState: LoadedKey, length: number): Uint8Array | undefined {
-    const chunks = keyState.live?.chunks;
-    if (chunks === undefined) return this.recordOf(keyState)?.value;
+  valueUpTo(loadedKey: LoadedKey, length: number): Uint8Array | undefined {
+    const chunks = loadedKey.live?.chunks;
+    if (chunks === undefined) return this.recordOf(loadedKey)?.value;
     const value = this.uploads.readLeadingBytes(chunks, length);
     this.work.spend(readWork(value.length));
     return value;
   }
 
   /**
-   * Writes a new version of the key. `keyState` cannot be used afterwards.
+   * Writes a new version of the key. `loadedKey` cannot be used afterwards.
    *
    * If `content.ttlMs` is 'keep', the key keeps its expiry time or lease. Only a restore sets
    * `content.restored`, which has the key's original version number and times.
    */
-  put(keyState: LoadedKey, content: NewValue): PutOutcome {
-    const { live } = keyState;
+  put(loadedKey: LoadedKey, content: NewValue): PutOutcome {
+    const { live } = loadedKey;
     const { chunks, checksum, restored } = content;
     const now = this.#state.logTime;
     const revision = this.#revisionForNextChange();
@@ -315,30 +312,30 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       },
       this.#recordScratch,
     );
-    const versionKey = this.#versionKeyOf(keyState, revision);
+    const versionKey = this.#versionKeyOf(loadedKey, revision);
     const identity = this.#writeVersion(versionKey, revision, record);
     if (live?.chunks !== undefined) this.uploads.markReplaced(live.chunks, revision);
     const valueLength = chunks === undefined ? content.value.length : chunks.bytes;
     if (live === undefined)
-      this.#updateUsage(keyState, versionKey, 1, keyState.key.length + valueLength);
-    else this.#updateUsage(keyState, versionKey, 0, valueLength - live.valueLength);
+      this.#updateUsage(loadedKey, versionKey, 1, loadedKey.key.length + valueLength);
+    else this.#updateUsage(loadedKey, versionKey, 0, valueLength - live.valueLength);
     this.#moveExpiry(identity, live?.expiresAt, expiresAt);
     this.leases.moveKey(
       identity,
       live?.lease,
       lease,
-      this.#leaseRemovalWork(lease, keyState, content),
+      this.#leaseRemovalWork(lease, loadedKey, content),
     );
-    if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, content);
-    this.features.keyWritten(keyState.namespace, keyState.key);
+    if (loadedKey.derived !== undefined) this.features.updateDerived(loadedKey, revision, content);
+    this.features.keyWritten(loadedKey.namespace, loadedKey.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt, expiresAt };
   }
 
-  /** Writes a tombstone if the key exists. `keyState` cannot be used afterwards. */
-  delete(keyState: LoadedKey, cause: TombstoneCause = 'delete'): DeletedOutcome {
-    const existed = keyState.live !== undefined;
-    if (keyState.live !== undefined) this.#remove(keyState, keyState.live, cause);
-    this.features.keyWritten(keyState.namespace, keyState.key);
+  /** Writes a tombstone if the key exists. `loadedKey` cannot be used afterwards. */
+  delete(loadedKey: LoadedKey, cause: TombstoneCause = 'delete'): DeletedOutcome {
+    const existed = loadedKey.live !== undefined;
+    if (loadedKey.live !== undefined) this.#remove(loadedKey, loadedKey.live, cause);
+    this.features.keyWritten(loadedKey.namespace, loadedKey.key);
     return { kind: 'deleted', revision: this.#state.revision, existed };
   }
 
@@ -388,23 +385,24 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const bounds = { from: changeKey((since + 1) as Revision, 0), to: CHANGES_END };
     let changesLeft = CHANGES_READ_MAX;
     for (const { value: identity } of this.#store.scan(bounds)) {
-      if (changesLeft-- === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
+      if (changesLeft === 0 || sharesPrefix(identity, prefix, prefix.length)) return true;
+      changesLeft -= 1;
     }
     return false;
   }
 
   /**
    * Sets the expiry of a key: after a time to live, with a lease, or never. With 'keep', the expiry
-   * time and lease stay as they are. Returns undefined if the key does not exist. `keyState` cannot
+   * time and lease stay as they are. Returns undefined if the key does not exist. `loadedKey` cannot
    * be used afterwards.
    */
   setExpiry(
-    keyState: LoadedKey,
+    loadedKey: LoadedKey,
     ttlMs: number | 'keep' | undefined,
     newLease?: number,
   ): PutOutcome | undefined {
-    const { live } = keyState;
-    const record = this.#readLiveRecord(keyState);
+    const { live } = loadedKey;
+    const record = this.#readLiveRecord(loadedKey);
     if (live === undefined || record === undefined) return undefined;
     // The change creates a new version with the same value.
     const now = this.#state.logTime;
@@ -423,7 +421,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       leaseAlias,
     };
     const identity = this.#writeVersion(
-      this.#versionKeyOf(keyState, revision),
+      this.#versionKeyOf(loadedKey, revision),
       revision,
       withExpiry(record, changedFields),
     );
@@ -434,27 +432,27 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       identity,
       live.lease,
       lease,
-      this.#leaseRemovalWork(ttlMs === 'keep' ? undefined : lease, keyState),
+      this.#leaseRemovalWork(ttlMs === 'keep' ? undefined : lease, loadedKey),
     );
-    this.features.keyWritten(keyState.namespace, keyState.key);
+    this.features.keyWritten(loadedKey.namespace, loadedKey.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
 
   /** Removes a key that the expiry index lists as due at `dueAt`. */
   expire(identity: Uint8Array, dueAt: LogTimeMs): void {
     const { namespace, key } = decodeIdentity(identity);
-    const keyState = this.peek(namespace, key);
-    assert(keyState.live?.expiresAt === dueAt, 'the expiry index disagrees with the key');
-    this.#remove(keyState, keyState.live, 'expire');
+    const loadedKey = this.peek(namespace, key);
+    assert(loadedKey.live?.expiresAt === dueAt, 'the expiry index disagrees with the key');
+    this.#remove(loadedKey, loadedKey.live, 'expire');
   }
 
   /** Removes a key whose lease was removed just before. */
   removeWithLease(identity: Uint8Array, lease: number, cause: TombstoneCause): void {
     const { namespace, key } = decodeIdentity(identity);
-    const keyState = this.peek(namespace, key);
-    assert(keyState.live?.lease === lease, 'a lease lists a key that is not its own');
+    const loadedKey = this.peek(namespace, key);
+    assert(loadedKey.live?.lease === lease, 'a lease lists a key that is not its own');
     // Clear `lease`, so that `#remove` does not try to detach the key from a lease that is gone.
-    this.#remove(keyState, { ...keyState.live, lease: undefined }, cause);
+    this.#remove(loadedKey, { ...loadedKey.live, lease: undefined }, cause);
   }
 
   /**
@@ -492,23 +490,23 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    */
   #leaseRemovalWork(
     lease: number | undefined,
-    keyState: LoadedKey,
+    loadedKey: LoadedKey,
     content?: NewValue,
   ): number | undefined {
     return lease !== undefined && this.work.isEnforced
-      ? leasedWork(this, keyState, content)
+      ? leasedWork(this, loadedKey, content)
       : undefined;
   }
 
-  #remove(keyState: LoadedKey, live: Version, cause: TombstoneCause): void {
+  #remove(loadedKey: LoadedKey, live: Version, cause: TombstoneCause): void {
     const revision = this.#revisionForNextChange();
-    const versionKey = this.#versionKeyOf(keyState, revision);
+    const versionKey = this.#versionKeyOf(loadedKey, revision);
     const identity = this.#writeVersion(
       versionKey,
       revision,
       encodeTombstone(revision, cause, this.#state.logTime),
     );
-    this.#updateUsage(keyState, versionKey, -1, -(keyState.key.length + live.valueLength));
+    this.#updateUsage(loadedKey, versionKey, -1, -(loadedKey.key.length + live.valueLength));
     assert(
       this.#state.keys >= 0 && this.#state.bytes >= 0,
       'the counts of live keys and bytes must not be negative',
@@ -516,7 +514,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.#moveExpiry(identity, live.expiresAt, undefined);
     this.leases.moveKey(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.markReplaced(live.chunks, revision);
-    if (keyState.derived !== undefined) this.features.updateDerived(keyState, revision, undefined);
+    if (loadedKey.derived !== undefined)
+      this.features.updateDerived(loadedKey, revision, undefined);
   }
 
   /** Adds `keys` and `bytes`, which may be negative, to the counts of live data (invariant 2). */
@@ -540,7 +539,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   /** Stores a version and its change. Returns the key's identity, valid until the next write. */
   #writeVersion(versionKey: Uint8Array, revision: Revision, record: Uint8Array): Uint8Array {
     const identity = identityOf(versionKey, this.#identityScratch);
-    const indexInRevision = this.#changesInRevision === undefined ? 0 : this.#changesInRevision++;
+    const indexInRevision = this.#changesInRevision ?? 0;
+    if (this.#changesInRevision !== undefined) this.#changesInRevision += 1;
     this.#store.put(versionKey, record);
     this.#store.put(changeKey(revision, indexInRevision, this.#changeKeyScratch), identity);
     // Two key-value pairs were written, and each contains the identity.

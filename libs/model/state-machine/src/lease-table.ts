@@ -185,8 +185,8 @@ export class LeaseTable {
     const expiresAt = after(this.#state.logTime, ttlMs);
     const owner = this.#state.featureLevel < OWNER_LEVEL ? undefined : principal;
     const plain = { id, namespace, ttlMs, expiresAt, indexedAt: expiresAt, keys: 0, owner };
-    const lease =
-      chosenWideId === undefined ? plain : { ...plain, wideId: chosenWideId || BigInt(id) };
+    const wideId = chosenWideId === 0n ? BigInt(id) : chosenWideId;
+    const lease = wideId === undefined ? plain : { ...plain, wideId };
     this.#write(lease);
     const alias = aliasOf(lease);
     if (alias !== undefined) {
@@ -201,8 +201,7 @@ export class LeaseTable {
   /** Ensures that later leases get ids above `id`. */
   skipIdsTo(id: number): void {
     this.#lastId = Math.max(this.#lastId, id);
-    // Persists the last id, which is stored with the count.
-    this.#adjustLeaseCount(0);
+    this.#saveCountAndLastId();
   }
 
   find(id: number): Lease | undefined {
@@ -394,6 +393,10 @@ export class LeaseTable {
 
   #adjustLeaseCount(countDelta: number): void {
     this.#count += countDelta;
+    this.#saveCountAndLastId();
+  }
+
+  #saveCountAndLastId(): void {
     const bytes = new Uint8Array(16);
     writeU64(bytes, 0, this.#count);
     writeU64(bytes, 8, this.#lastId);

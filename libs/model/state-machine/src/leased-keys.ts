@@ -6,7 +6,7 @@ import { type LeasedOutcome, RejectCode, type Rejected, rejected } from './outco
 import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {
-  /** The state of the key before the write. `at.live` is its current record, if the key exists. */
+  /** The state of the key before the write. */
   readonly at: LoadedKey;
   /** The lease to attach the key to. */
   readonly lease: number | undefined;
@@ -22,8 +22,8 @@ export function refusedByLease(
   writes: readonly LeasedWrite[],
 ): Rejected | undefined {
   let keyCountByLease: Map<number, number> | undefined;
-  for (const { at, lease: id } of writes) {
-    if (id === undefined || id === at.live?.lease) continue;
+  for (const { at: loadedKey, lease: id } of writes) {
+    if (id === undefined || id === loadedKey.live?.lease) continue;
     const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
     keyCountByLease ??= new Map();

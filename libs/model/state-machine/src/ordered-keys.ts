@@ -136,7 +136,9 @@ export function newestVersionKey(
   const length = 1 + asciiTextLength(namespace) + textLength(key) + REVISION_BYTES;
   const bytes = scratch?.take(length) ?? new Uint8Array(length);
   bytes[0] = Space.versions;
-  writeU64(bytes, writeText(bytes, writeAsciiText(bytes, 1, namespace), key), 0);
+  const keyOffset = writeAsciiText(bytes, 1, namespace);
+  const revisionOffset = writeText(bytes, keyOffset, key);
+  writeU64(bytes, revisionOffset, 0);
   return bytes;
 }
 
@@ -314,7 +316,9 @@ export function idempotencyTableKey(
   const bytes = new Uint8Array(length);
   // Here and below, byte 0 needs no assignment, because `Space.system` is 0.
   bytes[1] = System.idempotency;
-  writeText(bytes, writeAsciiText(bytes, writeText(bytes, 2, principalBytes), namespace), keyBytes);
+  const namespaceOffset = writeText(bytes, 2, principalBytes);
+  const keyOffset = writeAsciiText(bytes, namespaceOffset, namespace);
+  writeText(bytes, keyOffset, keyBytes);
   return bytes;
 }
 
@@ -325,8 +329,8 @@ export function definitionKey(parts: readonly string[]): Uint8Array {
   const texts = parts.map((part) => encodeUtf8(part));
   const bytes = new Uint8Array(texts.reduce((length, text) => length + textLength(text), 2));
   bytes[1] = System.definition;
-  // Write the texts one after another. Each `writeText` returns the offset for the next.
-  texts.reduce((at, text) => writeText(bytes, at, text), 2);
+  let offset = 2;
+  for (const text of texts) offset = writeText(bytes, offset, text);
   return bytes;
 }
 
@@ -407,7 +411,7 @@ export function endedChunksKey(at: Revision, upload: number): Uint8Array {
   return bytes;
 }
 
-/** The first key after all records of released ("ended") chunks. */
+/** The first key after all records of released chunks. */
 export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
 /** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `extraBytes` bytes. */

@@ -156,12 +156,9 @@ export class Retention {
    */
   onLevelRaised(before: number): void {
     const { revision, watermark, logTime, featureLevel } = this.#state;
-    if (
-      before >= RETENTION_RULES_LEVEL ||
-      featureLevel < RETENTION_RULES_LEVEL ||
-      revision === watermark
-    )
-      return;
+    const rulesBeginNow = before < RETENTION_RULES_LEVEL && featureLevel >= RETENTION_RULES_LEVEL;
+    const hasHistory = revision !== watermark;
+    if (!rulesBeginNow || !hasHistory) return;
     const firstWriteTime = this.timeOf((watermark + 1) as Revision);
     if (logTime - firstWriteTime > NEW_STORE_MS_MAX) this.setRule(KEEP_ALL);
   }

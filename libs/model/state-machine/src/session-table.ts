@@ -12,8 +12,8 @@
  * and the gateway sends them again.
  *
  * Invariants
- *   1. Outcomes are stored exactly for the applied batches from doneBelow to highest.
- *   2. highest < doneBelow + 4,096, so there are at most that many.
+ *   1. Outcomes are stored exactly for the applied batches from doneBelow to highestBatchNo.
+ *   2. highestBatchNo < doneBelow + 4,096, so there are at most that many.
  *   3. doneBelow and expiresAt never decrease. A live session is never evicted.
  *   4. After a batch that has used up its entry's work budget, the writes of the session are
  *      deferred until its gateway has that outcome. So no write overtakes a deferred one, and no
@@ -301,12 +301,12 @@ export function encodeSession({
   ttlMs,
   expiresAt,
   doneBelow,
-  highest,
-  pausedAt,
+  highest: highestBatchNo,
+  pausedAt: pausedAtBatchNo,
 }: Session): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES).u64(ttlMs).u64(expiresAt);
-  writer.u64(doneBelow).u64(highest);
-  return (pausedAt === 0 ? writer : writer.u64(pausedAt)).finish();
+  writer.u64(doneBelow).u64(highestBatchNo);
+  return (pausedAtBatchNo === 0 ? writer : writer.u64(pausedAtBatchNo)).finish();
 }
 
 /** Throws `DecodeError`. */
@@ -315,9 +315,17 @@ export function decodeSession(id: number, bytes: Uint8Array): Session {
   const ttlMs = reader.u64();
   const expiresAt = logTimeMs(reader.u64());
   const doneBelow = reader.u64();
-  const highest = reader.u64();
-  const pausedAt = reader.remaining >= 8 ? reader.u64() : undefined;
-  if (pausedAt === 0) throw new DecodeError('a session stores a pause at batch 0');
+  const highestBatchNo = reader.u64();
+  const pausedAtBatchNo = reader.remaining >= 8 ? reader.u64() : undefined;
+  if (pausedAtBatchNo === 0) throw new DecodeError('a session stores a pause at batch 0');
   reader.end();
-  return { id, ttlMs, expiresAt, doneBelow, highest, pausedAt: pausedAt ?? 0, changed: false };
+  return {
+    id,
+    ttlMs,
+    expiresAt,
+    doneBelow,
+    highest: highestBatchNo,
+    pausedAt: pausedAtBatchNo ?? 0,
+    changed: false,
+  };
 }

@@ -118,7 +118,7 @@ export class StateMachine {
   readonly #idempotency: IdempotencyTable;
   readonly #expirer: Expirer;
   readonly #stopAtRevision: number;
-  #isBehind = false;
+  #hasBackgroundWork = false;
   /**
    * Whether the writes of the current batch must be deferred, because an earlier batch of its
    * session ran out of work budget. A deferred write is not applied, and its gateway sends it again
@@ -249,8 +249,8 @@ export class StateMachine {
    */
   get #chunkRemovalDue(): LogTimeMs | undefined {
     const { uploads, retention } = this.#keyspace;
-    // `uploads.ended` holds the chunks that await removal, and `first` is its oldest item. That
-    // item can be removed once the watermark (the oldest readable revision) reaches its revision.
+    // The chunks that were released first can be removed once the watermark (the oldest readable
+    // revision) reaches the revision that released them.
     const { first, isDue } = uploads.ended;
     if (isDue) return this.#state.logTime;
     return first && retention.timeWatermarkReaches(first.revision, first.at);
@@ -261,7 +261,7 @@ export class StateMachine {
    * indexing. If so, another entry should follow soon.
    */
   get isBehind(): boolean {
-    return this.#isBehind;
+    return this.#hasBackgroundWork;
   }
 
   /** Reads the key's current value, or its value at `atRevision`. */
@@ -316,7 +316,7 @@ export class StateMachine {
     const { features, work } = this.#keyspace;
     work.beginEntry(observer);
     const hasCommands = entry.batches.length > 0;
-    this.#isBehind = this.#expirer.expireDue(hasCommands);
+    this.#hasBackgroundWork = this.#expirer.expireDue(hasCommands);
     this.#keyspace.retention.onTimeAdvanced(before);
     features.beginEntry(hasCommands);
     // The commands get a fresh work budget (a "step"), so that the expiries above cannot starve
@@ -331,7 +331,7 @@ export class StateMachine {
     features.endEntry(hasCommands);
     // Check for removable chunks only now, because this entry may have dropped the history that
     // needed them.
-    this.#isBehind ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
+    this.#hasBackgroundWork ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
     features.flush();
     this.#sessions.flush();
     state.save(this.#store);
@@ -410,7 +410,7 @@ export class StateMachine {
     for (const command of commands) {
       if (this.#state.revision >= this.#stopAtRevision) break;
       if (batch.session === 0 && command.kind !== 'register-session') {
-        encodeOutcome(writer, this.#invalid('only a registration needs no session'));
+        encodeOutcome(writer, this.#rejectedAsInvalid('only a registration needs no session'));
       } else {
         this.#applyCommand(command, position);
       }
@@ -437,7 +437,7 @@ export class StateMachine {
         encodeOutcome(writer, this.#raiseLevel(command));
         return;
       case 'malformed':
-        encodeOutcome(writer, this.#invalid(command.reason));
+        encodeOutcome(writer, this.#rejectedAsInvalid(command.reason));
         return;
       default:
         if (this.#mustDefer(command)) this.#defer();
@@ -477,7 +477,7 @@ export class StateMachine {
     }
     const invalid = invalidReason(command, this.#definitionKinds);
     if (invalid !== undefined) {
-      encodeOutcome(writer, this.#invalid(invalid));
+      encodeOutcome(writer, this.#rejectedAsInvalid(invalid));
       return;
     }
     const { revision: access } = this.#keyspace.access;
@@ -534,12 +534,12 @@ export class StateMachine {
       return this.#rejected(RejectCode.featureLevel, detail);
     }
     const invalid = invalidSession(command);
-    if (invalid !== undefined) return this.#invalid(invalid);
+    if (invalid !== undefined) return this.#rejectedAsInvalid(invalid);
     // An id may be derived from the entry's index and `position`, so an entry has only
     // `IDS_PER_ENTRY` ids to give out.
-    if (position >= IDS_PER_ENTRY) return this.#invalid('too many commands in one entry');
+    if (position >= IDS_PER_ENTRY) return this.#rejectedAsInvalid('too many commands in one entry');
     const session = this.#state.nextId(position);
-    if (!isCount(session)) return this.#invalid('no session ids are left');
+    if (!isCount(session)) return this.#rejectedAsInvalid('no session ids are left');
     this.#sessions.register(session, command.ttlMs);
     return { kind: 'session-registered', session };
   }
@@ -550,7 +550,7 @@ export class StateMachine {
    * session is live. 'any' skips this check.
    */
   #raiseLevel({ level, sessions }: RaiseLevelCommand): Outcome {
-    if (level > FEATURE_LEVEL) return this.#invalid('an unknown feature level');
+    if (level > FEATURE_LEVEL) return this.#rejectedAsInvalid('an unknown feature level');
     const upgradedSessions = sessions === 'any' ? undefined : new Set(sessions);
     const unlistedSession =
       upgradedSessions && this.#sessions.liveIds(Infinity).find((id) => !upgradedSessions.has(id));
@@ -564,7 +564,7 @@ export class StateMachine {
     return { kind: 'level-raised', level: this.#state.featureLevel };
   }
 
-  #invalid(reason: string): Outcome {
+  #rejectedAsInvalid(reason: string): Outcome {
     return this.#rejected(RejectCode.invalidArgument, reason);
   }
 

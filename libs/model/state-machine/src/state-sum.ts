@@ -64,7 +64,7 @@ export function hasNoRevision(from: Uint8Array): boolean {
 
 export class StateSum {
   readonly #store: OrderedStore;
-  readonly #point: SumPoint;
+  readonly #revisionRange: SumPoint;
   readonly #limits: SumLimits;
   /** The space of this slice. A slice never spans two spaces. */
   readonly #spacePrefix: number;
@@ -77,7 +77,7 @@ export class StateSum {
 
   constructor(store: OrderedStore, from: Uint8Array, at: SumPoint, limits: SumLimits) {
     this.#store = store;
-    this.#point = at;
+    this.#revisionRange = at;
     this.#limits = limits;
     this.#spacePrefix = from[0] ?? Space.system;
     this.#nextKey = this.#startKey(from);
@@ -109,16 +109,15 @@ export class StateSum {
       // `isOnePass` tells the store that it need not cache what is read.
       const bounds = { ...this.#bounds(), isOnePass: true };
       let skipped = 0;
-      let isScanExhausted = true;
       for (const { key, value } of isEmpty(bounds) ? [] : this.#store.scan(bounds)) {
         examined += 1;
         if (examined % PAIRS_PER_CLOCK_CHECK === 0 && isTimeUp()) return false;
         if (compareBytes(key, this.#nextKey) >= 0) this.#visit(key, value);
         else skipped += 1;
-        if (!this.#isSliceComplete && skipped < SKIPPED_PAIRS_MAX) continue;
-        isScanExhausted = false;
-        break;
+        if (this.#isSliceComplete) return true;
+        if (skipped >= SKIPPED_PAIRS_MAX) break;
       }
+      const isScanExhausted = skipped < SKIPPED_PAIRS_MAX;
       if (isScanExhausted) this.#finishSpace();
     }
     return true;
@@ -126,7 +125,7 @@ export class StateSum {
 
   /** Returns `from`, moved forward past any pairs that are too old to be summed. */
   #startKey(from: Uint8Array): Uint8Array {
-    const { oldest } = this.#point;
+    const { oldest } = this.#revisionRange;
     if (this.#spacePrefix === Space.changes) {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
@@ -146,7 +145,7 @@ export class StateSum {
   /** The bounds of a scan from `#nextKey` to the last pair of this space that may be summed. */
   #bounds(): KeyBounds {
     const from = this.#nextKey;
-    const { revision, oldest } = this.#point;
+    const { revision, oldest } = this.#revisionRange;
     if (this.#spacePrefix === Space.system) return { from, to: VERSIONS_START };
     if (this.#spacePrefix === Space.changes) {
       return { from, to: changeKey((revision + 1) as Revision, 0) };
@@ -169,7 +168,7 @@ export class StateSum {
       this.#nextKey = successorOf(key);
       return;
     }
-    const { revision, oldest } = this.#point;
+    const { revision, oldest } = this.#revisionRange;
     const at = revisionOf(key);
     if (at > revision) {
       this.#nextKey = withRevision(key, revision);

@@ -14,7 +14,7 @@
  *   value:      @9 u64 create revision · @17 u64 version · @25 u64 created at · @33 u64 updated at
  *               · @41 u64 expires at (0: never) · @49 u32 value length · @53 value
  *               · u8+content type · u8 tag count · for each tag (u8+name · u16+value)
- *   more:       like `value` before @49 · @49 u32 length of the whole value · @53 u8 flags
+ *   extended:   like `value` before @49 · @49 u32 length of the whole value · @53 u8 flags
  *               · [flag 1: u8+content encoding] · [flag 2: u64 lease]
  *               · [flag 4: u32 CRC-32C of the whole value] · [flag 8: u64 upload id · u32 chunk count]
  *               · [flag 16: i64 alias of the lease] · [flag 32: u64 restored at]
@@ -60,6 +60,14 @@ const NO_TAGS: readonly Tag[] = [];
  */
 const FIXED_FIELDS_END = 53;
 const TOMBSTONE_BYTES = 17;
+const MOD_REVISION_OFFSET = 1;
+const REMOVED_AT_OFFSET = 9;
+const CREATE_REVISION_OFFSET = 9;
+const VERSION_OFFSET = 17;
+const CREATED_AT_OFFSET = 25;
+const UPDATED_AT_OFFSET = 33;
+const EXPIRES_AT_OFFSET = 41;
+const VALUE_LENGTH_OFFSET = 49;
 
 export type TombstoneCause = 'delete' | 'expire';
 
@@ -137,10 +145,10 @@ export function readVersion(record: Uint8Array): Version | undefined {
   const { lease, chunks } =
     record[0] === RecordKind.more ? readLeaseAndChunks(record) : NO_LEASE_OR_CHUNKS;
   return {
-    modRevision: readU64(record, 1) as Revision,
-    createRevision: readU64(record, 9) as Revision,
-    version: readU64(record, 17),
-    createdAt: readU64(record, 25) as LogTimeMs,
+    modRevision: readU64(record, MOD_REVISION_OFFSET) as Revision,
+    createRevision: readU64(record, CREATE_REVISION_OFFSET) as Revision,
+    version: readU64(record, VERSION_OFFSET),
+    createdAt: readU64(record, CREATED_AT_OFFSET) as LogTimeMs,
     expiresAt: readExpiresAt(record),
     lease,
     valueLength: readValueLength(record),
@@ -167,8 +175,10 @@ export function writtenAt(record: StoredRecord): LogTimeMs {
 /** Like `writtenAt`, for a record that is not decoded. */
 export function readWrittenAt(record: Uint8Array): LogTimeMs {
   if (isRestored(record)) return writtenAt(decodeRecord(record));
-  // Offset 33 is a value's "updated at", and offset 9 is a tombstone's log time.
-  return readU64(record, isValueRecord(record) ? 33 : 9) as LogTimeMs;
+  return readU64(
+    record,
+    isValueRecord(record) ? UPDATED_AT_OFFSET : REMOVED_AT_OFFSET,
+  ) as LogTimeMs;
 }
 
 function isRestored(record: Uint8Array): boolean {
@@ -179,7 +189,7 @@ function isRestored(record: Uint8Array): boolean {
 }
 
 export function readModRevision(record: Uint8Array): Revision {
-  return readU64(record, 1) as Revision;
+  return readU64(record, MOD_REVISION_OFFSET) as Revision;
 }
 
 /**
@@ -194,20 +204,18 @@ export function asCreatedAt(
 ): Uint8Array {
   const bytes = slab.allocate(record.length);
   bytes.set(record);
-  // Overwrite the mod revision (offset 1) and the create revision (9).
-  writeU64(bytes, 1, created);
-  writeU64(bytes, 9, created);
+  writeU64(bytes, MOD_REVISION_OFFSET, created);
+  writeU64(bytes, CREATE_REVISION_OFFSET, created);
   if (resetAt === undefined) return bytes;
-  // Overwrite the version (offset 17), "created at" (25) and "updated at" (33).
-  writeU64(bytes, 17, 1);
-  writeU64(bytes, 25, resetAt);
-  writeU64(bytes, 33, resetAt);
+  writeU64(bytes, VERSION_OFFSET, 1);
+  writeU64(bytes, CREATED_AT_OFFSET, resetAt);
+  writeU64(bytes, UPDATED_AT_OFFSET, resetAt);
   return bytes;
 }
 
 /** The record must not be a tombstone. */
 export function readExpiresAt(record: Uint8Array, at = 0): LogTimeMs | undefined {
-  const expiresAt = readU64(record, at + 41);
+  const expiresAt = readU64(record, at + EXPIRES_AT_OFFSET);
   return expiresAt === 0 ? undefined : (expiresAt as LogTimeMs);
 }
 
@@ -216,7 +224,7 @@ export function readExpiresAt(record: Uint8Array, at = 0): LogTimeMs | undefined
  * tombstone.
  */
 export function readValueLength(record: Uint8Array, at = 0): number {
-  return readU32(record, at + 49);
+  return readU32(record, at + VALUE_LENGTH_OFFSET);
 }
 
 const NO_LEASE_OR_CHUNKS: Pick<Version, 'lease' | 'chunks'> = {
@@ -235,7 +243,7 @@ function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks
   if (has(AttributeFlag.lease)) at += 8;
   if (has(AttributeFlag.checksum)) at += 4;
   const chunks = { upload: readU64(record, at), count: readU32(record, at + 8) };
-  return { lease, chunks: { ...chunks, bytes: readU32(record, 49) } };
+  return { lease, chunks: { ...chunks, bytes: readU32(record, VALUE_LENGTH_OFFSET) } };
 }
 
 /**
@@ -253,13 +261,17 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
   const bytes = scratch?.take(length) ?? new Uint8Array(length);
   bytes[0] = attributeBytes.length === 0 ? RecordKind.value : RecordKind.more;
-  writeU64(bytes, 1, record.modRevision);
-  writeU64(bytes, 9, record.createRevision);
-  writeU64(bytes, 17, record.version);
-  writeU64(bytes, 25, record.createdAt);
-  writeU64(bytes, 33, record.updatedAt);
-  writeU64(bytes, 41, record.expiresAt ?? 0);
-  writeU32(bytes, 49, record.chunks === undefined ? value.length : record.chunks.bytes);
+  writeU64(bytes, MOD_REVISION_OFFSET, record.modRevision);
+  writeU64(bytes, CREATE_REVISION_OFFSET, record.createRevision);
+  writeU64(bytes, VERSION_OFFSET, record.version);
+  writeU64(bytes, CREATED_AT_OFFSET, record.createdAt);
+  writeU64(bytes, UPDATED_AT_OFFSET, record.updatedAt);
+  writeU64(bytes, EXPIRES_AT_OFFSET, record.expiresAt ?? 0);
+  writeU32(
+    bytes,
+    VALUE_LENGTH_OFFSET,
+    record.chunks === undefined ? value.length : record.chunks.bytes,
+  );
   if (attributeBytes.length > 0) bytes.set(attributeBytes, FIXED_FIELDS_END);
   bytes.set(value, valueOffset);
   let at = valueOffset + value.length;
@@ -333,10 +345,10 @@ export function withExpiry(
   }
   const { modRevision, version, updatedAt, expiresAt } = successor;
   const bytes = record.slice();
-  writeU64(bytes, 1, modRevision);
-  writeU64(bytes, 17, version);
-  writeU64(bytes, 33, updatedAt);
-  writeU64(bytes, 41, expiresAt ?? 0);
+  writeU64(bytes, MOD_REVISION_OFFSET, modRevision);
+  writeU64(bytes, VERSION_OFFSET, version);
+  writeU64(bytes, UPDATED_AT_OFFSET, updatedAt);
+  writeU64(bytes, EXPIRES_AT_OFFSET, expiresAt ?? 0);
   return bytes;
 }
 
@@ -385,8 +397,8 @@ export function encodeTombstone(
 ): Uint8Array {
   const bytes = new Uint8Array(TOMBSTONE_BYTES);
   bytes[0] = cause === 'delete' ? RecordKind.deleted : RecordKind.expired;
-  writeU64(bytes, 1, modRevision);
-  writeU64(bytes, 9, removedAt);
+  writeU64(bytes, MOD_REVISION_OFFSET, modRevision);
+  writeU64(bytes, REMOVED_AT_OFFSET, removedAt);
   return bytes;
 }
 
@@ -395,8 +407,8 @@ export function decodeRecord(bytes: Uint8Array): StoredRecord {
   if (bytes.length === 0) throw new DecodeError('truncated');
   if (isValueRecord(bytes))
     return new RecordView().read(plainBytes(bytes), 0, bytes.length).toRecord();
-  const modRevision = readU64(bytes, 1) as Revision;
-  const removedAt = readU64(bytes, 9) as LogTimeMs;
+  const modRevision = readU64(bytes, MOD_REVISION_OFFSET) as Revision;
+  const removedAt = readU64(bytes, REMOVED_AT_OFFSET) as LogTimeMs;
   expectEnd(TOMBSTONE_BYTES, bytes.length);
   const cause = bytes[0] === RecordKind.deleted ? 'delete' : 'expire';
   return { kind: 'tombstone', modRevision, cause, removedAt };
@@ -459,20 +471,19 @@ export class RecordView {
     this.#end = to;
     if (!isValueRecord(bytes, from)) throw new DecodeError('a removal among live keys');
     this.#advance(FIXED_FIELDS_END);
-    this.modRevision = this.#peekU64(from + 1) as Revision;
-    this.createRevision = this.#peekU64(from + 9) as Revision;
-    this.version = this.#peekU64(from + 17);
-    this.createdAt = this.#peekU64(from + 25) as LogTimeMs;
-    this.updatedAt = this.#peekU64(from + 33) as LogTimeMs;
-    this.expiresAt = (this.#peekU64(from + 41) || undefined) as LogTimeMs | undefined;
+    this.modRevision = this.#peekU64(from + MOD_REVISION_OFFSET) as Revision;
+    this.createRevision = this.#peekU64(from + CREATE_REVISION_OFFSET) as Revision;
+    this.version = this.#peekU64(from + VERSION_OFFSET);
+    this.createdAt = this.#peekU64(from + CREATED_AT_OFFSET) as LogTimeMs;
+    this.updatedAt = this.#peekU64(from + UPDATED_AT_OFFSET) as LogTimeMs;
+    this.expiresAt = (this.#peekU64(from + EXPIRES_AT_OFFSET) || undefined) as
+      LogTimeMs | undefined;
     this.contentEncoding = this.lease = this.leaseAlias = this.checksum = this.chunks = undefined;
     this.restoredAt = undefined;
-    const wholeLength = this.#view.getUint32(from + 49);
-    // Step over the value, and remember where it starts. In a record of kind `more`, the attributes
-    // come first, and reading them yields the number of value bytes that follow.
-    this.#valueStart = this.#advance(
-      bytes[from] === RecordKind.more ? this.#readOptionalAttributes(wholeLength) : wholeLength,
-    );
+    const wholeLength = this.#view.getUint32(from + VALUE_LENGTH_OFFSET);
+    let storedLength = wholeLength;
+    if (bytes[from] === RecordKind.more) storedLength = this.#readOptionalAttributes(wholeLength);
+    this.#valueStart = this.#advance(storedLength);
     this.#valueEnd = this.#offset;
     this.#readContentType();
     const tags = this.#readU8();

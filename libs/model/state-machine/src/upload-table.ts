@@ -143,8 +143,8 @@ export class UploadTable {
     // (invariant 3).
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
-    const replacesField = replacedBytes > 0 &&
-      this.#hooks().isMetered(namespace) && { replaces: replacedBytes };
+    const replacesMeteredValue = replacedBytes > 0 && this.#hooks().isMetered(namespace);
+    const replacesField = replacesMeteredValue ? { replaces: replacedBytes } : undefined;
     const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#nextDueAt, ...replacesField };
     this.#write(upload);
     this.#addToTotals({ uploads: 1 });
@@ -232,9 +232,9 @@ export class UploadTable {
     return this.#store.get(chunkKey(upload, n));
   }
 
-  /** Removes chunks that no read can reach. Returns their number, at most `workMax`. */
-  removeEnded(workMax: number): number {
-    const removed = this.ended.removeDue(workMax);
+  /** Removes chunks that no read can reach. Returns their number, at most `chunksMax`. */
+  removeEnded(chunksMax: number): number {
+    const removed = this.ended.removeDue(chunksMax);
     if (removed > 0) this.#addToTotals({ chunks: -removed });
     return removed;
   }

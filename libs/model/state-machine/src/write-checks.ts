@@ -72,12 +72,9 @@ function refusedByValues(
   return features.refuseValues(plan?.changes?.() ?? writes, plan?.namesOperations ?? false);
 }
 
-/**
- * Whether the change stores a value from which a feature derives data, such as index rows. `at` is
- * the key's state before the change.
- */
-export function changesDerivedData({ at, content }: KeyChange): boolean {
-  return at.derived !== undefined && content !== undefined;
+/** Whether the change stores a value from which a feature derives data, such as index rows. */
+export function changesDerivedData({ at: loadedKey, content }: KeyChange): boolean {
+  return loadedKey.derived !== undefined && content !== undefined;
 }
 
 function refusedByGrowth(

@@ -58,7 +58,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     // further revision.
     if (keys > 0)
       return rejected(RejectCode.notEmpty, current, `the store is not empty (keys: ${keys})`);
-    // This call both advances the revision and drops the history.
+    // The jump also drops the history.
     retention.beginAt(to);
     features.startedOver('restore');
     return { kind: 'retained', ...retention.retained };

@@ -55,6 +55,8 @@ const HIGHEST_KIND_BY_LEVEL: readonly (number | undefined)[] = [
 ];
 
 const HeaderFlag = { access: 1, trace: 2, schemas: 4 } as const;
+/** The first feature level whose commands have a header. */
+const HEADER_LEVEL = 2;
 const TRACE_BYTES = 25;
 const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES + 8;
 
@@ -92,17 +94,17 @@ export function encodeCommand(
   header?: CommandHeader,
 ): void {
   const lowestLevel = levelOf(command);
-  // Level 1 has no header, so a command with a header needs at least level 2.
-  const level = header === undefined ? lowestLevel : Math.max(lowestLevel, 2);
+  const level = header === undefined ? lowestLevel : Math.max(lowestLevel, HEADER_LEVEL);
+  const hasHeader = level >= HEADER_LEVEL;
   writer.u8(level);
   switch (command.kind) {
     case 'register-session':
       writer.u8(REGISTER_SESSION);
-      if (level > 1) encodeHeader(writer, header);
+      if (hasHeader) encodeHeader(writer, header);
       return encodeRegistration(writer, command);
     case 'keep-alive':
       writer.u8(KEEP_ALIVE);
-      if (level > 1) encodeHeader(writer, header);
+      if (hasHeader) encodeHeader(writer, header);
       return;
     case 'raise-level':
       encodeHeader(writer.u8(RAISE_LEVEL), header);
@@ -110,7 +112,7 @@ export function encodeCommand(
     default: {
       const writeType = writeTypeOf(command.kind);
       writer.u8(writeType.number);
-      if (level > 1) encodeHeader(writer, header, command.schemas);
+      if (hasHeader) encodeHeader(writer, header, command.schemas);
       writer.bytes8(encodeName(command.principal)).bytes8(encodeName(command.namespace));
       writeType.encode(writer, command, level);
     }
@@ -167,7 +169,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 
 function decodeFields(reader: ByteReader, level: number): Command {
   const kindNumber = reader.u8();
-  const header = level > 1 ? readHeader(reader, level) : undefined;
+  const header = level >= HEADER_LEVEL ? readHeader(reader, level) : undefined;
   if (kindNumber === REGISTER_SESSION) return decodeRegistration(reader, level);
   if (kindNumber === KEEP_ALIVE) return { kind: 'keep-alive' };
   const isKindKnownAtLevel = kindNumber <= (HIGHEST_KIND_BY_LEVEL[level] ?? Infinity);

@@ -82,12 +82,12 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     to !== undefined && compareBytes(from, to) >= 0 ? 'a range ends before it begins' : undefined,
   apply(keyspace, command) {
     const revisionBefore = keyspace.revision;
-    const { doomed, next } = planStep(keyspace, command);
-    const { length: deleted } = doomed;
+    const { doomed: keysToDelete, next } = planStep(keyspace, command);
+    const { length: deleted } = keysToDelete;
     keyspace.atOnce(() => {
       // Remove each key from the list as it is deleted, to free memory early: a loaded key holds
       // its terms for the secondary indexes.
-      for (let loaded = doomed.shift(); loaded !== undefined; loaded = doomed.shift())
+      for (let loaded = keysToDelete.shift(); loaded !== undefined; loaded = keysToDelete.shift())
         keyspace.delete(loaded);
     });
     const { revision: revisionAfter } = keyspace;
@@ -107,8 +107,7 @@ interface Step {
 }
 
 /**
- * Chooses the keys that this command deletes (`doomed`), and the key at which the next command
- * continues.
+ * Chooses the keys that this command deletes, and the key at which the next command continues.
  *
  * Clients rely on a range of up to 1,000 keys being deleted in one revision. So the first command,
  * which has no `notAfter`, may use the whole work limit to finish the range. If the range turns out
@@ -117,26 +116,28 @@ interface Step {
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
   const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;
-  const doomed: LoadedKey[] = [];
+  const keysToDelete: LoadedKey[] = [];
   let smallStep: Step | undefined;
   let scanned = 0;
   let work = 0;
   for (const { key, modRevision, isLive, record } of keyspace.storedKeys(namespace, from, to)) {
-    if (scanned++ === SCANNED_KEYS_MAX || (isLive && doomed.length === RANGE_KEYS_MAX)) {
-      return smallStep ?? { doomed, next: key };
-    }
-    if (!isLive || (notAfter !== undefined && modRevision > notAfter)) continue;
+    const exceedsKeyLimit = isLive && keysToDelete.length === RANGE_KEYS_MAX;
+    if (scanned === SCANNED_KEYS_MAX || exceedsKeyLimit)
+      return smallStep ?? { doomed: keysToDelete, next: key };
+    scanned += 1;
+    const isTooNew = notAfter !== undefined && modRevision > notAfter;
+    if (!isLive || isTooNew) continue;
     const loaded = keyspace.loadFromRecord(namespace, key, record);
     // Older feature levels have no work limit. With `undefined` as the new content, `changeWork`
     // returns the work of deleting the key.
     if (keyspace.work.isEnforced) work += changeWork(keyspace, loaded, undefined);
     // Remember where the small budget ran out, and go on in case the whole range fits `workMax`.
     // The first key is always taken, so that every command makes progress.
-    if (work > STEP_WORK && doomed.length > 0) {
-      smallStep ??= { doomed: doomed.slice(), next: key };
+    if (work > STEP_WORK && keysToDelete.length > 0) {
+      smallStep ??= { doomed: keysToDelete.slice(), next: key };
       if (work > workMax) return smallStep;
     }
-    doomed.push(loaded);
+    keysToDelete.push(loaded);
   }
-  return { doomed, next: undefined };
+  return { doomed: keysToDelete, next: undefined };
 }

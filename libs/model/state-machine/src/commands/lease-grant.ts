@@ -46,11 +46,18 @@ export const leaseGrant: WriteType<LeaseGrantCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const ttlMs = reader.u64();
-    // An object to spread into the command, or false for an ordinary lease, which adds no field.
-    const wide = level >= WIDE_LEASES_LEVEL &&
-      reader.flag() && { wide: { id: readWideId(reader) } };
+    const isWide = level >= WIDE_LEASES_LEVEL && reader.flag();
+    const wideField = isWide ? { wide: { id: readWideId(reader) } } : undefined;
     const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
-    return { kind: 'lease-grant', namespace, principal, idempotencyKey, digest, ttlMs, ...wide };
+    return {
+      kind: 'lease-grant',
+      namespace,
+      principal,
+      idempotencyKey,
+      digest,
+      ttlMs,
+      ...wideField,
+    };
   },
   invalidReason: ({ ttlMs, wide }) => invalidLeaseTtl(ttlMs, wide !== undefined),
   apply(keyspace, { namespace, ttlMs, principal, wide }) {

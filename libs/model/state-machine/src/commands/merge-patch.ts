@@ -108,9 +108,10 @@ class Merge {
     this.result += '{';
     const end = visitJsonMembers(target, start, (name, valueAt, memberAt) => {
       const change = unapplied.get(name);
-      // Mark this member's patch as applied. If it was applied before, the stored object has the
-      // name twice.
-      if (patch.has(name) && !unapplied.delete(name)) this.hasRepeatedMember = true;
+      if (patch.has(name)) {
+        const isFirstOccurrence = unapplied.delete(name);
+        if (!isFirstOccurrence) this.hasRepeatedMember = true;
+      }
       // A null in the patch removes the member.
       if (change === 'null') {
         lastValueEnd = skipJsonValue(target, valueAt);

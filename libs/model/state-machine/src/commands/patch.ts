@@ -79,29 +79,30 @@ export const patch: WriteType<PatchCommand> = {
     invalidKey(command.key) ?? invalidTtl(command.ttlMs) ?? invalidPatch(command.patch),
   apply(keyspace, command) {
     const { ttlMs, validatedFor } = command;
-    const at = keyspace.loadForWrite(command.namespace, command.key);
-    const refusal = refusedByConditions(keyspace, command.conditions, at);
+    const loadedKey = keyspace.loadForWrite(command.namespace, command.key);
+    const refusal = refusedByConditions(keyspace, command.conditions, loadedKey);
     if (refusal !== undefined) return refusal;
     const { revision } = keyspace;
-    const before = keyspace.recordOf(at);
-    if (before === undefined) {
+    const oldRecord = keyspace.recordOf(loadedKey);
+    if (oldRecord === undefined) {
       return rejected(RejectCode.keyNotFound, revision, 'there is no such key');
     }
-    if (validatedFor !== undefined && validatedFor !== before.modRevision) {
+    if (validatedFor !== undefined && validatedFor !== oldRecord.modRevision) {
       const detail = 'the key was written while the patch was validated';
       return rejected(RejectCode.valueChanged, revision, detail);
     }
-    keyspace.work.spend(before.value.length);
-    const merged = mergePatch(before, command.patch);
+    keyspace.work.spend(oldRecord.value.length);
+    const merged = mergePatch(oldRecord, command.patch);
     if (merged.kind !== 'merged') {
       const code = merged.kind === 'not-json' ? RejectCode.notJson : RejectCode.tooLargeToPatch;
       return rejected(code, revision, merged.detail);
     }
-    const { contentType, tags } = before;
+    const { contentType, tags } = oldRecord;
     const content = { value: merged.value, contentType, tags, ttlMs };
     return (
-      refusedByChecks(keyspace, command.namespace, [{ at, lease: undefined, content }]) ??
-      keyspace.put(at, content)
+      refusedByChecks(keyspace, command.namespace, [
+        { at: loadedKey, lease: undefined, content },
+      ]) ?? keyspace.put(loadedKey, content)
     );
   },
 };

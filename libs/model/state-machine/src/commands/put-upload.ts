@@ -82,13 +82,13 @@ export const putUpload: WriteType<PutUploadCommand> = {
     (command.value.length > 0 ? 'a value of chunks has no other bytes' : undefined),
   apply(keyspace, command) {
     const { namespace, key, conditions, lease, chunks } = command;
-    const at = keyspace.loadForWrite(namespace, key);
+    const loadedKey = keyspace.loadForWrite(namespace, key);
     const upload = keyspace.uploads.find(namespace, chunks.upload);
     // The upload already counts toward the namespace's quota. `chargedBytes` keeps the quota check
     // from counting those bytes twice.
     const refusal =
-      refusedByConditions(keyspace, conditions, at) ??
-      refusedByChecks(keyspace, namespace, [{ at, lease, content: command }], {
+      refusedByConditions(keyspace, conditions, loadedKey) ??
+      refusedByChecks(keyspace, namespace, [{ at: loadedKey, lease, content: command }], {
         checkUpload: () => refusedByUpload(keyspace, upload, chunks),
         uploads: upload && { chargedBytes: chargeOf(upload) },
       });
@@ -97,7 +97,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
     // The chunks stay stored, and from now on belong to the key's record, which refers to them
     // through `command.chunks`.
     keyspace.uploads.complete(upload);
-    return keyspace.put(at, command);
+    return keyspace.put(loadedKey, command);
   },
 };
 

@@ -45,13 +45,11 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     (bytes > UPLOAD_BYTES_MAX ? `a value has at most ${UPLOAD_BYTES_MAX} bytes` : undefined),
   apply(keyspace, { namespace, key, conditions, bytes }) {
     const keyState = keyspace.loadForWrite(namespace, key);
-    // The 0 says that none of the value's bytes count against the quota yet.
     const refusal =
       refusedByConditions(keyspace, conditions, keyState) ??
-      keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), 0);
+      keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), /* chargedBytes */ 0);
     if (refusal !== undefined) return refusal;
-    // The store's limits on unfinished uploads must allow one more upload of this size.
-    if (!keyspace.uploads.hasRoom(1, bytes)) return uploadsFull(keyspace);
+    if (!keyspace.uploads.hasRoom(/* uploads */ 1, bytes)) return uploadsFull(keyspace);
     // Record the size of the key's current value. The upload will replace that value, so only the
     // bytes beyond that size count against the quota.
     return uploadOutcome(keyspace.uploads.begin(namespace, keyState.live?.valueLength ?? 0));

@@ -49,11 +49,13 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     // The bytes that this chunk adds to the namespace's quota usage.
     const addedBytes =
       chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
-    // The last argument is the part of the growth that already counts as usage: none.
-    const refusal = keyspace.features.refuseGrowth(namespace, { keys: 0, bytes: addedBytes }, 0);
+    const refusal = keyspace.features.refuseGrowth(
+      namespace,
+      { keys: 0, bytes: addedBytes },
+      /* chargedBytes */ 0,
+    );
     if (refusal !== undefined) return refusal;
-    // Check the store-wide limits on uploads. A chunk adds bytes, but no new upload, hence the 0.
-    if (!uploads.hasRoom(0, bytes.length)) return uploadsFull(keyspace);
+    if (!uploads.hasRoom(/* uploads */ 0, bytes.length)) return uploadsFull(keyspace);
     return uploadOutcome(uploads.add(upload, bytes));
   },
 };

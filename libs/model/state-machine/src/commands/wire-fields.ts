@@ -43,6 +43,7 @@ const ConditionKind = {
 } as const;
 const ExtraFlag = { keepsTtl: 1, contentEncoding: 2, lease: 4, restored: 8 } as const;
 
+const LEASES_LEVEL = 3;
 const KEY_BYTES_MAX = 1024;
 const RESTORED_BYTES = 32;
 const TAGS_MAX = 16;
@@ -188,7 +189,7 @@ export function contentBytesMax(content: Content): number {
 /** The lowest feature level that can express this content. */
 export function contentLevel({ ttlMs, contentEncoding, lease, restored }: Content): number {
   if (restored !== undefined) return RESTORED_METADATA_LEVEL;
-  if (lease !== undefined) return 3;
+  if (lease !== undefined) return LEASES_LEVEL;
   return ttlMs === 'keep' || contentEncoding !== undefined ? 2 : 1;
 }
 
@@ -227,8 +228,10 @@ export function readExtras(reader: ByteReader, content: Content, level: number):
 
 /** The mask of all `ExtraFlag` bits that exist at this feature level. */
 function knownExtraFlags(level: number): number {
-  if (level >= RESTORED_METADATA_LEVEL) return 15;
-  return level < 3 ? 3 : 7;
+  let flags = ExtraFlag.keepsTtl | ExtraFlag.contentEncoding;
+  if (level >= LEASES_LEVEL) flags |= ExtraFlag.lease;
+  if (level >= RESTORED_METADATA_LEVEL) flags |= ExtraFlag.restored;
+  return flags;
 }
 
 function readRestored(reader: ByteReader): RestoredMetadata {

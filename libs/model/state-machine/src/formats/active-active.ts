@@ -85,17 +85,16 @@ export interface ActiveActiveCommand extends Write {
 
 const ACTIONS = ['add', 'remove', 'merge', 'report', 'offer'] as const;
 const PROBLEM_BYTES_MAX = 4_096;
-/**
- * `keyWriteBytesMax` expects a key, but this command has none. This dummy key is passed instead, so
- * that `bytesMax` includes 320 bytes for the action's small fields.
- */
-const DUMMY_KEY = new Uint8Array(320);
+/** An upper bound on the encoded size of an action, without its `part` or `problem`. */
+const SMALL_FIELDS_BYTES_MAX = 320;
+const NO_KEY = new Uint8Array(0);
 
 export const activeActive: WriteType<ActiveActiveCommand> = {
   number: 27,
   requiredLevel: ({ action }) => (action.kind === 'offer' ? REGION_CHECKS_LEVEL : ACTIVE_LEVEL),
   bytesMax: ({ action }) =>
-    keyWriteBytesMax(DUMMY_KEY, []) +
+    keyWriteBytesMax(NO_KEY, []) +
+    SMALL_FIELDS_BYTES_MAX +
     (action.kind === 'merge' ? action.part.length : PROBLEM_BYTES_MAX),
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
@@ -121,7 +120,8 @@ function writeAction(writer: ByteWriter, action: ActiveAction): void {
     case 'add':
       writer.u64(action.epoch).bytes8(encodeUtf8(action.peer)).u8(Number(action.winsTies));
       writer.u64(action.backlogMax).u8(Number(action.emptyAt !== undefined));
-      return void (action.emptyAt !== undefined && writer.u64(action.emptyAt));
+      if (action.emptyAt !== undefined) writer.u64(action.emptyAt);
+      return;
     case 'offer':
     case 'remove':
       return;

@@ -92,16 +92,14 @@ const ACTIONS = ['follow', 'claim', 'promote', 'demote', 'restore', 'advance'] a
 const PROMOTIONS = ['drained', 'forced', 'incomplete'] as const;
 const BASE_MAX = 2 ** 52;
 const PREFIX_BYTES_MAX = 1_024;
-/**
- * `keyWriteBytesMax` computes a command's maximum size from its key. This command has no key, so it
- * passes a dummy key, which is long enough to cover the fields of any action.
- */
-const DUMMY_KEY = new Uint8Array(PREFIX_BYTES_MAX + 600);
+/** An upper bound on the encoded size of any action. */
+const ACTION_BYTES_MAX = PREFIX_BYTES_MAX + 600;
+const NO_KEY = new Uint8Array(0);
 
 export const mirrorControl: WriteType<MirrorControlCommand> = {
   number: 22,
   requiredLevel: ({ action }) => (action.kind === 'advance' ? REGION_CHECKS_LEVEL : MIRRORS_LEVEL),
-  bytesMax: () => keyWriteBytesMax(DUMMY_KEY, []),
+  bytesMax: () => keyWriteBytesMax(NO_KEY, []) + ACTION_BYTES_MAX,
   encode: (writer, { action }) => writeAction(writer, action),
   decode: (reader, origin) => ({
     kind: 'mirror-control',

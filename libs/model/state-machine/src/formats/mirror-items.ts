@@ -167,7 +167,9 @@ export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
       return void writer.u64(item.rule.ageMs).u64(item.rule.revisions);
     case 'definition':
       writeDefinitionId(writer, item.id);
-      return void (item.body === undefined ? writer.u8(0) : writer.u8(1).bytes32(item.body));
+      if (item.body === undefined) writer.u8(0);
+      else writer.u8(1).bytes32(item.body);
+      return;
     default:
       assertNever(item);
   }

@@ -107,9 +107,6 @@ export function writeMirrorState(writer: ByteWriter, state: MirrorState): void {
 export function readMirrorState(reader: ByteReader): MirrorState {
   const role = MIRROR_ROLES[reader.u8()];
   if (role === undefined) throw new DecodeError('unknown role of a store');
-  // An empty namespace means that there is no upload, and no id follows.
-  const readUploadIn = (namespace: string) =>
-    namespace ? { namespace, id: reader.u64() } : undefined;
   return {
     role,
     lineage: reader.u64(),
@@ -133,6 +130,11 @@ export function readMirrorState(reader: ByteReader): MirrorState {
       ? { notAfter: revision(reader.u64()), place: decodeUtf8(reader.bytes16()) }
       : undefined,
     stagedParts: reader.u8(),
-    upload: readUploadIn(decodeUtf8(reader.bytes8())),
+    upload: readUpload(reader),
   };
+}
+
+function readUpload(reader: ByteReader): MirrorState['upload'] {
+  const namespace = decodeUtf8(reader.bytes8());
+  return namespace === '' ? undefined : { namespace, id: reader.u64() };
 }

@@ -44,10 +44,7 @@ const CONTENT_TYPE = 'application/octet-stream';
  */
 const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
 
-/**
- * A put that is ready to be written. `at` is the key's state before the put, and `at.live` its
- * current version, if the key exists.
- */
+/** A put that is ready to be written. `at` is the key's state before the put. */
 interface PutStep {
   readonly at: LoadedKey;
   readonly lease: number | undefined;
@@ -157,11 +154,9 @@ export class NestedRun {
           'a key that keeps its value or lease must exist',
         );
       }
-      const lease =
-        requestedLeaseId === 0n
-          ? undefined
-          : keyspace.leases.findIn(namespace, requestedLeaseId)?.id;
-      if (requestedLeaseId !== 0n && lease === undefined) return leaseNotFound(keyspace);
+      const hasLease = requestedLeaseId !== 0n;
+      const lease = hasLease ? keyspace.leases.findIn(namespace, requestedLeaseId)?.id : undefined;
+      if (hasLease && lease === undefined) return leaseNotFound(keyspace);
       const ttlMs = keepsLease ? 'keep' : undefined;
       const inlineContent: NewValue = {
         value,

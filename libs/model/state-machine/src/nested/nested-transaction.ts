@@ -47,12 +47,12 @@ export interface NestedTransactionCommand extends Write, Branch {
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   number: COMMAND_NUMBER,
   requiredLevel: () => NESTED_TRANSACTIONS_LEVEL,
-  // `partsOf` flattens all levels of nesting. `branches` is the number of inner transactions, to
-  // which 1 is added for the outermost one.
+  // The 1 in the sum stands for the outermost transaction.
   bytesMax(request) {
-    const { compares, leaves, branches } = partsOf(request);
+    const { compares, leaves, branches: nestedBranchCount } = partsOf(request);
     let bytes =
-      keyWriteBytesMax(NO_KEY, []) + PART_BYTES * (1 + compares.length + leaves.length + branches);
+      keyWriteBytesMax(NO_KEY, []) +
+      PART_BYTES * (1 + compares.length + leaves.length + nestedBranchCount);
     for (const { key, end = NO_KEY, operand } of compares) {
       bytes += key.length + end.length + (typeof operand === 'object' ? operand.length : 0);
     }
@@ -94,9 +94,9 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
  * if it is valid.
  */
 export function invalidBranch(root: Branch): string | undefined {
-  const { compares, leaves, branches, depth } = partsOf(root);
+  const { compares, leaves, branches: nestedBranchCount, depth } = partsOf(root);
   const { operationsMax, depthMax } = NestedLimits;
-  if (Math.max(leaves.length + branches, compares.length) > operationsMax) {
+  if (Math.max(leaves.length + nestedBranchCount, compares.length) > operationsMax) {
     return `a transaction has at most ${operationsMax} operations and as many compares`;
   }
   if (depth > depthMax) return `a transaction is nested at most ${depthMax} deep`;

@@ -62,34 +62,33 @@ export class CountCache {
   /** Counts the live keys between two version keys. A key that has expired counts until it is removed. */
   count(from: Uint8Array, to: Uint8Array, revision: Revision, budget: Slice): Counted {
     if (compareBytes(from, to) >= 0) return { count: 0, ahead: undefined };
-    if (this.#cacheBytes > BYTES_MAX)
-      [this.#blocks, this.#cacheBytes] = [[uncountedBlock(new Uint8Array(0))], 0];
+    if (this.#cacheBytes > BYTES_MAX) {
+      this.#blocks = [uncountedBlock(new Uint8Array(0))];
+      this.#cacheBytes = 0;
+    }
     const blocks = this.#blocks;
     let count = 0;
     const firstIndex = this.#blockIndexOf(from);
-    for (let index = firstIndex, lastIndex = this.#blockIndexOf(to); index <= lastIndex; index++) {
+    let lastIndex = this.#blockIndexOf(to);
+    for (let index = firstIndex; index <= lastIndex; index++) {
       const block = blocks[index] as Block;
-      // Unless the range begins inside the block, `start` is the same object as `block.from`. So
-      // `===` (below and in `#scanBlock`) tells whether counting starts at the block's beginning.
-      const start = index === firstIndex && compareBytes(from, block.from) > 0 ? from : block.from;
-      // Use the cached count if the whole block lies in the range, and the count is valid at
-      // `revision`. Otherwise scan the block's keys.
-      if (index < lastIndex && start === block.from && block.since <= revision)
+      const startsInsideBlock = index === firstIndex && compareBytes(from, block.from) > 0;
+      const endsInsideBlock = index === lastIndex;
+      const coversWholeBlock = !startsInsideBlock && !endsInsideBlock;
+      if (coversWholeBlock && block.since <= revision) {
         count += block.count;
-      else if (compareBytes(start, to) < 0) {
-        const { length: blockCountBefore } = blocks;
-        const end = index < lastIndex ? (blocks[index + 1] as Block).from : to;
-        const scanned = this.#scanBlock(
-          block,
-          { from: start, to: end, reverse: false },
-          revision,
-          budget,
-        );
-        // The scan may have split the block, which shifts the index of the last block.
-        lastIndex += blocks.length - blockCountBefore;
-        count += scanned.count;
-        if (scanned.ahead !== undefined) return { count, ahead: scanned.ahead };
+        continue;
       }
+      const start = startsInsideBlock ? from : block.from;
+      if (compareBytes(start, to) >= 0) continue;
+      const end = endsInsideBlock ? to : (blocks[index + 1] as Block).from;
+      const bounds = { from: start, to: end, reverse: false };
+      const blockCountBefore = blocks.length;
+      const scanned = this.#scanBlock(block, bounds, revision, budget);
+      // The scan may have split the block, which shifts the index of the last block.
+      lastIndex += blocks.length - blockCountBefore;
+      count += scanned.count;
+      if (scanned.ahead !== undefined) return { count, ahead: scanned.ahead };
     }
     return { count, ahead: undefined };
   }
@@ -120,14 +119,15 @@ export class CountCache {
         // out.
         if (scannedKeys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
         // Split before all versions of the next key. Versions sort newest first, so the highest
-        // possible revision, `ABOVE_ALL`, precedes them.
+        // possible revision precedes them.
         setRevision(nextVersionKey, ABOVE_ALL);
         this.#splitAt(nextVersionKey);
       }
-      // Cache the count only if the walk began at the block's start, and saw no write after
-      // `revision`. After such a write, the count might not hold up to the present, as the
-      // invariant requires.
-      if (bounds.from === block.from && newestRevision <= revision) {
+      // To start at the block's beginning, the caller passes the object `block.from` itself.
+      const beganAtBlockStart = bounds.from === block.from;
+      // A write after `revision` may have changed the count, which must hold up to the present.
+      const isCountCurrent = newestRevision <= revision;
+      if (beganAtBlockStart && isCountCurrent) {
         // If the walk has reached `bounds.to`, end the block there. The count then covers a whole
         // block, and can be cached for the next query, which likely has the same upper bound. Do
         // not split if the walk found no keys, or empty blocks would pile up.
@@ -136,7 +136,10 @@ export class CountCache {
         const nextBlock = this.#blocks[this.#blockIndexOf(block.from) + 1];
         const reachedBlockEnd =
           nextBlock !== undefined && compareBytes(nextBlock.from, bounds.to) <= 0;
-        if (reachedBlockEnd) [block.count, block.since] = [count, revision];
+        if (reachedBlockEnd) {
+          block.count = count;
+          block.since = revision;
+        }
       }
       return { count, ahead: undefined };
     } finally {

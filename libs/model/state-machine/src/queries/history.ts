@@ -104,7 +104,9 @@ export function runHistory(
   for (const { revision, record } of keptVersions(store, query, oldest)) {
     bytes += LENGTH_PREFIX_BYTES + record.length;
     const exceedsBytesMax = bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX);
-    if (count >= Math.max(1, query.limit) || slice.isSpent || (exceedsBytesMax && count > 0)) {
+    const isAtLimit = count >= Math.max(1, query.limit);
+    const hasNoRoom = exceedsBytesMax && count > 0;
+    if (isAtLimit || slice.isSpent || hasNoRoom) {
       // The bound is exclusive, and the next page must begin with this version.
       resumeBelow = revision + 1;
       break;

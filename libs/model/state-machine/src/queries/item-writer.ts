@@ -67,7 +67,10 @@ export class ItemWriter {
   #beginItem(kind: number, key: Uint8Array, keyLength: number, extraBytes: number): number {
     const start = this.#writer.length;
     const target = this.#writer.extend(3 + keyLength + extraBytes);
-    if (target !== this.#target) this.#targetView = viewOf((this.#target = target));
+    if (target !== this.#target) {
+      this.#target = target;
+      this.#targetView = viewOf(target);
+    }
     target[start] = kind;
     this.#targetView.setUint16(start + 1, keyLength);
     for (let i = 0; i < keyLength; i++) target[start + 3 + i] = key[i] as number;
@@ -79,7 +82,10 @@ export class ItemWriter {
       this.#target.set(bytes.subarray(from, from + length), at);
       return;
     }
-    if (bytes !== this.#source) this.#sourceView = viewOf((this.#source = bytes));
+    if (bytes !== this.#source) {
+      this.#source = bytes;
+      this.#sourceView = viewOf(bytes);
+    }
     const source = this.#sourceView;
     const target = this.#targetView;
     let i = 0;

@@ -18,9 +18,9 @@ import type { Slice } from './slice.ts';
 const STEPS_MAX = 16;
 /** Reading this many bytes of a value takes about as long as a step. */
 const BYTES_PER_STEP = 1024;
-/** The lowest revision. It sorts after all versions of a key, because versions are ordered newest first. */
+/** Sorts after all versions of a key, because versions are ordered newest first. */
 const BELOW_ALL = 0 as Revision;
-/** The highest revision. It sorts before all versions of a key. */
+/** Sorts before all versions of a key. */
 export const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
 const NOTHING = new Uint8Array(0);
 
@@ -74,8 +74,10 @@ export class KeyWalk {
 
   /** A view of the current record, which may be a tombstone. Undefined if the key did not exist yet. */
   get record(): Uint8Array | undefined {
-    const { bytes, recordAt, recordLength } = this;
-    return recordLength === 0 ? undefined : bytes.subarray(recordAt, recordAt + recordLength);
+    const { bytes, recordAt: recordOffset, recordLength } = this;
+    return recordLength === 0
+      ? undefined
+      : bytes.subarray(recordOffset, recordOffset + recordLength);
   }
 
   /** A copy of a version key of the next key, live or not. Undefined at the end. */
@@ -110,11 +112,8 @@ export class KeyWalk {
   count(): number {
     const canUseFastPath = !this.#bounds.reverse && this.#logTime === undefined;
     let count = 0;
-    for (
-      let pair = this.#lookahead;
-      pair !== undefined && !this.#workBudget.isSpent;
-      pair = this.#lookahead
-    ) {
+    while (this.#lookahead !== undefined && !this.#workBudget.isSpent) {
+      const pair = this.#lookahead;
       // When ascending, `pair` is the newest version of its key. If that version was written after
       // the read point, the slow path finds the wanted one.
       if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
@@ -163,16 +162,16 @@ export class KeyWalk {
       // The wanted version is the newest one at or below the read point's revision. That is the
       // first version to pass this test when ascending, and the last when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
-        // `isSeparated` means that the value is large, and must be loaded from a separate file.
-        // When descending, a newer version may still follow, so loading is left to one lookup at
-        // the end.
-        needsLookup = pair.isSeparated;
-        if (needsLookup && !reverse) pair.load();
-        this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
         if (!reverse) {
+          if (pair.isSeparated) pair.load();
+          this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
           this.#step(versionPrefixLength(pair.key, pair.keyLength));
           return;
         }
+        // A large value must be loaded from a separate file. When descending, a newer version may
+        // still follow and replace this one, so loading is left to one lookup at the end.
+        needsLookup = pair.isSeparated;
+        this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
       }
       pair = this.#step(0);
       if (pair?.keyLength !== this.keyLength || !isSameKey(pair.key, this.key, this.keyLength)) {

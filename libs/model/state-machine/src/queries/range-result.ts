@@ -89,7 +89,8 @@ export class RangeResult {
       const { key, modRevision, version, record } = items;
       entries.push({ key, modRevision, version, record: record?.toRecord() });
     }
-    return (this.#entries = entries);
+    this.#entries = entries;
+    return entries;
   }
 }
 

@@ -115,23 +115,27 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
 }
 
 export function readRangeQuery(reader: ByteReader): RangeQuery {
-  // The raw byte of `give`, which is read below. Its high bit is `countsRest`.
-  let give = 0;
+  const namespace = decodeUtf8(reader.bytes8());
+  const prefix = reader.bytes16();
+  const from = reader.bytes16();
+  const to = undefinedIfEmpty(reader.bytes16());
+  const reverse = reader.flag();
+  const projectionByte = reader.u8();
   const query: RangeQuery = {
     kind: 'range',
-    namespace: decodeUtf8(reader.bytes8()),
-    prefix: reader.bytes16(),
-    from: reader.bytes16(),
-    to: undefinedIfEmpty(reader.bytes16()),
-    reverse: reader.flag(),
-    give: projectionOf((give = reader.u8()) & ~COUNTS_REST_BIT),
+    namespace,
+    prefix,
+    from,
+    to,
+    reverse,
+    give: projectionOf(projectionByte & ~COUNTS_REST_BIT),
     delimiter: undefinedIfEmpty(reader.bytes16()),
     limit: reader.u32(),
     bytesMax: reader.u32(),
     at: readReadPoint(reader),
     resumeAt: undefinedIfEmpty(reader.bytes16()),
   };
-  return (give & COUNTS_REST_BIT) === 0 ? query : { ...query, countsRest: true };
+  return (projectionByte & COUNTS_REST_BIT) === 0 ? query : { ...query, countsRest: true };
 }
 
 function projectionOf(code: number): RangeProjection {
@@ -225,10 +229,10 @@ class RangePage {
   /**
    * Fills the page. Returns where the next page begins, or undefined if this page is the last.
    *
-   * With `countsRest`, the cache `counts` does the counting. If its work budget runs out, the cache
+   * With `countsRest`, the count cache does the counting. If its work budget runs out, the cache
    * returns a partial count and the version key at which it stopped (`ahead`).
    */
-  #read({ store, counts }: RangeSource, slice: Slice): Uint8Array | undefined {
+  #read({ store, counts: countCache }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#readPoint;
     // A log time in the read point hides the keys that had expired by then. The count cache ignores
@@ -237,7 +241,7 @@ class RangePage {
     // An ascending count needs no items, so the cache answers the whole query.
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
-      const { count, ahead: firstUncounted } = counts.count(from, to, revision, slice);
+      const { count, ahead: firstUncounted } = countCache.count(from, to, revision, slice);
       this.#count = count;
       return firstUncounted && userKeyOf(firstUncounted, this.#keyOffset);
     }
@@ -246,7 +250,7 @@ class RangePage {
     const resumeAt = this.#walk(store, slice);
     if (resumeAt === undefined || this.#itemCount < Math.max(1, query.limit)) return resumeAt;
     const { from, to } = boundsOf({ ...query, resumeAt });
-    const { count, ahead: firstUncounted } = counts.count(from, to, revision, slice);
+    const { count, ahead: firstUncounted } = countCache.count(from, to, revision, slice);
     if (firstUncounted === undefined) this.#count += count;
     return resumeAt;
   }
@@ -275,15 +279,16 @@ class RangePage {
         if (walk.keyLength > this.#keyBuffer.length)
           this.#keyBuffer = new Uint8Array(walk.key.length);
         const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#keyBuffer);
-        const common = offsetAfterDelimiter(
+        const commonPrefixLength = offsetAfterDelimiter(
           this.#keyBuffer,
           length,
           this.#query.prefix.length,
           delimiter,
         );
-        if (!this.#tryAdd(walk, length, common))
+        if (!this.#tryAdd(walk, length, commonPrefixLength))
           return this.#resumePointFor(this.#keyBuffer.slice(0, length));
-        if (common > 0) this.#skipCommonPrefix(walk, this.#keyBuffer.slice(0, common));
+        if (commonPrefixLength > 0)
+          this.#skipCommonPrefix(walk, this.#keyBuffer.slice(0, commonPrefixLength));
       }
     }
     const { nextVersionKey } = walk;
@@ -303,56 +308,61 @@ class RangePage {
   }
 
   /**
-   * Adds the current key to the page. If `common` is not 0, adds only the key's first `common`
-   * bytes, as a common prefix. Returns false, and adds nothing, if the page has no room.
+   * Adds the current key to the page, or only its common prefix if `commonPrefixLength` is not 0.
+   * Returns false, and adds nothing, if the page has no room.
    */
-  #tryAdd({ bytes, recordAt, recordLength }: KeyWalk, keyLength: number, common: number): boolean {
-    const { give, limit, bytesMax } = this.#query;
-    if (give !== 'count') {
-      if (this.#count >= Math.max(1, limit)) return false;
-      // An item has one of four forms: a whole entry, a common prefix, an entry without content
-      // (for `attributes`), or only a key.
-      const isWholeEntry = common === 0 && give === 'entries';
-      const recordWithoutContent =
-        common === 0 && give === 'attributes'
-          ? withoutContent(bytes.subarray(recordAt, recordAt + recordLength))
-          : NONE;
-      const size =
-        ITEM_BYTES +
-        (common || keyLength) +
-        (isWholeEntry ? recordLength : recordWithoutContent.length);
-      const exceedsLimit = this.#pageBytes + size > Math.min(bytesMax, RESULT_BYTES_MAX);
-      if (exceedsLimit && this.#count > 0) return false;
-      this.#pageBytes += size;
-      this.#itemCount += 1;
-      const items = this.#itemWriter;
-      if (isWholeEntry) items.writeEntry(this.#keyBuffer, keyLength, bytes, recordAt, recordLength);
-      else if (common > 0) items.prefix(this.#keyBuffer, common);
-      else if (recordWithoutContent !== NONE)
-        items.writeEntry(
-          this.#keyBuffer,
-          keyLength,
-          recordWithoutContent,
-          0,
-          recordWithoutContent.length,
-        );
-      else items.writeKey(this.#keyBuffer, keyLength, bytes, recordAt);
+  #tryAdd(
+    { bytes, recordAt: recordOffset, recordLength }: KeyWalk,
+    keyLength: number,
+    commonPrefixLength: number,
+  ): boolean {
+    const { give, limit } = this.#query;
+    if (give === 'count') {
+      this.#count += 1;
+      return true;
+    }
+    if (this.#count >= Math.max(1, limit)) return false;
+    const items = this.#itemWriter;
+    const key = this.#keyBuffer;
+    if (commonPrefixLength > 0) {
+      if (!this.#tryReserveItem(commonPrefixLength)) return false;
+      items.prefix(key, commonPrefixLength);
+    } else if (give === 'entries') {
+      if (!this.#tryReserveItem(keyLength + recordLength)) return false;
+      items.writeEntry(key, keyLength, bytes, recordOffset, recordLength);
+    } else if (give === 'attributes') {
+      const record = withoutContent(bytes.subarray(recordOffset, recordOffset + recordLength));
+      if (!this.#tryReserveItem(keyLength + record.length)) return false;
+      items.writeEntry(key, keyLength, record, 0, record.length);
+    } else {
+      if (!this.#tryReserveItem(keyLength)) return false;
+      items.writeKey(key, keyLength, bytes, recordOffset);
     }
     this.#count += 1;
     return true;
   }
 
-  /** Skips the other keys that begin with `common`. */
-  #skipCommonPrefix(walk: KeyWalk, common: Uint8Array): void {
+  /** Reserves room in the page for one item, or returns false. The first item always fits. */
+  #tryReserveItem(keyAndRecordBytes: number): boolean {
+    const size = ITEM_BYTES + keyAndRecordBytes;
+    const exceedsLimit = this.#pageBytes + size > Math.min(this.#query.bytesMax, RESULT_BYTES_MAX);
+    if (exceedsLimit && this.#count > 0) return false;
+    this.#pageBytes += size;
+    this.#itemCount += 1;
+    return true;
+  }
+
+  /** Skips the other keys that begin with `commonPrefix`. */
+  #skipCommonPrefix(walk: KeyWalk, commonPrefix: Uint8Array): void {
     const { nextVersionKey } = walk;
     if (nextVersionKey === undefined) return;
     const next = userKeyOf(nextVersionKey, this.#keyOffset);
-    if (!sharesPrefix(next, common, common.length)) return;
+    if (!sharesPrefix(next, commonPrefix, commonPrefix.length)) return;
     const { namespace, reverse } = this.#query;
     // Jump to just before the keys with this prefix when descending, and to just after them when
     // ascending.
-    if (reverse) walk.skipTo(newestVersionKey(namespace, common));
-    else walk.skipTo(exclusiveBoundOf(namespace, prefixEnd(common, common.length)));
+    if (reverse) walk.skipTo(newestVersionKey(namespace, commonPrefix));
+    else walk.skipTo(exclusiveBoundOf(namespace, prefixEnd(commonPrefix, commonPrefix.length)));
   }
 }
 

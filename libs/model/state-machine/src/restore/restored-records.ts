@@ -165,7 +165,8 @@ class RestoredCursor implements PairCursor, PairView {
   }
 
   next(skipPrefixLength: number): PairView | undefined {
-    const pair = (this.#unadjustedPair = this.#innerCursor.next(skipPrefixLength));
+    const pair = this.#innerCursor.next(skipPrefixLength);
+    this.#unadjustedPair = pair;
     if (pair === undefined || !this.#records.predatesRestore(pair.key, pair.keyLength)) return pair;
     this.#setCurrent(pair);
     return this;

@@ -145,7 +145,8 @@ function* pagesOf(store: OrderedStore, { from, to }: KeyBounds): Generator<reado
   for (let next = from; ;) {
     const page: Uint8Array[] = [];
     for (const { key } of store.scan({ from: next, to })) {
-      if (page.push(key.slice()) === STORE_KEYS_PER_PAGE) break;
+      page.push(key.slice());
+      if (page.length === STORE_KEYS_PER_PAGE) break;
     }
     const last = page.at(-1);
     if (last === undefined) return;

@@ -105,7 +105,8 @@ export class EntryEstimate {
   ): void {
     let keysLeft = keysMax;
     for (const { key, isLive } of this.#keyspace.storedKeys(namespace, from, to)) {
-      if (this.#scanBudget-- <= 0 || keysLeft === 0) return;
+      this.#scanBudget -= 1;
+      if (this.#scanBudget < 0 || keysLeft === 0) return;
       const hash = xxh32(key, 0);
       if (!isLive || this.#deletedHashes.has(hash)) continue;
       this.#deletedHashes.add(hash);
@@ -122,7 +123,8 @@ export class EntryEstimate {
     const keyspace = this.#keyspace;
     if (lease === undefined || this.work > this.#workMax) return;
     for (const identity of keyspace.leases.membersOf(lease)) {
-      if (this.#scanBudget-- <= 0) return;
+      this.#scanBudget -= 1;
+      if (this.#scanBudget < 0) return;
       const { namespace, key } = decodeIdentity(identity);
       this.work += changeWork(keyspace, keyspace.peek(namespace, key), undefined);
     }

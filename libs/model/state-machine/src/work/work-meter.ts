@@ -35,6 +35,7 @@ export class WorkMeter {
   #limit: WorkLimit;
   #spent = 0;
   #spentBeforeStep = 0;
+  #hasDeferredInStep = false;
   /** The work of removing expired keys within `runInterruptibly`. Undefined outside of it. */
   #expiryWork: number | undefined;
   #observer: WorkObserver | undefined;
@@ -60,9 +61,13 @@ export class WorkMeter {
     return this.#spent;
   }
 
-  /** Whether further work has to wait for another entry. */
+  /**
+   * Whether further work has to wait for another entry, because the current step has used up its
+   * budget or has deferred a command.
+   */
   get isStepBudgetSpent(): boolean {
-    return this.#spent - this.#spentBeforeStep >= STEP_WORK && this.isEnforced;
+    const stepWork = this.#spent - this.#spentBeforeStep;
+    return (this.#hasDeferredInStep || stepWork >= STEP_WORK) && this.isEnforced;
   }
 
   setLimit(limit: WorkLimit): void {
@@ -73,6 +78,7 @@ export class WorkMeter {
   beginEntry(observer?: WorkObserver): void {
     this.#spent = 0;
     this.#spentBeforeStep = 0;
+    this.#hasDeferredInStep = false;
     this.#observer = observer;
     this.#nextReportThreshold = observer?.threshold ?? Infinity;
   }
@@ -83,6 +89,7 @@ export class WorkMeter {
    */
   beginStep(): void {
     this.#spentBeforeStep = this.#spent;
+    this.#hasDeferredInStep = false;
   }
 
   spend(work: number): void {
@@ -94,13 +101,11 @@ export class WorkMeter {
 
   /**
    * Defers the current command, which must not have had any effect. Returns the outcome that makes
-   * its gateway send it again. Also marks the step's budget as spent, so that no later command
+   * its gateway send it again. Further work in this step is deferred too, so that no later command
    * overtakes this one.
    */
   defer(): Rejected {
-    // This makes the step's work infinite for `isStepBudgetSpent`, without changing the entry's
-    // total.
-    this.#spentBeforeStep = -Infinity;
+    this.#hasDeferredInStep = true;
     return deferred(this.#state.revision);
   }
 

@@ -45,10 +45,12 @@ export function limitText({ work }: Keyspace): string {
  */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
   let remainingWork = keyspace.work.limit.bytes - otherWork;
-  for (const { at, content, isRead, keepsValue } of writes) {
+  for (const { at: loadedKey, content, isRead, keepsValue } of writes) {
     if (isRead === true) continue;
     remainingWork -=
-      keepsValue === true ? copyWork(keyspace, at) : changeWork(keyspace, at, content);
+      keepsValue === true
+        ? copyWork(keyspace, loadedKey)
+        : changeWork(keyspace, loadedKey, content);
     if (remainingWork < 0) return true;
   }
   return false;
@@ -62,16 +64,15 @@ function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolea
   const { leases, work } = keyspace;
   // For each lease id, how much the writes add to the work of deleting that lease's keys.
   let growths: Map<number, number> | undefined;
-  for (const { at, content, lease } of writes) {
-    // `at.live` is the key's version before the write. With `ttlMs: 'keep'`, the key stays on the
-    // lease of that version.
-    const leaseId = content?.ttlMs === 'keep' ? at.live?.lease : lease;
+  for (const { at: loadedKey, content, lease } of writes) {
+    // With `ttlMs: 'keep'`, the key stays on its current lease.
+    const leaseId = content?.ttlMs === 'keep' ? loadedKey.live?.lease : lease;
     if (leaseId === undefined) continue;
-    const workBefore = leaseId === at.live?.lease ? leases.workOfKey(leaseId, at) : 0;
+    const workBefore = leaseId === loadedKey.live?.lease ? leases.workOfKey(leaseId, loadedKey) : 0;
     growths ??= new Map();
     growths.set(
       leaseId,
-      (growths.get(leaseId) ?? 0) + leasedWork(keyspace, at, content) - workBefore,
+      (growths.get(leaseId) ?? 0) + leasedWork(keyspace, loadedKey, content) - workBefore,
     );
   }
   if (growths === undefined) return false;
