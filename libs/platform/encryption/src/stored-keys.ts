@@ -58,7 +58,8 @@ export class StoredKeys {
     for (const [name, failure] of this.#results) {
       const key = stored.get(name);
       if (key === undefined) this.#results.delete(name);
-      else (failure === undefined ? passed : failed).push(key);
+      else if (failure === undefined) passed.push(key);
+      else failed.push(key);
     }
     const unchecked = [...stored].flatMap(([name, key]) => (this.#results.has(name) ? [] : [key]));
     return [...failed, ...unchecked, ...passed];

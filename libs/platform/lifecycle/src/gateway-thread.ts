@@ -168,16 +168,18 @@ export class GatewayThread {
 
   #send(to: number, envelope: Envelope): void {
     const peer = this.#peers.get(to);
+    if (peer === undefined) return;
+    peer.outbox.push(envelope);
     // The first message in the outbox schedules the flush.
-    if (peer?.outbox.push(envelope) === 1) process.nextTick(flush, peer);
+    if (peer.outbox.length === 1) process.nextTick(flush, peer);
   }
 
   #receive(from: number, envelope: Envelope): void {
     if (envelope.kind !== 'call') {
       const pendingReplies = this.#peers.get(from)?.asked;
-      // A reply's `kind` names the function that settles the pending promise: `resolve` or
-      // `reject`.
-      pendingReplies?.get(envelope.id)?.[envelope.kind](envelope.body);
+      const reply = pendingReplies?.get(envelope.id);
+      if (envelope.kind === 'resolve') reply?.resolve(envelope.body);
+      else reply?.reject(envelope.body);
       pendingReplies?.delete(envelope.id);
     } else if (this.#callsBeforeStart === undefined) this.#handleAndReply(from, envelope);
     else this.#callsBeforeStart.push([from, envelope]);

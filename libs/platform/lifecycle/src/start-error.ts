@@ -61,23 +61,28 @@ export function asStartError(error: unknown): StartError | undefined {
 
 /**
  * Converts a `listen` failure, which has only a system error code, to an error that names the
- * option to fix. `what` is that option, such as `metrics_port`.
+ * option to fix. `optionName` is that option, such as `metrics_port`.
  */
-export function listenError(error: unknown, what: string, host: string, port: number): StartError {
+export function listenError(
+  error: unknown,
+  optionName: string,
+  host: string,
+  port: number,
+): StartError {
   const code = errorCode(error);
   const address = hostPort(host, port);
   switch (code) {
     case 'EADDRINUSE':
       return new StartError(
         'PORT_IN_USE',
-        `${what} cannot listen on ${address}: the port is in use`,
-        `Stop the other process or choose another port for ${what}.`,
+        `${optionName} cannot listen on ${address}: the port is in use`,
+        `Stop the other process or choose another port for ${optionName}.`,
         error,
       );
     case 'EACCES':
       return new StartError(
         'ADDRESS_UNAVAILABLE',
-        `${what} may not listen on ${address}: permission denied`,
+        `${optionName} may not listen on ${address}: permission denied`,
         'Choose a port above 1023, or run with the permission to bind it.',
         error,
       );
@@ -86,14 +91,14 @@ export function listenError(error: unknown, what: string, host: string, port: nu
     case 'EAI_AGAIN':
       return new StartError(
         'ADDRESS_UNAVAILABLE',
-        `${what} cannot listen on ${address}: this machine does not have that address`,
+        `${optionName} cannot listen on ${address}: this machine does not have that address`,
         'Set host to an address of this machine, e.g. 127.0.0.1 or 0.0.0.0.',
         error,
       );
     default:
       return new StartError(
         'ADDRESS_UNAVAILABLE',
-        `${what} cannot listen on ${address}: ${code ?? 'unknown error'}`,
+        `${optionName} cannot listen on ${address}: ${code ?? 'unknown error'}`,
         'Check host and port.',
         error,
       );

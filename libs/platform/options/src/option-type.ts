@@ -106,7 +106,6 @@ export function integer(label: string, min: number, max: number): OptionType<num
   });
 }
 
-/** A fraction. */
 export const share = optionType('number', 'a number from 0 to 1, such as 0.1', (value) => {
   const number = /^(0|1|[01]?[.]\d{1,9})$/.test(value) ? Number(value) : NaN;
   return number <= 1 ? number : undefined;
@@ -266,10 +265,10 @@ export const networks = listType(
 );
 
 function isNetwork(value: string): boolean {
-  // A single address has no prefix length. The default of 1 merely passes the check below.
-  const [, address = '', prefixLength = '1'] = /^([\da-f:.]+)(?:\/([1-9]\d*))?$/i.exec(value) ?? [];
+  const [, address = '', prefixLength] = /^([\da-f:.]+)(?:\/([1-9]\d*))?$/i.exec(value) ?? [];
   const family = isIP(address);
-  return family !== 0 && Number(prefixLength) <= (family === 4 ? 32 : 128);
+  if (family === 0) return false;
+  return prefixLength === undefined || Number(prefixLength) <= (family === 4 ? 32 : 128);
 }
 
 const PROXY_HEADERS = ['x-forwarded-for', 'x-forwarded-client-cert'] as const;
@@ -310,7 +309,7 @@ export const auditEvents = listType(
   (list) => (list.every((each) => AUDIT_EVENTS.some((known) => known === each)) ? list : undefined),
 ) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
 
-/** A duration from one second to one day, parsed to milliseconds. Unlike `period`, it has an upper bound. */
+/** A duration from one second to one day, parsed to milliseconds. */
 export const interval = optionType('duration', 'a duration from 1s to 1d', (value) => {
   const ms = parseDuration(value) ?? 0;
   return ms >= 1_000 && ms <= 86_400_000 ? ms : undefined;

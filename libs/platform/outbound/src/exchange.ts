@@ -60,14 +60,15 @@ export async function exchange<Answer>(
   });
   // A destroyed request emits its error only once it has a socket, which a proxy may delay. So
   // while there is no socket, emit the error directly.
-  const failIfNoSocket = (error: unknown): void =>
-    void (request.socket ?? request.emit('error', error));
-  const aborting = signal && addAbortListener(signal, () => failIfNoSocket(signal.reason));
-  let expired: LimitError | undefined;
+  const failIfNoSocket = (error: unknown): void => {
+    if (!request.socket) request.emit('error', error);
+  };
+  const abortListener = signal && addAbortListener(signal, () => failIfNoSocket(signal.reason));
+  let timeoutError: LimitError | undefined;
   const expire = (limitMs: number): void => {
-    expired = new LimitError('TIMEOUT', `no answer within ${limitMs} ms`);
-    request.destroy(expired);
-    failIfNoSocket(expired);
+    timeoutError = new LimitError('TIMEOUT', `no answer within ${limitMs} ms`);
+    request.destroy(timeoutError);
+    failIfNoSocket(timeoutError);
   };
   const timer = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs, timeoutMs);
   if (silenceMs !== undefined) {
@@ -86,10 +87,10 @@ export async function exchange<Answer>(
     return await read(response);
   } catch (error) {
     request.destroy();
-    throw expired ?? error;
+    throw timeoutError ?? error;
   } finally {
     clearTimeout(timer);
-    aborting?.[Symbol.dispose]();
+    abortListener?.[Symbol.dispose]();
   }
 }
 

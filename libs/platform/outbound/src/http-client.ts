@@ -86,8 +86,8 @@ export class HttpClient {
   #addAgent(protocol: string): Agent {
     const { tls, allow, keepAlive, connectionsMax: maxSockets } = this.#options;
     // By default, plain HTTP may reach only this machine, so it also bypasses the proxy.
-    const isLocal = protocol === 'http:' && allow === undefined;
-    const dial = allow === 'any' ? dialOptions() : checkedDialOptions({ isLocal });
+    const isLoopbackOnly = protocol === 'http:' && allow === undefined;
+    const dial = allow === 'any' ? dialOptions() : checkedDialOptions({ isLocal: isLoopbackOnly });
     const options = { keepAlive, maxSockets, ...dial, maxCachedSessions: 0 };
     const agent: Agent = new (moduleOf(protocol).Agent)(options);
     if (protocol === 'https:' && tls !== undefined) {
@@ -96,7 +96,7 @@ export class HttpClient {
       agent.createConnection = (to, done) => connect({ ...to, ...tlsOptions(tls()) }, done);
     }
     const proxy = currentProxy();
-    if (proxy !== undefined && !isLocal) routeThrough(proxy, agent, protocol);
+    if (proxy !== undefined && !isLoopbackOnly) routeThrough(proxy, agent, protocol);
     this.#agents.set(protocol, agent);
     return agent;
   }

@@ -31,7 +31,7 @@ export class AddressRefused extends Error {
  */
 export async function checkedAddresses(
   name: string,
-  { isLocal, resolve = resolveName }: JudgedLookup,
+  { isLocal: isLoopbackOnly, resolve = resolveName }: JudgedLookup,
 ): Promise<Addresses> {
   const [first, ...others] = await resolve(name);
   if (first === undefined) throw new Error(`${name} has no address`);
@@ -39,7 +39,7 @@ export async function checkedAddresses(
     const refusalReason = refusedIp(address);
     if (refusalReason !== undefined)
       throw new AddressRefused(`${name} resolves to ${address}, which ${refusalReason}`);
-    if (isLocal && !isLoopback(address)) {
+    if (isLoopbackOnly && !isLoopback(address)) {
       throw new AddressRefused(
         `${name} resolves to ${address}, but unencrypted traffic may not leave this machine`,
       );

@@ -56,7 +56,8 @@ export class SharedLookups {
     this.#names.delete(name);
     if (this.#names.size >= NAMES_MAX) this.#names.delete(this.#names.keys().next().value ?? '');
     this.#names.set(name, state);
-    return (state.result ??= this.#startLookup(name, state));
+    state.result ??= this.#startLookup(name, state);
+    return state.result;
   }
 
   #startLookup(name: string, state: NameState): Promise<Addresses> {
@@ -83,12 +84,13 @@ export class SharedLookups {
       this.#setTimedOut(name, state, /* hasTimedOut */ false);
     } catch (error) {
       const isNoSuchName = systemCodeOf(error) === 'ENOTFOUND';
-      // Drop the cached addresses of a deleted name, because they may belong to another server by
-      // now.
-      if (isNoSuchName) state.addresses = undefined;
-      // "No such name" counts as an answer. Any other failure counts as a timeout if it was slow.
-      if (isNoSuchName || performance.now() - beganMs > CACHE_FALLBACK_MS) {
-        this.#setTimedOut(name, state, !isNoSuchName);
+      if (isNoSuchName) {
+        // The name was deleted, so its cached addresses may belong to another server by now.
+        state.addresses = undefined;
+        this.#setTimedOut(name, state, /* hasTimedOut */ false);
+      } else if (performance.now() - beganMs > CACHE_FALLBACK_MS) {
+        // Any other failure counts as a timeout if it was slow.
+        this.#setTimedOut(name, state, /* hasTimedOut */ true);
       }
       const pauseMs = state.hasTimedOut ? PAUSE_AFTER_TIMEOUT_MS : PAUSE_MS;
       setTimeout(() => (state.result = undefined), pauseMs).unref();

@@ -14,11 +14,10 @@ export function skipJsonSpace(text: string, start: number): number {
 
 export function skipJsonString(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
-    let before = end - 1;
-    while (text.charCodeAt(before) === BACKSLASH) before--;
-    // The quote ends the string if an even number of backslashes precedes it. `end - before` is
-    // that number plus one.
-    if ((end - before) % 2 === 1) return end + 1;
+    let backslashes = 0;
+    while (text.charCodeAt(end - 1 - backslashes) === BACKSLASH) backslashes++;
+    const isQuoteEscaped = backslashes % 2 === 1;
+    if (!isQuoteEscaped) return end + 1;
   }
 }
 
@@ -27,7 +26,8 @@ export function skipJsonValue(text: string, start: number): number {
   for (let depth = 0; at < text.length;) {
     const code = text.charCodeAt(at);
     const closes = code === CLOSE_OBJECT || code === CLOSE_ARRAY;
-    if (depth === 0 && (closes || code === COMMA || code <= SPACE)) break;
+    const isDelimiter = closes || code === COMMA || code <= SPACE;
+    if (depth === 0 && isDelimiter) break;
     if (closes) depth--;
     else if (code === OPEN_OBJECT || code === OPEN_ARRAY) depth++;
     at = code === QUOTE ? skipJsonString(text, at) : at + 1;

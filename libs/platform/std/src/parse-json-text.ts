@@ -55,8 +55,8 @@ export function parseExactJson(text: string, within = WHOLE_TEXT): unknown {
     within === WHOLE_TEXT || text.includes(`"${within}"`) || text.includes('\\u00');
   const mayBeLossy = mayHaveMember && (hasLossyNumber(text) || INTEGER_NAME.test(text));
   if (!mayBeLossy) return parseJsonText(text);
+  // `buildValue` needs valid JSON, so let `JSON.parse` check the syntax first.
   JSON.parse(text);
-  // `buildValue` needs valid JSON. The `JSON.parse` above runs only to check the syntax.
   return buildValue(text, within === WHOLE_TEXT, within);
 }
 

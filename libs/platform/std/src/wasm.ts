@@ -113,7 +113,6 @@ function name(text: string): Code {
   return [text.length, ...new TextEncoder().encode(text)];
 }
 
-/** LEB128. */
 function unsigned(value: number): Code {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
 }

@@ -33,10 +33,12 @@ export function* zstdFrames(data: Uint8Array): Generator<Uint8Array> {
       // stores only one byte.
       const header = readLittleEndian(at, 3);
       isLast = (header & 1) === 1;
-      at += 3 + (((header >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : header >> 3);
+      const blockType = (header >> 1) & 3;
+      const contentBytes = blockType === RUN_LENGTH_BLOCK ? 1 : header >> 3;
+      at += 3 + contentBytes;
     }
-    // The checksum flag has the value 4, which is also the checksum's length.
-    const checksumBytes = flags & 4;
+    const hasChecksum = (flags & 0x04) !== 0;
+    const checksumBytes = hasChecksum ? 4 : 0;
     return at + checksumBytes;
   };
   let at = 0;

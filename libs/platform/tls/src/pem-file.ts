@@ -44,9 +44,9 @@ function certificatesIn(file: NamedFile, bytes: Buffer): Certificates {
   const blocks = blocksOf(bytes);
   const pems = blocks.filter(({ type }) => type === 'CERTIFICATE').map(({ pem }) => pem);
   try {
-    const found = pems.map((pem) => new X509Certificate(pem));
     // A file without PEM blocks is read as a single DER certificate.
-    const [first = blocks.length === 0 ? new X509Certificate(bytes) : undefined, ...rest] = found;
+    if (blocks.length === 0) return [new X509Certificate(bytes)];
+    const [first, ...rest] = pems.map((pem) => new X509Certificate(pem));
     if (first !== undefined) return [first, ...rest];
   } catch (error) {
     throw fault(file, 'has no certificate that can be read', SAVE_AS_PEM_REMEDY, error);

@@ -86,10 +86,10 @@ main.on('message', (message: ToExport) => {
   }
   // Pass on only the spans that fit the SDK's queue, so that the others can be counted and reported
   // as lost.
-  const taken = message.spans.slice(0, maxQueueSize - queued);
-  queued += taken.length;
-  taken.forEach(record);
-  const lost = message.spans.length - taken.length;
+  const accepted = message.spans.slice(0, maxQueueSize - queued);
+  queued += accepted.length;
+  accepted.forEach(record);
+  const lost = message.spans.length - accepted.length;
   if (lost > 0) {
     tell({
       kind: 'loss',

@@ -67,7 +67,8 @@ function withAddressCheck(url: URL, exporter: SpanExporter): SpanExporter {
   let addressCheck: Promise<void> | undefined;
   const send = async (...[spans, done]: Parameters<SpanExporter['export']>): Promise<void> => {
     try {
-      await (addressCheck ??= checkAddressAndSetProxy(url));
+      addressCheck ??= checkAddressAndSetProxy(url);
+      await addressCheck;
       exporter.export(spans, done);
     } catch (error) {
       addressCheck = undefined;

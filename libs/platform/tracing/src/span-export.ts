@@ -65,8 +65,12 @@ export class SpanExport {
   }
 
   readonly add = (span: Span): void => {
-    if (this.#hasEnded) this.lost += 1;
-    else if (this.#spans.push(span) === 1) setTimeout(() => this.#flush(), FLUSH_MS);
+    if (this.#hasEnded) {
+      this.lost += 1;
+      return;
+    }
+    this.#spans.push(span);
+    if (this.#spans.length === 1) setTimeout(() => this.#flush(), FLUSH_MS);
   };
 
   /** Flushes the remaining spans, waiting at most a few seconds. */

@@ -136,7 +136,7 @@ export class Tracer {
     const rawHeader = request.field('traceparent');
     const traceparentHeader =
       rawHeader !== undefined && TRACEPARENT.test(rawHeader) ? rawHeader : undefined;
-    if (!this.#isSampled(traceparentHeader) || !this.#isWithinRateLimit()) return undefined;
+    if (!this.#isSampled(traceparentHeader) || !this.#tryCountAgainstRateLimit()) return undefined;
     this.traced += 1;
     const tracestateHeader = traceparentHeader && request.field('tracestate');
     return new Trace(
@@ -162,10 +162,14 @@ export class Tracer {
     return traceIdRatio(traceparentHeader) < this.#sampleRate;
   }
 
-  #isWithinRateLimit(): boolean {
+  #tryCountAgainstRateLimit(): boolean {
     const second = Math.floor(performance.now() / 1_000);
-    if (second !== this.#currentSecond) [this.#currentSecond, this.#countThisSecond] = [second, 0];
-    return ++this.#countThisSecond <= this.#perSecondMax;
+    if (second !== this.#currentSecond) {
+      this.#currentSecond = second;
+      this.#countThisSecond = 0;
+    }
+    this.#countThisSecond += 1;
+    return this.#countThisSecond <= this.#perSecondMax;
   }
 }
 

@@ -101,11 +101,8 @@ export class AppRole {
       // unusable, because a role with `bind_secret_id=false` accepts unknown ids. So the id is
       // marked as expired only if an earlier lookup found it, and recorded its expiry.
       const recordedExpiryMs = this.#note.read(secretId).validUntilMs;
-      if (
-        answer.status === 204 &&
-        recordedExpiryMs !== undefined &&
-        recordedExpiryMs > clock.wallMs()
-      ) {
+      const hasDisappeared = answer.status === 204 && recordedExpiryMs !== undefined;
+      if (hasDisappeared && recordedExpiryMs > clock.wallMs()) {
         this.#note.update(secretId, { validUntilMs: clock.wallMs() });
       }
     } catch {

@@ -112,7 +112,9 @@ export class KmsMasterKey implements MasterKey {
       () => timeout.reject(new Error(`no credentials within ${timeoutMs} ms`)),
       timeoutMs,
     );
-    return (await Promise.race([signed, timeout.promise]).finally(() => clearTimeout(timer)))
-      .headers;
+    const request = await Promise.race([signed, timeout.promise]).finally(() =>
+      clearTimeout(timer),
+    );
+    return request.headers;
   }
 }

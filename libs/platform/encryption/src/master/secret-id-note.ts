@@ -63,7 +63,8 @@ export class SecretIdNote {
       ...this.read(secretId),
       ...change,
     });
-    this.#unwritten = this.path !== undefined && tryReplaceFile(this.path, text) ? undefined : text;
+    const isWritten = this.path !== undefined && tryReplaceFile(this.path, text);
+    this.#unwritten = isWritten ? undefined : text;
   }
 
   /**

@@ -69,7 +69,8 @@ export class VaultClient {
     if (appRole !== undefined && this.#token === undefined) return this.#joinOrStartLogin(appRole);
     // An AppRole uses the token of its last login. A configured token is read again each time,
     // because it may have been replaced.
-    const token = (appRole && this.#token) ?? (await readSecret());
+    const loginToken = appRole === undefined ? undefined : this.#token;
+    const token = loginToken ?? (await readSecret());
     if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
       // Vault refuses a renewal with 400 or 403. The token is then used anyway, because it can be
       // valid without being renewable. After any other error status, nothing is stored, so the next
@@ -104,9 +105,10 @@ export class VaultClient {
 
   /** Concurrent requests share one login. */
   #joinOrStartLogin(appRole: AppRole): Promise<string> {
-    return (this.#pendingLogin ??= this.#logIn(appRole).finally(
-      () => (this.#pendingLogin = undefined),
-    ));
+    this.#pendingLogin ??= this.#logIn(appRole).finally(() => {
+      this.#pendingLogin = undefined;
+    });
+    return this.#pendingLogin;
   }
 
   async #logIn(appRole: AppRole): Promise<string> {
