@@ -96,7 +96,8 @@ export class ClusterChoice {
    * any cluster until it follows one.
    */
   acceptsCluster(tag: number): boolean {
-    return tag === (this.#options.diskTag?.() ?? this.tag ?? tag);
+    const requiredTag = this.#options.diskTag?.() ?? this.tag;
+    return requiredTag === undefined || tag === requiredTag;
   }
 
   receiveMark({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {

@@ -218,7 +218,6 @@ export class ClusterClient implements KvClient, FeedSource {
       timers,
       onFatal,
     });
-    // `knows` is the highest feature level that this build supports.
     this.#featureLevels = new Features({
       knows: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,

@@ -74,7 +74,7 @@ function byNode(a: NodeStatus, b: NodeStatus): number {
 
 /** The highest level that all processes support. */
 export function commonLevel({ participants }: FeatureView): number {
-  return Math.min(...participants.map(({ knows }) => knows));
+  return Math.min(...participants.map(({ knows: supportedLevel }) => supportedLevel));
 }
 
 /** The processes that do not support `level`. */
@@ -82,7 +82,7 @@ export function participantsBelow(
   { participants }: FeatureView,
   level: number,
 ): readonly Participant[] {
-  return participants.filter(({ knows }) => knows < level);
+  return participants.filter(({ knows: supportedLevel }) => supportedLevel < level);
 }
 
 /** A gateway with several sessions is named once. */

@@ -223,15 +223,16 @@ export class Features {
   }
 
   /**
-   * Whether waiting for `level` is useless: a process has reported a lower level (`isSure`), or has
-   * reported none for longer than `STARTING_MS`.
+   * Whether waiting for `level` is useless: a process has reported a lower level, or has reported
+   * none for longer than `STARTING_MS`.
    */
   #isBlocked(level: number): boolean {
     if (this.#view === undefined || this.#blockedSinceMs === undefined) return false;
     const blockers = participantsBelow(this.#view, level);
     const blockedForMs = this.#options.clock.monotonicMs() - this.#blockedSinceMs;
     return (
-      blockers.some(({ isSure }) => isSure) || (blockers.length > 0 && blockedForMs > STARTING_MS)
+      blockers.some(({ isSure: hasReported }) => hasReported) ||
+      (blockers.length > 0 && blockedForMs > STARTING_MS)
     );
   }
 

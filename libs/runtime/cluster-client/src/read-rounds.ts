@@ -128,8 +128,8 @@ export class ReadRounds {
   add(read: WaitingRead): void {
     const wasIdle = this.#openRound === undefined && this.#awaitingRound.length === 0;
     this.#enqueue(read);
-    this.#loneReadStreak =
-      wasIdle && this.#awaitingRound.length === 1 ? this.#loneReadStreak + 1 : 0;
+    const isLoneRead = wasIdle && this.#awaitingRound.length === 1;
+    this.#loneReadStreak = isLoneRead ? this.#loneReadStreak + 1 : 0;
     if (this.#loneReadStreak > LONE_READS_MIN) this.#startRound();
     else this.#gathering.begin();
   }

@@ -28,7 +28,8 @@ export class RefusedBatches {
    * might come too late, which would turn a definite refusal into an unknown outcome.
    */
   add(batch: OutstandingBatch, nowMs: number): void {
-    const pauseMs = backoffMs(RETRY_BACKOFF, batch.refusals++);
+    const pauseMs = backoffMs(RETRY_BACKOFF, batch.refusals);
+    batch.refusals += 1;
     const nextMs = nowMs + pauseMs;
     this.#refused.add(batch);
     // Reset the writer's separate backoff for unanswered proposals, because the leader has
@@ -52,9 +53,9 @@ export class RefusedBatches {
 
   /**
    * Called when a batch ends, to keep the writes of each key in order. If this batch may have
-   * reached the log (`copies` is above 0), a retry of an earlier batch would land after it. So
-   * earlier, uncommitted batches that may share a key with this one are marked `hasLaterConflict`,
-   * and are not retried if the leader refuses them.
+   * reached the log, a retry of an earlier batch would land after it. So earlier, uncommitted
+   * batches that may share a key with this one are marked `hasLaterConflict`, and are not retried
+   * if the leader refuses them.
    *
    * Keys rarely have to be compared, because batches nearly always end in order.
    */
@@ -74,10 +75,7 @@ export class RefusedBatches {
   }
 }
 
-/**
- * Whether the batch was refused and is certainly not in the log. `copies` counts the attempts that
- * may have reached the log.
- */
-export function waitsForRoom({ refusals, copies }: OutstandingBatch): boolean {
-  return refusals > 0 && copies === 0;
+/** Whether the batch was refused and is certainly not in the log. */
+export function waitsForRoom({ refusals, copies: possibleLogCopies }: OutstandingBatch): boolean {
+  return refusals > 0 && possibleLogCopies === 0;
 }

@@ -115,9 +115,8 @@ export class Registration {
     }
     // Retries reuse the batch number, so that the outcome of any attempt completes the
     // registration. The surplus sessions expire.
-    const batchNo = (this.#currentBatchNo ??= this.#beginRegistration(
-      1 + random.below(0x7fff_ffff),
-    ));
+    this.#currentBatchNo ??= this.#beginRegistration(1 + random.below(0x7fff_ffff));
+    const batchNo = this.#currentBatchNo;
     this.#sentAtMs = clock.monotonicMs();
     const body = encodePropose({ route: { home, gateway }, batch: this.#encodeBatch(batchNo) });
     const frame = frames.seal(FrameKind.propose, routing.term, body);

@@ -145,7 +145,7 @@ export class StorageReads {
       if (read.settled) continue;
       if (read.kind === 'query') {
         if (this.#needsRangeSlot(read)) this.#queuedRanges.push({ read, minIndex });
-        else this.#sendQuery(read, minIndex, /* isLimited */ false);
+        else this.#sendQuery(read, minIndex, /* holdsRangeSlot */ false);
         continue;
       }
       if (read.minRevision > this.#newestSeenRevision) {
@@ -191,7 +191,7 @@ export class StorageReads {
       const next = this.#queuedRanges.shift();
       if (next === undefined) return;
       if (next.read.settled) continue;
-      this.#sendQuery(next.read, next.minIndex, /* isLimited */ true);
+      this.#sendQuery(next.read, next.minIndex, /* holdsRangeSlot */ true);
     }
   }
 
@@ -215,12 +215,12 @@ export class StorageReads {
     if (reply.answers.length < gets.length) this.send(gets.slice(reply.answers.length), minIndex);
   }
 
-  #sendQuery(read: WaitingQuery, minIndex: LogIndex, isLimited: boolean): void {
+  #sendQuery(read: WaitingQuery, minIndex: LogIndex, holdsRangeSlot: boolean): void {
     const { frames, routing } = this.#options;
     const { query } = read;
     this.#attempt([read], minIndex, {
       isAboutRules: query.kind === 'access',
-      isLimited,
+      isLimited: holdsRangeSlot,
       frame: (waitCondition) =>
         frames.seal(FrameKind.query, routing.term, encodeQueryRequest({ ...waitCondition, query })),
       open: (payload) => {
@@ -284,12 +284,15 @@ export class StorageReads {
         if (answer.revision > this.#newestSeenRevision) this.#newestSeenRevision = answer.revision;
         exchange.resolve(answer);
       }
-      if (!exchange.isLimited) return;
-      this.#rangesInFlight -= 1;
-      if (this.#queuedRanges.length === 0) return;
-      this.#sendQueuedRanges();
-      if (!this.#hasBacklog) this.#source.onBacklogSent();
+      if (exchange.isLimited) this.#releaseRangeSlot();
     }, onFatal);
+  }
+
+  #releaseRangeSlot(): void {
+    this.#rangesInFlight -= 1;
+    if (this.#queuedRanges.length === 0) return;
+    this.#sendQueuedRanges();
+    if (!this.#hasBacklog) this.#source.onBacklogSent();
   }
 
   /** The highest revision and the longest wait that any of the reads needs. */

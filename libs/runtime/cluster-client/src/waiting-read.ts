@@ -106,12 +106,16 @@ export function fail(read: WaitingRead, why: Failure): void {
 }
 
 /**
- * Records that `storage` did not serve these reads. `count` is the total number of storages. Once a
- * read has tried them all, its list is emptied, so that it can try each again.
+ * Records that `storage` did not serve these reads. Once a read has tried all storages, its list is
+ * emptied, so that it can try each again.
  */
-export function recordTried(reads: readonly WaitingRead[], storage: NodeId, count: number): void {
+export function recordTried(
+  reads: readonly WaitingRead[],
+  storage: NodeId,
+  storageCount: number,
+): void {
   for (const read of reads) {
-    read.tried = read.tried.length + 1 < count ? [...read.tried, storage] : NONE_TRIED;
+    read.tried = read.tried.length + 1 < storageCount ? [...read.tried, storage] : NONE_TRIED;
   }
 }
 

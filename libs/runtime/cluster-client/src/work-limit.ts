@@ -119,8 +119,8 @@ export class WorkLimitTracker {
     if (view?.limit === undefined) return false;
     const { limit, safeBytes, silent } = view;
     if (!limit.isAutomatic) return true;
-    // A silent member may have even less memory. So until all have answered, the limit may only be
-    // lowered (invariant 1).
+    // A member that has not answered may have even less memory. So until all have answered, the
+    // limit may only be lowered (invariant 1).
     const isChangeDue = silent.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
     if (isChangeDue) await this.#options.client.write(automaticLimit(view), REQUEST_TIMEOUT_MS);
     return !isChangeDue && silent.length === 0;

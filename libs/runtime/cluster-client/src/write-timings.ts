@@ -44,10 +44,10 @@ export class WriteTimings {
   readonly #options: WriteTimingsOptions;
   /**
    * The writes answered in the current `GATHER_MS` period. They then wait one more period in
-   * `#older`, so that the leader's reply with their log index has time to arrive.
+   * `#previousPeriodWrites`, so that the leader's reply with their log index has time to arrive.
    */
-  #newer: TracedWrite[] = [];
-  #older: TracedWrite[] = [];
+  #currentPeriodWrites: TracedWrite[] = [];
+  #previousPeriodWrites: TracedWrite[] = [];
   #timer: Timer | undefined;
 
   constructor(options: WriteTimingsOptions) {
@@ -66,7 +66,8 @@ export class WriteTimings {
     const answered = { route, queuedMs, answeredMs: clock.monotonicMs(), report };
     // One request can ask about only so many entries. Further writes are reported with just their
     // local timings.
-    if (this.#newer.length < TIMES_ASKED_MAX) this.#newer.push(answered);
+    if (this.#currentPeriodWrites.length < TIMES_ASKED_MAX)
+      this.#currentPeriodWrites.push(answered);
     else report(localTimingOf(answered));
     this.#scheduleFetch();
     return result;
@@ -75,34 +76,39 @@ export class WriteTimings {
   /** Reports the pending writes with only the locally known timings. */
   stop(): void {
     this.#timer?.cancel();
-    for (const each of [...this.#older.splice(0), ...this.#newer.splice(0)])
-      each.report(localTimingOf(each));
+    for (const traced of [
+      ...this.#previousPeriodWrites.splice(0),
+      ...this.#currentPeriodWrites.splice(0),
+    ])
+      traced.report(localTimingOf(traced));
   }
 
   #scheduleFetch(): void {
     this.#timer ??= this.#options.timers.after(GATHER_MS, () => {
-      const due = this.#older;
-      [this.#older, this.#newer, this.#timer] = [this.#newer, [], undefined];
-      if (this.#older.length > 0) this.#scheduleFetch();
+      const due = this.#previousPeriodWrites;
+      this.#previousPeriodWrites = this.#currentPeriodWrites;
+      this.#currentPeriodWrites = [];
+      this.#timer = undefined;
+      if (this.#previousPeriodWrites.length > 0) this.#scheduleFetch();
       this.#fetchAndReport(due).catch(this.#options.onFatal);
     });
   }
 
   async #fetchAndReport(writes: readonly TracedWrite[]): Promise<void> {
     const routes = writes.map(({ route }) => route);
-    const [leaders, homes] = await Promise.all([
+    const [leaderStatuses, homeStatuses] = await Promise.all([
       this.#askAll<ConsensusStatus>(SenderRole.consensus, routes, (it) => it.committed?.leader),
       this.#askAll<StorageStatus>(SenderRole.storage, routes, (it) => it.home),
     ]);
-    for (const each of writes) {
-      const { committed, home } = each.route;
+    for (const traced of writes) {
+      const { committed, home } = traced.route;
       const isThisEntry = ({ index }: { readonly index: number }): boolean =>
         index === committed?.index;
-      const commit = leaders.get(committed?.leader)?.times?.find(isThisEntry);
-      each.report({
-        ...localTimingOf(each),
+      const commit = leaderStatuses.get(committed?.leader)?.times?.find(isThisEntry);
+      traced.report({
+        ...localTimingOf(traced),
         commit,
-        apply: homes.get(home)?.times?.find(isThisEntry),
+        apply: homeStatuses.get(home)?.times?.find(isThisEntry),
       });
     }
   }

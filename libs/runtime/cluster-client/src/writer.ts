@@ -132,7 +132,7 @@ export class Writer {
    * memory more than once: as a request, and in its encoded batch.
    */
   #sentBytes = 0;
-  /** After `begin`, lets writes accumulate for a few event-loop turns, and then calls `#flush`. */
+  /** After `begin`, lets writes accumulate for a few event-loop turns, and then calls `#sendQueued`. */
   readonly #gathering: Gathering;
   /**
    * Paces the resending of deferred writes. The state machine defers a write when its log entry has
@@ -163,7 +163,7 @@ export class Writer {
     this.#sweeper = new Sweeper(options.timers, SWEEP_MS, IDLE_SWEEP_MS, () => this.#sweep());
     this.#registration = new Registration(options);
     const queueLength = (): number => this.#queue.length;
-    this.#gathering = new Gathering(options.timers, queueLength, () => this.#flush());
+    this.#gathering = new Gathering(options.timers, queueLength, () => this.#sendQueued());
   }
 
   get session(): number | undefined {
@@ -267,7 +267,7 @@ export class Writer {
    * Sends queued writes in batches, as far as the window allows. Nothing is sent without a session
    * or a leader, or while refused batches wait.
    */
-  #flush(): void {
+  #sendQueued(): void {
     if (this.#sessionMayHaveExpired) this.#onSessionLost();
     if (this.#session === undefined) return;
     if (this.#options.routing.leader === undefined) {
@@ -612,10 +612,10 @@ export class Writer {
   #sendKeepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.isFull || leader === undefined || home === undefined) return;
-    // While deferred or refused writes wait to be resent, a keep-alive could disturb their order,
-    // so it waits for an empty window. For example, a keep-alive acknowledges the outcomes received
-    // so far, as every batch does. That makes the state machine stop deferring, so a batch that is
-    // still in flight could overtake the deferred writes.
+    // Every batch acknowledges the outcomes received so far, and that makes the state machine stop
+    // deferring. A keep-alive is a batch too, so sending one could let a batch that is still in
+    // flight overtake the deferred writes. To keep the order of deferred or refused writes that
+    // wait to be resent, the keep-alive waits for an empty window.
     const hasWritesToResend = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (hasWritesToResend && this.#outstanding.size > 0) return;
     this.#isKeepAliveDue = false;

@@ -94,37 +94,44 @@ export function readArguments(
   const words: string[] = [];
   const program: string[] = [];
   const given = new Map<string, string[]>();
-  // The list that receives positional arguments. With `takesProgram`, the loop's last branch
-  // switches this list to `program` at the token `--`.
-  let positionalTarget = words;
+  let isReadingProgram = false;
   for (const token of tokenize(argv, options)) {
     const word = argv[token.index] as string;
-    if (token.kind === 'positional') positionalTarget.push(word);
-    else if (token.kind === 'option') {
-      // For `--limit=5`, `writtenName` is `--limit` and `inlineValue` is `5`.
-      const [, writtenName = word, inlineValue] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
-      const [name, option] = optionOf(writtenName, options);
-      if (option.value === undefined && inlineValue !== undefined) {
-        throw new UsageError(`${writtenName} does not accept a value`);
-      }
-      const earlierValues = given.get(name) ?? [];
-      const next = argv[token.index + 1];
-      const text =
-        option.value === undefined
-          ? ''
-          : (inlineValue ?? nextValue(writtenName, option, next, options));
-      if (option.value !== undefined) checkValue(writtenName, option, text, earlierValues);
-      given.set(name, [...earlierValues, text]);
-    } else if (takesProgram) positionalTarget = program;
+    if (token.kind === 'option') addOptionValue(given, word, argv[token.index + 1], options);
+    else if (token.kind === 'option-terminator') isReadingProgram = takesProgram;
+    else if (isReadingProgram) program.push(word);
+    else words.push(word);
   }
   for (const name of given.keys()) {
     const other = options[name]?.excludes?.find((each) => given.has(each));
     if (other !== undefined) throw conflict(`--${name}`, `--${other}`);
   }
-  if (positionalTarget === program && !program[0]) {
+  if (isReadingProgram && !program[0]) {
     throw new UsageError('the program to start is missing: specify it after --');
   }
   return new Arguments(words, program, given);
+}
+
+/** Parses the option `word`, and appends its value to `given`. A switch gets an empty value. */
+function addOptionValue(
+  given: Map<string, string[]>,
+  word: string,
+  nextWord: string | undefined,
+  options: Options,
+): void {
+  // For `--limit=5`, `writtenName` is `--limit` and `inlineValue` is `5`.
+  const [, writtenName = word, inlineValue] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
+  const [name, option] = optionOf(writtenName, options);
+  const earlierValues = given.get(name) ?? [];
+  const isSwitch = option.value === undefined;
+  if (isSwitch) {
+    if (inlineValue !== undefined) throw new UsageError(`${writtenName} does not accept a value`);
+    given.set(name, [...earlierValues, '']);
+    return;
+  }
+  const text = inlineValue ?? nextValue(writtenName, option, nextWord, options);
+  checkValue(writtenName, option, text, earlierValues);
+  given.set(name, [...earlierValues, text]);
 }
 
 /**
@@ -246,15 +253,12 @@ export function checkWords(
     throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`);
   }
   const placeholders = usageGroups.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
-  // Find each argument's placeholder, to see whether the argument may be empty. If there are more
-  // arguments than placeholders, the last group repeats. For `[KEY VALUE]…`, the index passed to
-  // `at` then alternates between -2 (KEY) and -1 (VALUE).
+  // If there are more arguments than placeholders, the last group repeats: for `[KEY VALUE]…`, the
+  // third argument is a KEY again.
   const lastGroupSize = usageGroups.at(-1)?.split(' ').length ?? 1;
+  const repeated = placeholders.slice(-lastGroupSize);
   for (const [i, word] of words.entries()) {
-    const name =
-      placeholders[i] ??
-      placeholders.at(((i - placeholders.length) % lastGroupSize) - lastGroupSize) ??
-      '';
+    const name = placeholders[i] ?? repeated[(i - placeholders.length) % lastGroupSize] ?? '';
     if (word === '' && !mayBeEmpty.includes(name)) throw new UsageError(`${name} is empty`);
   }
 }

@@ -74,10 +74,9 @@ export class MetricsServer {
   async #answerReadiness(response: ServerResponse, query: string | undefined): Promise<void> {
     const { notReady, notCaughtUp } = this.#health;
     const mustBeCaughtUp = new URLSearchParams(query).has('caught-up');
-    answerHealth(
-      response,
-      notReady() ?? (mustBeCaughtUp ? await notCaughtUp?.().catch(String) : undefined),
-    );
+    let reason = notReady();
+    if (mustBeCaughtUp) reason ??= await notCaughtUp?.().catch(String);
+    answerHealth(response, reason);
   }
 
   async close(): Promise<void> {

@@ -37,10 +37,14 @@ export class Durations {
   /** Returns the quantile in microseconds, or undefined if nothing was recorded. */
   quantileUs(quantile: number): number | undefined {
     if (this.count === 0) return undefined;
-    // Subtract the buckets' counts from the quantile's rank, to find the bucket that contains it.
-    // That bucket's geometric middle is the estimate.
-    let left = Math.ceil(quantile * this.count);
-    const bucket = this.buckets.findIndex((count) => (left -= count) <= 0);
+    // Find the bucket that contains the quantile's rank. That bucket's geometric middle is the
+    // estimate.
+    const rank = Math.ceil(quantile * this.count);
+    let cumulativeCount = 0;
+    const bucket = this.buckets.findIndex((count) => {
+      cumulativeCount += count;
+      return cumulativeCount >= rank;
+    });
     const middleMs = SHORTEST_MS * 2 ** ((bucket + 0.5) / BUCKETS_PER_DOUBLING);
     return Math.round(1_000 * Math.min(middleMs, this.maxMs));
   }
@@ -59,15 +63,15 @@ export class MinuteHistogram {
     const slot = second % SLOTS;
     if (this.#seconds[slot] !== second) this.#clear(slot, second);
     const bucket = Math.floor(Math.log2(durationMs / SHORTEST_MS) * BUCKETS_PER_DOUBLING);
-    const at = slot * BUCKETS + (bucket > 0 ? Math.min(bucket, BUCKETS - 1) : 0);
-    this.#buckets[at] = (this.#buckets[at] as number) + 1;
+    const countIndex = slot * BUCKETS + (bucket > 0 ? Math.min(bucket, BUCKETS - 1) : 0);
+    this.#buckets[countIndex] = (this.#buckets[countIndex] as number) + 1;
     if (hasFailed) this.#failed[slot] = (this.#failed[slot] as number) + 1;
     if (durationMs > (this.#maxMs[slot] as number)) this.#maxMs[slot] = durationMs;
   }
 
-  /** Adds the slots for seconds `first` through `last` to `sum`. */
-  addTo(sum: Durations, first: number, last: number): Durations {
-    for (let second = Math.max(0, first); second <= last; second++) {
+  /** Adds the slots for seconds `firstSecond` through `lastSecond` to `sum`. */
+  addTo(sum: Durations, firstSecond: number, lastSecond: number): Durations {
+    for (let second = Math.max(0, firstSecond); second <= lastSecond; second++) {
       const slot = second % SLOTS;
       if (this.#seconds[slot] !== second) continue;
       for (let bucket = 0; bucket < BUCKETS; bucket++) {

@@ -32,18 +32,18 @@ interface Quantiles {
 export class RecentQuantiles {
   readonly #histogram: RecordedHistogram;
   readonly #now: () => number;
-  #beganAt: number;
+  #intervalStartMs: number;
   #previous: Quantiles | undefined;
 
   constructor(histogram: RecordedHistogram, now = () => performance.now()) {
     this.#histogram = histogram;
     this.#now = now;
-    this.#beganAt = now();
+    this.#intervalStartMs = now();
   }
 
   /** One series for each quantile, in the histogram's unit times `scale`; quantile 1 is the maximum. */
   observations(scale: number): readonly Observation[] {
-    const { values, max } = this.#read();
+    const { values, max } = this.#readAndRotate();
     return [
       ...QUANTILES.map((quantile, i) => ({
         value: (values[i] ?? 0) * scale,
@@ -53,13 +53,13 @@ export class RecentQuantiles {
     ];
   }
 
-  #read(): Quantiles {
+  #readAndRotate(): Quantiles {
     const previous = this.#previous;
     const current = this.#current();
-    if (this.#now() - this.#beganAt >= INTERVAL_MS) {
+    if (this.#now() - this.#intervalStartMs >= INTERVAL_MS) {
       this.#previous = current;
       this.#histogram.reset();
-      this.#beganAt = this.#now();
+      this.#intervalStartMs = this.#now();
     }
     return previous === undefined ? current : larger(previous, current);
   }

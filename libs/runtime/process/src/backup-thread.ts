@@ -55,7 +55,7 @@ export function hasBackups({ backupType, backupFolder, backupBucket }: Config): 
 export class BackupThread {
   readonly #thread: ServiceThread<ToBackupThread, FromBackupThread>;
   /** One promise for each step of the service's startup, resolved by the thread's message of that kind. */
-  readonly #steps = {
+  readonly #startupSteps = {
     opened: Promise.withResolvers<void>(),
     serves: Promise.withResolvers<void>(),
   };
@@ -83,7 +83,7 @@ export class BackupThread {
     };
     const program = new URL('../../../../dist/backup/main.js', import.meta.url);
     this.#thread = new ServiceThread('backup', program, data, ({ kind }) =>
-      this.#steps[kind].resolve(),
+      this.#startupSteps[kind].resolve(),
     );
     this.#thread.mayEnd = host.mayEnd ?? false;
   }
@@ -94,13 +94,13 @@ export class BackupThread {
 
   /** Resolves when the service has opened its backup destination and accepts requests. */
   untilOpened(): Promise<void> {
-    return this.#steps.opened.promise;
+    return this.#startupSteps.opened.promise;
   }
 
   /** Tells the service to start working, and resolves once it has started. */
   begin(): Promise<void> {
     this.#thread.post({ kind: 'begin' });
-    return this.#steps.serves.promise;
+    return this.#startupSteps.serves.promise;
   }
 
   stop(): Promise<void> {

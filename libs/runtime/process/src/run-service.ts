@@ -139,9 +139,9 @@ export function runService<Values>(
     shutdown.listenForSignals();
     const isGatewayOnly = parts.includes('gateway') && !isNode;
     const keyring = isGatewayOnly ? undefined : await openKeyring(config, log);
-    const threads =
-      gatewayThreads > 1 &&
-      (await import('./gateway-threads/join-threads.ts')).prepareThreads(gatewayThreads, log);
+    const threadsModule =
+      gatewayThreads > 1 ? await import('./gateway-threads/join-threads.ts') : undefined;
+    const threads = threadsModule?.prepareThreads(gatewayThreads, log);
     const { otel, set: explicitFields } = loaded;
     await start({ config, otel, set: explicitFields, memory, log, shutdown, keyring, ...threads });
     if (!memory.isShort) tuneHeaps(memory);

@@ -38,8 +38,8 @@ export class Deferrals {
     outcomes: readonly Outcome[],
   ): readonly PendingWrite[] {
     const firstDeferred = outcomes.findIndex(isDeferred);
-    // The write just before the first deferred one, or the batch's last write if none was deferred.
-    const lastApplied = waiting[(firstDeferred === -1 ? outcomes.length : firstDeferred) - 1];
+    const appliedCount = firstDeferred === -1 ? outcomes.length : firstDeferred;
+    const lastApplied = waiting[appliedCount - 1];
     this.#lastFlow = (lastApplied && flowOf(lastApplied.command)) ?? this.#lastFlow;
     if (firstDeferred === -1) {
       this.#window = Math.min(2 * this.#window, Limits.sessionBatchesMax);

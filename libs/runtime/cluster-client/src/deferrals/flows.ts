@@ -46,19 +46,28 @@ export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): Pendi
   const staying: PendingWrite[] = [];
   const moved: PendingWrite[] = [];
   const touchedKeys = new SpanSet();
-  // Must be called once per write, in queue order. The keys of each moved write are added to
-  // `touchedKeys`, so that later writes to those keys are moved too.
-  const goesLast = (command: Encodable): boolean => {
-    if (!('principal' in command)) return false;
-    if (command.principal !== flow.principal || command.namespace !== flow.namespace) return false;
+  for (const write of queue) {
+    const { command } = write;
+    if (!sharesPrincipalAndNamespace(command, flow)) {
+      staying.push(write);
+      continue;
+    }
     const spans = spansOf(command);
     const isInFlow = command.kind === flow.kind && command.partOf === flow.partOf;
-    if (!isInFlow && !spans.some((span) => touchedKeys.mayOverlap(span))) return false;
-    for (const span of spans) touchedKeys.add(span);
-    return true;
-  };
-  for (const write of queue) (goesLast(write.command) ? moved : staying).push(write);
+    if (isInFlow || spans.some((span) => touchedKeys.mayOverlap(span))) {
+      // Later writes to these keys must move too, or they would overtake this write.
+      for (const span of spans) touchedKeys.add(span);
+      moved.push(write);
+    } else {
+      staying.push(write);
+    }
+  }
   return staying.concat(moved);
+}
+
+function sharesPrincipalAndNamespace(command: Encodable, flow: Flow): command is WriteRequest {
+  if (!('principal' in command)) return false;
+  return command.principal === flow.principal && command.namespace === flow.namespace;
 }
 
 /**
@@ -130,10 +139,9 @@ class SpanSet {
 function boundingSpan(a: Span | undefined, b: Span): Span {
   if (a === undefined) return b;
   const key = compareBytes(a.key, b.key) < 0 ? a.key : b.key;
-  const { end = b.key } = b;
-  // Use the end of `a` if `b` is bounded and `a` extends at least as far. Otherwise use the end of
-  // `b`.
-  return { key, end: end.length > 0 && extendsTo(a, end) ? (a.end ?? a.key) : end };
+  const endOfB = b.end ?? b.key;
+  const doesAEndLast = endOfB.length > 0 && extendsTo(a, endOfB);
+  return { key, end: doesAEndLast ? (a.end ?? a.key) : endOfB };
 }
 
 function overlaps(a: Span | undefined, b: Span): boolean {

@@ -53,16 +53,16 @@ export class LargeRevisions {
   ): Promise<WatchedRevision | Failure | undefined> {
     const changes: Change[] = [];
     // `taken` is the number of the revision's changes that have been passed already.
-    let at: ChangePosition = { revision, taken: 0 };
-    while (at.revision === revision) {
+    let position: ChangePosition = { revision, taken: 0 };
+    while (position.revision === revision) {
       if (!wanted.some((isStillWaiting) => isStillWaiting())) return undefined;
-      const answer = await this.#read(changesQuery(range, at));
+      const answer = await this.#read(changesQuery(range, position));
       if (isFailure(answer)) return answer;
       // The last response may also contain changes of later revisions.
       for (const change of answer.result.changes) {
         if (change.record.modRevision === revision) changes.push(change);
       }
-      at = answer.result.next;
+      position = answer.result.next;
     }
     return new WatchedRevision(revision, changes);
   }

@@ -89,7 +89,7 @@ export class WatchHub {
   readonly #allThreadsWatcherCount: SharedCount;
   readonly #catchUpSlots = new Semaphore(CATCH_UP_READS_MAX);
   #delivered = 0 as Revision;
-  #sliceBeganMs = 0;
+  #timeSliceStartMs = 0;
   #isPolling = false;
   /**
    * True if the changes after `delivered` cannot be read and all watchers were dismissed. The next
@@ -133,10 +133,10 @@ export class WatchHub {
     return watcher;
   }
 
-  stop(why: Failure): void {
-    this.#stopReason = why;
+  stop(reason: Failure): void {
+    this.#stopReason = reason;
     this.#sweeper?.cancel();
-    for (const watcher of this.#watchers) watcher.end(why);
+    for (const watcher of this.#watchers) watcher.end(reason);
   }
 
   /** Runs a watcher's work asynchronously. Any error is fatal. */
@@ -165,16 +165,16 @@ export class WatchHub {
     firstReadTimeoutMs: number | undefined,
   ): Promise<QueryAnswer<ChangesQuery>> {
     const { source } = this.#options;
-    const ask = (options: QueryOptions, limitMs: number) =>
+    const runQuery = (options: QueryOptions, limitMs: number) =>
       match === undefined
         ? source.query(query, options, limitMs)
         : readMatchingChanges(source, match, query, options, limitMs);
     return this.#catchUpSlots.run(() => {
-      if (firstReadTimeoutMs !== undefined) return ask(LINEARIZABLE, firstReadTimeoutMs);
+      if (firstReadTimeoutMs !== undefined) return runQuery(LINEARIZABLE, firstReadTimeoutMs);
       // Read at least up to the hub's position, so that the watcher can join afterwards.
       const minRevision = this.#isPolling ? this.#delivered : (0 as Revision);
       const options = { consistency: { kind: 'session', minRevision }, minRevision } as const;
-      return ask(options, READ_TIMEOUT_MS);
+      return runQuery(options, READ_TIMEOUT_MS);
     });
   }
 
@@ -232,17 +232,14 @@ export class WatchHub {
         // `taken` counts the changes of `position.revision` that were already read, so 0 is a boundary
         // between revisions.
         if (position.taken === 0) this.#delivered = (position.revision - 1) as Revision;
-        const gatherMs = Math.min(
-          GATHER_MS_MAX,
-          Math.floor((notifiedMax || completeRevisions.length) * GATHER_MS_PER_WATCHER),
-        );
+        const gatherMs = gatherPauseMs(notifiedMax, completeRevisions.length);
         if (gatherMs > 0) await this.pause(gatherMs);
         continue;
       }
       // Drop any partial revision, because another storage may split it at a different point.
       revisions = new Revisions();
-      laggingReplies =
-        reply.kind === 'none' && reply.revision < this.#delivered ? laggingReplies + 1 : 0;
+      const isStorageBehind = reply.kind === 'none' && reply.revision < this.#delivered;
+      laggingReplies = isStorageBehind ? laggingReplies + 1 : 0;
       if (reply.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
         this.#isPositionLost = true;
         this.#audience.dismiss();
@@ -277,9 +274,9 @@ export class WatchHub {
     const notifiedCount =
       this.#audience.deliver(revision, changes) + this.#liveQueries.deliver(revision, changes);
     this.#delivered = revision;
-    if (this.nowMs - this.#sliceBeganMs < SLICE_MS) return notifiedCount;
+    if (this.nowMs - this.#timeSliceStartMs < SLICE_MS) return notifiedCount;
     await new Promise<void>((resolve) => this.#options.timers.endOfTurn(resolve));
-    this.#sliceBeganMs = this.nowMs;
+    this.#timeSliceStartMs = this.nowMs;
     return notifiedCount;
   }
 
@@ -290,6 +287,12 @@ export class WatchHub {
       if (watcher.isPausedFor(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }
   }
+}
+
+/** Returns the pause before the next poll. See `GATHER_MS_PER_WATCHER`. */
+function gatherPauseMs(notifiedWatchers: number, revisionsRead: number): number {
+  const load = notifiedWatchers > 0 ? notifiedWatchers : revisionsRead;
+  return Math.min(GATHER_MS_MAX, Math.floor(load * GATHER_MS_PER_WATCHER));
 }
 
 export function tooManyWatchers(): Failure {

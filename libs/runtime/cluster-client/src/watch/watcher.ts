@@ -51,10 +51,10 @@ export class Watcher implements Watch, Listener {
   readonly #sink: WatchSink;
   readonly #request: WatchRequest;
   /**
-   * `reading`: catching up from history. `listening`: fed by the hub. `resting`: paused until the
+   * `reading`: catching up from history. `listening`: fed by the hub. `paused`: waiting until the
    * sink calls `resume`.
    */
-  #state: 'reading' | 'listening' | 'resting' | 'ended' = 'reading';
+  #state: 'reading' | 'listening' | 'paused' | 'ended' = 'reading';
   /** The sink has received all changes up to this revision. Undefined until the watch has opened. */
   #delivered: Revision | undefined;
   #pausedSinceMs = 0;
@@ -81,7 +81,7 @@ export class Watcher implements Watch, Listener {
   }
 
   resume(): void {
-    if (this.#state !== 'resting') return;
+    if (this.#state !== 'paused') return;
     this.#state = 'reading';
     this.#hub.resume(this);
   }
@@ -111,7 +111,7 @@ export class Watcher implements Watch, Listener {
 
   /** Whether the sink has been paused for at least `ms`. */
   isPausedFor(nowMs: number, ms: number): boolean {
-    return this.#state === 'resting' && nowMs - this.#pausedSinceMs >= ms;
+    return this.#state === 'paused' && nowMs - this.#pausedSinceMs >= ms;
   }
 
   onLiveRevision(revision: WatchedRevision): void {
@@ -128,11 +128,11 @@ export class Watcher implements Watch, Listener {
     if (outcome === true) return true;
     if (outcome === 'declined') this.#delivered = (revision.revision - 1) as Revision;
     this.#pausedSinceMs = this.#hub.nowMs;
-    this.#stopDelivering('resting');
+    this.#stopDelivering('paused');
     return false;
   }
 
-  #stopDelivering(state: 'resting' | 'ended'): void {
+  #stopDelivering(state: 'paused' | 'ended'): void {
     if (this.#state === 'ended') return;
     if (this.#state === 'listening') this.#hub.leave(this.#request.range, this);
     this.#state = state;
@@ -155,7 +155,7 @@ export class Watcher implements Watch, Listener {
   }
 
   #runStep(step: Step): Promise<Step | undefined> {
-    return 'large' in step ? this.#readLarge(step.large) : this.#readPage(step.at);
+    return 'large' in step ? this.#readLargeRevision(step.large) : this.#readPage(step.at);
   }
 
   /**
@@ -180,13 +180,13 @@ export class Watcher implements Watch, Listener {
     if (this.#state !== 'reading') return undefined;
     for (const wholeRevision of new Revisions().assemble(answer.result)) {
       const revision = wholeRevision[0]?.record.modRevision as Revision;
-      if (!this.#deliver(new WatchedRevision(revision, wholeRevision)) || this.#state !== 'reading')
-        return undefined;
+      const wantsMore = this.#deliver(new WatchedRevision(revision, wholeRevision));
+      if (!wantsMore || this.#state !== 'reading') return undefined;
     }
     if (changes.at(-1)?.record.modRevision === next.revision) {
       // The page ends within a revision. Drop the partial revision, because thousands of watchers
       // might each hold a copy. The next page reads that revision again from its start. If this
-      // page also began in that revision, the revision is larger than a page, and `#readLarge`
+      // page also began in that revision, the revision is larger than a page, and `#readLargeRevision`
       // reads it instead.
       const { revision } = next;
       return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
@@ -206,7 +206,7 @@ export class Watcher implements Watch, Listener {
     return { at: next };
   }
 
-  async #readLarge(revision: Revision): Promise<Step | undefined> {
+  async #readLargeRevision(revision: Revision): Promise<Step | undefined> {
     const isStillReading = (): boolean => this.#state === 'reading';
     const wholeRevision = await this.#hub.largeRevisions.read(
       this.#request.range,

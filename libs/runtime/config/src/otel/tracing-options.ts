@@ -57,8 +57,8 @@ export function readOtelSettings(
     isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
   const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
-  // Return the endpoint even if tracing is disabled, because the caller rejects tracing flags that
-  // come without an endpoint. The caller clears the endpoint after that check.
+  // The caller rejects tracing flags that come without an endpoint. Disabling tracing must not
+  // trigger that error, so the endpoint is returned anyway. The caller clears it after the check.
   if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   if (receiver?.tracingEndpoint === undefined) {
     variables.warnIgnored(
@@ -159,9 +159,9 @@ function grpcUrl(variables: OtelVariables, endpoint: Variable): string | undefin
  * `OTEL_EXPORTER_OTLP_TRACES_ENDPOINT` is taken as given, like `tracing.endpoint`.
  */
 function httpUrl(variables: OtelVariables, endpoint: Variable): string | undefined {
-  const given = variables.parse(endpoint, receiverUrl);
-  if (given === undefined || endpoint.name.includes('_TRACES_')) return given;
-  const url = new URL(given);
+  const configured = variables.parse(endpoint, receiverUrl);
+  if (configured === undefined || endpoint.name.includes('_TRACES_')) return configured;
+  const url = new URL(configured);
   url.pathname = url.pathname.replace(/\/?$/, '/v1/traces');
   return url.href;
 }
@@ -170,12 +170,12 @@ function takeSampling(
   variables: OtelVariables,
   explicitOptions: ReadonlySet<ConfigField>,
 ): Sampling | undefined {
-  const given = variables.take('OTEL_TRACES_SAMPLER');
+  const configured = variables.take('OTEL_TRACES_SAMPLER');
   const samplerArgument = variables.take('OTEL_TRACES_SAMPLER_ARG');
   if (explicitOptions.has('tracingSampleRate') || explicitOptions.has('tracingParentBased')) {
     const cause = 'tracing.sample_rate and tracing.parent_based take precedence';
     variables.warnIgnored(
-      [given, samplerArgument],
+      [configured, samplerArgument],
       cause,
       'use either the options or the variables',
     );
@@ -183,8 +183,8 @@ function takeSampling(
   }
   // If `OTEL_TRACES_SAMPLER_ARG` is set without a sampler, it is the rate of the store's default
   // sampler, `parentbased_traceidratio`.
-  const sampler =
-    variables.parse(given, SAMPLER) ?? (samplerArgument && 'parentbased_traceidratio');
+  const impliedSampler = samplerArgument === undefined ? undefined : 'parentbased_traceidratio';
+  const sampler = variables.parse(configured, SAMPLER) ?? impliedSampler;
   if (sampler === undefined) return undefined;
   const tracingParentBased = sampler.startsWith('parentbased_') ? 'true' : 'false';
   if (!sampler.endsWith('traceidratio')) {

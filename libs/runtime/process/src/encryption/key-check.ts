@@ -43,24 +43,24 @@ export async function requireKeysOf(
   for (const [member, { dataKey }] of members) {
     if (dataKey === undefined) continue;
     const key = decodeWrappedKey(Buffer.from(dataKey, 'base64'));
-    const names = { node, member, masterKey: key.masterKey };
-    requireMasterKey(keyring, names);
+    const attempt = { node, member, masterKey: key.masterKey };
+    requireMasterKey(keyring, attempt);
     // Also unwrap the key, because two key services may each have a different key with the same
     // name.
     await keyring?.open(key).catch((error: unknown) => {
-      throw error instanceof KeyUnavailableError ? refusal(names, error.message) : error;
+      throw error instanceof KeyUnavailableError ? refusal(attempt, error.message) : error;
     });
   }
 }
 
 /**
- * Throws `StartError` unless `keyring` is configured for the master key named `names.masterKey`,
- * which means that the name begins with one of `keyring.prefixes`. Unwraps nothing.
+ * Throws `StartError` unless `keyring` is configured for the master key named `masterKey`, which
+ * means that the name begins with one of `keyring.prefixes`. Unwraps nothing.
  */
-export function requireMasterKey(keyring: NodeContext['keyring'], names: Names): void {
-  if (keyring === undefined) throw refusal(names, 'this process has no encryption key');
-  if (keyring.prefixes.some((prefix) => names.masterKey.startsWith(prefix))) return;
-  throw refusal(names, `this process has ${keyring.current().wrapped.masterKey}`);
+export function requireMasterKey(keyring: NodeContext['keyring'], attempt: Names): void {
+  if (keyring === undefined) throw refusal(attempt, 'this process has no encryption key');
+  if (keyring.prefixes.some((prefix) => attempt.masterKey.startsWith(prefix))) return;
+  throw refusal(attempt, `this process has ${keyring.current().wrapped.masterKey}`);
 }
 
 function refusal({ node, member, masterKey }: Names, cause: string): StartError {

@@ -145,10 +145,10 @@ function openVaultKey(config: Config, key: string, log: EventLog): Promise<Maste
   }
   // There are two ways to log in: with a token file, or as an AppRole, with a role id and a secret
   // id file. The file of the other way must not be set.
-  const [option, path, conflictingFile] =
+  const { option, path, conflictingFile } =
     roleId === undefined
-      ? ['token_file', tokenFile, secretIdFile]
-      : ['secret_id_file', secretIdFile, tokenFile];
+      ? { option: 'token_file', path: tokenFile, conflictingFile: secretIdFile }
+      : { option: 'secret_id_file', path: secretIdFile, conflictingFile: tokenFile };
   if (path === undefined || conflictingFile !== undefined) {
     throw configError(
       'Vault needs exactly one way to log in',

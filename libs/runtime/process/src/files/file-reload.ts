@@ -65,11 +65,11 @@ class FileReloader<Content> {
   readonly #threadChannel: ThreadChannel<Content | undefined> | undefined;
   #content: Content;
   /** The raw file contents from which `#content` was parsed. */
-  #bytes = '';
+  #rawContents = '';
   /** The last error logged, so that it is not repeated at every poll. */
   #fault = '';
   /** When the running check began. */
-  #beganMs: number | undefined;
+  #checkStartMs: number | undefined;
   #skippedPolls = 0;
 
   constructor(options: FollowOptions<Content>) {
@@ -99,12 +99,12 @@ class FileReloader<Content> {
   /** Invalid or unreadable files are logged, and do not cause a rejection. */
   async check(): Promise<void> {
     // The previous check is still running: a network drive may take longer than the poll interval.
-    if (this.#beganMs !== undefined) return this.#reportIfHung(this.#beganMs);
-    this.#beganMs = performance.now();
+    if (this.#checkStartMs !== undefined) return this.#reportIfHung(this.#checkStartMs);
+    this.#checkStartMs = performance.now();
     this.#skippedPolls = 0;
     try {
       const bytes = await bytesOf(this.#options.paths);
-      if (bytes === this.#bytes) {
+      if (bytes === this.#rawContents) {
         this.#fault = '';
         return;
       }
@@ -116,12 +116,12 @@ class FileReloader<Content> {
       }
       // These bytes were fetched before `read` ran. So if a file changed in between, the next poll
       // sees a difference, and reloads it.
-      this.#bytes = bytes;
+      this.#rawContents = bytes;
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       this.#logFault(error);
     } finally {
-      this.#beganMs = undefined;
+      this.#checkStartMs = undefined;
     }
   }
 

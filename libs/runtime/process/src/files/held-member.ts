@@ -22,14 +22,14 @@ export async function withStoredMember<Given extends MemberConfig>(
   log: EventLog,
 ): Promise<Given> {
   // `nodeId` has already been set to the name that `peers` lists for this node's address.
-  const { nodeId: listed, peers, linkAddress } = config;
+  const { nodeId: listedName, peers, linkAddress } = config;
   if (peers === undefined || linkAddress === undefined) return config;
   const dataDir = resolve(config.dataDir);
-  if (await isMemberIn(dataDir, listed)) return config;
+  if (await isMemberIn(dataDir, listedName)) return config;
   const storedMembers = await membersIn(dataDir);
   // Several nodes may share one data directory, so a stored member may belong to another node. A
   // member counts as another node's if `peers` lists it (as `name=address`), and it did not last
-  // run at this node's address. If there is such a member, this node keeps the name `listed`.
+  // run at this node's address. If there is such a member, this node keeps the name `listedName`.
   for (const member of storedMembers) {
     if (!peers.some((peer) => peer.startsWith(`${member}=`))) continue;
     const lastRun = await readPeers(new NodeDisk(join(dataDir, member)));
@@ -40,13 +40,13 @@ export async function withStoredMember<Given extends MemberConfig>(
   if (storedMembers.length > 1) {
     throw new StartError(
       'CONFIGURATION',
-      `peers lists ${listed} at link_address ${linkAddress}, but ${dataDir} holds the members ${storedMembers.join(', ')}`,
+      `peers lists ${listedName} at link_address ${linkAddress}, but ${dataDir} holds the members ${storedMembers.join(', ')}`,
       'Name the current member in peers, or set node_id.',
     );
   }
-  log.event('warn', `this node runs as ${member}, whose data it holds, and not as ${listed}`, {
-    cause: `peers lists ${listed} at link_address ${linkAddress}`,
-    remedy: `list ${member} in peers. If \`kvstore member list\` no longer has ${member}, give ${listed} an empty data directory`,
+  log.event('warn', `this node runs as ${member}, whose data it holds, and not as ${listedName}`, {
+    cause: `peers lists ${listedName} at link_address ${linkAddress}`,
+    remedy: `list ${member} in peers. If \`kvstore member list\` no longer has ${member}, give ${listedName} an empty data directory`,
   });
   return {
     ...config,
@@ -55,7 +55,9 @@ export async function withStoredMember<Given extends MemberConfig>(
     // address.
     peers: peers
       .filter((peer) => !peer.startsWith(`${member}=`))
-      .map((peer) => (peer.startsWith(`${listed}=`) ? member + peer.slice(listed.length) : peer)),
+      .map((peer) =>
+        peer.startsWith(`${listedName}=`) ? member + peer.slice(listedName.length) : peer,
+      ),
   };
 }
 

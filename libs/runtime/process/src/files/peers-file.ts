@@ -83,7 +83,7 @@ export function persistPeers(
     isWriting = true;
     while (hasChanged) {
       hasChanged = false;
-      // Include this node: `peers.own` is its name, and `own` its address.
+      // The file lists this node too.
       const endpoints = new Map([[peers.own, own] as const, ...peers.endpoints]);
       await writePeers(disk, { cluster, endpoints, linkAddress });
     }

@@ -27,21 +27,24 @@ export function duplicateLines(
     if (fields.request_id !== undefined || fields.err !== undefined) return false;
     const hash = crc32c(encodeUtf8(JSON.stringify([message, fields]))) >>> 0;
     const now = BigInt.asUintN(24, BigInt(Math.floor(uptimeSeconds())));
-    const isOwnedBySibling = (slot: bigint): boolean =>
-      slot >> 32n === BigInt(hash) &&
-      BigInt.asUintN(8, slot >> 24n) !== threadIndex &&
-      // Compute the age of the claim. Truncating the difference to 24 bits discards the slot's hash
-      // and thread. Another thread may have read the clock just after this one, which gives an age
-      // of -1. Adding one second keeps that age from wrapping around to a huge number.
-      BigInt.asUintN(24, now + 1n - slot) <= OWNED_SECONDS;
-    // The line is a duplicate if another thread owns it. Otherwise try to claim the slot.
-    // `compareExchange` returns the slot's previous content, which shows whether another thread has
-    // claimed the same line in the meantime.
+    const isOwnedBySibling = (slot: bigint): boolean => {
+      const claimedHash = slot >> 32n;
+      if (claimedHash !== BigInt(hash)) return false;
+      const owner = BigInt.asUintN(8, slot >> 24n);
+      if (owner === threadIndex) return false;
+      // Another thread may have read the clock just after this one, which gives its claim an age of
+      // -1. Adding one second keeps that age from wrapping around to a huge number.
+      const claimedAt = BigInt.asUintN(24, slot);
+      return BigInt.asUintN(24, now + 1n - claimedAt) <= OWNED_SECONDS;
+    };
+
     const slotBeforeClaim = Atomics.load(slots, hash % SLOTS);
+    if (isOwnedBySibling(slotBeforeClaim)) return true;
+
+    // Try to claim the slot. `compareExchange` returns what the slot held at that moment, which
+    // shows whether another thread has claimed the same line first.
     const claim = (BigInt(hash) << 32n) | (threadIndex << 24n) | now;
-    return (
-      isOwnedBySibling(slotBeforeClaim) ||
-      isOwnedBySibling(Atomics.compareExchange(slots, hash % SLOTS, slotBeforeClaim, claim))
-    );
+    const slotAtClaim = Atomics.compareExchange(slots, hash % SLOTS, slotBeforeClaim, claim);
+    return isOwnedBySibling(slotAtClaim);
   };
 }

@@ -358,13 +358,14 @@ function memtablesWithin(
   const sizeOf = (count: number): number =>
     configured.memtableBytes ??
     clamp(MEMTABLE_BYTES_MIN, bytes / (count + FLUSH_COPIES), DEFAULTS.memtableBytes);
+  const reachesPreferredSize = (count: number): boolean =>
+    sizeOf(count) >= MEMTABLE_BYTES_PREFERRED;
   const candidateCounts =
     configured.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [configured.numMemtables];
-  const numMemtables =
-    candidateCounts.find((count) => sizeOf(count) >= MEMTABLE_BYTES_PREFERRED) ?? 2;
+  const countForSizing = candidateCounts.find(reachesPreferredSize) ?? 2;
   return {
-    memtableBytes: sizeOf(numMemtables),
-    numMemtables: configured.numMemtables ?? numMemtables,
+    memtableBytes: sizeOf(countForSizing),
+    numMemtables: configured.numMemtables ?? countForSizing,
   };
 }
 

@@ -60,11 +60,15 @@ export class DiskProbe {
    * one.
    */
   tick(): void {
-    const earlierTicks = this.#ticks++;
+    const isRoundDue = this.#ticks % ROUND_TICKS === 0;
+    this.#ticks += 1;
     this.wake();
-    if (this.#pendingSinceTick !== undefined)
-      this.#isStalled ||= earlierTicks + 1 - this.#pendingSinceTick >= STALL_TICKS;
-    else if (earlierTicks % ROUND_TICKS === 0) this.#runRound().catch(crash);
+    if (this.#pendingSinceTick !== undefined) {
+      const pendingTicks = this.#ticks - this.#pendingSinceTick;
+      if (pendingTicks >= STALL_TICKS) this.#isStalled = true;
+    } else if (isRoundDue) {
+      this.#runRound().catch(crash);
+    }
   }
 
   /** Makes the callers of `untilInPlace` check again. */
@@ -83,7 +87,8 @@ export class DiskProbe {
       if (this.#options.isStopping()) {
         throw new DiskError('NOT_FOUND', 'the data directory was removed or replaced');
       }
-      await (this.#nextTick ??= Promise.withResolvers()).promise;
+      this.#nextTick ??= Promise.withResolvers();
+      await this.#nextTick.promise;
     }
   }
 

@@ -3,8 +3,8 @@
  *
  * A check is synchronous and cheap: it only reads state that its owner maintains. Live means that
  * the process need not be restarted; ready, that it can serve requests now. A note is a check that
- * is reported but does not affect readiness. An inquiry is an asynchronous note that may query
- * other processes, and runs only when a request asks for it.
+ * is reported but does not affect readiness. An async note may query other processes, and runs only
+ * when a request asks for it.
  */
 export interface Check {
   readonly name: string;
@@ -20,8 +20,8 @@ export interface CheckResult {
 }
 
 /**
- * A request for `/livez` or `/readyz`. With `inquires`, the inquiries run too. With
- * `awaitsCatchUp`, the process is ready only if the inquiry given to `setCatchUpCheck` passes.
+ * A request for `/livez` or `/readyz`. With `inquires`, the async notes run too. With
+ * `awaitsCatchUp`, the process is ready only if the check given to `setCatchUpCheck` passes.
  */
 export type HealthQuery =
   | { readonly kind: 'live' }
@@ -38,21 +38,21 @@ export function reasonIn(results: readonly CheckResult[]): string | undefined {
 const CAUGHT_UP = 'caught-up';
 
 export class HealthRegistry {
-  readonly #live: Check[] = [];
-  readonly #ready: Check[] = [];
+  readonly #livenessChecks: Check[] = [];
+  readonly #readinessChecks: Check[] = [];
   readonly #notes: Check[] = [];
-  readonly #inquiries: {
+  readonly #asyncNotes: {
     readonly name: string;
     readonly failing: () => Promise<string | undefined>;
   }[] = [];
   #delegate: HealthRegistry['answer'] | undefined;
 
   addLiveness(name: string, failing: Check['failing']): void {
-    this.#live.push({ name, failing });
+    this.#livenessChecks.push({ name, failing });
   }
 
   addReadiness(name: string, failing: Check['failing']): void {
-    this.#ready.push({ name, failing });
+    this.#readinessChecks.push({ name, failing });
   }
 
   /** Adds a note for the operator. It is listed with the readiness checks, but does not affect readiness. */
@@ -60,29 +60,29 @@ export class HealthRegistry {
     this.#notes.push({ name, failing });
   }
 
-  /** Adds an inquiry. It queries other processes, which may take about a second. */
+  /** Adds a note that queries other processes, which may take about a second. */
   addAsyncNote(name: string, failing: () => Promise<string | undefined>): void {
-    this.#inquiries.push({ name, failing });
+    this.#asyncNotes.push({ name, failing });
   }
 
   /**
-   * Sets the inquiry that `/readyz?caught-up` waits for. If none is set, a ready process counts as
-   * caught up.
+   * Sets the async note that `/readyz?caught-up` waits for. If none is set, a ready process counts
+   * as caught up.
    */
   setCatchUpCheck(failing: () => Promise<string | undefined>): void {
     this.addAsyncNote(CAUGHT_UP, failing);
   }
 
-  /** Runs the catch-up inquiry as a readiness condition instead of a note. */
+  /** Runs the check given to `setCatchUpCheck` as a readiness condition instead of a note. */
   async checkCaughtUp(): Promise<readonly CheckResult[]> {
-    const inquiry = this.#inquiries.find(({ name }) => name === CAUGHT_UP);
-    if (inquiry === undefined) return [];
-    return [{ name: CAUGHT_UP, failing: await inquiry.failing(), isNote: false }];
+    const catchUpNote = this.#asyncNotes.find(({ name }) => name === CAUGHT_UP);
+    if (catchUpNote === undefined) return [];
+    return [{ name: CAUGHT_UP, failing: await catchUpNote.failing(), isNote: false }];
   }
 
   runInquiries(): Promise<readonly CheckResult[]> {
     return Promise.all(
-      this.#inquiries.map(async ({ name, failing }) => {
+      this.#asyncNotes.map(async ({ name, failing }) => {
         return { name, failing: await failing(), isNote: true };
       }),
     );
@@ -93,20 +93,22 @@ export class HealthRegistry {
     this.#delegate = answer;
   }
 
-  async answer(question: HealthQuery): Promise<readonly CheckResult[]> {
-    if (this.#delegate !== undefined) return this.#delegate(question);
-    if (question.kind === 'live') return this.liveness();
-    const inquired = question.inquires ? await this.runInquiries() : [];
-    const caughtUp = question.awaitsCatchUp ? await this.checkCaughtUp() : [];
-    return [...this.readiness(), ...inquired, ...caughtUp];
+  async answer(query: HealthQuery): Promise<readonly CheckResult[]> {
+    if (this.#delegate !== undefined) return this.#delegate(query);
+    if (query.kind === 'live') return this.liveness();
+    const asyncNoteResults = query.inquires ? await this.runInquiries() : [];
+    const caughtUp = query.awaitsCatchUp ? await this.checkCaughtUp() : [];
+    return [...this.readiness(), ...asyncNoteResults, ...caughtUp];
   }
 
   liveness(): readonly CheckResult[] {
-    return this.#live.map((check) => run(check, /* isNote */ false));
+    return this.#livenessChecks.map((check) => run(check, /* isNote */ false));
   }
 
   readiness(): readonly CheckResult[] {
-    const checks = [...this.#live, ...this.#ready].map((check) => run(check, /* isNote */ false));
+    const checks = [...this.#livenessChecks, ...this.#readinessChecks].map((check) =>
+      run(check, /* isNote */ false),
+    );
     return [...checks, ...this.#notes.map((check) => run(check, /* isNote */ true))];
   }
 }

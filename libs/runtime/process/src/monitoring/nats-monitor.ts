@@ -59,8 +59,8 @@ export class NatsMonitor {
     while (!this.#isStopped) {
       const previousCertificate = probe.certificate;
       // A failed probe is repeated, and counts only if it fails again.
-      const fault =
-        (await this.#probeAfter(PROBE_MS, probe)) && (await this.#probeAfter(CONFIRM_MS, probe));
+      let fault = await this.#probeAfter(PROBE_MS, probe);
+      if (fault) fault = await this.#probeAfter(CONFIRM_MS, probe);
       if (this.#isStopped) return;
       this.#record(probe, name, fault);
       // Probing updates `probe.certificate`. Register a changed certificate, so that its expiry is

@@ -43,17 +43,17 @@ export class SecretMonitor {
       pollMs: POLL_MS,
       // An error thrown here becomes the file's `fault`. The result is always the secret from
       // startup, because the process keeps using that one even if the file changes.
-      parse(read, inUse) {
+      parse(read, startupSecret) {
         const secret = secretIn(path, read);
-        // `inUse` is the secret that was read at startup. It is undefined during that first read.
-        if (inUse === undefined || secret === inUse) return secret;
+        // During the first read, at startup, there is no earlier secret to compare with.
+        if (startupSecret === undefined || secret === startupSecret) return secret;
         // Options whose names end in `Also` hold the second secret of a rotation. Their file may be
         // empty, because emptying it ends the rotation.
         if (secret === '' && !field.endsWith('Also')) throw new Error('the file is empty');
         // Only the backup key must stay the same. No stored data depends on the other secrets.
         if (field === 'backupKey')
           throw new Error('the file holds a different key from the one that encrypts the backups');
-        return inUse;
+        return startupSecret;
       },
       onFault(fault) {
         if (fault === undefined) return log.event('info', `the secret in ${path} is back`);

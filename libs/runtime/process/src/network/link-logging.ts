@@ -91,18 +91,18 @@ export function logMeshEvent(log: EventLog, lane: keyof Lanes, event: LinkEvent)
   const { peer } = event;
   if (event.kind === 'opened') {
     log.event('info', `joined with ${peer} at ${formatEndpoint(event)}`, { lane });
-  } else {
-    const where = event.kind === 'failed' ? ` at ${formatEndpoint(event)}` : '';
-    log.event(event.kind === 'failed' ? 'warn' : 'info', `not connected to ${peer}${where}`, {
-      lane,
-      code: event.why,
-      ...DIAGNOSES[event.why],
-      ...(event.kind === 'failed' &&
-        event.why === 'unreachable' && {
-          remedy: `start ${peer}, or open its port ${event.endpoint.port} in the firewall`,
-        }),
-    });
+    return;
   }
+  const fields = { lane, code: event.why, ...DIAGNOSES[event.why] };
+  if (event.kind === 'lost') {
+    log.event('info', `not connected to ${peer}`, fields);
+    return;
+  }
+  const remedy =
+    event.why === 'unreachable'
+      ? `start ${peer}, or open its port ${event.endpoint.port} in the firewall`
+      : fields.remedy;
+  log.event('warn', `not connected to ${peer} at ${formatEndpoint(event)}`, { ...fields, remedy });
 }
 
 /**

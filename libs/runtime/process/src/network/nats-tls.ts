@@ -55,8 +55,7 @@ export async function openNatsTls(
     throw new StartError('CONFIGURATION', `nats_tls has no ${missing}`, remedy);
   }
   const ca = { option: 'nats_tls.ca_file', path: caFile };
-  // `own` is this process's client certificate with its key.
-  const own =
+  const clientIdentityFiles =
     certFile === undefined || keyFile === undefined
       ? undefined
       : {
@@ -66,7 +65,7 @@ export async function openNatsTls(
         };
   const read = async (): Promise<NatsTls> => ({
     ca: await readAuthorities(ca),
-    own: own && (await readIdentity(own)),
+    own: clientIdentityFiles && (await readIdentity(clientIdentityFiles)),
   });
   let current = await read();
   followCertificates({

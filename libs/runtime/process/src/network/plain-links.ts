@@ -25,9 +25,10 @@ export class PlainLinks {
   static async open(dataDir: string, node: NodeId): Promise<PlainLinks> {
     const disk = new NodeDisk(join(resolve(dataDir), node, 'consensus'));
     // A directory that cannot be read is reported when the member opens it.
-    const names = await disk
-      .list('')
-      .catch((error: unknown) => fallbackOnDiskError<readonly string[]>(error, []));
+    const names = await disk.list('').catch((error: unknown): readonly string[] => {
+      if (error instanceof DiskError) return [];
+      throw error;
+    });
     return new PlainLinks(disk, names.includes(FILE));
   }
 
@@ -45,16 +46,13 @@ export class PlainLinks {
     // Set `#isMarkerWritten` in advance, so that a concurrent call does not write the file too.
     this.#areRefused = this.#isMarkerWritten = true;
     try {
-      await (await this.#disk.create(FILE)).close();
+      const marker = await this.#disk.create(FILE);
+      await marker.close();
       await this.#disk.syncDirectory('');
     } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
       // A marker file that already exists counts as written.
-      this.#isMarkerWritten = fallbackOnDiskError(error, (error as DiskError).code === 'EXISTS');
+      this.#isMarkerWritten = error.code === 'EXISTS';
     }
   }
-}
-
-function fallbackOnDiskError<T>(error: unknown, fallback: T): T {
-  if (error instanceof DiskError) return fallback;
-  throw error;
 }

@@ -27,16 +27,17 @@ export class Matches {
    * if the group's last event is for the same key.
    */
   add(groups: readonly Group[], event: WatchedChange): void {
-    const { size } = this;
+    let isAdded = false;
     for (const group of groups) {
       const events = this.events.get(group);
       if (events?.at(-1)?.key === event.key) continue;
       if (events === undefined) this.events.set(group, [event]);
       else events.push(event);
       this.size += 1;
+      isAdded = true;
     }
     // The groups share the event object, so its memory is counted once.
-    if (this.size > size) this.size += (EVENT_BYTES + (event.order?.length ?? 0)) / ELEMENT_BYTES;
+    if (isAdded) this.size += (EVENT_BYTES + (event.order?.length ?? 0)) / ELEMENT_BYTES;
   }
 }
 
@@ -52,7 +53,7 @@ export class IndexAudience {
   /** The groups by the length of their prefix, then by the prefix. */
   readonly #trees = new Map<number, Map<string, IntervalTree<Group>>>();
   /** The lowest revision at which a listener has joined. No listener needs the changes up to it. */
-  #joinedAt = Infinity;
+  #earliestJoinRevision = Infinity;
 
   constructor(index: WatchedIndex, random: Random) {
     this.index = index;
@@ -68,7 +69,7 @@ export class IndexAudience {
     if (group === undefined) tree.add(interval, new Set([listener]));
     else group.add(listener);
     this.listeners.add(listener);
-    this.#joinedAt = Math.min(this.#joinedAt, deliveredRevision);
+    this.#earliestJoinRevision = Math.min(this.#earliestJoinRevision, deliveredRevision);
   }
 
   remove(prefix: Uint8Array, terms: TermRange, listener: Listener): void {
@@ -86,7 +87,9 @@ export class IndexAudience {
   /** Whether `match` has to be called for the change. The change must be in the namespace of the index. */
   covers({ key, record }: Change): boolean {
     const { prefix } = this.index;
-    return record.modRevision > this.#joinedAt && sharesPrefix(key, prefix, prefix.length);
+    return (
+      record.modRevision > this.#earliestJoinRevision && sharesPrefix(key, prefix, prefix.length)
+    );
   }
 
   /**
@@ -94,15 +97,15 @@ export class IndexAudience {
    * new terms get a put. Queries that match only a previous term get a removal. Returns false if
    * the previous terms are unknown.
    */
-  match(change: Change, recent: RecentTerms, matches: Matches): boolean {
+  match(change: Change, recentTerms: RecentTerms, matches: Matches): boolean {
     const key = mapKeyOf(change.key);
     const terms = this.index.termsOf(change.record);
     const termKeys = terms.map(mapKeyOf);
-    // `recent` caches the terms of recently changed keys. `replace` stores the new terms, and
+    // `recentTerms` caches the terms of recently changed keys. `replace` stores the new terms, and
     // returns the former ones if they were cached.
-    const previous = recent.replace(this, key, termKeys) ?? this.previousTerms.get(change);
+    const previous = recentTerms.replace(this, key, termKeys) ?? this.previousTerms.get(change);
     if (previous === undefined) return false;
-    const trees = this.#treesOf(key);
+    const trees = this.#treesCovering(key);
     matches.comparisons += this.#trees.size + terms.length;
     if (trees.length === 0) return true;
     for (const [position, term] of terms.entries()) {
@@ -120,7 +123,7 @@ export class IndexAudience {
     return true;
   }
 
-  #treesOf(key: string): IntervalTree<Group>[] {
+  #treesCovering(key: string): IntervalTree<Group>[] {
     const trees: IntervalTree<Group>[] = [];
     for (const [length, byPrefix] of this.#trees) {
       const tree = byPrefix.get(key.slice(0, length));

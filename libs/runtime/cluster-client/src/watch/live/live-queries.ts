@@ -45,7 +45,7 @@ export class LiveQueries {
   readonly #recentTerms = new RecentTerms();
   #preparedAudiences: readonly IndexAudience[] = [];
   #heldTermBytes = 0;
-  #isVerifying = false;
+  #isCheckingIndexes = false;
 
   constructor(source: ChangeSource, random: Random) {
     this.#source = source;
@@ -119,19 +119,18 @@ export class LiveQueries {
     const matches = new Matches();
     this.#forEachCovered(changes, (audience, change) => {
       const isWithinLimits = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
-      // `match` adds the change's events to `matches`. It returns false only on failure.
       if (!isWithinLimits || !audience.match(change, this.#recentTerms, matches))
         this.#dismissAudience(audience);
     });
-    let delivered = 0;
+    let notifiedCount = 0;
     // Each group of listeners gets the same events, and shares one `WatchedRevision`.
     for (const [listeners, events] of matches.events) {
       const watched = new WatchedRevision(revision, events);
-      delivered += listeners.size;
+      notifiedCount += listeners.size;
       // A listener that was dismissed above ignores this call, so its incomplete events do no harm.
       for (const listener of Array.from(listeners)) listener.onLiveRevision(watched);
     }
-    return delivered;
+    return notifiedCount;
   }
 
   /**
@@ -139,14 +138,14 @@ export class LiveQueries {
    * because `prepare` notices a removal only when one of the index's keys changes.
    */
   async verify(): Promise<void> {
-    if (this.#isVerifying) return;
-    this.#isVerifying = true;
+    if (this.#isCheckingIndexes) return;
+    this.#isCheckingIndexes = true;
     for (const audience of this.#allAudiences()) {
       const answer = await this.#readTerms(audience, []);
       if (isFailure(answer)) break;
       if (answer.result.terms === undefined) this.#dismissAudience(audience);
     }
-    this.#isVerifying = false;
+    this.#isCheckingIndexes = false;
   }
 
   dismiss(): void {
@@ -204,7 +203,8 @@ export class LiveQueries {
         this.#heldTermBytes += termBytes(terms);
         if (this.#heldTermBytes > TERM_BYTES_MAX) return false;
         // The answer has one list of terms per change, in the order of the request.
-        audience.previousTerms.set(changes[readCount++] as Change, terms.map(mapKeyOf));
+        audience.previousTerms.set(changes[readCount] as Change, terms.map(mapKeyOf));
+        readCount += 1;
       }
     }
     return readCount === changes.length;
@@ -221,12 +221,11 @@ export class LiveQueries {
   ): Promise<QueryAnswer<IndexTermsQuery>> {
     const [first] = versions;
     const at = first && { revision: first.revision, logTime: undefined };
-    // The storage must have applied the last change, to know whether the index still existed at
-    // that point. `versions` has the revision just before each change, hence the + 1.
-    //
-    // If `versions` is empty, the storage must have reached `readyAt`, the revision at which the
-    // index became ready.
-    const minRevision = ((versions.at(-1)?.revision ?? build.readyAt - 1) + 1) as Revision;
+    // The answer says whether the index exists, so the storage must be recent enough to know. It
+    // must have applied the last change, which is one revision after the last of `versions`.
+    // Without versions, it must have reached the revision at which the index became ready.
+    const last = versions.at(-1);
+    const minRevision = (last === undefined ? build.readyAt : last.revision + 1) as Revision;
     const query: IndexTermsQuery = { kind: 'index-terms', build, at, versions };
     return this.#source.query(query, followUp(minRevision), TIMEOUT_MS);
   }
