@@ -166,10 +166,11 @@ export class Flusher {
     // `supersededBytes`. Only segment format 2 supports value files.
     const wantsValueFile =
       valueBytesMax >= config.valueThreshold || justifiesValueFile(config, supersededBytes);
-    const ids = (this.#fileIds ??= {
+    this.#fileIds ??= {
       segment: this.#options.nextId(),
       values: owner.format === 2 && wantsValueFile ? this.#options.nextId() : undefined,
-    });
+    };
+    const ids = this.#fileIds;
     const options = {
       formatVersion: owner.format,
       compression: Compression.none,

@@ -81,7 +81,7 @@ export class LsmEngine {
   #superVersion: SuperVersion;
   #applied: LogPosition;
   /** Whether the current entry has writes and has not ended. */
-  #withinEntry = false;
+  #isMidEntry = false;
   /** Counts writes, so that a scan that continues after a write is noticed. */
   #writeCount = 0;
   /** The total size of the log entries that were applied to the active memtable. */
@@ -89,7 +89,7 @@ export class LsmEngine {
   /** Seals the active memtable `memtableAgeMs` after its first entry, even if it is not full. */
   #ageTimer: Timer | undefined;
   /** Whether a seal had to be postponed. It is tried again after each entry, flush and compaction. */
-  #sealWanted = false;
+  #isSealPending = false;
   #lastSealedPosition: LogPosition | undefined;
   #waiters: Waiter[] = [];
   /**
@@ -200,8 +200,8 @@ export class LsmEngine {
   }
 
   /**
-   * Returns the current `live` state. Its files stay on disk until `release` is called, even if a
-   * compaction replaces them.
+   * Returns the current state of the manifest. Its files stay on disk until `release` is called,
+   * even if a compaction replaces them.
    */
   hold(): { readonly live: ManifestState; readonly release: () => void } {
     const { levels } = this.#liveSegments;
@@ -289,14 +289,14 @@ export class LsmEngine {
   }
 
   put(key: Uint8Array, value: Uint8Array): void {
-    this.#withinEntry = true;
+    this.#isMidEntry = true;
     this.#writeCount += 1;
     this.#superVersion.active.put(key, value);
     this.#largeValueBurst.recordWrite(value.length);
   }
 
   delete(key: Uint8Array): void {
-    this.#withinEntry = true;
+    this.#isMidEntry = true;
     this.#writeCount += 1;
     this.#superVersion.active.put(key, TOMBSTONE);
   }
@@ -307,7 +307,7 @@ export class LsmEngine {
     assert(position.index === this.#applied.index + 1, 'entries must end in log order');
     assert(position.term >= this.#applied.term, 'terms must not decrease along the log');
     this.#applied = position;
-    this.#withinEntry = false;
+    this.#isMidEntry = false;
     this.#logBytes += logBytes;
     this.#ageTimer ??= this.#options.timers.after(this.#options.config.memtableAgeMs, () => {
       this.#sealWhenPossible();
@@ -315,7 +315,7 @@ export class LsmEngine {
     const { memtableBytes, memtableLogBytes } = this.#options.config;
     const full =
       this.#superVersion.active.bytes >= memtableBytes || this.#logBytes >= memtableLogBytes;
-    if (full || this.#sealWanted) this.#sealWhenPossible();
+    if (full || this.#isSealPending) this.#sealWhenPossible();
     this.#resizeCache();
   }
 
@@ -361,7 +361,7 @@ export class LsmEngine {
    * thrown. The log still has the entries.
    */
   close(): Promise<void> {
-    assert(!this.#withinEntry, 'the engine must not be closed in the middle of an entry');
+    assert(!this.#isMidEntry, 'the engine must not be closed in the middle of an entry');
     return (this.#closing ??= this.#close());
   }
 
@@ -417,14 +417,14 @@ export class LsmEngine {
 
   /**
    * Seals the active memtable, if it has entries. In the middle of an entry or during a stall, only
-   * sets `#sealWanted`, so that the seal happens later.
+   * sets `#isSealPending`, so that the seal happens later.
    */
   #sealWhenPossible(): void {
-    this.#sealWanted = true;
-    if (this.#withinEntry || this.isStalled || this.#terminationReason !== undefined) return;
+    this.#isSealPending = true;
+    if (this.#isMidEntry || this.isStalled || this.#terminationReason !== undefined) return;
     if (this.#closing !== undefined) return;
     if (this.#hasUnsealedEntries()) this.#seal();
-    this.#sealWanted = false;
+    this.#isSealPending = false;
   }
 
   #seal(): void {
@@ -475,7 +475,7 @@ export class LsmEngine {
     this.#superVersion = this.#superVersion.withFlushed(sealed.memtable, this.#liveSegments.levels);
     if (this.#terminationReason === undefined)
       this.#garbage.recordFlush(sealed.memtable.bytes, sealed.logBytes);
-    if (this.#sealWanted) this.#sealWhenPossible();
+    if (this.#isSealPending) this.#sealWhenPossible();
     this.#resizeCache();
     this.#settleWaiters();
     this.onDurable();
@@ -493,7 +493,7 @@ export class LsmEngine {
 
   #onCompacted(): void {
     this.#superVersion = this.#superVersion.withLevels(this.#liveSegments.levels);
-    if (this.#sealWanted) this.#sealWhenPossible();
+    if (this.#isSealPending) this.#sealWhenPossible();
     this.#settleWaiters();
   }
 

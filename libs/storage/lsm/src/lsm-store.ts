@@ -177,9 +177,9 @@ export class LsmStore {
       const engine = this.#engine;
       try {
         await engine.whenWritable();
-        if (engine === this.#engine && this.#replacing === undefined) return;
+        if (this.#isCurrentEngine(engine)) return;
       } catch (error) {
-        if (engine === this.#engine && this.#replacing === undefined) throw error;
+        if (this.#isCurrentEngine(engine)) throw error;
       }
     }
   }
@@ -193,7 +193,7 @@ export class LsmStore {
     try {
       await engine.flush();
     } catch (error) {
-      if (engine === this.#engine && this.#replacing === undefined) throw error;
+      if (this.#isCurrentEngine(engine)) throw error;
       await this.#replacing?.catch(() => undefined);
     }
   }
@@ -211,9 +211,9 @@ export class LsmStore {
       const engine = this.#engine;
       try {
         const isDone = await engine.reseal(rewrap);
-        if (engine === this.#engine && this.#replacing === undefined) return isDone;
+        if (this.#isCurrentEngine(engine)) return isDone;
       } catch (error) {
-        if (engine === this.#engine && this.#replacing === undefined) throw error;
+        if (this.#isCurrentEngine(engine)) throw error;
       }
     }
   }
@@ -391,7 +391,8 @@ export class LsmStore {
   }
 
   #startScrubber(): Scrubber {
-    const [engine, { segments }] = [this.#engine, this.#openFiles];
+    const engine = this.#engine;
+    const { segments } = this.#openFiles;
     return new Scrubber({
       timers: this.#options.timers,
       liveSegments: () => engine.live.segments,
@@ -400,8 +401,13 @@ export class LsmStore {
     });
   }
 
+  /** False once `engine` has been replaced, and while it is being replaced. */
+  #isCurrentEngine(engine: LsmEngine): boolean {
+    return engine === this.#engine && this.#replacing === undefined;
+  }
+
   #onEngineFailure(engine: LsmEngine, error: Error): void {
-    const isReplaced = engine !== this.#engine || this.#replacing !== undefined;
+    const isReplaced = !this.#isCurrentEngine(engine);
     // Ignore damage to data that was replaced or is not served. Any other error, such as a failed
     // fsync, is still fatal.
     if ((isReplaced || this.#distrustReason !== undefined) && isDamage(error)) return;
@@ -438,10 +444,11 @@ async function openEngine(
   onFatal: (error: Error) => void,
 ): Promise<Pick<Opened, 'open' | 'engine'>> {
   let errorWhileOpening: Error | undefined;
-  // `failure.current` is the error handler. Until the engine is open, it only remembers the first
-  // error. Afterwards the handler is `onFatal`.
-  const failure = { current: (error: Error): void => void (errorWhileOpening ??= error) };
-  const reportFailure = (error: Error): void => failure.current(error);
+  let isOpen = false;
+  const reportFailure = (error: Error): void => {
+    if (isOpen) onFatal(error);
+    else errorWhileOpening ??= error;
+  };
   const openFiles = await files.open(reportFailure);
   try {
     const engine = await LsmEngine.open({
@@ -457,7 +464,7 @@ async function openEngine(
       await engine.discard();
       throw errorWhileOpening;
     }
-    failure.current = onFatal;
+    isOpen = true;
     return { open: openFiles, engine };
   } catch (error) {
     await closeFiles(openFiles);

@@ -111,7 +111,9 @@ export class MergeCursor implements Cursor {
   #isInBounds({ cursor, entry }: Run): boolean {
     if (cursor.done) return false;
     const end = this.#end;
-    return end === undefined || entry.compareKey(end, end.length) < 0 !== this.#reverse;
+    if (end === undefined) return true;
+    const order = entry.compareKey(end, end.length);
+    return this.#reverse ? order >= 0 : order < 0;
   }
 
   #siftDown(start: number): void {
@@ -136,6 +138,7 @@ export class MergeCursor implements Cursor {
    */
   #sortsBefore(a: Run, b: Run): boolean {
     const order = a.entry.compareKey(b.entry.key, b.entry.keyLength, this.#commonPrefixLength);
-    return order === 0 ? a.age < b.age : order < 0 !== this.#reverse;
+    if (order === 0) return a.age < b.age;
+    return this.#reverse ? order > 0 : order < 0;
   }
 }

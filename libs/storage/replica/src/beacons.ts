@@ -61,7 +61,7 @@ export class Beacons {
   }
 
   start(): void {
-    this.#arm();
+    this.#scheduleNextBeacon();
   }
 
   stop(): void {
@@ -127,7 +127,7 @@ export class Beacons {
     const nowMs = this.#options.clock.monotonicMs() + 1;
     const isChangeDue = nowMs >= this.#changeDueMs && this.#summary() !== this.#lastSummary;
     if (isChangeDue || nowMs >= this.#sentAtMs + unchangedMs) this.publish();
-    this.#arm();
+    this.#scheduleNextBeacon();
   }
 
   /** The fields that count as a change of state, joined for comparison. */
@@ -145,7 +145,7 @@ export class Beacons {
   }
 
   /** Sets the timer for the next beacon, in case no mark arrives first. */
-  #arm(): void {
+  #scheduleNextBeacon(): void {
     if (this.#stopped) return;
     const nowMs = this.#options.clock.monotonicMs();
     const repeatAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + UNCHANGED_INTERVAL_MS;

@@ -74,13 +74,9 @@ export class CatchUp {
    */
   need(index: LogIndex): void {
     if (index > this.#target) this.#target = index;
-    if (
-      this.#target <= this.#options.applied() ||
-      this.#appliedWhenScheduled !== undefined ||
-      this.#isPulling
-    ) {
-      return;
-    }
+    if (this.#target <= this.#options.applied()) return;
+    const isCheckScheduled = this.#appliedWhenScheduled !== undefined;
+    if (isCheckScheduled || this.#isPulling) return;
     this.#scheduleCheck(PULL_DELAY_MS);
   }
 
@@ -132,8 +128,9 @@ export class CatchUp {
     this.#appliedWhenScheduled = undefined;
     const applied = this.#options.applied();
     if (this.#stopped || applied >= this.#target) return;
-    if (applied !== appliedWhenScheduled || this.#options.isPaused()) {
-      this.#scheduleCheck(applied !== appliedWhenScheduled ? PULL_DELAY_MS : RETRY_DELAY_MS);
+    const hasProgressed = applied !== appliedWhenScheduled;
+    if (hasProgressed || this.#options.isPaused()) {
+      this.#scheduleCheck(hasProgressed ? PULL_DELAY_MS : RETRY_DELAY_MS);
       return;
     }
     this.#isPulling = true;

@@ -194,8 +194,10 @@ export class Comparison {
 
   get #shouldCompare(): boolean {
     const { memberCount, served, restMs } = this.#options;
-    if (!this.#isOnLeaderNode || this.#stopped || memberCount() < 2 || restMs === Infinity)
-      return false;
+    if (!this.#isOnLeaderNode || this.#stopped) return false;
+    const isOnlyMember = memberCount() < 2;
+    const arePassesDisabled = restMs === Infinity;
+    if (isOnlyMember || arePassesDisabled) return false;
     return served.isServing() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
   }
 
@@ -308,7 +310,8 @@ export class Comparison {
       await this.#waitForRevisionAfter(comparedRevision);
       const result = await this.#compareOnce(from);
       if (result === undefined || this.#stopped) return 'undecided';
-      ({ standing, revision: comparedRevision } = result);
+      standing = result.standing;
+      comparedRevision = result.revision;
       if (standing === 'majority' || standing === 'undecided') return standing;
     }
     return standing;
@@ -324,8 +327,12 @@ export class Comparison {
     // `waiters.add` returns false, and the wait is skipped.
     const awaited = { index: logIndex(0), revision: revision(seen + 1) };
     return new Promise((resolve) => {
-      if (this.#stopped || served.appliedPosition().revision > seen) resolve();
-      else if (!waiters.add(awaited, NEW_REVISION_WAIT_MS, () => resolve())) resolve();
+      if (this.#stopped || served.appliedPosition().revision > seen) {
+        resolve();
+        return;
+      }
+      const isWaiting = waiters.add(awaited, NEW_REVISION_WAIT_MS, () => resolve());
+      if (!isWaiting) resolve();
     });
   }
 

@@ -169,8 +169,8 @@ export class Recovery {
   caughtUp(): void {
     // Ignore the call while the fence forbids pulling entries, or a snapshot attempt is running.
     if (!this.fence.allowsPulling || this.#snapshotAttempts.isRunning) return;
-    // `onCaughtUp`, like `onReplaced` below, returns true if the event lifts the fence.
-    if (this.fence.onCaughtUp()) this.#onRebuilt();
+    const isFenceLifted = this.fence.onCaughtUp();
+    if (isFenceLifted) this.#onRebuilt();
     this.#neededIndex = undefined;
     if (!this.#mayHaveLeftovers) return;
     this.#mayHaveLeftovers = false;
@@ -270,7 +270,8 @@ export class Recovery {
       onStoreReplaced();
       this.fence.endReplacing();
     }
-    if (this.fence.onReplaced(replacement)) this.#onRebuilt();
+    const isFenceLifted = this.fence.onReplaced(replacement);
+    if (isFenceLifted) this.#onRebuilt();
     onBeaconChange();
     resumePulling();
   }

@@ -115,10 +115,7 @@ export class Replica {
   readonly #mismatchingNodes = new Accusers();
   readonly #sessionNames = new SessionNames();
   readonly #consensusPulls: ConsensusPulls;
-  /**
-   * Pulls missing entries. `need(index)` tells it that the entries up to `index` are committed, and
-   * it pulls those that do not arrive by themselves.
-   */
+  /** Pulls the committed entries that do not arrive by themselves. */
   readonly #catchUp: CatchUp;
   /** The view of this replica that `ReadServer` and `Comparison` work with. */
   readonly #servingView: Served;
@@ -545,7 +542,8 @@ export class Replica {
     for (const entry of entries) {
       while (this.#isNext(entry) && !this.#isReadyFor(entry)) await this.#pause();
       // Check again: buffered entries may have been applied during the wait.
-      const applied = this.#isNext(entry) ? this.#apply({ entry, routes: [] }, node) : undefined;
+      if (!this.#isNext(entry)) continue;
+      const applied = this.#apply({ entry, routes: [] }, node);
       if (applied !== undefined) this.#pulledOutcomes.keep(entry, applied);
     }
     this.#applyBuffered();

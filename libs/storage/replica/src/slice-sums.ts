@@ -50,7 +50,7 @@ export class SliceSums {
     if (this.#running >= SUMS_MAX) return undefined;
     this.#running += 1;
     try {
-      return await this.#sumOf(request);
+      return await this.#computeInSteps(request);
     } catch (error) {
       this.#options.served.onFailure(error);
       return undefined;
@@ -59,14 +59,14 @@ export class SliceSums {
     }
   }
 
-  async #sumOf(request: SumRequest): Promise<StateSum | undefined> {
+  async #computeInSteps(request: SumRequest): Promise<StateSum | undefined> {
     const { served, clock } = this.#options;
     const started = await this.#whenApplied(request, () => {
       const machine = served.stateMachine();
-      const sum = this.#canSum(request, machine) ? this.#begin(request) : undefined;
+      const sum = this.#canSum(request, machine) ? this.#startSum(request) : undefined;
       return sum && { machine, sum };
     });
-    // A slice without history is already done: `#begin` has summed it in one step.
+    // A slice without history is already done: `#startSum` has summed it in one step.
     if (started === undefined || hasNoRevision(request.from)) return started?.sum;
     for (;;) {
       const startMs = clock.monotonicMs();
@@ -104,7 +104,7 @@ export class SliceSums {
     });
   }
 
-  #begin(request: SumRequest): StateSum | undefined {
+  #startSum(request: SumRequest): StateSum | undefined {
     const { store, served } = this.#options;
     // `request` is passed twice: as the point in history to read at, and as the limits of the
     // slice.

@@ -90,7 +90,6 @@ export class SnapshotSender {
       .catch(onFailure);
   }
 
-  /** Ends every transfer. */
   close(): void {
     for (const id of this.#transfers.keys()) this.#endTransfer(id, 'expired');
   }

@@ -42,14 +42,16 @@ export async function changeFormat(manager: EntityManager, format: TableFormat):
   const currentFormat = await formatOf(manager);
   // To upgrade, run the steps above `currentFormat`, up to and including `format`.
   for (const { to, timestamp, migration } of STEPS) {
-    if (to <= currentFormat || to > format) continue;
+    const mustApply = currentFormat < to && to <= format;
+    if (!mustApply) continue;
     await migration.up(runner);
     const insert = 'INSERT INTO migrations (timestamp, name) VALUES (?, ?)';
     await manager.query(insert, [timestamp, migration.name]);
   }
   // To downgrade, undo the applied steps above `format`, newest first.
   for (const { to, migration } of STEPS.toReversed()) {
-    if (to > currentFormat || to <= format) continue;
+    const mustUndo = format < to && to <= currentFormat;
+    if (!mustUndo) continue;
     await migration.down(runner);
     await manager.query('DELETE FROM migrations WHERE name = ?', [migration.name]);
   }

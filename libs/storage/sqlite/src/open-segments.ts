@@ -25,7 +25,7 @@ export class OpenSegments {
    * All segments that the engine still uses, including those whose files were released to stay
    * within the limits.
    */
-  readonly #held = new Set<OpenSegment>();
+  readonly #registered = new Set<OpenSegment>();
 
   constructor(max: number, bytesMax = Infinity) {
     assert(
@@ -37,7 +37,7 @@ export class OpenSegments {
   }
 
   register(segment: OpenSegment): void {
-    this.#held.add(segment);
+    this.#registered.add(segment);
   }
 
   /** Called when an open segment is read. That segment stays open, however much memory it needs. */
@@ -54,11 +54,11 @@ export class OpenSegments {
    */
   closed(segment: OpenSegment): void {
     if (this.#open.delete(segment)) this.#bytes -= segment.memoryBytes;
-    this.#held.delete(segment);
+    this.#registered.delete(segment);
   }
 
   removed(files: ReadonlySet<string>): void {
-    for (const segment of this.#held) if (files.has(segment.file)) segment.removed();
+    for (const segment of this.#registered) if (files.has(segment.file)) segment.removed();
   }
 
   /** Closes all files, to free memory and descriptors. */

@@ -40,7 +40,7 @@ interface OpenFile {
 export class SegmentBlobFile implements SegmentSource {
   readonly #handle: SegmentHandle<OpenFile>;
   /** Size of the file. No read goes beyond it. */
-  readonly #bytes: number;
+  readonly #fileBytes: number;
 
   /** `secret` is given if the manifest lists the file as encrypted. */
   constructor(
@@ -49,7 +49,7 @@ export class SegmentBlobFile implements SegmentSource {
     secret: Uint8Array | undefined,
     openSegments: OpenSegments,
   ) {
-    this.#bytes = bytes;
+    this.#fileBytes = bytes;
     this.#handle = new SegmentHandle(
       path,
       directoryBytes(blocks),
@@ -122,15 +122,15 @@ export class SegmentBlobFile implements SegmentSource {
    */
   #readData(descriptor: number, place: number, length: number): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
-    const inPage = place % PAGE_DATA_BYTES;
-    const links = Math.max(0, Math.ceil((inPage + length) / PAGE_DATA_BYTES) - 1);
-    const from = HEAD_BYTES + page * PAGE_BYTES + LINK_BYTES + inPage;
-    const bytes = this.#readAt(descriptor, from, length + links * LINK_BYTES);
-    if (links === 0) return bytes;
+    const offsetInPage = place % PAGE_DATA_BYTES;
+    const linkCount = Math.max(0, Math.ceil((offsetInPage + length) / PAGE_DATA_BYTES) - 1);
+    const from = HEAD_BYTES + page * PAGE_BYTES + LINK_BYTES + offsetInPage;
+    const bytes = this.#readAt(descriptor, from, length + linkCount * LINK_BYTES);
+    if (linkCount === 0) return bytes;
     // The data of the first page is in place. Move that of each later page left, over all links
     // before it.
-    let to = PAGE_DATA_BYTES - inPage;
-    for (let link = 1; link <= links; link++) {
+    let to = PAGE_DATA_BYTES - offsetInPage;
+    for (let link = 1; link <= linkCount; link++) {
       const next = to + link * LINK_BYTES;
       bytes.copyWithin(to, next, next + PAGE_DATA_BYTES);
       to += PAGE_DATA_BYTES;
@@ -139,7 +139,7 @@ export class SegmentBlobFile implements SegmentSource {
   }
 
   #readAt(descriptor: number, offset: number, length: number): Uint8Array {
-    if (offset + length > this.#bytes) throw new DecodeError('beyond the end of the file');
+    if (offset + length > this.#fileBytes) throw new DecodeError('beyond the end of the file');
     const bytes = Buffer.allocUnsafeSlow(length);
     const read = readSync(descriptor, bytes, 0, length, offset);
     if (read < length) throw new DecodeError('the file is truncated');

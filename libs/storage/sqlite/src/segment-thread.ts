@@ -51,7 +51,7 @@ export class SegmentThread {
   #closed = false;
   /**
    * A build pauses now and then, to leave CPU time for requests. This control turns the pauses off
-   * (`unthrottle()`) and on again (`end()`). Each merge has a separate control.
+   * and on again. Each merge has a separate control.
    */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
@@ -62,8 +62,8 @@ export class SegmentThread {
   readonly #threadsByPart = new Map<number, SegmentThread>();
 
   /**
-   * Builds the files for a memtable's flush. The worker pauses periodically, unless the method
-   * `hurry()` is called. With `secret`, the files are encrypted.
+   * Builds the files for a memtable's flush. The worker pauses periodically, unless the pauses have
+   * been turned off. With `secret`, the files are encrypted.
    */
   async build(
     memtable: SharedMemtable,
@@ -71,8 +71,14 @@ export class SegmentThread {
     secret?: Uint8Array,
   ): Promise<readonly BuiltSegment[]> {
     // The shared memory from which the worker reads the control's state.
-    const hurry = this.#buildControl.shared;
-    const result = await this.#enqueue({ kind: 'build', memtable, options, secret, hurry });
+    const controlMemory = this.#buildControl.shared;
+    const result = await this.#enqueue({
+      kind: 'build',
+      memtable,
+      options,
+      secret,
+      hurry: controlMemory,
+    });
     if (result.kind === 'built') return result.segments;
     throw errorOfResult(result);
   }
@@ -88,11 +94,17 @@ export class SegmentThread {
     mergeControl = new WorkControl(),
     secrets?: MergeSecrets,
   ): Promise<BuiltMerge> {
-    // If `hurry()` is still in effect, it applies to this merge too.
+    // If the pauses of builds are turned off, this merge runs without pauses too.
     if (this.#buildControl.isUnthrottled) mergeControl.unthrottle();
     this.#mergeControls.add(mergeControl);
-    const hurry = mergeControl.shared;
-    const task = { kind: 'merge', merge: mergeTask, directory, secrets, hurry } as const;
+    const controlMemory = mergeControl.shared;
+    const task = {
+      kind: 'merge',
+      merge: mergeTask,
+      directory,
+      secrets,
+      hurry: controlMemory,
+    } as const;
     const thread = this.#threadOf(mergeTask.part ?? 0);
     const result = await thread
       .#enqueue(task)
@@ -170,8 +182,8 @@ export class SegmentThread {
         reject(error);
       }
       // After a build or merge, turn the pauses of builds on again, unless a flush is still queued.
-      const isHurryOver = task.kind !== 'hash' && this.#queues.build.length === 0;
-      if (isHurryOver) this.#buildControl.end();
+      const shouldResumePauses = task.kind !== 'hash' && this.#queues.build.length === 0;
+      if (shouldResumePauses) this.#buildControl.end();
     }
     this.#isBusy = false;
   }

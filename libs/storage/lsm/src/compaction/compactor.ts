@@ -197,8 +197,14 @@ export class Compactor {
     // `?.` skips value files, whose pseudo-level lies beyond the real levels.
     for (const { metadata } of currentLevels.all()) byLevel[metadata.level]?.push(metadata);
     const valueFiles = currentLevels.valueFiles.map(({ metadata }) => metadata);
-    const [cursors, rewritesPlain] = [this.#cursors, this.#rewritesPlaintext];
-    return { levels: byLevel, valueFiles, watermark: watermark(), keys, cursors, rewritesPlain };
+    return {
+      levels: byLevel,
+      valueFiles,
+      watermark: watermark(),
+      keys,
+      cursors: this.#cursors,
+      rewritesPlain: this.#rewritesPlaintext,
+    };
   }
 
   /**
@@ -307,10 +313,8 @@ export class Compactor {
     } = compaction;
     // A run is a sorted list of segments that do not overlap. Segments of level 0 may overlap, so
     // each is its own run.
-    const runs = [
-      ...(sourceLevel === 0 ? upper.map((segment) => [segment]) : [upper]),
-      lower,
-    ].filter(({ length }) => length > 0);
+    const upperRuns = sourceLevel === 0 ? upper.map((segment) => [segment]) : [upper];
+    const runs = [...upperRuns, lower].filter(({ length }) => length > 0);
     // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
     // worth compressing.
     const isRewrittenSoon = sourceLevel === 0 && targetLevel < LEVEL_MAX;

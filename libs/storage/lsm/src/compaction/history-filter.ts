@@ -1,9 +1,9 @@
 /**
  * Decides which entries a merge drops.
  *
- * History has two kinds of entries, told apart by the first key byte, which `HistoryRules` calls
- * `begins`. A version holds a user key's value at one revision, and its key ends with that
- * revision. A change is a change-log entry, keyed by revision.
+ * History has two kinds of entries, distinguished by the first byte of the key. A version holds a
+ * user key's value at one revision, and its key ends with that revision. A change is a change-log
+ * entry, keyed by revision.
  *
  * The watermark is the oldest readable revision. Changes up to it are dropped. A read needs the
  * newest version at or before its revision, so each user key keeps its newest version at or below

@@ -146,18 +146,20 @@ export class MergeInput implements PlacedEntry {
       suffixLength %= SEPARATED;
     }
     // The third varint is the value's length plus 1, or 0 for a tombstone.
-    let varint = bytes[at++] as number;
-    if (varint > 0x7f) {
-      varint = this.#readVarint(at - 1);
+    let storedValueLength = bytes[at++] as number;
+    if (storedValueLength > 0x7f) {
+      storedValueLength = this.#readVarint(at - 1);
       at = this.#nextEntryAt;
     }
+    const valueLength = storedValueLength - 1;
+    const isTombstone = storedValueLength === 0;
     const valueAt = at + suffixLength;
-    const end = varint === 0 ? valueAt : valueAt + varint - 1;
+    const end = isTombstone ? valueAt : valueAt + valueLength;
     if (end > this.#restartsAt) throw this.#corruptionError('entry');
     this.#nextEntryAt = end;
     this.valueAt = valueAt;
-    this.valueLength = varint - 1;
-    if (this.isSeparated && varint - 1 !== REFERENCE_BYTES)
+    this.valueLength = valueLength;
+    if (this.isSeparated && valueLength !== REFERENCE_BYTES)
       throw this.#corruptionError('reference');
     this.#setKey(at, shared, shared + suffixLength, isRestart);
   }

@@ -98,7 +98,8 @@ function winsMatch(a: MergeInput, b: MergeInput): boolean {
   const rightByte = offset < rightLength ? (right[offset] as number) : -1;
   if (leftByte === rightByte) {
     const leftWins = a.age < b.age;
-    (leftWins ? b : a).code = DUPLICATE;
+    const older = leftWins ? b : a;
+    older.code = DUPLICATE;
     return leftWins;
   }
   const leftWins = leftByte < rightByte;

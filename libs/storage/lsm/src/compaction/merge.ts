@@ -75,9 +75,9 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   /** How many bytes the current key shares with the last one that was written. */
   let sharedWithLastWritten = 0;
 
-  // `top` is the entry with the lowest key of all runs. Its `code` encodes how many leading bytes
-  // that key shares with the previous key. Two codes are special: `DUPLICATE` marks the same key
-  // from an older run, and `END` means that all runs are exhausted.
+  // The tree gives the entry with the lowest key of all runs. The entry's `code` encodes how many
+  // leading bytes that key shares with the previous key. Two codes are special: `DUPLICATE` marks
+  // the same key from an older run, and `END` means that all runs are exhausted.
   while (tree.top.code !== END) {
     const { top } = tree;
     if (top.code === DUPLICATE) {
@@ -96,7 +96,8 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       // Change-log records get segments of their own, so the current segment ends before the first
       // one. `changes.begins` is the first byte of their keys.
       const isChange = key[0] === task.keys.history?.changes.begins;
-      if (isOutputFull || (isChange && !wasLastAChange && !isOutputEmpty)) {
+      const beginsChangeLog = isChange && !wasLastAChange;
+      if (isOutputFull || (beginsChangeLog && !isOutputEmpty)) {
         return finish(key.slice(0, keyLength));
       }
       wasLastAChange = isChange;

@@ -115,7 +115,8 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
     pickObsoleteHistory(levels, state) ??
     pickHiddenByTombstones(levels, state, config) ??
     pickWornValues(levels, wear);
-  if (choice?.kind !== 'merge') return choice && { ...choice, worn: [] };
+  if (choice === undefined) return undefined;
+  if (choice.kind !== 'merge') return { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
   const worn = wear.filesToRewrite(inputs, config.valueFileBytes);
   if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
@@ -323,7 +324,8 @@ function pickUnencrypted(
     .flat()
     .find((each) => isPlain(each) || each.values.some(({ file }) => plainValues.has(file)));
   if (segment === undefined) return undefined;
-  const [{ level }, urgency] = [segment, LOW_URGENCY];
+  const { level } = segment;
+  const urgency = LOW_URGENCY;
   if (level === 0) return mergeLevelZero(levels, config, urgency);
   const upper = [segment];
   return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest: false, urgency };
@@ -384,12 +386,8 @@ function pickHiddenByTombstones(
       const lower = levels.overlapped(to, upper);
       const bytes = levels.bytesWithValuesOf(lower);
       // Estimate that each tombstone hides one entry of average size.
-      const hiddenBytes =
-        (tombstones * bytes) /
-        Math.max(
-          1,
-          sumOf(lower, ({ entries }) => entries),
-        );
+      const lowerEntries = sumOf(lower, ({ entries }) => entries);
+      const hiddenBytes = (tombstones * bytes) / Math.max(1, lowerEntries);
       if (hiddenBytes < WASTE_SHARE * (bytes + levels.bytesWithValuesOf(upper))) continue;
       return planMoveOrMerge(levels, from, to, upper, LOW_URGENCY, config);
     }

@@ -85,10 +85,8 @@ export class ValueWear {
     const worn = [...this.#worn.values()].map(({ file }) => file);
     const files: SegmentMetadata[] = [];
     let rewrittenBytes = 0;
-    for (const file of new Set([
-      ...worn,
-      ...this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes),
-    ])) {
+    const small = this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes);
+    for (const file of new Set([...worn, ...small])) {
       const bytes = referenced.get(file.id);
       if (bytes === undefined) continue;
       if (files.length > 0 && rewrittenBytes + bytes > REWRITTEN_FULL_FILES_MAX * valueFileBytes)

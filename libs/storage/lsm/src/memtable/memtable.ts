@@ -55,6 +55,9 @@ const PREVIOUS = -1;
 const COLD_WORDS = 5;
 const SHAPE = 0;
 const LINKS = 1;
+/** `SHAPE` has the node's height in its low bits, and the key length above them. */
+const HEIGHT_BITS = 4;
+const HEIGHT_MASK = 0xf;
 /** The head is the first allocation in its arena, so only its own cold words precede its address. */
 const HEAD = COLD_WORDS;
 const END = 0;
@@ -160,7 +163,7 @@ export class Memtable implements Layer {
   find(key: Uint8Array): Stored | undefined {
     this.#setSearchKey(key);
     const node = this.#firstAtOrAfter(this.#measureFilterPrefix(key));
-    return node !== END && this.#compare(node) === 0 ? this.valueOf(node) : undefined;
+    return node !== END && this.#compareSearchKeyTo(node) === 0 ? this.valueOf(node) : undefined;
   }
 
   /**
@@ -215,9 +218,9 @@ export class Memtable implements Layer {
     const words = this.#nodes.words[chunk] as Int32Array;
     const at = node & WORD_MASK;
     const shape = words[at + SHAPE] as number;
-    const keyAt = (at + LINKS + (shape & 0xf)) << 2;
+    const keyAt = (at + LINKS + (shape & HEIGHT_MASK)) << 2;
     // The 0 keeps no bytes of the entry's previous key.
-    entry.setKey(0, this.#nodes.bytes[chunk] as Uint8Array, keyAt, shape >>> 4);
+    entry.setKey(0, this.#nodes.bytes[chunk] as Uint8Array, keyAt, shape >>> HEIGHT_BITS);
     entry.valueLength = words[at + VALUE_LENGTH] as number;
     if (entry.valueLength === TOMBSTONE_LENGTH) return;
     const address = words[at + VALUE_ADDRESS] as number;
@@ -262,7 +265,7 @@ export class Memtable implements Layer {
     if (first === END) return this.#hashIndex.isComplete ? END : this.#seekAtOrAfter();
     // The index finds only the newest version. A search key that sorts after it needs a full
     // search.
-    return this.#compare(first) <= 0 ? first : this.#seekAtOrAfter();
+    return this.#compareSearchKeyTo(first) <= 0 ? first : this.#seekAtOrAfter();
   }
 
   #firstOfPrefix(hash: number, length: number): number {
@@ -296,7 +299,7 @@ export class Memtable implements Layer {
     if (filterPrefixLen === 0) return this.#findOrInsertByFinger(key, filterPrefixLen);
     const hash = this.#hashOfSearchPrefix(filterPrefixLen);
     const first = this.#firstOfPrefix(hash, filterPrefixLen);
-    const order = first === END ? 1 : this.#compare(first);
+    const order = first === END ? 1 : this.#compareSearchKeyTo(first);
     if (order === 0) return first;
     if (order < 0) {
       const node = this.#insertBefore(first, key, filterPrefixLen);
@@ -313,7 +316,7 @@ export class Memtable implements Layer {
   #findOrInsertByFinger(key: Uint8Array, filterPrefixLen: number): number {
     const fingerOffset = fingerOffsetOf(key);
     const found = this.#seekByFinger(fingerOffset);
-    if (found !== END && this.#compare(found) === 0) return found;
+    if (found !== END && this.#compareSearchKeyTo(found) === 0) return found;
     const height = this.#randomHeight();
     const node = this.#createNode(key, filterPrefixLen, height);
     this.#linkAtFinger(node, height, fingerOffset);
@@ -324,7 +327,7 @@ export class Memtable implements Layer {
   #insertBefore(successor: number, key: Uint8Array, filterPrefixLen: number): number {
     const before = this.#word(successor, PREVIOUS);
     assert(
-      before === HEAD || this.#compare(before) > 0,
+      before === HEAD || this.#compareSearchKeyTo(before) > 0,
       'a filter prefix must not lie within another one',
     );
     const height = this.#randomHeight();
@@ -348,7 +351,7 @@ export class Memtable implements Layer {
   /** Links `node` on level 1. Its predecessor there is `before`, or a few nodes further back. */
   #linkOnLevel1(node: number, before: number): void {
     let taller = before;
-    while (taller !== HEAD && (this.#word(taller, SHAPE) & 0xf) === 1) {
+    while (taller !== HEAD && (this.#word(taller, SHAPE) & HEIGHT_MASK) === 1) {
       taller = this.#word(taller, PREVIOUS);
     }
     this.#setWord(node, LINKS + 1, this.#nextOnLevel(taller, 1));
@@ -361,7 +364,7 @@ export class Memtable implements Layer {
     const node = COLD_WORDS + this.#nodes.allocate((COLD_WORDS + LINKS + height) * 4 + key.length);
     const words = this.#nodes.words[node >>> CHUNK_WORDS_LOG2] as Int32Array;
     const at = node & WORD_MASK;
-    words[at + SHAPE] = (key.length << 4) | height;
+    words[at + SHAPE] = (key.length << HEIGHT_BITS) | height;
     words[at + FILTER_PREFIX_LENGTH] = filterPrefixLen;
     words[at + VALUE_LENGTH] = TOMBSTONE_LENGTH;
     // Copy the key word by word instead of calling `set`, because V8 copies into shared memory byte
@@ -383,7 +386,7 @@ export class Memtable implements Layer {
     for (let level = 0; level < height; level++) {
       let before = this.#fingers[fingerOffset + level] as number;
       let successor = this.#nextOnLevel(before, level);
-      while (successor !== END && this.#compare(successor) > 0) {
+      while (successor !== END && this.#compareSearchKeyTo(successor) > 0) {
         before = successor;
         successor = this.#nextOnLevel(before, level);
       }
@@ -429,11 +432,11 @@ export class Memtable implements Layer {
    */
   #seekByFinger(fingerOffset: number): number {
     const before = this.#fingers[fingerOffset] as number;
-    const order = before === HEAD ? 1 : this.#compare(before);
+    const order = before === HEAD ? 1 : this.#compareSearchKeyTo(before);
     if (order === 0) return before;
     if (order > 0) {
       const successor = this.#nextOnLevel(before, 0);
-      if (successor === END || this.#compare(successor) <= 0) return successor;
+      if (successor === END || this.#compareSearchKeyTo(successor) <= 0) return successor;
     }
     return this.#searchFromTop(this.#fingers, fingerOffset);
   }
@@ -453,7 +456,7 @@ export class Memtable implements Layer {
       const bound = successor;
       successor = this.#nextOnLevel(before, level);
       // The node that ended the search on the level above is not compared again.
-      while (successor !== END && successor !== bound && this.#compare(successor) > 0) {
+      while (successor !== END && successor !== bound && this.#compareSearchKeyTo(successor) > 0) {
         before = successor;
         successor = this.#nextOnLevel(before, level);
       }
@@ -465,19 +468,17 @@ export class Memtable implements Layer {
   #lastNode(): number {
     let node = HEAD;
     for (let level = this.#height - 1; level >= 0; level--) {
-      for (
-        let next = this.#nextOnLevel(node, level);
-        next !== END;
-        next = this.#nextOnLevel(node, level)
-      ) {
+      let next = this.#nextOnLevel(node, level);
+      while (next !== END) {
         node = next;
+        next = this.#nextOnLevel(node, level);
       }
     }
     return node === HEAD ? END : node;
   }
 
   /**
-   * Copies `key` into a word-aligned buffer, as the search key that `#compare` and the seek methods
+   * Copies `key` into a word-aligned buffer, as the search key that `#compareSearchKeyTo` and the seek methods
    * use.
    */
   #setSearchKey(key: Uint8Array): void {
@@ -493,14 +494,14 @@ export class Memtable implements Layer {
    * Compares the search key with a node's key: by words up to the first difference, then by bytes.
    * The result is positive if the search key sorts after the node's key.
    */
-  #compare(node: number): number {
+  #compareSearchKeyTo(node: number): number {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
     const search = this.#searchWords;
     const at = node & WORD_MASK;
     const shape = words[at + SHAPE] as number;
-    const keyLength = shape >>> 4;
-    const keyAt = at + LINKS + (shape & 0xf);
+    const keyLength = shape >>> HEIGHT_BITS;
+    const keyAt = at + LINKS + (shape & HEIGHT_MASK);
     const common = Math.min(keyLength, this.#searchLength);
     const commonWords = common >>> 2;
     let word = 0;
@@ -535,8 +536,8 @@ export class Memtable implements Layer {
     const chunk = node >>> CHUNK_WORDS_LOG2;
     const words = this.#nodes.words[chunk] as Int32Array;
     const shape = words[(node & WORD_MASK) + SHAPE] as number;
-    if (shape >>> 4 < length) return false;
-    const keyByteOffset = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;
+    if (shape >>> HEIGHT_BITS < length) return false;
+    const keyByteOffset = ((node & WORD_MASK) + LINKS + (shape & HEIGHT_MASK)) << 2;
     const keyBytes = this.#nodes.bytes[chunk] as Uint8Array;
     const searchBytes = this.#searchBytes;
     for (let i = length - 1; i >= 0; i--) {
@@ -548,8 +549,8 @@ export class Memtable implements Layer {
   /** Whether the node's key begins with the first `length` bytes of `key`. */
   #startsWith(node: number, key: Uint8Array, length: number): boolean {
     const shape = this.#word(node, SHAPE);
-    if (shape >>> 4 < length) return false;
-    const start = ((node & WORD_MASK) + LINKS + (shape & 0xf)) << 2;
+    if (shape >>> HEIGHT_BITS < length) return false;
+    const start = ((node & WORD_MASK) + LINKS + (shape & HEIGHT_MASK)) << 2;
     const bytes = this.#nodes.bytes[node >>> CHUNK_WORDS_LOG2] as Uint8Array;
     // Compare backwards, because adjacent keys tend to share a prefix.
     for (let at = length - 1; at >= 0; at--) if (bytes[start + at] !== key[at]) return false;

@@ -73,16 +73,7 @@ export class BlockWriter {
   append(entry: PlacedEntry, sharedWithLast: number): void {
     const { key, keyLength, valueLength } = entry;
     const last = this.#lastKeyBuffer;
-    // A key ascends if it extends the last key, or is greater at the first byte that differs. A key
-    // with no bytes beyond the shared prefix is allowed only as the very first key, which may be
-    // empty.
-    assert(
-      sharedWithLast < keyLength
-        ? sharedWithLast >= this.#lastKeyLength ||
-            (last[sharedWithLast] as number) < (key[sharedWithLast] as number)
-        : this.#lastKeyLength < 0,
-      'keys of a block must ascend',
-    );
+    assert(this.#sortsAfterLastKey(key, keyLength, sharedWithLast), 'keys of a block must ascend');
     const needed = this.byteLength + keyLength + valueLength + OVERHEAD_MAX;
     if (needed > this.#bytes.length) this.#grow(needed);
     const into = this.#bytes;
@@ -122,6 +113,15 @@ export class BlockWriter {
     this.#entries = 0;
     this.#length = 0;
     return bytes.slice(0, at);
+  }
+
+  #sortsAfterLastKey(key: Uint8Array, keyLength: number, sharedWithLast: number): boolean {
+    // A key with no bytes beyond the shared prefix is allowed only as the very first key, which may
+    // be empty.
+    if (sharedWithLast >= keyLength) return this.#lastKeyLength < 0;
+    const extendsLastKey = sharedWithLast >= this.#lastKeyLength;
+    if (extendsLastKey) return true;
+    return (this.#lastKeyBuffer[sharedWithLast] as number) < (key[sharedWithLast] as number);
   }
 
   #grow(needed: number): void {

@@ -188,16 +188,16 @@ export class Block {
    */
   #lastRestartWithPrefix(start: number, key: Uint8Array, length: number): number {
     // The offset up to which all entries can be skipped.
-    let skipped = start;
+    let skipToOffset = start;
     for (let restart = this.#countRestartsBefore(start); restart < this.#restartCount; restart++) {
       const offset = this.#restartOffset(restart);
-      if (offset < skipped) throw new DecodeError('block restarts do not ascend');
+      if (offset < skipToOffset) throw new DecodeError('block restarts do not ascend');
       this.#decode(offset);
       if (this.#sharedLength !== 0) throw new DecodeError('block restart');
       if (!this.#decodedKeyStartsWith(key, length)) break;
-      skipped = offset;
+      skipToOffset = offset;
     }
-    return skipped;
+    return skipToOffset;
   }
 
   /** The number of restarts before `offset`. */
@@ -240,12 +240,10 @@ export class Block {
         const keyEnds = matched + equalByteCount === key.length;
         if (keyEnds) return offset;
         const entryEnds = equalByteCount === this.#suffixLength;
-        if (
-          !entryEnds &&
-          (this.bytes[this.#suffixAt + equalByteCount] as number) >
-            (key[matched + equalByteCount] as number)
-        ) {
-          return offset;
+        if (!entryEnds) {
+          const entryByte = this.bytes[this.#suffixAt + equalByteCount] as number;
+          const keyByte = key[matched + equalByteCount] as number;
+          if (entryByte > keyByte) return offset;
         }
         matched += equalByteCount;
       }

@@ -221,12 +221,11 @@ export class SegmentWriter {
   #addToFilter(key: Uint8Array, sharedKeyBytes: number, prefixLength: number): void {
     if (sharedKeyBytes < this.#sharedWithLastFilterPrefix)
       this.#sharedWithLastFilterPrefix = sharedKeyBytes;
-    if (
-      prefixLength === 0 ||
-      (prefixLength === this.#lastFilterPrefixLength &&
-        prefixLength <= this.#sharedWithLastFilterPrefix)
-    )
-      return;
+    if (prefixLength === 0) return;
+    const isSameAsLastPrefix =
+      prefixLength === this.#lastFilterPrefixLength &&
+      prefixLength <= this.#sharedWithLastFilterPrefix;
+    if (isSameAsLastPrefix) return;
     this.#filter.add(hashPrefix(key, prefixLength));
     this.#lastFilterPrefixLength = prefixLength;
     this.#sharedWithLastFilterPrefix = prefixLength;
