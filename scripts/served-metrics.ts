@@ -74,7 +74,7 @@ function otherMetrics(): readonly ServedMetric[] {
 
 function natsMetrics(): readonly ServedMetric[] {
   const registry = new MetricRegistry();
-  const probe = { address: 'example', certificate: undefined, fault: async () => undefined };
+  const probe = { address: 'example', certificate: undefined, findFault: async () => undefined };
   new NatsMonitor([probe], registry, { event: () => undefined }).stop();
   return metricsOf(registry, ['consensus']);
 }
@@ -83,7 +83,7 @@ function certificateMetrics(folder: string): readonly ServedMetric[] {
   const registry = new MetricRegistry();
   const log = { event: () => undefined };
   const files = { ca: Authority.open(join(folder, 'authority'), 'example').cert };
-  CertificatesInUse.of(log).add('tls', { current: () => files });
+  CertificatesInUse.forLogger(log).add('tls', { current: () => files });
   monitorCertificates(registry, log);
   return metricsOf(registry, ['consensus', 'storage', 'gateway', 'backup']);
 }

@@ -345,7 +345,7 @@ class SeedRun {
 
   /** The highest number of leases that any storage still has. */
   get #leases(): number {
-    return Math.max(...this.#cluster.nodes.map(({ replica }) => replica?.replica.leases ?? 0));
+    return Math.max(...this.#cluster.nodes.map(({ replica }) => replica?.replica.leaseCount ?? 0));
   }
 
   get #state(): string {

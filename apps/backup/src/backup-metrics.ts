@@ -60,7 +60,7 @@ export function observeBackups(
   gauge(
     'restorable',
     '1 if the newest backup and the log after it are proven restorable and the log is being archived, 0 if not; absent before the first check, and without verification.',
-    () => restorable(service.state.health),
+    () => restorableGaugeValue(service.state.health),
   );
   gauge(
     'gaps',
@@ -80,7 +80,7 @@ export function observeBackups(
   gauge(
     'copy_restorable',
     'Like `kvstore_backup_restorable`, for the copy in `backup.copy_to`.',
-    () => restorable(service.state.copy?.health),
+    () => restorableGaugeValue(service.state.copy?.health),
   );
   gauge('copy_gaps', 'Like `kvstore_backup_gaps`, for the copy in `backup.copy_to`.', () =>
     countGaps(service.state.copy),
@@ -104,6 +104,6 @@ function countGaps(state: Pick<BackupState, 'ranges'> | undefined): number | und
   return state?.ranges?.filter(({ endsAtGap }) => endsAtGap).length;
 }
 
-function restorable(health: HealthState | undefined): number | undefined {
+function restorableGaugeValue(health: HealthState | undefined): number | undefined {
   return health?.isRestorable === undefined ? undefined : Number(health.isRestorable);
 }

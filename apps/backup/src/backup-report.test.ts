@@ -13,7 +13,7 @@ function opened(service: object): OpenedService {
   return {
     service,
     restores: {},
-    target: 's3://backups',
+    targetName: 's3://backups',
     clusterTag: 1,
   } as unknown as OpenedService;
 }

@@ -36,7 +36,7 @@ const EMPTY_LIST: BackupList = { backups: [], unreadable: [] };
  * error, or the error of an unreadable backup.
  */
 export async function answerBackupRequest(
-  { service, restores, target, clusterTag }: OpenedService,
+  { service, restores, targetName, clusterTag }: OpenedService,
   { clusterTag: wantedTag = clusterTag, ...request }: AddressedBackupRequest,
 ): Promise<BackupAnswer> {
   // The tag identifies the founded cluster. A request without a tag is accepted.
@@ -72,16 +72,16 @@ export async function answerBackupRequest(
   const knownError = error ?? list?.unreadable[0];
   return {
     kind: 'backups',
-    target,
+    target: targetName,
     backups: (list?.backups ?? [])
       .slice(0, LISTED_BACKUPS_MAX)
-      .map((each) => entryOf(each, health)),
-    running: running && { job: running.kind, since: iso(running.sinceMs) },
-    nextAt: nextAtMs === undefined ? undefined : iso(nextAtMs),
+      .map((each) => toBackupEntry(each, health)),
+    running: running && { job: running.kind, since: toIsoTime(running.sinceMs) },
+    nextAt: nextAtMs === undefined ? undefined : toIsoTime(nextAtMs),
     archiveLagMs: archived === undefined ? undefined : lag.ms,
     restore: restores.state,
     refused,
-    health: health && healthOf(health),
+    health: health && toHealthReport(health),
     isVerifyingAll,
     ranges,
     copy: copy && {
@@ -90,7 +90,7 @@ export async function answerBackupRequest(
       lagMs: copy.lagMs,
       newest: copy.newest?.id,
       trouble: copy.error && toErrorReport(copy.error),
-      health: copy.health && healthOf(copy.health),
+      health: copy.health && toHealthReport(copy.health),
     },
     trouble: 'message' in listOrError ? listOrError : knownError && toErrorReport(knownError),
   };
@@ -110,7 +110,7 @@ export function destinationTrouble({
   return { ...toErrorReport(error), blocksBackups: NODE_SPECIFIC_CODES.has(archiveError?.code) };
 }
 
-function entryOf(
+function toBackupEntry(
   { id, time, revision, files, keyId, verified }: BackupRecord,
   health: HealthState | undefined,
 ): BackupEntry {
@@ -128,7 +128,7 @@ function entryOf(
   };
 }
 
-function healthOf({
+function toHealthReport({
   isRestorable,
   point,
   verifiedAtMs,
@@ -151,6 +151,6 @@ function toErrorReport(error: unknown): BackupTrouble {
   return { code, message, remedy };
 }
 
-function iso(ms: number): string {
+function toIsoTime(ms: number): string {
   return new Date(ms).toISOString();
 }

@@ -10,7 +10,7 @@ import {
   type BackupRecord,
   BackupService,
   type BackupTarget,
-  clusterReader,
+  readerAtRevision,
   clusterRegistry,
   ClusterFeed,
   type Comparison,
@@ -75,7 +75,7 @@ export interface OpenedService {
   readonly service: BackupService;
   readonly restores: RestoreService;
   /** The name of the backup destination, for messages. */
-  readonly target: string;
+  readonly targetName: string;
   /** A number derived from `clusterId`, which identifies the cluster that is backed up. */
   readonly clusterTag: number;
 }
@@ -112,7 +112,7 @@ export async function openService(
   const { pulls, storages } = feed;
   // Backups are scheduled and dated by the cluster's log time, not by this machine's `clock`.
   const { logClock } = context.client;
-  const feedOptions = { pulls, marked: latestMark, clock: logClock, timers };
+  const feedOptions = { pulls, latestMark, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(logClock);
   const jobOptions = {
@@ -128,9 +128,9 @@ export async function openService(
     keys: settings.keys,
     archive: context.archive,
     registry: clusterRegistry(context.client, clusterId),
-    notePath: join(context.dataPath, 'history.json'),
+    savedClaimPath: join(context.dataPath, 'history.json'),
     location: `${hostname()}:${context.dataPath}`,
-    confirmedCommit: () => confirmedCommit(context.client),
+    fetchConfirmedCommitIndex: () => fetchConfirmedCommitIndex(context.client),
     maker: new BackupMaker({
       ...feedOptions,
       bus: lanes.data,
@@ -156,11 +156,11 @@ export async function openService(
     // The retention clock calls the service to list backups. The service is still being constructed
     // here, so it is passed through a function.
     retentionClock: startRetentionClock(context, () => service),
-    copy: copyDestination,
+    copyMonitor: copyDestination,
     verify:
       sampleRate === undefined
         ? undefined
-        : (backup, repository) => verify(repository, backup, sampleRate, context),
+        : (backup, repository) => verifyBackup(repository, backup, sampleRate, context),
   });
   const restores = new RestoreService({
     features: APPLY_FEATURES,
@@ -171,14 +171,14 @@ export async function openService(
     logClock,
     timers,
     client: context.client,
-    ownHistory: () => service.ownHistoryId(),
+    ownHistoryId: () => service.ownHistoryId(),
     wasTakenOver: () => service.wasTakenOver(),
     keys: settings.keys,
     isEncrypted: context.keyring !== undefined,
     folder: join(context.dataPath, 'restore'),
   });
   await restores.load();
-  return { service, restores, target: target.name, clusterTag };
+  return { service, restores, targetName: target.name, clusterTag };
 }
 
 /**
@@ -191,7 +191,7 @@ async function openMonitoredTarget(
   mountFile: string,
   { dataPath, clusterId, shutdown, clock }: ServiceContext,
 ): Promise<BackupTarget> {
-  const mount = { notePath: join(dataPath, mountFile), clusterId };
+  const mount = { stateFilePath: join(dataPath, mountFile), clusterId };
   const target = await openTarget(settings, mount).catch((error: unknown) =>
     unusableTarget(settings, error),
   );
@@ -209,7 +209,7 @@ function startRetentionClock(
 ): RetentionClock {
   const clock = new RetentionClock({
     clock: client.logClock,
-    notePath: join(dataPath, 'clock.json'),
+    stateFilePath: join(dataPath, 'clock.json'),
     isSingleNode: () => client.memberNames.length === 1,
     backups: async () => (await service().list()).backups,
     onJump: (ms) =>
@@ -227,7 +227,9 @@ function startRetentionClock(
  * comes first: its success proves that the leader is current, and has committed all entries from
  * before its term.
  */
-async function confirmedCommit(client: ServiceContext['client']): Promise<number | undefined> {
+async function fetchConfirmedCommitIndex(
+  client: ServiceContext['client'],
+): Promise<number | undefined> {
   const probeResult = await client.get(PROBE_READ, STATUS_TIMEOUT_MS);
   if (isFailure(probeResult)) return undefined;
   const consensusStatuses = (await client.status(STATUS_TIMEOUT_MS)).flatMap(
@@ -241,7 +243,7 @@ async function confirmedCommit(client: ServiceContext['client']): Promise<number
  * Restores the backup into a temporary (scratch) store, and compares a sample of its keys with what
  * the cluster had at that revision.
  */
-function verify(
+function verifyBackup(
   repository: Repository,
   backup: BackupRecord,
   rate: number,
@@ -251,6 +253,11 @@ function verify(
   const options = { repository, backup, folder, features: APPLY_FEATURES, clock, timers };
   return withRestored(options, (scratch) => {
     const { revision } = scratch.machine;
-    return compareWith(scratch, { revision, rate, random, read: clusterReader(client, revision) });
+    return compareWith(scratch, {
+      revision,
+      rate,
+      random,
+      read: readerAtRevision(client, revision),
+    });
   });
 }

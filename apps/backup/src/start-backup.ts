@@ -8,7 +8,7 @@
 import { join, resolve } from 'node:path';
 import { ClusterChoice, ClusterClient } from '@kvstore/cluster-client';
 import {
-  askControl,
+  tryRequestControl,
   type Bus,
   type ConsensusStatus,
   clusterTagOf,
@@ -27,7 +27,7 @@ import {
   joinCluster,
   logPlainTraffic,
   OtherStoreAlarm,
-  plainToBackups,
+  plainBackupTraffic,
   restartForNewStore,
   serveMetrics,
   type ClusterConnection,
@@ -66,7 +66,7 @@ export async function startBackup(context: ServiceStart): Promise<void> {
   const nodes = initialNodes(config);
   const clusterTag = await serveBackup(context, {
     connection,
-    outside: lanes.control,
+    externalBus: lanes.control,
     nodes,
     dataPath: join(resolve(config.dataDir), config.backupName),
     archive: (frames) =>
@@ -77,7 +77,7 @@ export async function startBackup(context: ServiceStart): Promise<void> {
         frames,
         keyring: context.keyring,
       }),
-    opened: () => serveMetrics(metrics, config, shutdown),
+    onOpened: () => serveMetrics(metrics, config, shutdown),
   });
   const monitor = monitorStore({
     bus: lanes.control,
@@ -87,7 +87,7 @@ export async function startBackup(context: ServiceStart): Promise<void> {
     clusterTag,
     members: nodes,
     onReplaced: () => restartForNewStore(shutdown),
-    onOtherStore: (detail) => OtherStoreAlarm.of(metrics, log).raise(detail),
+    onOtherStore: (detail) => OtherStoreAlarm.forRegistry(metrics, log).raise(detail),
   });
   shutdown.add('store monitor', async () => monitor.unsubscribe());
 }
@@ -96,7 +96,7 @@ interface BackupOptions {
   /** The cluster connection. Its frames name the backup service as their sender. */
   readonly connection: Omit<ClusterConnection, 'lanes'> & { readonly lanes: Lanes };
   /** A bus that reaches only other processes, used to detect a process with the same name. */
-  readonly outside: Bus;
+  readonly externalBus: Bus;
   /**
    * Opens the fallback source for log entries that the consensus processes no longer keep. Absent
    * if there is no archive.
@@ -112,14 +112,14 @@ interface BackupOptions {
    */
   readonly clusterTag?: number | undefined;
   /** Called once the service accepts requests. Its jobs start when the returned promise resolves. */
-  readonly opened: (service: OpenedService['service']) => Promise<unknown>;
+  readonly onOpened: (service: OpenedService['service']) => Promise<unknown>;
   readonly dataPath: string;
 }
 
 /** Runs the service in its own process, or in a thread of a node. Resolves with the tag of its cluster. Throws `StartError`. */
 export async function serveBackup(context: ServiceStart, options: BackupOptions): Promise<number> {
   const { config, log, shutdown } = context;
-  const { connection, outside: externalBus, nodes, dataPath } = options;
+  const { connection, externalBus, nodes, dataPath } = options;
   const settings = backupSettings(config);
   if (settings === undefined) {
     throw new StartError(
@@ -128,7 +128,7 @@ export async function serveBackup(context: ServiceStart, options: BackupOptions)
       'Set backup_folder or backup_bucket.',
     );
   }
-  logPlainTraffic(log, plainToBackups(config));
+  logPlainTraffic(log, plainBackupTraffic(config));
   const name = config.backupName;
   const { secret, localTag, lanes, metrics, subjects } = connection;
   // The time serves as the incarnation, because the service has no persistent state in which to
@@ -179,11 +179,11 @@ export async function serveBackup(context: ServiceStart, options: BackupOptions)
   const app = await ServiceApp.start(BackupModule.register(createService, self), transport, log);
   shutdown.add('control', () => app.close());
   // The Nest module has called `createService`, and provides the result as `BACKUPS`.
-  const { service, restores, target } = app.get<OpenedService>(BACKUPS);
+  const { service, restores, targetName } = app.get<OpenedService>(BACKUPS);
   observeBackups(metrics, service, client.logClock);
   const codecs = [frames, client.frames];
   monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
-  await options.opened(service);
+  await options.onOpened(service);
   // Fail if another process has this name. Two processes that start together find each other only
   // if both already answer requests, so the check comes after the app has started.
   await claimName(externalBus, frames, subjects, self);
@@ -193,7 +193,7 @@ export async function serveBackup(context: ServiceStart, options: BackupOptions)
   shutdown.add(ROLE, () => service.stop());
   await restores.start();
   shutdown.add('restore', () => restores.stop());
-  log.event('info', 'backup serves', { path: target, cluster_id: clusterId });
+  log.event('info', 'backup serves', { path: targetName, cluster_id: clusterId });
   return clusterTag;
 }
 
@@ -229,7 +229,7 @@ async function pollClusterId(
     for (let attempt = 0; ; attempt++) {
       const node = nodes[attempt % nodes.length] as NodeId;
       const subject = subjects.control('consensus', node, 'status');
-      const status = await askControl<ConsensusStatus>(
+      const status = await tryRequestControl<ConsensusStatus>(
         lanes.control,
         frames,
         subject,

@@ -72,7 +72,8 @@ export class ConsensusControl {
     const { timesOf, encryption, protection, flushTo, featureLevel, init } = request;
     if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
     const status = this.consensus.status();
-    if (init !== undefined) this.consensus.init = { id: init, atMs: this.#clock.monotonicMs() };
+    if (init !== undefined)
+      this.consensus.lastInitRequest = { id: init, atMs: this.#clock.monotonicMs() };
     if (flushTo !== undefined) {
       sequencer?.flushStorages(logIndex(flushTo));
       return status;
@@ -81,8 +82,9 @@ export class ConsensusControl {
       // A reseal (re-encryption of the data) arrives as up to three requests: 'check', optionally
       // 'discard-unarchived', and then 'reseal'. So 'check' clears the flag that an earlier reseal
       // may have set.
-      if (encryption === 'check') this.consensus.sealedData.discardsUnarchived = false;
-      if (encryption === 'discard-unarchived') this.consensus.sealedData.discardsUnarchived = true;
+      if (encryption === 'check') this.consensus.logEncryption.discardsUnarchived = false;
+      if (encryption === 'discard-unarchived')
+        this.consensus.logEncryption.discardsUnarchived = true;
       const state = this.consensus.encryption.handleRequest(encryption);
       return { ...status, encryption: { ...state, plainSecrets: storedSecrets(this.#dataPath) } };
     }
@@ -96,7 +98,7 @@ export class ConsensusControl {
       host: hostname(),
       founding: this.consensus.founding,
       foundedBy: this.consensus.foundedBy,
-      otherStore: this.consensus.alarm?.detail,
+      otherStore: this.consensus.otherStoreAlarm?.detail,
       wrongClocks: sequencer?.clocks?.wrongClocks,
       time: sequencer?.clocks?.time,
       foundsWith: this.consensus.foundsWith,
@@ -136,7 +138,7 @@ function selfOf(
       term,
       start,
       ...(link !== undefined && { link }),
-      ...(clusterId === undefined && consensus.isAskingMembers && { isStarting: true }),
+      ...(clusterId === undefined && consensus.awaitsFirstAnswer && { isStarting: true }),
       ...(keyring !== undefined && { dataKey: dataKeyText(keyring) }),
     };
   });

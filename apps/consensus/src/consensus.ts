@@ -15,7 +15,7 @@ import type {
   ConsensusUsage,
   DiskStart,
   FoundingStatus,
-  StartMark,
+  StartRecord,
 } from '@kvstore/contract';
 import {
   openBackupHold,
@@ -35,7 +35,7 @@ import {
   type OtherStoreAlarm,
 } from '@kvstore/process';
 import {
-  answerStart,
+  checkAndRecordStart,
   type BackupHoldStore,
   type HardStateStore,
   LogError,
@@ -73,7 +73,7 @@ export class Consensus {
    * The component that manages the encryption at rest of the log and its archive. It runs in the
    * background from `createSequencer` until `close`.
    */
-  readonly sealedData: LogEncryption;
+  readonly logEncryption: LogEncryption;
   /**
    * Reports the encryption state of the log and its archive, and runs reseals, which bring them
    * under the current master key.
@@ -96,7 +96,7 @@ export class Consensus {
    * True until another member has answered at startup. Until then, this member's master key has not
    * been checked against the cluster's.
    */
-  isAskingMembers = true;
+  awaitsFirstAnswer = true;
   /** The progress of founding or joining a cluster. Undefined once this member belongs to one. */
   founding: FoundingStatus | undefined;
   /** The nodes with which this node would found a new cluster if it lost its disk. */
@@ -107,11 +107,11 @@ export class Consensus {
    * The alarm about senders that belong to another store. Its `detail` is undefined unless it is
    * raised.
    */
-  alarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
+  otherStoreAlarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
   /** Asks the other members whether this member was removed. Set once the sequencer runs. */
-  isRemoved: (() => Promise<boolean>) | undefined;
+  askIfRemoved: (() => Promise<boolean>) | undefined;
   /** The last request of `kvstore init`, and its arrival time on the monotonic clock. */
-  init: { readonly id: string; readonly atMs: number } | undefined;
+  lastInitRequest: { readonly id: string; readonly atMs: number } | undefined;
   readonly #context: NodeContext;
   readonly #config: Partial<SequencerConfig>;
   readonly #stores: Stores;
@@ -130,8 +130,8 @@ export class Consensus {
     this.#config = config;
     this.#stores = stores;
     this.#logger = logger;
-    this.sealedData = new LogEncryption(context, stores.log);
-    this.encryption = new DataEncryption('consensus', context.keyring, this.sealedData, logger);
+    this.logEncryption = new LogEncryption(context, stores.log);
+    this.encryption = new DataEncryption('consensus', context.keyring, this.logEncryption, logger);
   }
 
   /**
@@ -145,13 +145,13 @@ export class Consensus {
     logger: KvLogger,
   ): Promise<Consensus> {
     const consensus = new Consensus(context, config, await openStores(context, logger), logger);
-    await consensus.sealedData.open();
+    await consensus.logEncryption.open();
     return consensus;
   }
 
   /** Stops the background work. The sequencer is stopped separately. */
   close(): void {
-    this.sealedData.stop();
+    this.logEncryption.stop();
   }
 
   /** Undefined until the member belongs to a cluster. */
@@ -173,7 +173,7 @@ export class Consensus {
     this.#sequencer = new Sequencer({
       ...this.#context,
       config: this.#config,
-      voters: foundersOf(this.#context),
+      voters: initialVotersOf(this.#context),
       log,
       hardStates,
       backupHold,
@@ -181,7 +181,7 @@ export class Consensus {
       onOtherStore: (sender) => this.onOtherStore?.(sender),
       onFatal: (cause) => void this.#onSequencerFailure(cause).catch(crash),
     });
-    this.sealedData.start(this.#sequencer);
+    this.logEncryption.start(this.#sequencer);
     return this.#sequencer;
   }
 
@@ -190,9 +190,9 @@ export class Consensus {
    * caller's disk lacks a start that is remembered here, the disk is an older copy, and the
    * remembered start is returned.
    */
-  async answerStart(start: DiskStart): Promise<StartMark | undefined> {
+  async answerStart(start: DiskStart): Promise<StartRecord | undefined> {
     const { clusterId } = this.#context.directory.identity;
-    if (start.clusterId === clusterId) return answerStart(this.#stores.starts, start);
+    if (start.clusterId === clusterId) return checkAndRecordStart(this.#stores.starts, start);
     // The caller belongs to another store. Only the sequencer can report that. If there is no
     // sequencer yet, the caller is reported when it asks again.
     if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
@@ -206,8 +206,8 @@ export class Consensus {
    */
   #logNotice(notice: SequencerNotice): void {
     const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
-    if (notice.kind === 'majority-lost' && this.isRemoved !== undefined) {
-      this.#pendingMajorityLostNotice = this.isRemoved().then((isRemoved) =>
+    if (notice.kind === 'majority-lost' && this.askIfRemoved !== undefined) {
+      this.#pendingMajorityLostNotice = this.askIfRemoved().then((isRemoved) =>
         isRemoved ? undefined : log(),
       );
     } else if (notice.kind === 'majority-back')
@@ -223,7 +223,7 @@ export class Consensus {
     const { onFatal } = this.#context;
     if (!(error instanceof LogError) || error.code !== 'LOG_OUTDATED') return onFatal(error);
     try {
-      await this.#stores.starts.markDoubted();
+      await this.#stores.starts.recordLostEntries();
     } catch (saveError) {
       // `onFatal` ends the process, so the error below is then not reported.
       onFatal(saveError);
@@ -276,7 +276,7 @@ export function sequencerConfig(
  * and otherwise none. `founders` maps node names to disk names, so a node that has a founder's name
  * but a new disk is not a founder.
  */
-export function foundersOf({ node, directory }: NodeContext): readonly NodeId[] {
+export function initialVotersOf({ node, directory }: NodeContext): readonly NodeId[] {
   const { founders, disk } = directory.identity;
   assert(founders !== undefined, 'the founders must be known before a member starts');
   return founders[node] === disk ? (Object.keys(founders) as NodeId[]) : [];

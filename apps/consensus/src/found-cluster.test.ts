@@ -20,7 +20,7 @@ import { DataDirectory, dataKeyText, type NodeContext } from '@kvstore/process';
 import { nodeId, SeededRandom, term } from '@kvstore/std';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { Consensus } from './consensus.ts';
-import { foundCluster } from './found-cluster.ts';
+import { foundOrJoinCluster } from './found-cluster.ts';
 
 const [n1, n2, n3, n4, n5] = [1, 2, 3, 4, 5].map((i) => nodeId(`node-${i}`));
 const identity = { cluster: 'dev', group: 'g0', secret: new Uint8Array(32).fill(1) };
@@ -81,9 +81,9 @@ const found = (
   known = context.nodes,
   waitsForInit = false,
 ): Promise<string> =>
-  foundCluster({
+  foundOrJoinCluster({
     context,
-    known,
+    knownNodes: known,
     waitsForInit,
     consensus,
     bus,
@@ -229,7 +229,7 @@ test('a new node without the master key of a member is refused, and joins with i
   const admitted = { [n4!]: keyless.context.directory.identity.disk };
   answer(n1!, begun('disk-1', { admitted, dataKey: dataKeyText(right) }));
   await expect(found(keyless)).rejects.toThrow(/node-1 encrypts .* file:\w+, .* no encryption key/);
-  expect(keyless.consensus.isAskingMembers).toBe(true);
+  expect(keyless.consensus.awaitsFirstAnswer).toBe(true);
   await expect(found(await open(n4!, [n1!], wrong))).rejects.toThrow(/this process has file:/);
 
   const joining = await open(n4!, [n1!], right);
@@ -248,12 +248,12 @@ describe('with wait_for_init', () => {
     const opened = await open(n1!, [n1!, n2!]);
     const { consensus, context } = opened;
     answer(n2!, empty('disk-2'));
-    consensus.init = { id: 'given up', atMs: context.clock.monotonicMs() - 60_000 };
+    consensus.lastInitRequest = { id: 'given up', atMs: context.clock.monotonicMs() - 60_000 };
     const founded = found(opened, context.nodes, true);
     await eventually('all have answered', () => consensus.founding?.missing.length === 0);
     expect(context.directory.identity.clusterId).toBeUndefined();
 
-    consensus.init = { id: 'running', atMs: Number.POSITIVE_INFINITY };
+    consensus.lastInitRequest = { id: 'running', atMs: Number.POSITIVE_INFINITY };
     await founded;
     expect(consensus).toMatchObject({ foundedBy: 'running', founding: undefined });
   });
@@ -275,7 +275,7 @@ describe('with wait_for_init', () => {
     expect(warnings).toEqual([warning]);
 
     if (!doesPeerRun) answer(n2!, empty('disk-2'));
-    consensus.init = { id: 'running', atMs: nowMs };
+    consensus.lastInitRequest = { id: 'running', atMs: nowMs };
     await founded;
   });
 
@@ -283,7 +283,7 @@ describe('with wait_for_init', () => {
     const { consensus, context } = await open(n1!, [n1!]);
     let nowMs = 0;
     const clock = { ...realClock, monotonicMs: () => (nowMs += 60_000) };
-    consensus.init = { id: 'running', atMs: Number.POSITIVE_INFINITY };
+    consensus.lastInitRequest = { id: 'running', atMs: Number.POSITIVE_INFINITY };
     const founded = found({ consensus, context: { ...context, clock } }, [n1!, n2!], true);
     await eventually('ten minutes have passed', () => nowMs > 600_000);
     expect(consensus.founding).toEqual({ missing: [n2] });

@@ -26,11 +26,11 @@ import {
 } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { Self } from '@kvstore/nest-kit';
-import { type NodeContext, requireKeysOf } from '@kvstore/process';
+import { type NodeContext, requireMemberKeys } from '@kvstore/process';
 import {
   decideFounding,
   decideRejoin,
-  type Founding,
+  type FoundingDecision,
   type RejoinDecision,
 } from '@kvstore/sequencer';
 import { assert, assertNever, isLaunchedByStart, type NodeId } from '@kvstore/std';
@@ -40,10 +40,10 @@ import { howToReplace, howToReturn } from './how-to-replace.ts';
 export interface FoundingOptions {
   readonly context: NodeContext;
   /** The nodes that a member with an empty disk contacts: those of `initial_cluster` and of `peers`. */
-  readonly known: readonly NodeId[];
+  readonly knownNodes: readonly NodeId[];
   readonly waitsForInit: boolean;
   /** Further nodes to ask, which may become known at any time. */
-  readonly heard?: { readonly nodes: readonly NodeId[] } | undefined;
+  readonly discovery?: { readonly nodes: readonly NodeId[] } | undefined;
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
@@ -51,7 +51,7 @@ export interface FoundingOptions {
   readonly log: EventLog;
   readonly consensus: Pick<
     Consensus,
-    'isAskingMembers' | 'sealedData' | 'founding' | 'foundedBy' | 'init'
+    'awaitsFirstAnswer' | 'logEncryption' | 'founding' | 'foundedBy' | 'lastInitRequest'
   >;
 }
 
@@ -79,8 +79,8 @@ const INIT_VALID_MS = 2_000;
  * Resolves with the cluster's id when this member durably belongs to it. Throws `StartError` if
  * this member does not have the cluster's master key.
  */
-export async function foundCluster(options: FoundingOptions): Promise<string> {
-  const { known: knownNodes } = options;
+export async function foundOrJoinCluster(options: FoundingOptions): Promise<string> {
+  const { knownNodes } = options;
   const { directory, node, nodes, clock } = options.context;
   const { identity } = directory;
   const expectsInit = options.waitsForInit && identity.clusterId === undefined;
@@ -100,15 +100,15 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
     // cluster. If that node later stops answering, this member must not found a second cluster. So
     // from now on, founding needs answers from all known nodes.
     if (decision.kind !== 'wait') {
-      options.consensus.isAskingMembers = false;
+      options.consensus.awaitsFirstAnswer = false;
       requireAllUntilMs = Infinity;
     }
     // The member may take part. A decision has `founders` if the member founds a cluster or was
     // admitted to one. 'ours' means that its data directory already belongs to this cluster.
     if ('founders' in decision || decision.kind === 'ours') {
-      await options.consensus.sealedData.encryptIfNew();
+      await options.consensus.logEncryption.encryptIfNew();
       if ('founders' in decision) {
-        await directory.found(clusterIdOf(decision.founders), decision.founders);
+        await directory.recordFoundedCluster(clusterIdOf(decision.founders), decision.founders);
       }
       await directory.markEstablished();
       options.consensus.founding = undefined;
@@ -139,14 +139,14 @@ export async function foundCluster(options: FoundingOptions): Promise<string> {
 async function decide(
   options: FoundingOptions,
   requiredNodes: readonly NodeId[],
-): Promise<Founding | RejoinDecision> {
+): Promise<FoundingDecision | RejoinDecision> {
   const { directory, node, nodes } = options.context;
   const { identity } = directory;
   if (identity.clusterId === undefined) {
-    const nodesToAsk = new Set([...options.known, ...(options.heard?.nodes ?? [])]);
+    const nodesToAsk = new Set([...options.knownNodes, ...(options.discovery?.nodes ?? [])]);
     const answers = await askOthers(options, [...nodesToAsk]);
     // Throw unless this member's master key can read what the other nodes encrypt.
-    await requireKeysOf(answers, options.context);
+    await requireMemberKeys(answers, options.context);
     const init = runningInitId(options);
     const mayFound = !options.waitsForInit || init !== undefined;
     const decision = decideFounding(node, identity.disk, nodes, answers, requiredNodes, mayFound);
@@ -165,9 +165,14 @@ async function decide(
  * Returns the id of the running `kvstore init` command, or undefined if no such command has sent a
  * request within `INIT_VALID_MS`.
  */
-function runningInitId({ consensus: { init }, context }: FoundingOptions): string | undefined {
-  if (init === undefined) return undefined;
-  return context.clock.monotonicMs() - init.atMs < INIT_VALID_MS ? init.id : undefined;
+function runningInitId({
+  consensus: { lastInitRequest },
+  context,
+}: FoundingOptions): string | undefined {
+  if (lastInitRequest === undefined) return undefined;
+  return context.clock.monotonicMs() - lastInitRequest.atMs < INIT_VALID_MS
+    ? lastInitRequest.id
+    : undefined;
 }
 
 async function askOthers(
@@ -186,7 +191,10 @@ async function askOthers(
   return answers;
 }
 
-type WaitingDecision = Exclude<Founding | RejoinDecision, { kind: 'found' | 'admitted' | 'ours' }>;
+type WaitingDecision = Exclude<
+  FoundingDecision | RejoinDecision,
+  { kind: 'found' | 'admitted' | 'ours' }
+>;
 
 function statusOf(decision: WaitingDecision): FoundingStatus {
   if (decision.kind === 'wait') return { missing: decision.missing };

@@ -2,7 +2,7 @@ import { MemoryBus } from '@kvstore/bus';
 import { encodeMark, FrameCodec, FrameKind, type SenderRole, Subjects } from '@kvstore/contract';
 import { LOG_START, nodeId, term } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
-import { HeardNodes } from './heard-nodes.ts';
+import { NodeDiscovery } from './heard-nodes.ts';
 
 const node = nodeId('node-1');
 const subjects = new Subjects('dev', 'g0');
@@ -16,7 +16,7 @@ const framesOf = (role: SenderRole, name: string, secretByte = 1): FrameCodec =>
 
 test('nodes are known by marks, beacons, votes and hellos, if they have the secret', async () => {
   const bus = new MemoryBus();
-  const heard = new HeardNodes({ node, bus, subjects, frames: framesOf('consensus', node) });
+  const heard = new NodeDiscovery({ node, bus, subjects, frames: framesOf('consensus', node) });
   const send = (
     subject: string,
     from: FrameCodec,

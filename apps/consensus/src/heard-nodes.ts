@@ -28,7 +28,7 @@ export interface NodeDiscoveryOptions {
 /** The maximum number of nodes in a mark. */
 const NODES_MAX = 255;
 
-export class HeardNodes {
+export class NodeDiscovery {
   readonly #ownId: NodeId;
   readonly #nodes = new Set<NodeId>();
   readonly #subscriptions: readonly BusSubscription[];

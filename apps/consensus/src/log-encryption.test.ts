@@ -51,7 +51,7 @@ async function restart(keyring: RotatingKeyring | undefined) {
   await stop();
   const directory = await DataDirectory.open(disk, '/data', { cluster: identity.cluster, node });
   const { incarnation, established } = directory.identity;
-  await directory.found('id', { [node]: directory.identity.disk });
+  await directory.recordFoundedCluster('id', { [node]: directory.identity.disk });
   const context: NodeContext = {
     ...identity,
     node,
@@ -71,7 +71,7 @@ async function restart(keyring: RotatingKeyring | undefined) {
   running = await Consensus.open(context, {}, logger);
   await directory.markEstablished();
   running.createSequencer();
-  return { directory, log: running.stores.log, encryption: running.sealedData };
+  return { directory, log: running.stores.log, encryption: running.logEncryption };
 }
 
 function storageAt(featureLevel: number): { featureLevel: number } {

@@ -18,7 +18,7 @@ import {
 import { openHardState, openStarts } from '@kvstore/disk';
 import { configurationOf } from '@kvstore/raft';
 import {
-  answerStart,
+  checkAndRecordStart,
   type HardStateStore,
   type StartNotice,
   type StartStore,
@@ -126,7 +126,8 @@ class Member {
       };
     };
     if (this.isOfEarlierVersion) return of({});
-    const forgotten = request.start && (await answerStart(starts, decodeDiskStart(request.start)));
+    const forgotten =
+      request.start && (await checkAndRecordStart(starts, decodeDiskStart(request.start)));
     return of({ term: this.hardStates?.recovered.term, start: starts.ownStart, forgotten });
   }
 }

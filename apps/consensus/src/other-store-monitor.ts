@@ -13,7 +13,7 @@
  *   3. A store that has yielded never takes part again, and none of its data is deleted.
  */
 import {
-  askControl,
+  tryRequestControl,
   type Bus,
   ControlOperation,
   type FrameCodec,
@@ -92,7 +92,7 @@ export class OtherStoreMonitor {
     if (member === undefined || member.clusterId === directory.identity.clusterId) return;
     if (!knowsAnotherDisk(member, node, directory.identity.disk)) return;
     const statusSubject = subjects.control(SenderRole.storage, node, ControlOperation.status);
-    const storage = await askControl<StorageStatus>(
+    const storage = await tryRequestControl<StorageStatus>(
       bus,
       frames,
       statusSubject,

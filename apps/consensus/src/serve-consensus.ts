@@ -15,7 +15,7 @@ import {
   OtherStoreAlarm,
   peerNodes,
   PlainLinks,
-  plainToNats,
+  plainNatsTraffic,
   type ClusterConnection,
   type ServiceStart,
   logTornTail,
@@ -23,12 +23,12 @@ import {
   monitorFrames,
 } from '@kvstore/process';
 import { lastConfigurationOf, renewStart, type Sequencer, takePart } from '@kvstore/sequencer';
-import { Consensus, foundersOf, sequencerConfig } from './consensus.ts';
+import { Consensus, initialVotersOf, sequencerConfig } from './consensus.ts';
 import { ConsensusControl } from './consensus-control.ts';
 import { observeConsensus } from './consensus-metrics.ts';
-import { foundCluster } from './found-cluster.ts';
+import { foundOrJoinCluster } from './found-cluster.ts';
 import { foundsWith } from './founds-with.ts';
-import { HeardNodes } from './heard-nodes.ts';
+import { NodeDiscovery } from './heard-nodes.ts';
 import { logYielded, OtherStoreMonitor } from './other-store-monitor.ts';
 import { monitorRemoval } from './removal-monitor.ts';
 import { logStartNotice } from './logging/start-logging.ts';
@@ -66,21 +66,13 @@ export interface ConsensusOptions {
     options: ControlServerOptions,
   ) => Promise<{ close(): unknown }>;
   /** Called once this process owns the data directory. */
-  readonly opened?: () => Promise<unknown>;
+  readonly onOpened?: () => Promise<unknown>;
 }
 
 /** Runs the consensus in its own process, or in a thread of a node. */
 export async function serveConsensus(
   start: ServiceStart,
-  {
-    connection,
-    nats,
-    lanes,
-    leaseBoard,
-    storageLanes,
-    serveControl,
-    opened: onOpened,
-  }: ConsensusOptions,
+  { connection, nats, lanes, leaseBoard, storageLanes, serveControl, onOpened }: ConsensusOptions,
 ): Promise<Sequencer> {
   const { config, memory, log, shutdown } = start;
   // The founding members, from `initial_cluster`.
@@ -144,7 +136,9 @@ export async function serveConsensus(
     void plainLinks.recordFeatureLevel(level).catch(context.onFatal);
   // Lists the connections of this process that are not encrypted.
   consensus.plainTraffic = () => [
-    ...(nats === undefined ? [] : plainToNats(config.natsUrl, nats.data).map(({ what }) => what)),
+    ...(nats === undefined
+      ? []
+      : plainNatsTraffic(config.natsUrl, nats.data).map(({ what }) => what)),
     ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
   ];
   const { self } = control;
@@ -170,7 +164,7 @@ export async function serveConsensus(
   // traffic, in order to ask those nodes whether a cluster exists.
   const discovery =
     nats && storedClusterId === undefined
-      ? new HeardNodes({ ...peerOptions, node: name })
+      ? new NodeDiscovery({ ...peerOptions, node: name })
       : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
   // listens for the marks of an existing cluster.
@@ -179,18 +173,18 @@ export async function serveConsensus(
   const furtherNodes = nats ? (discovery?.nodes ?? []) : peerNodes(config);
   const knownNodes = [...new Set([...foundingNodes, ...furtherNodes])];
   // Found a cluster or join one, unless this disk already belongs to a cluster.
-  const clusterId = await foundCluster({
+  const clusterId = await foundOrJoinCluster({
     ...peerOptions,
     context,
-    known: knownNodes,
-    heard: discovery,
+    knownNodes,
+    discovery,
     waitsForInit,
     consensus,
   });
   discovery?.stop();
   // This alarm is raised if a second store with the same name is detected.
-  const alarm = OtherStoreAlarm.of(metrics, log);
-  consensus.alarm = alarm;
+  const alarm = OtherStoreAlarm.forRegistry(metrics, log);
+  consensus.otherStoreAlarm = alarm;
   const { log: logStore, hardStates, starts } = consensus.stores;
   const startRecordOptions = {
     node: name,
@@ -205,7 +199,7 @@ export async function serveConsensus(
   // whether this data directory is an older copy (see `START_RENEWAL_MS`).
   await takePart({
     ...startRecordOptions,
-    configuration: lastConfigurationOf(logStore.recovered, foundersOf(context)),
+    configuration: lastConfigurationOf(logStore.recovered, initialVotersOf(context)),
     nodes: foundingNodes,
     hardStates,
     timers: context.timers,
@@ -224,7 +218,7 @@ export async function serveConsensus(
   const spaceErrorSources = [() => sequencer.log.spaceError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers: spaceErrorSources, metrics, log, shutdown });
-  const { cut: tornTail } = sequencer.log.recovered;
+  const { truncatedTail: tornTail } = sequencer.log.recovered;
   if (tornTail !== undefined) logTornTail(log, tornTail);
   // The sequencer is stopped only once: at shutdown, or earlier if `OtherStoreMonitor` finds that
   // this store was founded by mistake.
@@ -245,7 +239,7 @@ export async function serveConsensus(
   });
   shutdown.add('starts', async () => renewTimer.cancel());
   // Watch for the removal of this member from the cluster.
-  consensus.isRemoved = monitorRemoval({
+  consensus.askIfRemoved = monitorRemoval({
     ...peerOptions,
     sequencer,
     node: name,
@@ -257,7 +251,7 @@ export async function serveConsensus(
     const archiveOptions = { sequencer, context, frames, lanes: nats, eventLogSize };
     archiveModule?.startArchiver({
       ...archiveOptions,
-      encryption: consensus.sealedData,
+      encryption: consensus.logEncryption,
       metrics,
       log,
       shutdown,

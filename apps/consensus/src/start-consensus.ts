@@ -34,6 +34,6 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
         new ControlTransport(options),
         log,
       ),
-    opened: () => serveMetrics(connection.metrics, config, shutdown),
+    onOpened: () => serveMetrics(connection.metrics, config, shutdown),
   });
 }

@@ -6,7 +6,7 @@ import { KvError } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { othersWithDrafts, useDrafts } from './keys/drafts.ts';
 import { KeyLink } from './keys/key-link.tsx';
-import { Badge, Confirm, Field, Form, Problem } from './parts/controls.tsx';
+import { Badge, ConfirmButton, Field, Form, ErrorNotice } from './parts/controls.tsx';
 import { useAction } from './parts/hooks.ts';
 import { type Credentials, openSession, type Session } from './session.ts';
 import { HOME, sectionsFor, type View } from './views.ts';
@@ -32,7 +32,7 @@ export function App() {
         const next = activeSession
           ? {
               ...activeSession,
-              standing: await activeSession.kv.call('WhoAmI', {}, { retry: false }),
+              access: await activeSession.kv.call('WhoAmI', {}, { retry: false }),
             }
           : await openSession();
         if (isCurrent) setSession(next);
@@ -81,7 +81,7 @@ export function App() {
         {activeSession?.credentials && (
           <LogOut session={activeSession} onLogOut={() => setSession('locked')} />
         )}
-        {activeSession?.standing.guest && (
+        {activeSession?.access.guest && (
           <div class="user">
             <button onClick={() => setSession('locked')}>Log in</button>
           </div>
@@ -97,7 +97,7 @@ export function App() {
             ))}
           </nav>
         )}
-        {session === 'asking' && <Problem of={connectionError} />}
+        {session === 'asking' && <ErrorNotice of={connectionError} />}
         {session === 'locked' && <Login onSession={setSession} />}
         {activeSession && view && (
           <ViewFrame
@@ -105,11 +105,11 @@ export function App() {
             view={view}
             session={activeSession}
             query={query}
-            isAsked={hash !== ''}
+            isSelectedByUrl={hash !== ''}
           />
         )}
         {activeSession && !view && (
-          <p>The roles of {activeSession.standing.principal} do not grant access to this page.</p>
+          <p>The roles of {activeSession.access.principal} do not grant access to this page.</p>
         )}
       </main>
       <footer>
@@ -127,11 +127,11 @@ function LogOut({ session, onLogOut }: { session: Session; onLogOut: () => void 
   };
   return (
     <div class="user">
-      {session.standing.principal}{' '}
+      {session.access.principal}{' '}
       {drafts.all.length === 0 ? (
         <button onClick={logOut}>Log out</button>
       ) : (
-        <Confirm
+        <ConfirmButton
           label="Log out"
           question="Log out and lose your unsaved changes?"
           onConfirm={logOut}
@@ -162,11 +162,11 @@ interface ViewFrameProps {
   readonly view: View;
   readonly session: Session;
   readonly query: string;
-  readonly isAsked: boolean;
+  readonly isSelectedByUrl: boolean;
 }
 
 /** Renders a view. If the URL selected the view, its heading gets the keyboard focus. */
-function ViewFrame({ view, session, query, isAsked: isSelectedByUrl }: ViewFrameProps) {
+function ViewFrame({ view, session, query, isSelectedByUrl }: ViewFrameProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     if (isSelectedByUrl) heading.current?.focus();
@@ -199,7 +199,7 @@ function Login({ onSession }: { onSession: (session: Session) => void }) {
         <Field label="Password or token" name="secret" type="password" required />
         <button class="primary">Log in</button>
       </Form>
-      <Problem of={action.error} />
+      <ErrorNotice of={action.error} />
     </section>
   );
 }

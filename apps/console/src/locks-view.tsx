@@ -6,10 +6,17 @@ import { Entry, type KvClient, type ReplyOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { previewOf } from './keys/editable.ts';
 import { KeyLink } from './keys/key-link.tsx';
-import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
-import { count, plural, time, timeLeft } from './parts/format.ts';
+import {
+  ConfirmButton,
+  Field,
+  Form,
+  ActionOutcome,
+  ErrorNotice,
+  Table,
+} from './parts/controls.tsx';
+import { formatCount, plural, formatTime, timeLeft } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
-import { firstRange, may } from './permissions.ts';
+import { defaultKeyRange, hasPermission } from './permissions.ts';
 import type { Session } from './session.ts';
 
 interface Range {
@@ -23,13 +30,13 @@ const PAGES_MAX = 10;
 const FOUND_MAX = 100;
 
 /** In the tables, a column title that begins with `#` marks a numeric column. */
-export function LocksView({ session: { kv, standing } }: { session: Session }) {
-  const [range, setRange] = useState<Range>(firstRange(standing));
+export function LocksView({ session: { kv, access } }: { session: Session }) {
+  const [range, setRange] = useState<Range>(defaultKeyRange(access));
   const found = useLoaded(() => search(kv, range), [kv, range]);
   const action = useAction(found.reload);
   const result = found.error === undefined ? found.value : undefined;
   const { namespace = '', entries, leases, searched = 0, next } = result ?? {};
-  const mayWrite = may(standing, 'kvstore:write');
+  const mayWrite = hasPermission(access, 'kvstore:write');
   const release = async ({ key: name, lease = 0 }: Entry): Promise<string> => {
     const { existed } = await kv.call('LockRelease', { namespace, name, lease });
     return existed ? `${name} was released.` : `${name} was no longer held.`;
@@ -54,11 +61,11 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
           </button>
         )}
       </Form>
-      <Problem of={found.error} />
+      <ErrorNotice of={found.error} />
       <p class="faint">
         {result && `Searched ${plural(searched, 'key')}${next ? `, up to ${next}` : ''}.`}
       </p>
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
       <Table
         title="Locks and other keys with a lease"
         rows={entries}
@@ -71,13 +78,13 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
         columns={[
           ['Key', ({ key }) => <KeyLink namespace={namespace} name={key} />],
           ['Holder', (entry) => <span class="key">{previewOf(entry)}</span>],
-          ['Since', ({ createdAt }) => time(createdAt)],
+          ['Since', ({ createdAt }) => formatTime(createdAt)],
           ['#Fencing revision', ({ createRevision }) => createRevision],
           ['#Lease', ({ lease }) => lease],
           mayWrite && [
             'Actions',
             (entry) => (
-              <Confirm
+              <ConfirmButton
                 label="Release"
                 of={entry.key}
                 question={`Delete the key ${entry.key}? Its holder will lose the lock.`}
@@ -94,13 +101,13 @@ export function LocksView({ session: { kv, standing } }: { session: Session }) {
           idOf={({ lease }) => lease}
           columns={[
             ['Lease', ({ lease }) => lease],
-            ['#Time to live', ({ ttl_seconds: seconds }) => `${count(seconds)} s`],
+            ['#Time to live', ({ ttl_seconds: seconds }) => `${formatCount(seconds)} s`],
             ['#Expires in', ({ expires_at: at }) => timeLeft(at)],
-            ['#Keys', ({ keys = [] }) => count(keys.length)],
+            ['#Keys', ({ keys = [] }) => formatCount(keys.length)],
             [
               'Actions',
               ({ lease = 0 }) => (
-                <Confirm
+                <ConfirmButton
                   label="Revoke"
                   of={`lease ${lease}`}
                   question={`Revoke lease ${lease}? All its keys will be deleted.`}

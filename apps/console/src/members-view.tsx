@@ -3,17 +3,24 @@
  * column's name marks the column as numeric.
  */
 import { Health } from './cluster/health.tsx';
-import { Confirm, Field, Form, Outcome, Problem, Table } from './parts/controls.tsx';
-import { byNode, count } from './parts/format.ts';
+import {
+  ConfirmButton,
+  Field,
+  Form,
+  ActionOutcome,
+  ErrorNotice,
+  Table,
+} from './parts/controls.tsx';
+import { byNode, formatCount } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
-import { may } from './permissions.ts';
+import { hasPermission } from './permissions.ts';
 import type { Session } from './session.ts';
 
 const POLL_MS = 1_000;
 /** A long timeout, because a membership change waits until it is committed. */
 const CHANGE_OPTIONS = { timeout: '60s' } as const;
 
-export function MembersView({ session: { kv, standing } }: { session: Session }) {
+export function MembersView({ session: { kv, access } }: { session: Session }) {
   const list = useLoaded(() => kv.call('MemberList', {}, { timeout: '3s' }), [kv], POLL_MS);
   // Also load the status, because `healthy` in the member list covers only a member's log, not its
   // storage.
@@ -21,7 +28,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
   const memberStates = status.error === undefined ? status.value?.groups?.[0]?.members : undefined;
   const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
-  const mayChange = may(standing, 'cluster:write');
+  const mayChange = hasPermission(access, 'cluster:write');
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
   const stateOf = (node?: string) => memberStates?.find((each) => each.node === node);
@@ -38,7 +45,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
     });
   return (
     <>
-      <Problem of={list.error ?? status.error} />
+      <ErrorNotice of={list.error ?? status.error} />
       {members?.length === 1 && (
         <section class="notice hint">
           <h2>This store has one node</h2>
@@ -68,7 +75,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
           ],
           ['State', ({ node }) => <Health of={stateOf(node)} />],
           ['#Priority', ({ priority }) => priority],
-          ['#Log', (member) => count(member.match_index)],
+          ['#Log', (member) => formatCount(member.match_index)],
           ['Machine', ({ node, address }) => stateOf(node)?.host ?? address],
           [
             'Maintenance',
@@ -83,7 +90,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
               'Actions',
               ({ node = '', role }) => (
                 <span class="row">
-                  <Confirm
+                  <ConfirmButton
                     label="Remove"
                     question={`Remove ${node} permanently? It cannot rejoin under this name.`}
                     onConfirm={() =>
@@ -111,7 +118,7 @@ export function MembersView({ session: { kv, standing } }: { session: Session })
             ],
         ]}
       />
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
       {mayChange && (
         <>
           <h2>Priority</h2>

@@ -1,4 +1,9 @@
-import { firstRange, listablePrefixes, may, parsePermissions } from './permissions.ts';
+import {
+  defaultKeyRange,
+  listablePrefixes,
+  hasPermission,
+  parsePermissions,
+} from './permissions.ts';
 
 const shop = { permissions: ['kvstore:*:app:*', 'kvstore:read:conf', 'cluster:read'] };
 
@@ -12,19 +17,19 @@ test.each([
   ['cluster:write', undefined, false],
   ['backup:read', undefined, false],
 ])('%s of %s: %s', (needed, key, isAllowed) => {
-  expect(may(shop, needed, key)).toBe(isAllowed);
-  expect(may({ everything_allowed: true }, needed, key)).toBe(true);
+  expect(hasPermission(shop, needed, key)).toBe(isAllowed);
+  expect(hasPermission({ everything_allowed: true }, needed, key)).toBe(true);
 });
 
 test('a listing begins where the user may list', () => {
   const all = { permissions: [...shop.permissions, 'kvstore:list'] };
-  expect(firstRange(shop)).toEqual({ namespace: 'default', prefix: 'app:' });
-  expect(firstRange(all).prefix).toBe('');
-  expect(firstRange({ ...all, namespace_prefix: 'b', namespaces: ['eu'] })).toEqual({
+  expect(defaultKeyRange(shop)).toEqual({ namespace: 'default', prefix: 'app:' });
+  expect(defaultKeyRange(all).prefix).toBe('');
+  expect(defaultKeyRange({ ...all, namespace_prefix: 'b', namespaces: ['eu'] })).toEqual({
     namespace: 'eu',
     prefix: 'b',
   });
-  expect(firstRange({ ...shop, namespace_prefix: 'a' }).prefix).toBe('app:');
+  expect(defaultKeyRange({ ...shop, namespace_prefix: 'a' }).prefix).toBe('app:');
 });
 
 test('each prefix that may be listed is named once, without those inside it', () => {
@@ -33,7 +38,7 @@ test('each prefix that may be listed is named once, without those inside it', ()
 });
 
 test('roles apply only within the prefix of their user', () => {
-  expect(may({ ...shop, namespace_prefix: 'app:' }, 'kvstore:read', 'conf')).toBe(false);
+  expect(hasPermission({ ...shop, namespace_prefix: 'app:' }, 'kvstore:read', 'conf')).toBe(false);
 });
 
 test('a typed permission may have a space in its pattern', () => {

@@ -12,7 +12,7 @@ interface UserAccess {
  * `needed` has the form `service:verb`. Without `key`, returns whether the user has the permission
  * for at least one key.
  */
-export function may(access: UserAccess, needed: string, key?: string): boolean {
+export function hasPermission(access: UserAccess, needed: string, key?: string): boolean {
   if (access.everything_allowed === true) return true;
   if (key === undefined) return keyPatternsFor(access, needed).length > 0;
   if (!key.startsWith(access.namespace_prefix ?? '')) return false;
@@ -25,7 +25,7 @@ export function may(access: UserAccess, needed: string, key?: string): boolean {
  * The default location of a view: the user's first namespace, and the shortest key prefix that the
  * user may list.
  */
-export function firstRange(access: UserAccess): {
+export function defaultKeyRange(access: UserAccess): {
   readonly namespace: string;
   readonly prefix: string;
 } {

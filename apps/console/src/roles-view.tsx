@@ -1,6 +1,6 @@
 /** Roles and users. */
 import type { RequestOf } from '@kvstore/client';
-import { Confirm, Field, Form, Outcome, Problem } from './parts/controls.tsx';
+import { ConfirmButton, Field, Form, ActionOutcome, ErrorNotice } from './parts/controls.tsx';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { PagedTable } from './parts/paged-table.tsx';
 import { parsePermissions } from './permissions.ts';
@@ -39,7 +39,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
   };
   return (
     <>
-      <Problem of={lists.error} />
+      <ErrorNotice of={lists.error} />
       {users?.length === 0 && (
         <section class="notice hint">
           <h2>No users are set up</h2>
@@ -49,7 +49,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
           </p>
         </section>
       )}
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
       <PagedTable
         noun="roles"
         textsOf={({ permissions }) => permissions}
@@ -66,7 +66,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
           [
             'Actions',
             ({ name: role = '' }) => (
-              <Confirm
+              <ConfirmButton
                 label="Delete"
                 question={`Delete the role ${role}?`}
                 onConfirm={() =>
@@ -110,7 +110,7 @@ export function RolesView({ session: { kv } }: { session: Session }) {
           [
             'Actions',
             ({ username = '' }) => (
-              <Confirm
+              <ConfirmButton
                 label="Delete"
                 question={`Delete the user ${username}?`}
                 onConfirm={() =>

@@ -1,13 +1,13 @@
 /** Plots one time series. The URL holds the series name and the time range. */
 import type { KvClient, SeriesReadOptions } from '@kvstore/client';
-import { Field, Form, Problem, Select } from './parts/controls.tsx';
-import { time } from './parts/format.ts';
+import { Field, Form, ErrorNotice, Select } from './parts/controls.tsx';
+import { formatTime } from './parts/format.ts';
 import { useLoaded } from './parts/hooks.ts';
 import { type Fields, fieldsOf, viewLink } from './parts/links.ts';
-import { firstRange } from './permissions.ts';
+import { defaultKeyRange } from './permissions.ts';
 import { Plot } from './plots/plot.tsx';
 import { RangePicker } from './plots/range-picker.tsx';
-import { LAST_HOUR, rangeOf, spanOf, stepOf, type TimeRange } from './plots/time-range.ts';
+import { LAST_HOUR, rangeOf, spanOf, bucketSecondsOf, type TimeRange } from './plots/time-range.ts';
 import type { Session } from './session.ts';
 
 const POLL_MS = 5_000;
@@ -21,14 +21,14 @@ const SAMPLES_DELIMITER = '/@samples/';
 type PlotSettings = TimeRange & Readonly<Record<'namespace' | 'name' | 'aggregate', string>>;
 
 export function SeriesView({
-  session: { kv, standing },
+  session: { kv, access },
   query,
 }: {
   session: Session;
   query: string;
 }) {
   // The first namespace and the shortest prefix that the user's permissions allow listing.
-  const listableKeys = firstRange(standing);
+  const listableKeys = defaultKeyRange(access);
   const shown: PlotSettings = fieldsOf(query, {
     namespace: listableKeys.namespace,
     name: '',
@@ -85,7 +85,7 @@ export function SeriesView({
           </a>
         ))}
       </p>
-      <Problem of={listed.error} />
+      <ErrorNotice of={listed.error} />
       {listed.value?.next_cursor && <p class="faint">There may be more: enter a name.</p>}
       {listed.value && !listed.value.next_cursor && names.length === 0 && (
         <p class="faint">
@@ -107,7 +107,7 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
   // An empty `until` means that the range ends now, so poll for new samples.
   const everyMs = shown.until === '' ? POLL_MS : undefined;
   const { value, error } = useLoaded(() => load(kv, shown), [kv], everyMs);
-  if (value === undefined) return <Problem of={error} />;
+  if (value === undefined) return <ErrorNotice of={error} />;
   // `data` is the pair [times, values]. These times, `span` and `step` are in seconds, but
   // `latest.time` is in milliseconds.
   const { data, span, step, latest } = value;
@@ -116,7 +116,7 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
     onRange({ period: shown.period, from: '', until: new Date(lastMs + 1_000).toISOString() });
   return (
     <>
-      <Problem of={error} />
+      <ErrorNotice of={error} />
       {data[0].length === 0 ? (
         <p>The series has no samples in this time range.</p>
       ) : (
@@ -127,12 +127,12 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
           data={data}
           span={span}
           onZoom={(chosen) => onRange(rangeOf(chosen))}
-          isOfUser
+          isUserSeries
         />
       )}
       {latest && (
         <p>
-          The latest sample is <b>{latest.value}</b>, at {time(new Date(latest.time))}.{' '}
+          The latest sample is <b>{latest.value}</b>, at {formatTime(new Date(latest.time))}.{' '}
           {data[0].length === 0 && <button onClick={() => showUntil(latest.time)}>Go there</button>}
         </p>
       )}
@@ -147,7 +147,7 @@ function SeriesPlot({ kv, shown, onRange }: SeriesPlotProps) {
 async function load(kv: KvClient, shown: PlotSettings) {
   const requested = spanOf(shown);
   if (requested instanceof Error) return undefined;
-  const step = stepOf(requested);
+  const step = bucketSecondsOf(requested);
   const from = Math.floor(requested[0] / step) * step;
   const until = Math.ceil(requested[1] / step) * step;
   const series = kv.namespace(shown.namespace).series(shown.name);

@@ -19,16 +19,16 @@ export type Permission =
 export interface Session {
   readonly kv: KvClient;
   readonly credentials: Credentials | undefined;
-  readonly standing: ReplyOf<'WhoAmI'>;
+  readonly access: ReplyOf<'WhoAmI'>;
 }
 
 /** The base URL of the store, which also works behind a proxy that serves it below a path. */
-export const STORE = new URL('.', document.baseURI).href;
+export const STORE_URL = new URL('.', document.baseURI).href;
 
 /** Rejects with `UNAUTHENTICATED` if the store requires credentials, and they are missing or wrong. */
 export async function openSession(credentials?: Credentials): Promise<Session> {
   const { username = '', secret = '' } = credentials ?? {};
-  const kv = new KvClient(STORE, {
+  const kv = new KvClient(STORE_URL, {
     fetch: (url, request) =>
       fetch(url, { ...request, headers: { ...request.headers, ...newRequestId() } }),
     ...(username !== '' && { user: { username, password: secret } }),
@@ -37,7 +37,7 @@ export async function openSession(credentials?: Credentials): Promise<Session> {
   // Do not retry, because each attempt with a wrong password counts as a failed login.
   const standing = await kv.call('WhoAmI', {}, { retry: false });
   setStoreTime(standing.time);
-  return { kv, credentials, standing };
+  return { kv, credentials, access: standing };
 }
 
 /**

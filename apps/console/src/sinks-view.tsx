@@ -1,10 +1,18 @@
 /** Lists the sinks with their state and lag, with actions to add, pause, resume and remove them. */
 import type { ReplyOf } from '@kvstore/client';
-import { Badge, Confirm, Field, Form, Outcome, Problem, Select } from './parts/controls.tsx';
-import { count, time } from './parts/format.ts';
+import {
+  Badge,
+  ConfirmButton,
+  Field,
+  Form,
+  ActionOutcome,
+  ErrorNotice,
+  Select,
+} from './parts/controls.tsx';
+import { formatCount, formatTime } from './parts/format.ts';
 import { useAction, useLoaded } from './parts/hooks.ts';
 import { PagedTable } from './parts/paged-table.tsx';
-import { may } from './permissions.ts';
+import { hasPermission } from './permissions.ts';
 import type { Session } from './session.ts';
 
 type Sink = NonNullable<ReplyOf<'SinkGet'>['sink']>;
@@ -32,12 +40,12 @@ function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): st
   return readAt ? state : 'holds history';
 }
 
-export function SinksView({ session: { kv, standing } }: { session: Session }) {
+export function SinksView({ session: { kv, access } }: { session: Session }) {
   const list = useLoaded(() => kv.call('SinkList', {}, { timeout: '3s' }), [kv], POLL_MS);
   const action = useAction(list.reload);
   const { destinations = [] } = list.value ?? {};
   const sinks = list.value?.sinks?.map((sink) => ({ ...sink, state: stateOf(sink) }));
-  const mayChange = may(standing, 'cluster:write');
+  const mayChange = hasPermission(access, 'cluster:write');
   const change = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
   const actionsOf = (name: string, state: string | undefined) => {
@@ -55,7 +63,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
         >
           {label}
         </button>
-        <Confirm
+        <ConfirmButton
           label="Resync"
           of={name}
           question={`Tell the receiver of ${name} to drop its copy, and send it the current keys?`}
@@ -63,7 +71,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
             change(() => kv.call('SinkResume', { name, resync: true }), `${name} begins again.`)
           }
         />
-        <Confirm
+        <ConfirmButton
           label="Remove"
           of={name}
           question={`Remove ${name}? Its receiver will get no further changes.`}
@@ -74,7 +82,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
   };
   return (
     <>
-      <Problem of={list.error} />
+      <ErrorNotice of={list.error} />
       <PagedTable
         noun="sinks"
         title="Change sinks"
@@ -91,9 +99,9 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
             ({ only_namespace: only, prefix = '' }) => (only ? `${only}/${prefix}*` : 'all'),
           ],
           ['State', ({ state }) => <Badge level={LEVELS[state] ?? 'critical'}>{state}</Badge>],
-          ['#Lag in revisions', ({ lag }) => count(lag)],
+          ['#Lag in revisions', ({ lag }) => formatCount(lag)],
           ['Gateway', ({ gateway }) => gateway],
-          ['Last read', (sink) => time(sink.read_at)],
+          ['Last read', (sink) => formatTime(sink.read_at)],
           mayChange && ['Actions', ({ name = '', state }) => actionsOf(name, state)],
         ]}
       />
@@ -105,7 +113,7 @@ export function SinksView({ session: { kv, standing } }: { session: Session }) {
             </p>
           ),
       )}
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
       {mayChange && (
         <>
           <h2>Add a sink</h2>

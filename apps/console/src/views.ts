@@ -9,7 +9,7 @@ import { IndexesView } from './indexes/indexes-view.tsx';
 import { KeysView } from './keys/keys-view.tsx';
 import { LocksView } from './locks-view.tsx';
 import { MembersView } from './members-view.tsx';
-import { may } from './permissions.ts';
+import { hasPermission } from './permissions.ts';
 import { RolesView } from './roles-view.tsx';
 import { SchemasView } from './schemas/schemas-view.tsx';
 import { SeriesView } from './series-view.tsx';
@@ -22,7 +22,7 @@ export interface View {
   readonly title: string;
   readonly hash: string;
   /** The user needs at least one of these permissions. */
-  readonly needs: readonly Permission[];
+  readonly requiresAnyOf: readonly Permission[];
   /** `query` is the part of the URL fragment after the `?`. */
   readonly Content: FunctionComponent<{ readonly session: Session; readonly query: string }>;
 }
@@ -39,32 +39,33 @@ const DATA: readonly View[] = [
   {
     title: 'Keys',
     hash: '#keys',
-    needs: ['kvstore:read', 'kvstore:list', 'kvstore:write'],
+    requiresAnyOf: ['kvstore:read', 'kvstore:list', 'kvstore:write'],
     Content: KeysView,
   },
   {
     title: 'Indexes',
     hash: '#indexes',
-    needs: ['cluster:read', 'kvstore:list'],
+    requiresAnyOf: ['cluster:read', 'kvstore:list'],
     Content: IndexesView,
   },
-  { title: 'Schemas', hash: '#schemas', needs: ['cluster:read'], Content: SchemasView },
-  { title: 'Series', hash: '#series', needs: ['kvstore:list'], Content: SeriesView },
-  { title: 'Watch', hash: '#watch', needs: ['kvstore:read'], Content: WatchView },
-  { title: 'Locks', hash: '#locks', needs: ['kvstore:list'], Content: LocksView },
-  { title: 'Usage', hash: '#usage', needs: ['kvstore:list'], Content: UsageView },
+  { title: 'Schemas', hash: '#schemas', requiresAnyOf: ['cluster:read'], Content: SchemasView },
+  { title: 'Series', hash: '#series', requiresAnyOf: ['kvstore:list'], Content: SeriesView },
+  { title: 'Watch', hash: '#watch', requiresAnyOf: ['kvstore:read'], Content: WatchView },
+  { title: 'Locks', hash: '#locks', requiresAnyOf: ['kvstore:list'], Content: LocksView },
+  { title: 'Usage', hash: '#usage', requiresAnyOf: ['kvstore:list'], Content: UsageView },
 ];
 const CLUSTER: readonly View[] = [
-  { title: 'Overview', hash: HOME, needs: ['cluster:read'], Content: ClusterView },
-  { title: 'Members', hash: '#members', needs: ['cluster:read'], Content: MembersView },
-  { title: 'Sinks', hash: '#sinks', needs: ['cluster:read'], Content: SinksView },
-  { title: 'Backups', hash: '#backups', needs: ['backup:read'], Content: BackupsView },
-  { title: 'Roles', hash: '#roles', needs: ['cluster:access'], Content: RolesView },
+  { title: 'Overview', hash: HOME, requiresAnyOf: ['cluster:read'], Content: ClusterView },
+  { title: 'Members', hash: '#members', requiresAnyOf: ['cluster:read'], Content: MembersView },
+  { title: 'Sinks', hash: '#sinks', requiresAnyOf: ['cluster:read'], Content: SinksView },
+  { title: 'Backups', hash: '#backups', requiresAnyOf: ['backup:read'], Content: BackupsView },
+  { title: 'Roles', hash: '#roles', requiresAnyOf: ['cluster:access'], Content: RolesView },
 ];
 
 /** The sections and views that the user's roles allow. */
-export function sectionsFor({ standing }: Session): readonly Section[] {
-  const isAllowed = ({ needs }: View): boolean => needs.some((each) => may(standing, each));
+export function sectionsFor({ access }: Session): readonly Section[] {
+  const isAllowed = ({ requiresAnyOf }: View): boolean =>
+    requiresAnyOf.some((each) => hasPermission(access, each));
   return [
     { title: 'Data', views: DATA.filter(isAllowed) },
     { title: 'Cluster', views: CLUSTER.filter(isAllowed) },

@@ -5,7 +5,7 @@
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
 import { needsUpgrade } from '@kvstore/cluster-client';
-import { failure, faultsOf, isFailure } from '@kvstore/contract';
+import { failure, describeMemberFaults, isFailure } from '@kvstore/contract';
 import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, closingResponse } from '@kvstore/nest-kit';
@@ -16,7 +16,7 @@ import type { GatewayOptions } from './gateway-options.ts';
 import { GatewayModule } from './gateway.module.ts';
 import { GraphqlController } from './graphql/graphql.controller.ts';
 import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
-import { timeoutIn } from './http/parameters.ts';
+import { peekTimeoutMs } from './http/parameters.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
 import { refusalBeforeRoute } from './http/authentication.ts';
 import {
@@ -81,7 +81,7 @@ export class Gateway {
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.registerIfTrusted(socket));
     if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
-    health.addReadiness('cluster', () => service.kv.notReady ?? this.threads?.notReady);
+    health.addReadiness('cluster', () => service.kv.notReadyReason ?? this.threads?.notReadyReason);
     health.addAsyncNote('members', () => faultyMembers(service));
   }
 
@@ -91,7 +91,9 @@ export class Gateway {
     const unprotectedMonitor = monitorUnprotectedGateways(options);
     const identity = {
       ...options.identity,
-      ...(unprotectedMonitor && { openGateways: unprotectedMonitor.find.bind(unprotectedMonitor) }),
+      ...(unprotectedMonitor && {
+        openGateways: unprotectedMonitor.exchangeAndFindOpen.bind(unprotectedMonitor),
+      }),
       ...(await monitorImport(options)),
     };
     const service = new Service({
@@ -105,7 +107,7 @@ export class Gateway {
       ...(control && { control }),
       corsOrigins,
       rawBodyMethods: ['PUT', 'DELETE'],
-      bodyWaitMsMax: ({ url = '' }) => timeoutIn(url),
+      bodyWaitMsMax: ({ url = '' }) => peekTimeoutMs(url),
       limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
       refusalOf: (request, route, id) =>
         storeRefusalOf(request, service.storeIdentity) ??
@@ -150,7 +152,7 @@ export class Gateway {
     return {
       http: await this.http.createAcceptor(),
       grpc: this.#grpc.createAcceptor(this.#options.tls),
-      etcd: this.#etcd?.acceptor() ?? ((socket) => socket.destroy()),
+      etcd: this.#etcd?.createAcceptor() ?? ((socket) => socket.destroy()),
     };
   }
 
@@ -160,7 +162,14 @@ export class Gateway {
     access.attachClient(client);
     access.warnOfUnusedSettings(authenticator.logins).catch(crash);
     if (tls?.requiresClientCertificate !== true)
-      warnIfOpen({ authenticator, host, isIsolated, log, health, known: access.waitUntilKnown() });
+      warnIfOpen({
+        authenticator,
+        host,
+        isIsolated,
+        log,
+        health,
+        known: access.waitUntilRulesKnown(),
+      });
     health.addNote('upgrade', () => {
       const pending = client.upgradePending;
       if (pending.length === 0) return undefined;
@@ -187,7 +196,7 @@ export class Gateway {
    * Reports the gateway as not ready, so that proxies send requests elsewhere. Requests that still
    * arrive are served until `close`.
    */
-  leave(): void {
+  reportNotReady(): void {
     this.service.kv.reportNotReady();
     this.threads?.leave();
   }
@@ -287,7 +296,7 @@ async function faultyMembers({ kv, identity }: Service): Promise<string | undefi
   if (isFailure(nodes)) return nodes.detail;
   const members = clusterStatus(identity, nodes, kv).groups.flatMap((group) => group.members);
   const faulty = members.flatMap((member) => {
-    const faults = faultsOf(member);
+    const faults = describeMemberFaults(member);
     return faults.length === 0 ? [] : [`${member.node}: ${faults.join(', ')}`];
   });
   return faulty.length === 0 ? undefined : faulty.join('; ');

@@ -28,10 +28,10 @@ import {
   monitorFrames,
   NameMonitor,
   OtherStoreAlarm,
-  plainAtGateway,
-  plainOverHttp,
-  plainToAudit,
-  plainToBackups,
+  plainGatewayTraffic,
+  plainHttpTraffic,
+  plainAuditTraffic,
+  plainBackupTraffic,
   processWarnings,
   type ServiceStart,
   version,
@@ -124,7 +124,7 @@ export async function openGateway(
     ...hostProcess.cluster,
     access,
     onOtherStore: isMainThread
-      ? (detail) => OtherStoreAlarm.of(metrics, log).raise(detail)
+      ? (detail) => OtherStoreAlarm.forRegistry(metrics, log).raise(detail)
       : undefined,
     tracksWorkLimit: true,
     tracksLogTime: true,
@@ -156,11 +156,11 @@ export async function openGateway(
   const isIsolated = config.isolatedNetwork === 'true';
   // Collect the kinds of traffic that are unencrypted ("plain"), to report them in the log and the
   // status.
-  const plainInbound = plainAtGateway(config, tls !== undefined);
+  const plainInbound = plainGatewayTraffic(config, tls !== undefined);
   const plainOutbound = [
-    ...plainOverHttp('traces', config.tracingEndpoint),
+    ...plainHttpTraffic('traces', config.tracingEndpoint),
     ...(regionsModule?.plainToRegions(config) ?? []),
-    ...plainToAudit(audit?.log.plainPlaces ?? []),
+    ...plainAuditTraffic(audit?.log.plainPlaces ?? []),
     ...(sinks?.plainTraffic ?? []),
   ];
   const plainInAndOut = [...plainInbound, ...plainOutbound];
@@ -169,7 +169,7 @@ export async function openGateway(
   logPlainTraffic(log, isIsolated ? plainOutbound : plainInAndOut);
   // The status also lists unencrypted traffic to backup destinations. That traffic is not logged
   // here, because the backup service logs it.
-  const plainTrafficForStatus = [...plainInAndOut, ...plainToBackups(config)].map(
+  const plainTrafficForStatus = [...plainInAndOut, ...plainBackupTraffic(config)].map(
     ({ what }) => what,
   );
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client, thread });
@@ -235,7 +235,7 @@ export async function openGateway(
   if (isMainThread && !isAlone) {
     process.on('SIGUSR2', () => {
       log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
-      gateway.leave();
+      gateway.reportNotReady();
     });
   }
   const claim = async (bus: Bus): Promise<void> => {

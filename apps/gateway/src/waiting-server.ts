@@ -16,7 +16,7 @@ import { readTokens, TokenAuthenticator } from '@kvstore/service';
 import { crashIfInvariant } from '@kvstore/std';
 import { GatewayTls } from './tls/gateway-tls.ts';
 
-export interface Waiting {
+export interface WaitingServerHandlers {
   /** Why the node serves nothing. */
   readonly refusal: () => Failure;
   readonly init: () => Promise<InitResult>;
@@ -37,7 +37,7 @@ const CONNECTION_TIMEOUT_MS = 30_000;
 const CLOSE_GRACE_MS = 200;
 
 export class WaitingServer {
-  readonly #waiting: Waiting;
+  readonly #waiting: WaitingServerHandlers;
   readonly #tokens: TokenAuthenticator | undefined;
   readonly #tcpServer: Server = createPort();
   readonly #sockets = new Set<Socket>();
@@ -47,13 +47,13 @@ export class WaitingServer {
    */
   readonly #tlsShutdown = new Shutdown({ log: { event: () => undefined }, exit: () => undefined });
 
-  private constructor(waiting: Waiting, tokens: TokenAuthenticator | undefined) {
+  private constructor(waiting: WaitingServerHandlers, tokens: TokenAuthenticator | undefined) {
     this.#waiting = waiting;
     this.#tokens = tokens;
   }
 
   /** Throws `StartError`. */
-  static async open(start: ServiceStart, waiting: Waiting): Promise<WaitingServer> {
+  static async open(start: ServiceStart, waiting: WaitingServerHandlers): Promise<WaitingServer> {
     const { authTokenFile } = start.config;
     const tokens = authTokenFile && new TokenAuthenticator(await readTokens(authTokenFile));
     const server = new WaitingServer(waiting, tokens || undefined);

@@ -46,6 +46,6 @@ export function addWarningChecks(
   const { natsTlsCaFile, mirrorCaFile, mirrorCertFile, failoverCaFile, failoverCertFile } = config;
   const otherCertFile =
     natsTlsCaFile ?? mirrorCaFile ?? mirrorCertFile ?? failoverCaFile ?? failoverCertFile;
-  if (otherCertFile !== undefined || !CertificatesInUse.of(log).isEmpty)
+  if (otherCertFile !== undefined || !CertificatesInUse.forLogger(log).isEmpty)
     addCheck('tls', (text) => text);
 }

@@ -30,7 +30,7 @@ export async function createWithThreads(
   const partsOf = async (thread: GatewayThread) => ({
     thread,
     shared: await openSharedState(thread),
-    answers: sharedAnswers(options.answers?.bytesMax ?? ANSWER_BYTES, thread),
+    answers: sharedAnswers(options.answers?.bytesPerThread ?? ANSWER_BYTES, thread),
   });
   const gateway = await Gateway.create({ ...options, ...(await partsOf(main)) });
   const portOf = (name: PortName): SharedPort =>
@@ -56,14 +56,14 @@ export async function createWithThreads(
     return { gateway, connections, access: own.access };
   });
   gateway.threads = {
-    notReady: undefined,
+    notReadyReason: undefined,
     listen: async () => {
       for (const each of serving) each.gateway.startWithoutListening();
       const [http, grpc] = [await ports.http.listen(host, 0), await ports.grpc.listen(host, 0)];
       return { http, grpc, etcd: options.etcd && (await ports.etcd.listen(host, 0)) };
     },
     leave: () => {
-      for (const each of serving) each.gateway.leave();
+      for (const each of serving) each.gateway.reportNotReady();
     },
     close: async () => {
       for (const port of Object.values(ports)) port.close();

@@ -59,7 +59,7 @@ const START_MS = Date.UTC(2026, 0, 2, 3, 4, 5, 678);
 
 export class MemoryKvClient implements KvClient {
   readonly definitionKinds = DEFINITION_KINDS;
-  notReady: string | undefined;
+  notReadyReason: string | undefined;
   upgradePending: readonly string[] = [];
   featureLevel = FEATURE_LEVEL;
   clusterTag = 0xc1;

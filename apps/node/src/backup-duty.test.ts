@@ -18,7 +18,7 @@ function cluster(named?: string) {
     const usable = (): string[] => seen(false).filter((other) => !state.blocked.includes(other));
     return new BackupDuty({
       isBlocked: () => state.blocked.includes(name),
-      named,
+      designatedNode: named,
       node: nodeId(name),
       clock: { monotonicMs: () => nowMs },
       log: { event() {} },

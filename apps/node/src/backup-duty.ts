@@ -25,7 +25,7 @@ export interface RunningService {
  * The backup state of the other nodes. In `BackupDuties`, `isRunning` says whether one of them runs
  * the service, `node` names that node, and `standby` lists those that are ready to take it over.
  */
-export interface OtherNodes extends BackupDuties {
+export interface PeerBackupState extends BackupDuties {
   /**
    * Whether some standby node has checked its destination, and can use it.
    */
@@ -35,10 +35,10 @@ export interface OtherNodes extends BackupDuties {
 export interface BackupDutyOptions {
   readonly node: NodeId;
   /** The option `backup_node`. While that node is a member, no other node runs the service. */
-  readonly named: string | undefined;
+  readonly designatedNode: string | undefined;
   readonly cluster: { members(): readonly NodeId[]; isReady(): boolean };
   /** Fetches the backup state of the other processes. */
-  readonly fetchOtherNodes: () => Promise<OtherNodes>;
+  readonly fetchOtherNodes: () => Promise<PeerBackupState>;
   /** Whether this node cannot use its destination or its disk, or its service hangs. */
   readonly isBlocked: () => boolean;
   readonly startService: () => RunningService;
@@ -131,7 +131,7 @@ export class BackupDuty {
     isRunning: isRunningElsewhere,
     standby,
     hasCheckedStandby,
-  }: OtherNodes): Promise<void> {
+  }: PeerBackupState): Promise<void> {
     const { node, cluster, clock, log } = this.#options;
     if (!this.isRunning) {
       this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
@@ -158,7 +158,7 @@ export class BackupDuty {
   }
 
   get #shouldHandOver(): boolean {
-    const { node, named: designatedNode, clock } = this.#options;
+    const { node, designatedNode, clock } = this.#options;
     if (designatedNode === node || this.#blockedSinceMs === undefined) return false;
     return (
       clock.monotonicMs() >=
@@ -172,7 +172,7 @@ export class BackupDuty {
    * (`troubles`). Within each group, nodes go in name order.
    */
   #startDelayMs({ standby, troubles = [] }: BackupDuties): number {
-    const { node, named: designatedNode, isBlocked } = this.#options;
+    const { node, designatedNode, isBlocked } = this.#options;
     if (designatedNode === node) return 0;
     if (!isBlocked()) return standby.filter((other) => other < node).length * STAGGER_MS;
     const rank = troubles.filter((other) => other.node < node).length;
@@ -198,7 +198,7 @@ export class BackupDuty {
 
   /** Whether this node is a member of a ready cluster, in which no other member is designated. */
   #isEligible(): boolean {
-    const { node, named: designatedNode, cluster } = this.#options;
+    const { node, designatedNode, cluster } = this.#options;
     const isReservedForOtherNode = designatedNode !== node && this.#isMember(designatedNode);
     return !isReservedForOtherNode && this.#isMember(node) && cluster.isReady();
   }

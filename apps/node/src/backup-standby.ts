@@ -2,7 +2,7 @@
  * Checks the backup destinations from a node that is not running the backup service, but stands by
  * to take it over. So a problem such as a missing mount is noticed before the takeover.
  */
-import type { DestinationProbe, Expectation } from '@kvstore/backup/standby-check';
+import type { DestinationProbe, ExpectedDestinations } from '@kvstore/backup/standby-check';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { hasEncryption } from '@kvstore/config';
 import type { DestinationTrouble } from '@kvstore/contract';
@@ -21,9 +21,9 @@ interface Probes {
    * the primary destination of the running backup service. Resolves to undefined if the cluster
    * does not respond.
    */
-  readonly readExpectation: () => Promise<Expectation | undefined>;
+  readonly readExpectation: () => Promise<ExpectedDestinations | undefined>;
   /** Checks the primary destination. */
-  readonly first: DestinationProbe;
+  readonly primary: DestinationProbe;
   /** Checks the second destination, which holds a copy of the backups. */
   readonly copy: DestinationProbe;
 }
@@ -62,14 +62,14 @@ export class BackupStandby {
     this.#probes ??= await this.#openProbes();
     const expectation = await this.#probes?.readExpectation();
     if (this.#probes && expectation) {
-      const { first, copy } = this.#probes;
+      const { primary, copy } = this.#probes;
       const includesWrite = forcesTestWrite || clock.monotonicMs() >= this.#nextTestWriteAtMs;
       // If a probe has no record of its destination, it only lists the files, and writes nothing.
       // So while the running service's destination is unknown, the test write stays due.
       if (includesWrite && expectation.inUse)
         this.#nextTestWriteAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
       const trouble =
-        (await this.#reportIfLate('first', first.check(expectation, includesWrite))) ??
+        (await this.#reportIfLate('first', primary.check(expectation, includesWrite))) ??
         (await this.#reportIfLate('second', copy.check(expectation, includesWrite)));
       onResult(trouble ?? 'none');
     }
@@ -77,7 +77,7 @@ export class BackupStandby {
   }
 
   async close(): Promise<void> {
-    await this.#probes?.first.close();
+    await this.#probes?.primary.close();
     await this.#probes?.copy.close();
   }
 
@@ -94,8 +94,8 @@ export class BackupStandby {
     const checks = await import('@kvstore/backup/standby-check');
     const options = { config, client, clusterId, isEncrypted: hasEncryption(config) };
     return {
-      readExpectation: () => checks.readExpectation(options),
-      first: new checks.DestinationProbe('first', options),
+      readExpectation: () => checks.readExpectedDestinations(options),
+      primary: new checks.DestinationProbe('first', options),
       copy: new checks.DestinationProbe('copy', options),
     };
   }

@@ -10,14 +10,14 @@ const PAUSE_MS = 500;
 const STARTUP_GRACE_MS = 10_000;
 
 /** `joined` means that the node became a voter during this start, and `member` that it already was one. */
-export type Membership = 'joined' | 'member' | 'refused';
+export type JoinOutcome = 'joined' | 'member' | 'refused';
 
 /** Resolves when the node is a voter, or after logging why it was permanently refused. */
 export async function becomeMember(
   client: Pick<ClusterClient, 'members' | 'status'>,
   node: NodeId,
   log: EventLog,
-): Promise<Membership> {
+): Promise<JoinOutcome> {
   let wasSeenAsNonVoter = false;
   let lastLoggedDetail: string | undefined;
   const beganMs = performance.now();

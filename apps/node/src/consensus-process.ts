@@ -12,10 +12,10 @@ import { crash } from '@kvstore/std';
 import type {
   ArchiveRead,
   ConsensusThreadData,
-  FromThread,
+  FromConsensusThread,
   KnownNodes,
   NatsState,
-  ToThread,
+  ToConsensusThread,
 } from './thread-messages.ts';
 
 /** Longer than the slowest read of the archive. */
@@ -31,11 +31,11 @@ export class ConsensusProcess {
    * Lanes that skip this thread's subscribers. They are used to detect another process running
    * under this node's name.
    */
-  readonly outside: Lanes;
+  readonly externalLanes: Lanes;
   readonly archive: EntryArchive = {
     read: (epoch, from, maxBytes) => this.#readArchive({ epoch, from, maxBytes }),
   };
-  readonly leases = new LeaseBoard(sharedClock);
+  readonly leaseBoard = new LeaseBoard(sharedClock);
   /**
    * Marks frames as created in this process, in place of a signature. The consensus thread signs
    * the frames that leave the process. See `FrameIdentity`.
@@ -46,7 +46,7 @@ export class ConsensusProcess {
    * thread pings the gateway threads before it replies, so that their hangs are detected too.
    */
   gatewayThreads: { ping(): Promise<void> } | undefined;
-  readonly #thread: ServiceThread<ToThread, FromThread>;
+  readonly #thread: ServiceThread<ToConsensusThread, FromConsensusThread>;
   readonly #joined = Promise.withResolvers<void>();
   /**
    * Undefined until the consensus thread has joined the bus. Null if the nodes are connected
@@ -70,17 +70,17 @@ export class ConsensusProcess {
       config,
       memory,
       ports,
-      leases: this.leases.memory,
+      leases: this.leaseBoard.memory,
       localTag: this.localTag,
     };
     this.#thread = new ServiceThread('consensus', program, threadData, (message) =>
       this.#onMessage(message),
     );
     const localBus = new MemoryBus();
-    this.outside = { data: new PortBus(data), control: new PortBus(control) };
+    this.externalLanes = { data: new PortBus(data), control: new PortBus(control) };
     this.lanes = {
-      data: new JoinedBus(localBus, this.outside.data, isShared),
-      control: new JoinedBus(localBus, this.outside.control, isShared),
+      data: new JoinedBus(localBus, this.externalLanes.data, isShared),
+      control: new JoinedBus(localBus, this.externalLanes.control, isShared),
     };
     shutdown.add('consensus', () => this.#stop());
   }
@@ -89,14 +89,14 @@ export class ConsensusProcess {
    * Resolves when the thread has connected to NATS, or has begun to dial its peers directly. A
    * failure before that ends the process.
    */
-  untilJoined(): Promise<void> {
+  untilBusJoined(): Promise<void> {
     return this.#joined.promise;
   }
 
   get nats() {
     if (this.#nats === undefined || this.#nats === null) return null;
     const { version, jetstream, featuresOff } = this.#nats;
-    const connected = this.outside.data.status === 'connected';
+    const connected = this.externalLanes.data.status === 'connected';
     return { version, jetstream, connected, features_off: featuresOff };
   }
 
@@ -108,12 +108,12 @@ export class ConsensusProcess {
    * Returns the nodes' names and addresses. Returns undefined if the cluster uses NATS, or if the
    * thread does not answer in time.
    */
-  async nodes(): Promise<KnownNodes | undefined> {
+  async knownNodes(): Promise<KnownNodes | undefined> {
     return (await this.#thread.ask((id) => ({ kind: 'nodes', id }))) as KnownNodes | undefined;
   }
 
   /** Tells the consensus thread a new address at which to try `node`. */
-  moved(node: string, endpoint: LinkEndpoint): void {
+  addNodeAddress(node: string, endpoint: LinkEndpoint): void {
     this.#thread.post({ kind: 'moved', node, endpoint });
   }
 
@@ -126,7 +126,7 @@ export class ConsensusProcess {
   }
 
   /** Handles a ping, or the thread's report that it has joined the bus. */
-  #onMessage(message: FromThread): void {
+  #onMessage(message: FromConsensusThread): void {
     if (message.kind === 'ping') this.#pong().catch(crash);
     else {
       this.#nats = message.nats;

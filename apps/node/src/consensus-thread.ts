@@ -29,14 +29,19 @@ import {
 import { assert, crash } from '@kvstore/std';
 import { joinNodes } from './join-nodes.ts';
 import { MainThreadWatchdog } from './watchdog.ts';
-import type { ConsensusThreadData, FromThread, ToThread } from './thread-messages.ts';
+import type {
+  ConsensusThreadData,
+  FromConsensusThread,
+  ToConsensusThread,
+} from './thread-messages.ts';
 
 const GROUP = 'g0';
 const THREAD = 'consensus';
 
 assert(parentPort !== null, 'this module must run in a worker thread');
 const mainThreadPort = parentPort;
-const post = (message: FromThread | ThreadAnswer): void => mainThreadPort.postMessage(message, []);
+const post = (message: FromConsensusThread | ThreadAnswer): void =>
+  mainThreadPort.postMessage(message, []);
 
 await runMain(async () => {
   const threadData = workerData as ConsensusThreadData;
@@ -58,7 +63,7 @@ await runMain(async () => {
     nats,
     followMembership,
     knownNodes,
-    moved: addNodeAddress,
+    addNodeAddress,
   } = await joinNodes(start, {
     group: GROUP,
     localTag,
@@ -109,7 +114,7 @@ await runMain(async () => {
       process.kill(process.pid, 'SIGKILL');
     },
   });
-  mainThreadPort.on('message', (message: ToThread | ToEveryThread) => {
+  mainThreadPort.on('message', (message: ToConsensusThread | ToEveryThread) => {
     switch (message.kind) {
       case 'pong':
         watchdog.recordPong();
@@ -136,9 +141,13 @@ await runMain(async () => {
   });
   post({ kind: 'joined', nats: nats === undefined ? null : natsState(nats) });
   const leaseBoard = new LeaseBoard(sharedClock, leases);
-  // The routes from consensus to the storages: `near` reaches the storage of this process, and
-  // `far` those of other processes.
-  const storageLanes = { near: inProcessBus, far: networkLanes.data, gateway: config.gatewayName };
+  // The routes from consensus to the storages: `local` reaches the storage of this process, and
+  // `remote` those of other processes.
+  const storageLanes = {
+    local: inProcessBus,
+    remote: networkLanes.data,
+    gateway: config.gatewayName,
+  };
   const options = {
     connection: { ...connection, localTag },
     nats,

@@ -30,7 +30,7 @@ const REMEDY = 'specify a running node of this cluster with --join, or the addre
 export async function findMovedNodes(
   config: Config,
   gateways: readonly string[],
-  consensus: Pick<ConsensusProcess, 'nodes' | 'moved'>,
+  consensus: Pick<ConsensusProcess, 'knownNodes' | 'addNodeAddress'>,
   log: EventLog,
 ): Promise<void> {
   const logged = new Set<string>();
@@ -42,7 +42,7 @@ export async function findMovedNodes(
   };
   for (let attempts = 0; ; attempts++) {
     await pause(backoffMs(RETRY, attempts), undefined, { ref: false });
-    const unreached = (await consensus.nodes())?.unreached;
+    const unreached = (await consensus.knownNodes())?.unreachable;
     if (unreached === undefined) continue;
     if (unreached.length === 0)
       return logOnce(
@@ -57,7 +57,7 @@ export async function findMovedNodes(
       continue;
     }
     for (const [node, endpoint] of endpoints)
-      if (unreached.includes(node)) consensus.moved(node, endpoint);
+      if (unreached.includes(node)) consensus.addNodeAddress(node, endpoint);
     logOnce('info', logText);
   }
 }

@@ -39,7 +39,7 @@ export interface JoinedNodes {
   /** Returns the nodes' names and addresses, or undefined if the cluster uses NATS. */
   readonly knownNodes: () => KnownNodes | undefined;
   /** Adds an address at which to try the node. */
-  readonly moved: (node: string, endpoint: LinkEndpoint) => void;
+  readonly addNodeAddress: (node: string, endpoint: LinkEndpoint) => void;
 }
 
 type Members = Pick<Sequencer, 'committedConfiguration' | 'configuration'>;
@@ -73,7 +73,7 @@ export async function joinNodes(
       nats: undefined,
       followMembership: follow,
       knownNodes: () => knownNodes(connection, members),
-      moved: (name, endpoint) => connection.peers.recordReported(name, endpoint),
+      addNodeAddress: (name, endpoint) => connection.peers.recordReported(name, endpoint),
     };
   }
   const connection = await connectToNats(start, {
@@ -92,15 +92,15 @@ export async function joinNodes(
     nats: connection.lanes,
     followMembership: () => undefined,
     knownNodes: () => undefined,
-    moved: () => undefined,
+    addNodeAddress: () => undefined,
   };
 }
 
 function knownNodes(
-  { peers, endpoint, lanes, calledHere }: MeshConnection,
+  { peers, endpoint, lanes, namesExpectedHere }: MeshConnection,
   members: Members | undefined,
 ): KnownNodes {
-  const endpoints = [[peers.own, endpoint] as const, ...peers.endpoints];
+  const endpoints = [[peers.ownName, endpoint] as const, ...peers.endpoints];
   const { voters = [], outgoing = [], removed = [] } = members?.committedConfiguration ?? {};
   // If this node listens on all interfaces, show the host at which another node has reported it.
   const ownHost = reachableHost(endpoint.host, peers.ownReportedEndpoint?.host ?? endpoint.host);
@@ -108,14 +108,14 @@ function knownNodes(
     addresses: new Map(
       endpoints.map(([name, { host, port }]) => [
         name,
-        hostPort(name === peers.own ? ownHost : host, port),
+        hostPort(name === peers.ownName ? ownHost : host, port),
       ]),
     ),
-    unreached: [...peers.endpoints.keys()].filter((name) => !lanes.control.canReach(name)),
+    unreachable: [...peers.endpoints.keys()].filter((name) => !lanes.control.canReach(name)),
     peers: endpoints.map(([name, { host, port }]) => `${name}=${hostPort(host, port)}`),
     // Names, other than this node's own, that members asked for when they dialed this node's
     // address.
-    calledHere: [...calledHere],
+    namesDialedHere: [...namesExpectedHere],
     names: [...endpoints.map(([name]) => name), ...voters, ...outgoing, ...removed],
   };
 }
@@ -128,7 +128,7 @@ function followPeers(
   const peerState = {
     cluster: config.cluster,
     peers,
-    own: endpoint,
+    ownEndpoint: endpoint,
     linkAddress: config.linkAddress,
   };
   persistPeers(peerState, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);

@@ -9,7 +9,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import {
-  askControl,
+  tryRequestControl,
   type Bus,
   ControlOperation,
   decodeControl,
@@ -25,7 +25,7 @@ import type { BackupDuties } from '@kvstore/service';
 import { type MetricFamily, MetricRegistry } from '@kvstore/metrics';
 import { BackupThread, hasBackups, type NodeContext, type ServiceStart } from '@kvstore/process';
 import { crash, type NodeId, term } from '@kvstore/std';
-import { BackupDuty, type OtherNodes } from './backup-duty.ts';
+import { BackupDuty, type PeerBackupState } from './backup-duty.ts';
 import { BackupStandby } from './backup-standby.ts';
 
 export interface NodeBackupsOptions {
@@ -33,7 +33,7 @@ export interface NodeBackupsOptions {
   readonly context: NodeContext;
   readonly client: ClusterClient;
   /** The bus to the other processes. Its messages do not reach this process. */
-  readonly outside: Bus;
+  readonly externalBus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
 }
@@ -90,18 +90,21 @@ export class NodeBackups {
 
   /** Starts the periodic reviews, if this node has a backup destination. They stop at shutdown. */
   start(): void {
-    const { start: serviceStart, context, client, outside: externalBus, frames } = this.#options;
+    const { start: serviceStart, context, client, externalBus, frames } = this.#options;
     const { config, log, shutdown } = serviceStart;
     if (!hasBackups(config)) return;
     // The latest answers of the other members. `duty.review()` updates them through
     // `fetchOtherNodes`.
-    let others: OtherNodes | undefined;
+    let others: PeerBackupState | undefined;
     const duty = new BackupDuty({
       log,
       node: context.node,
-      named: config.backupNode,
+      designatedNode: config.backupNode,
       clock: context.clock,
-      cluster: { members: () => client.memberNames, isReady: () => client.notReady === undefined },
+      cluster: {
+        members: () => client.memberNames,
+        isReady: () => client.notReadyReason === undefined,
+      },
       fetchOtherNodes: async () => {
         others = await this.#queryMembers();
         return others;
@@ -132,11 +135,12 @@ export class NodeBackups {
     const review = async (): Promise<void> => {
       await duty.review();
       await this.#pollServiceHealth();
-      if (!duty.isRunning && client.notReady === undefined && !isStopped) {
+      if (!duty.isRunning && client.notReadyReason === undefined && !isStopped) {
         const forcesTestWrite = runnerHasTrouble(others) || isTrouble(this.#currentTrouble);
         standbyChecker.checkIfDue(forcesTestWrite).catch(context.onFatal);
       }
-      const intervalMs = client.notReady === undefined ? REVIEW_INTERVAL_MS : STARTING_REVIEW_MS;
+      const intervalMs =
+        client.notReadyReason === undefined ? REVIEW_INTERVAL_MS : STARTING_REVIEW_MS;
       await pause(intervalMs, undefined, { ref: false });
       if (!isStopped) review().catch(context.onFatal);
     };
@@ -168,8 +172,8 @@ export class NodeBackups {
   }
 
   #startThread(): BackupThread {
-    const { start: serviceStart, context, client, outside: externalBus } = this.#options;
-    const host = { nodes: client.memberNames, clusterId: undefined, outside: externalBus };
+    const { start: serviceStart, context, client, externalBus } = this.#options;
+    const host = { nodes: client.memberNames, clusterId: undefined, externalBus };
     // With `mayEnd`, the process keeps running when the backup thread ends.
     this.#thread = new BackupThread(serviceStart, { ...context, ...host, mayEnd: true });
     this.#thread.begin().catch(crash);
@@ -188,7 +192,7 @@ export class NodeBackups {
 
   async #pollServiceHealth(): Promise<void> {
     const thread = this.#duty?.isRunning === true ? this.#thread : undefined;
-    const answer = await thread?.trouble();
+    const answer = await thread?.checkDestination();
     this.#reportedTrouble = answer ?? this.#reportedTrouble;
     const isSilent = thread !== undefined && answer === undefined;
     this.#silentReviews = isSilent ? this.#silentReviews + 1 : 0;
@@ -217,20 +221,19 @@ export class NodeBackups {
    * Asks the other members for their backup state. `ownAnswer` is this node's state, which is included in
    * the result if given.
    */
-  async #queryMembers(ownAnswer?: DutyAnswer): Promise<OtherNodes> {
-    const {
-      start: serviceStart,
-      context,
-      client,
-      outside: externalBus,
-      frames,
-      subjects,
-    } = this.#options;
+  async #queryMembers(ownAnswer?: DutyAnswer): Promise<PeerBackupState> {
+    const { start: serviceStart, context, client, externalBus, frames, subjects } = this.#options;
     const nodes = client.memberNames.toSorted();
     const ask = async (node: NodeId): Promise<DutyAnswer | undefined> =>
       node === context.node
         ? ownAnswer
-        : askControl<DutyAnswer>(externalBus, frames, this.#subjectOf(node), {}, REPLY_TIMEOUT_MS);
+        : tryRequestControl<DutyAnswer>(
+            externalBus,
+            frames,
+            this.#subjectOf(node),
+            {},
+            REPLY_TIMEOUT_MS,
+          );
     // Also ping the backup service directly, because a node of version 0.1 may run the service
     // without answering the query above.
     const serviceSubject = subjects.control(
@@ -267,7 +270,7 @@ function isUsableStandby(answer: DutyAnswer | undefined): boolean {
 }
 
 /** Whether another node runs the service, and has reported a problem. */
-function runnerHasTrouble(others: OtherNodes | undefined): boolean {
+function runnerHasTrouble(others: PeerBackupState | undefined): boolean {
   const runner = others?.node;
   return others?.troubles?.some(({ node }) => node === runner) === true;
 }

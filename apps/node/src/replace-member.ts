@@ -15,7 +15,7 @@ import type { ClusterClient } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { backoffMs, type NodeId } from '@kvstore/std';
-import type { Membership } from './become-member.ts';
+import type { JoinOutcome } from './become-member.ts';
 
 export interface Replacement {
   readonly client: Pick<ClusterClient, 'members'>;
@@ -29,7 +29,7 @@ export interface Replacement {
    * `joined` if this node became a voter during this run, `member` if it already was one, and
    * `refused` if it was not admitted.
    */
-  readonly membership: Membership;
+  readonly membership: JoinOutcome;
   /**
    * Returns the names of the members that used to have this node's address. This node learns them
    * when other members dial the address and ask for a different name.

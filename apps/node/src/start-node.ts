@@ -68,7 +68,7 @@ export async function startNode(
   );
   // The external lanes skip this thread's subscribers. They are used to detect another process that
   // runs under this node's name.
-  const { lanes, outside } = consensus;
+  const { lanes, externalLanes } = consensus;
   const context = await openMember({
     config,
     group: GROUP,
@@ -103,25 +103,26 @@ export async function startNode(
         incarnation,
         home: node,
         diskTag: () => context.directory.clusterTag,
-        lease: () => consensus.leases.read(),
+        lease: () => consensus.leaseBoard.readLeasedIndex(),
         isMesh: hasPeers,
         isBackupStandby: hasPeers && hasBackups(config),
       },
       identity: {
         nats: () => consensus.nats,
         ...(hasPeers && {
-          addresses: async () => (await consensus.nodes())?.addresses ?? new Map<string, string>(),
+          addresses: async () =>
+            (await consensus.knownNodes())?.addresses ?? new Map<string, string>(),
           // `backups` is created below, because it needs the client that `openGateway` returns.
           backups: (): Promise<BackupDuties> => backups.duties(),
         }),
         // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
         // (`isLaunchedByStart`) invite, because `kvstore cluster` names its nodes itself.
         ...(isLaunchedByStart(process.env) && {
-          invite: createInviter(node, secret, () => consensus.nodes()),
+          invite: createInviter(node, secret, () => consensus.knownNodes()),
         }),
       },
       metrics,
-      leases: consensus.leases.memory,
+      leases: consensus.leaseBoard.memory,
       imports: [
         StorageModule.register(
           context,
@@ -136,7 +137,7 @@ export async function startNode(
     context,
     client,
     subjects,
-    outside: outside.control,
+    externalBus: externalLanes.control,
     frames: frameCodecFor(SenderRole.backup, incarnation),
   });
   const replica = gateway.http.get<Replica>(REPLICA);
@@ -167,13 +168,13 @@ export async function startNode(
   const metricsPort = await serveMetrics(metricSource, config, shutdown, health);
 
   // Wait until the consensus thread has joined the bus. The node need not be a member yet.
-  await consensus.untilJoined();
+  await consensus.untilBusJoined();
   // Fail the start if another process runs under the name of this storage or gateway.
   await Promise.all([
-    claimName(outside.control, storageFrames, subjects, gateway.http.get<Self>(STORAGE_SELF)),
-    claimGatewayName(outside.control),
+    claimName(externalLanes.control, storageFrames, subjects, gateway.http.get<Self>(STORAGE_SELF)),
+    claimGatewayName(externalLanes.control),
   ]);
-  await threads?.connect();
+  await threads?.startClients();
   consensus.gatewayThreads = threads;
   // Start the client first, or it would miss the storage's first beacon (status broadcast).
   client.start();
@@ -191,7 +192,7 @@ export async function startNode(
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
   }
   if (isLaunchedByStart(process.env) || lost !== undefined) {
-    const namesDialedHere = async () => (await consensus.nodes())?.calledHere ?? [];
+    const namesDialedHere = async () => (await consensus.knownNodes())?.namesDialedHere ?? [];
     becomeMember(client, node, log)
       .then((membership) => replaceMember({ client, node, lost, membership, namesDialedHere, log }))
       .catch(context.onFatal);

@@ -35,17 +35,17 @@ export interface KnownNodes {
    */
   readonly addresses: ReadonlyMap<string, string>;
   /** The nodes to which this node currently has no link. */
-  readonly unreached: readonly string[];
+  readonly unreachable: readonly string[];
   /**
    * The names of other nodes that members expected to find at this node's address. For example, a
    * member dials a lost node, and reaches this node, which now has that address.
    */
-  readonly calledHere: readonly string[];
+  readonly namesDialedHere: readonly string[];
   /** The names of all current, former and prospective members. */
   readonly names: readonly string[];
 }
 
-export type ToThread =
+export type ToConsensusThread =
   /** The answer to `ping`, with which the consensus thread checks that the main thread is not hanging. */
   | { readonly kind: 'pong' }
   /** Asks for the `KnownNodes`, which exist only in a cluster without nats-servers. */
@@ -55,7 +55,7 @@ export type ToThread =
   /** Asks for log entries from the archive in JetStream. */
   | { readonly kind: 'archive'; readonly id: number; readonly read: ArchiveRead };
 
-export type FromThread =
+export type FromConsensusThread =
   /**
    * `joined` is sent once the consensus thread can send messages on the cluster's bus. `nats` is
    * null without nats-servers.

@@ -1,5 +1,5 @@
 /** The command line of `kvstore operator`. */
-import { checkWords, type Options, readArguments, UsageError } from '@kvstore/config';
+import { checkPositionals, type Options, readArguments, UsageError } from '@kvstore/config';
 import { parseHttpOrigin } from '@kvstore/std';
 import type { StoreOptions } from './remote-store.ts';
 
@@ -45,7 +45,7 @@ export function parseOptions(
 ): OperatorOptions | 'help' {
   const given = readArguments(line, OPTIONS);
   // The empty usage string allows no positional arguments.
-  checkWords('', given.words);
+  checkPositionals('', given.words);
   if (given.has('help')) return 'help';
   const required = (flag: string): string => given.text(flag) ?? refuse(`--${flag} is missing`);
   const objectName = (flag: string): string =>

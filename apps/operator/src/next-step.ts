@@ -62,7 +62,7 @@ interface Cluster {
   readonly replicas: readonly Replica[];
 }
 
-export function nextStep({ spec, roster, workload, store: membership }: Observation): Step {
+export function nextStep({ spec, roster, workload, membership }: Observation): Step {
   const podsNeeded = roster.slots.filter(({ phase }) => phase !== 'retiring').length;
   const scale: Step = {
     kind: 'scale',
@@ -120,25 +120,25 @@ export function nextStep({ spec, roster, workload, store: membership }: Observat
 function advance(cluster: Cluster, replica: Replica): Step | undefined {
   switch (replica.slot.phase) {
     case 'starting':
-      return start(cluster, replica);
+      return advanceStarting(cluster, replica);
     case 'joining':
-      return join(cluster, replica);
+      return advanceJoining(cluster, replica);
     case 'member':
       return repair(cluster, replica);
     case 'restarting':
-      return restart(cluster, replica);
+      return advanceRestarting(cluster, replica);
     case 'leaving':
-      return leave(cluster, replica);
+      return advanceLeaving(cluster, replica);
     case 'clearing':
-      return clear(cluster, replica);
+      return advanceClearing(cluster, replica);
     case 'retiring':
-      return retire(cluster, replica);
+      return advanceRetiring(cluster, replica);
     default:
       return assertNever(replica.slot.phase);
   }
 }
 
-function start(cluster: Cluster, replica: Replica): Step {
+function advanceStarting(cluster: Cluster, replica: Replica): Step {
   const { pod, claim, member } = replica;
   if (isSurplus(cluster, replica))
     return updateSlot(cluster, replica, { phase: member ? 'leaving' : 'retiring' });
@@ -147,7 +147,7 @@ function start(cluster: Cluster, replica: Replica): Step {
   return waitForPod(cluster, replica, 'start');
 }
 
-function join(cluster: Cluster, replica: Replica): Step {
+function advanceJoining(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
   // The node may no longer be wanted, but an earlier request to add it may still be in flight. If
   // the slot were simply dropped, that request could create a member whose pod is gone. So the node
@@ -180,7 +180,7 @@ function repair(cluster: Cluster, replica: Replica): Step | undefined {
   return mustLeave ? updateSlot(cluster, replica, { phase: 'leaving' }) : undefined;
 }
 
-function restart(cluster: Cluster, replica: Replica): Step {
+function advanceRestarting(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, member } = replica;
   // `slot.pod` is the uid of the pod to restart. The phase ends once that pod is gone.
   if (pod === undefined || pod.uid !== slot.pod)
@@ -189,15 +189,17 @@ function restart(cluster: Cluster, replica: Replica): Step {
   // Delete instead of evicting: with two nodes down, the disruption budget would refuse the restart
   // that repairs one.
   if (!member?.isUp) return { kind: 'delete-pod', target: pod };
-  return beforeDisruption(cluster, replica) ?? { kind: 'evict-pod', target: pod, node: slot.node };
+  return (
+    stepBeforeDisruption(cluster, replica) ?? { kind: 'evict-pod', target: pod, node: slot.node }
+  );
 }
 
-function leave(cluster: Cluster, replica: Replica): Step {
+function advanceLeaving(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, member } = replica;
   if (member !== undefined) {
     // The only node has the only copy of the data, so its removal is cancelled.
     if (cluster.replicas.length === 1) return updateSlot(cluster, replica, { phase: 'member' });
-    return beforeDisruption(cluster, replica) ?? { kind: 'remove', node: slot.node };
+    return stepBeforeDisruption(cluster, replica) ?? { kind: 'remove', node: slot.node };
   }
   if (isSurplus(cluster, replica)) return updateSlot(cluster, replica, { phase: 'retiring' });
   return assignNode(cluster, ordinal, 'clearing');
@@ -207,7 +209,7 @@ function leave(cluster: Cluster, replica: Replica): Step {
  * Erases a replaced node's data by deleting its claim and then its pod. In the opposite order, the
  * pod would restart on the old claim.
  */
-function clear(cluster: Cluster, replica: Replica): Step {
+function advanceClearing(cluster: Cluster, replica: Replica): Step {
   const { slot, pod, claim } = replica;
   // The slot has just received its new node name, and has no recorded claim. The current claim may
   // hold the old node's data, so record it as the claim to delete. Any claim created later belongs
@@ -222,7 +224,7 @@ function clear(cluster: Cluster, replica: Replica): Step {
   return waitForPod(cluster, replica, 'release its claim');
 }
 
-function retire(cluster: Cluster, replica: Replica): Step {
+function advanceRetiring(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, claim } = replica;
   if (pod || claim?.isDeleting) return waitForPod(cluster, replica, 'release its claim');
   if (claim) return { kind: 'delete-claim', target: claim };
@@ -290,7 +292,7 @@ function beginChange(cluster: Cluster): Step {
  * transfer. Returns undefined if it is safe to proceed. The others' health is checked again,
  * because it may have changed since the change began.
  */
-function beforeDisruption(cluster: Cluster, replica: Replica): Step | undefined {
+function stepBeforeDisruption(cluster: Cluster, replica: Replica): Step | undefined {
   const { replicas, leader } = cluster;
   // A member that is down needs no precautions. A running learner does, because it may become a
   // voter at any moment.

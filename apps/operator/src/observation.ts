@@ -9,7 +9,7 @@ export interface Observation {
   readonly roster: Roster;
   readonly workload: Workload;
   /** The members of the KVStore cluster, or the reason why they are not known. */
-  readonly store: Membership | Waiting;
+  readonly membership: Membership | Waiting;
 }
 
 /** The spec of a KVStoreCluster. Its schema has validated each field individually. */

@@ -10,7 +10,7 @@ import type { KubernetesApi } from './kubernetes-api.ts';
 import type { Step } from './next-step.ts';
 import { waiting } from './observation.ts';
 import { ConflictError, messageOf, reconcile, type Store } from './reconcile.ts';
-import { describe, type KvStoreCluster, statusOf } from './status.ts';
+import { describeStep, type KvStoreCluster, statusOf } from './status.ts';
 
 const PAUSE_MS: Partial<Record<Step['kind'], number>> = { done: 3_000, wait: 1_000 };
 const PAUSE_MS_MIN = 100;
@@ -72,7 +72,7 @@ export class Operator {
 
   /** Logs the step, unless that would repeat the previous line. */
   #report(step: Step): Step {
-    const message = describe(step);
+    const message = describeStep(step);
     if (message === this.#lastLoggedMessage) return step;
     this.#lastLoggedMessage = message;
     if (step.kind === 'wait')

@@ -64,7 +64,7 @@ export class BudgetError extends Error {
 export interface Round {
   /** The chosen step. If it is an action, it has already been carried out. */
   readonly step: Step;
-  readonly seen?: Observation | undefined;
+  readonly observation?: Observation | undefined;
 }
 
 /**
@@ -82,7 +82,7 @@ export async function reconcile(
     const workload = await resources.readWorkload(roster.slots.length);
     // Only `Waiting` has a `kind`.
     if ('kind' in workload) return { step: workload };
-    observation = { spec, roster, workload, store: await store.read() };
+    observation = { spec, roster, workload, membership: await store.read() };
     // Another operator instance may have changed the roster meanwhile. Start over, because a stale
     // roster could make a new pod or claim look like the one to delete.
     if ((await resources.readRoster()).resourceVersion !== resourceVersion) return undefined;
@@ -93,14 +93,14 @@ export async function reconcile(
       : { kind: 'record', roster, change: 'the pods have their node names' };
     const veto =
       step.kind === 'evict-pod' ? await checkCanStop(step.node, observation, store) : undefined;
-    if (veto !== undefined) return { step: veto, seen: observation };
+    if (veto !== undefined) return { step: veto, observation };
     if (step.kind !== 'wait' && step.kind !== 'done')
       await execute(step, resourceVersion, resources, store);
-    return { step, seen: observation };
+    return { step, observation };
   } catch (error) {
     if (error instanceof ConflictError) return undefined;
     const reason = error instanceof BudgetError ? 'Progressing' : 'RequestFailed';
-    return { step: waiting(reason, messageOf(error)), seen: observation };
+    return { step: waiting(reason, messageOf(error)), observation };
   }
 }
 
@@ -115,7 +115,7 @@ async function checkCanStop(
   observation: Observation,
   store: Store,
 ): Promise<Waiting | undefined> {
-  const members = observation.store.kind === 'members' ? observation.store.members : [];
+  const members = observation.membership.kind === 'members' ? observation.membership.members : [];
   if (members.filter(({ isVoter }) => isVoter).length < CAN_STOP_VOTERS_MIN) return undefined;
   const reasons = await store.reasonsNotToStop(node);
   if (reasons.length === 0) return undefined;

@@ -29,7 +29,7 @@ interface Status {
 /** Builds the status after one round of reconciliation. The round has no observation if it failed early. */
 export function statusOf(
   { metadata, spec, status: previousStatus }: KvStoreCluster,
-  { step, seen: observation }: Round,
+  { step, observation }: Round,
   now: Date,
 ): Status {
   const observedGeneration = metadata.generation;
@@ -41,10 +41,12 @@ export function statusOf(
       unchangedCondition?.lastTransitionTime ?? now.toISOString().replace(/\.\d+/, '');
     return { type, status, reason, message, observedGeneration, lastTransitionTime };
   };
-  const membership = observation?.store.kind === 'members' ? observation.store : undefined;
-  const membershipFailure = observation?.store.kind === 'wait' ? observation.store : undefined;
+  const membership =
+    observation?.membership.kind === 'members' ? observation.membership : undefined;
+  const membershipFailure =
+    observation?.membership.kind === 'wait' ? observation.membership : undefined;
   const reason = step.kind === 'wait' ? step.reason : 'Progressing';
-  const message = describe(step);
+  const message = describeStep(step);
   const unavailableStatus = membershipFailure?.reason === 'NoMajority' ? 'False' : 'Unknown';
   const members = observation?.roster.slots.map(({ node, phase }, ordinal) => ({
     node,
@@ -74,7 +76,7 @@ export function statusOf(
   };
 }
 
-export function describe(step: Step): string {
+export function describeStep(step: Step): string {
   switch (step.kind) {
     case 'done':
       return 'The cluster matches its spec.';

@@ -1,6 +1,6 @@
 /** The command line of `kvstore recover`. */
 import { resolve } from 'node:path';
-import { checkWords, type Options, readArguments } from '@kvstore/config';
+import { checkPositionals, type Options, readArguments } from '@kvstore/config';
 import { isInCompose } from '@kvstore/std';
 import type { RecoverOptions } from './recover-options.ts';
 
@@ -39,7 +39,7 @@ export function parseOptions(
 ): (RecoverOptions & { readonly keyFlags: readonly string[] }) | 'help' {
   const given = readArguments(line, OPTIONS);
   // The empty usage rejects all positional arguments.
-  checkWords('', given.words);
+  checkPositionals('', given.words);
   if (given.has('help')) return 'help';
   return {
     dataDir: resolve(given.text('data-dir') ?? (env['KVSTORE_DATA_DIR'] || 'data')),

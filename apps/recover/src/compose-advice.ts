@@ -3,7 +3,7 @@
  * recovered with `--member`. Otherwise its data goes to the folder `standalone`, which the Compose
  * services ignore, and they would create an empty store.
  */
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { COMPOSE_CLUSTER } from '@kvstore/std';
 import type { Survivor } from './survivor.ts';
@@ -12,7 +12,7 @@ export function isComposeMember({
   cluster,
   folder,
 }: Pick<Survivor, 'cluster' | 'folder'>): boolean {
-  return cluster === COMPOSE_CLUSTER && folder !== STANDALONE;
+  return cluster === COMPOSE_CLUSTER && folder !== STANDALONE_FOLDER;
 }
 
 /** `flags` are the flags of `recover`, without `--member` and `--yes`. */

@@ -5,7 +5,7 @@
  */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { FORMER_SECRET_MARK } from '@kvstore/config';
+import { FORMER_SECRET_INFIX } from '@kvstore/config';
 import { copyDurably, copyOwnership } from './private-copy.ts';
 
 const SECRET = 'cluster-secret';
@@ -24,5 +24,5 @@ export function keepFormerSecret(dataDir: string, newClusterId: string): void {
 }
 
 export function formerSecretPath(dataDir: string, newClusterId: string): string {
-  return join(dataDir, `${SECRET}${FORMER_SECRET_MARK}${newClusterId.slice(0, 8)}`);
+  return join(dataDir, `${SECRET}${FORMER_SECRET_INFIX}${newClusterId.slice(0, 8)}`);
 }

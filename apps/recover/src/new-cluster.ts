@@ -25,7 +25,7 @@ export interface StorageEnd {
 }
 
 /** Resolves with the new cluster id, once everything is durable. */
-export async function foundCluster(
+export async function createSingleNodeCluster(
   root: string,
   { cluster, node }: { readonly cluster: string; readonly node: NodeId },
   { position, logTime, epoch }: StorageEnd,
@@ -35,7 +35,7 @@ export async function foundCluster(
   const directory = await DataDirectory.open(disk, root, { cluster, node });
   const founders = { [node]: directory.identity.disk };
   const clusterId = clusterIdOf(founders);
-  await directory.found(clusterId, founders);
+  await directory.recordFoundedCluster(clusterId, founders);
   // `label` is stored in the files and names their owner: cluster, Raft group and node. Consensus
   // refuses files whose label differs from its own.
   const shared = { disk, label: `${cluster}/g0/${node}`, timers: systemTimers };

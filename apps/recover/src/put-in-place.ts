@@ -10,7 +10,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BEFORE_RECOVERY, RECOVERED } from '@kvstore/config';
+import { BEFORE_RECOVERY_PREFIX, RECOVERED_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { decodeText } from '@kvstore/std';
@@ -18,8 +18,8 @@ import { keepFormerSecret } from './former-secret.ts';
 import { copyOwnership } from './private-copy.ts';
 import { oldStoreFiles } from './survivor.ts';
 
-export const UNFINISHED = 'recovery.new';
-const NOTE = 'recovered.json';
+export const BUILD_FOLDER = 'recovery.new';
+const NOTE_FILE = 'recovered.json';
 
 export interface RecoveryNote {
   readonly cluster: string;
@@ -34,7 +34,7 @@ export interface RecoveryNote {
 export type Move = (from: string, to: string) => void;
 
 /**
- * Writes the note into `recovery.new`, renames that folder to `recovery.ready` (`RECOVERED`), and
+ * Writes the note into `recovery.new`, renames that folder to `recovery.ready` (`RECOVERED_FOLDER`), and
  * runs the remaining steps. `recovery.new` must be complete and durable.
  */
 export async function putInPlace(
@@ -42,22 +42,25 @@ export async function putInPlace(
   note: Omit<RecoveryNote, 'aside'>,
   move: Move = renameSync,
 ): Promise<RecoveryNote> {
-  const unfinished = join(dataDir, UNFINISHED);
+  const unfinished = join(dataDir, BUILD_FOLDER);
   const text = JSON.stringify({ ...note, aside: unusedAsideName(dataDir) } satisfies RecoveryNote);
-  writeFileSync(join(unfinished, NOTE), `${text}\n`, { mode: 0o600, flush: true });
+  writeFileSync(join(unfinished, NOTE_FILE), `${text}\n`, { mode: 0o600, flush: true });
   // Give everything in the folder the same owner as the folder itself, because this command often
   // runs as root, and the service does not.
   copyOwnership(unfinished, unfinished);
   await sync(unfinished);
-  move(unfinished, join(dataDir, RECOVERED));
+  move(unfinished, join(dataDir, RECOVERED_FOLDER));
   await sync(dataDir);
-  return finish(dataDir, move);
+  return finishRecovery(dataDir, move);
 }
 
-/** Runs steps 2 and 3. Safe to repeat after an interruption. `RECOVERED` is the folder `recovery.ready`. */
-export async function finish(dataDir: string, move: Move = renameSync): Promise<RecoveryNote> {
-  const ready = join(dataDir, RECOVERED);
-  const note = JSON.parse(decodeText(readFileSync(join(ready, NOTE)))) as RecoveryNote;
+/** Runs steps 2 and 3. Safe to repeat after an interruption. `RECOVERED_FOLDER` is the folder `recovery.ready`. */
+export async function finishRecovery(
+  dataDir: string,
+  move: Move = renameSync,
+): Promise<RecoveryNote> {
+  const ready = join(dataDir, RECOVERED_FOLDER);
+  const note = JSON.parse(decodeText(readFileSync(join(ready, NOTE_FILE)))) as RecoveryNote;
   const aside = join(dataDir, note.aside);
   mkdirSync(aside, { recursive: true, mode: 0o700 });
   keepFormerSecret(dataDir, note.cluster_id);
@@ -87,8 +90,8 @@ function moveOrThrow(move: Move, from: string, to: string): void {
 
 function unusedAsideName(dataDir: string): string {
   const taken = new Set(readdirSync(dataDir));
-  let name = BEFORE_RECOVERY;
-  for (let number = 2; taken.has(name); number += 1) name = `${BEFORE_RECOVERY}-${number}`;
+  let name = BEFORE_RECOVERY_PREFIX;
+  for (let number = 2; taken.has(name); number += 1) name = `${BEFORE_RECOVERY_PREFIX}-${number}`;
   return name;
 }
 

@@ -6,7 +6,7 @@
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { RECOVERED, STANDALONE } from '@kvstore/config';
+import { RECOVERED_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk, openSegmentedLog } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -17,11 +17,17 @@ import { StateMachine } from '@kvstore/state-machine';
 import { composeCommand, isComposeMember, memberFlagRequiredError } from './compose-advice.ts';
 import { withCopiedStore } from './copied-store.ts';
 import { explainError } from './failure.ts';
-import { foundCluster, splitIdentity } from './new-cluster.ts';
+import { createSingleNodeCluster, splitIdentity } from './new-cluster.ts';
 import { copyLog, copyStorage, copyOwnership } from './private-copy.ts';
-import { finish, type Move, putInPlace, UNFINISHED } from './put-in-place.ts';
+import { finishRecovery, type Move, putInPlace, BUILD_FOLDER } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
-import { doneText, flagsOf, type Found, findingsText, interruptedText } from './report.ts';
+import {
+  doneText,
+  flagsOf,
+  type RecoveryFindings,
+  findingsText,
+  interruptedText,
+} from './report.ts';
 import { applyRemainingLog, skipLostRevisions } from './rest-of-log.ts';
 import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
@@ -35,9 +41,9 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
   try {
     // An earlier run was interrupted after building the new data. Only moving it into place
     // remains.
-    if (existsSync(join(dataDir, RECOVERED))) {
+    if (existsSync(join(dataDir, RECOVERED_FOLDER))) {
       return isConfirmed
-        ? doneText(dataDir, await finish(dataDir, move))
+        ? doneText(dataDir, await finishRecovery(dataDir, move))
         : interruptedText(dataDir);
     }
     const survivor = await findSurvivor(dataDir, from);
@@ -45,7 +51,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
     if (isConfirmed && needsMemberFlag && !isMember) {
       throw memberFlagRequiredError(composeCommand(survivor.node, flagsOf(options)));
     }
-    const buildDir = join(dataDir, UNFINISHED);
+    const buildDir = join(dataDir, BUILD_FOLDER);
     rmSync(buildDir, { recursive: true, force: true });
     try {
       const findings = await build(buildDir, survivor, options);
@@ -54,7 +60,7 @@ export async function recover(options: RecoverOptions, move?: Move): Promise<str
       // A cluster member keeps one `identity.json` for consensus and another for storage.
       if (isMember) await splitIdentity(buildDir);
       copyOwnership(join(dataDir, survivor.folder), buildDir);
-      const folder = isMember ? node : STANDALONE;
+      const folder = isMember ? node : STANDALONE_FOLDER;
       const note = { cluster, node, cluster_id: findings.newClusterId, folder };
       const report = findingsText(options, findings);
       const completedNote = await putInPlace(dataDir, note, move);
@@ -77,7 +83,7 @@ async function build(
   buildDir: string,
   survivor: Survivor,
   { dataDir, withoutLog, isOlderCopy, keyring }: RecoverOptions,
-): Promise<Found> {
+): Promise<RecoveryFindings> {
   const { folder, cluster, node, founders } = survivor;
   const survivorDir = join(dataDir, folder);
   const label = `${cluster}/g0/${node}`;
@@ -123,7 +129,7 @@ async function build(
     rmSync(join(buildDir, folder), { recursive: true, force: true });
     const { position, logTime, replay } = findings;
     const end = { position, logTime, epoch: replay?.epoch ?? 0 };
-    const newClusterId = await foundCluster(buildDir, survivor, end, keyring);
+    const newClusterId = await createSingleNodeCluster(buildDir, survivor, end, keyring);
     for (const directory of ['storage/g0/segments', 'storage/g0', 'storage', 'consensus', '']) {
       await new NodeDisk(buildDir).syncDirectory(directory);
     }

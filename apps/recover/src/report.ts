@@ -1,7 +1,7 @@
 /** Formats the output of `kvstore recover`. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import {
   type LogPosition,
   type LogTimeMs,
@@ -13,7 +13,7 @@ import { COMPOSE_START_LINES, composeCommand, isComposeMember } from './compose-
 import { formerSecretPath } from './former-secret.ts';
 import type { RecoveryNote } from './put-in-place.ts';
 import type { RecoverOptions } from './recover-options.ts';
-import type { Applied } from './rest-of-log.ts';
+import type { LogReplay } from './rest-of-log.ts';
 import type { Survivor } from './survivor.ts';
 
 interface State {
@@ -22,12 +22,12 @@ interface State {
 }
 
 /** The findings of a recovery. `revision`, `logTime` and `position` describe the recovered state. */
-export interface Found extends State {
+export interface RecoveryFindings extends State {
   readonly survivor: Survivor;
   /** The state of the storage before the log was applied. */
   readonly beforeReplay: State;
   /** The log entries that were applied on top of the storage. Undefined if no log was used. */
-  readonly replay: Applied | undefined;
+  readonly replay: LogReplay | undefined;
   readonly position: LogPosition;
   /** Other voters of the old cluster. */
   readonly otherVoters: readonly string[];
@@ -36,7 +36,7 @@ export interface Found extends State {
   readonly newClusterId: string;
 }
 
-export function findingsText(options: RecoverOptions, findings: Found): string {
+export function findingsText(options: RecoverOptions, findings: RecoveryFindings): string {
   const { dataDir, isConfirmed } = options;
   const { survivor, beforeReplay, replay } = findings;
   const { cluster, node, clusterId, folder } = survivor;
@@ -75,7 +75,7 @@ export function doneText(dataDir: string, note: RecoveryNote): string {
 
 function startLines(dataDir: string, { cluster, node, folder }: RecoveryNote): readonly string[] {
   if (isComposeMember({ cluster, folder })) return COMPOSE_START_LINES;
-  if (folder !== STANDALONE) return [`  start it        with initial_cluster ${node}`];
+  if (folder !== STANDALONE_FOLDER) return [`  start it        with initial_cluster ${node}`];
   // `dev` and `node-1` are the default names, which need no flags.
   const nameFlags = [
     ...(cluster === 'dev' ? [] : ['--cluster', cluster]),
@@ -97,17 +97,17 @@ export function interruptedText(dataDir: string): string {
   ].join('\n');
 }
 
-function logText(findings: Found, replay: Applied | undefined): string {
+function logText(findings: RecoveryFindings, replay: LogReplay | undefined): string {
   if (replay === undefined) return 'not used: writes that only the log had are missing';
-  if (replay.entries === 0) return 'nothing beyond that';
-  const count = replay.entries === 1 ? '1 entry' : `${replay.entries} entries`;
+  if (replay.entryCount === 0) return 'nothing beyond that';
+  const count = replay.entryCount === 1 ? '1 entry' : `${replay.entryCount} entries`;
   return (
     `${count} beyond that, up to ${stateText(findings)}. All are kept: they may have been acknowledged, ` +
     'though some may be from writes that failed'
   );
 }
 
-function missingText({ otherVoters, logTime, survivor, hasAllWrites }: Found): string {
+function missingText({ otherVoters, logTime, survivor, hasAllWrites }: RecoveryFindings): string {
   if (hasAllWrites) return 'nothing';
   // `founders` lists the nodes that founded the cluster. If the data records none, there may be
   // unknown voters even though `otherVoters` is empty.

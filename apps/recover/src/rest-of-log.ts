@@ -22,8 +22,8 @@ const EMPTY_BODY = new Uint8Array(0);
 /** The value of `EntryKind.opening`, Raft's no-op. */
 const OPENING_ENTRY_KIND = 0;
 
-export interface Applied {
-  readonly entries: number;
+export interface LogReplay {
+  readonly entryCount: number;
   /**
    * The highest epoch (number of the archive's stream) found in the log's base and in the applied
    * entries. Epochs must never decrease.
@@ -36,7 +36,7 @@ export async function applyRemainingLog(
   log: LogStore,
   store: LsmStore,
   machine: StateMachine,
-): Promise<Applied> {
+): Promise<LogReplay> {
   const { base, last } = log.recovered;
   const startIndex = store.applied.index;
   const compactedIndex = base?.position.index ?? 0;
@@ -60,7 +60,7 @@ export async function applyRemainingLog(
       epoch = Math.max(epoch, decodeEntryHeader(entry.body).epoch);
     }
   }
-  return { entries: Math.max(0, last.index - startIndex), epoch };
+  return { entryCount: Math.max(0, last.index - startIndex), epoch };
 }
 
 /**

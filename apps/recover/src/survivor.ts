@@ -4,13 +4,13 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { errorCode, StartError } from '@kvstore/lifecycle';
 import { DataDirectory, type DirectoryOwner } from '@kvstore/process';
 import { isNodeId, type NodeId } from '@kvstore/std';
 
-const PARTS = ['consensus', 'storage'];
+const SERVICE_FOLDERS = ['consensus', 'storage'];
 /**
  * Matches the files and folders that `kvstore recover` moves aside in addition to
  * `foldersWithData`. The secret's file is moved too, so that the new cluster gets a new secret, and
@@ -18,7 +18,7 @@ const PARTS = ['consensus', 'storage'];
  */
 const CLUSTER_FILES = /^((node|nats)-\d+|cluster|cluster\.json|cluster-secret(-also)?)$/;
 /** Matches the folders that `kvstore recover` creates. */
-const RECOVERY = /^(recovery\.|before-recovery)/;
+const RECOVERY_FOLDERS = /^(recovery\.|before-recovery)/;
 
 export interface Survivor {
   /** Relative to the data directory. */
@@ -81,7 +81,9 @@ async function survivorIn(dataDir: string, folder: string): Promise<Survivor> {
 
 /** Folders that have the data of a node. */
 export function foldersWithData(dataDir: string): readonly string[] {
-  return namesIn(dataDir).filter((name) => !RECOVERY.test(name) && hasData(join(dataDir, name)));
+  return namesIn(dataDir).filter(
+    (name) => !RECOVERY_FOLDERS.test(name) && hasData(join(dataDir, name)),
+  );
 }
 
 /** Returns all files and folders of the store that was served from this directory. */
@@ -99,17 +101,17 @@ export function lockedFolders(dataDir: string): readonly string[] {
 
 /**
  * Returns the folders in which a node keeps an `identity.json` (which `ownerOf` reads) and a lock.
- * A standalone node has one such folder, and a member has one for each of `PARTS`.
+ * A standalone node has one such folder, and a member has one for each of `SERVICE_FOLDERS`.
  */
 function identityFolders(dataDir: string, folder: string): readonly string[] {
   const path = join(dataDir, folder);
-  if (folder === STANDALONE) return [path];
-  return PARTS.map((part) => join(path, part)).filter((part) => existsSync(part));
+  if (folder === STANDALONE_FOLDER) return [path];
+  return SERVICE_FOLDERS.map((part) => join(path, part)).filter((part) => existsSync(part));
 }
 
 /** `g0` is the folder of the Raft group, which holds the log or the segments. */
 function hasData(path: string): boolean {
-  return PARTS.some((part) => existsSync(join(path, part, 'g0')));
+  return SERVICE_FOLDERS.some((part) => existsSync(join(path, part, 'g0')));
 }
 
 function namesIn(dataDir: string): readonly string[] {

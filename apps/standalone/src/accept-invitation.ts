@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LinkEndpoint } from '@kvstore/bus';
-import { type Config, STANDALONE } from '@kvstore/config';
+import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { askGateway } from '@kvstore/gateway';
 import { StartError } from '@kvstore/lifecycle';
@@ -24,7 +24,7 @@ interface Invitation {
   readonly sealed_secret: string;
 }
 
-export type Joining = Pick<ServiceStart, 'config' | 'log' | 'keyring'>;
+export type JoinContext = Pick<ServiceStart, 'config' | 'log' | 'keyring'>;
 
 const INVITATION_ROUTE = '/api/v1/admin/invitations';
 const ENCRYPTION_ROUTE = '/api/v1/admin/encryption';
@@ -48,13 +48,13 @@ const TOKEN_REMEDY = 'Pass the token file of the cluster with --auth-token-file.
 /** Why a gateway has not let this node in yet. */
 interface JoinPending {
   /** True if the gateway did not answer at all. */
-  readonly isSilent: boolean;
+  readonly isUnreachable: boolean;
   readonly problem: string;
 }
 
 /** Asks the gateways in turn, for a limited time. Throws `StartError`. */
 export async function acceptInvitation(
-  joining: Joining,
+  joining: JoinContext,
   addresses: readonly string[],
 ): Promise<void> {
   const { config, log } = joining;
@@ -67,8 +67,12 @@ export async function acceptInvitation(
       const pending = await tryToJoin(joining, address, () => ownEndpoint(config));
       if (pending === undefined) return;
       const nowMs = performance.now();
-      if (!pending.isSilent) firstAnswerAtMs ??= nowMs;
-      if (pending.isSilent && nowMs - beganMs > WARN_AFTER_MS && !warnedAddresses.has(address)) {
+      if (!pending.isUnreachable) firstAnswerAtMs ??= nowMs;
+      if (
+        pending.isUnreachable &&
+        nowMs - beganMs > WARN_AFTER_MS &&
+        !warnedAddresses.has(address)
+      ) {
         warnedAddresses.add(address);
         log.event('warn', `no answer from ${address} yet: ${pending.problem}`, {
           remedy: 'start that node, with --host and an address that this machine reaches',
@@ -82,7 +86,7 @@ export async function acceptInvitation(
         throw joinRefusedError(
           address,
           pending.problem,
-          pending.isSilent ? JOIN_REMEDY : RETRY_REMEDY,
+          pending.isUnreachable ? JOIN_REMEDY : RETRY_REMEDY,
         );
       }
     }
@@ -96,7 +100,7 @@ export async function acceptInvitation(
  * would not help.
  */
 export async function tryToJoin(
-  { config, keyring }: Joining,
+  { config, keyring }: JoinContext,
   address: string,
   chooseOwnEndpoint: () => Promise<LinkEndpoint>,
 ): Promise<JoinPending | undefined> {
@@ -107,8 +111,8 @@ export async function tryToJoin(
   const { status, body, problem } = await askGateway(config, new URL(INVITATION_ROUTE, address), {
     public_key: receiver.publicKey,
   });
-  if (RETRYABLE_STATUSES.has(status)) return { isSilent: status === 0, problem };
-  if (status !== 200) throw refusedWith(status, address, problem);
+  if (RETRYABLE_STATUSES.has(status)) return { isUnreachable: status === 0, problem };
+  if (status !== 200) throw joinErrorForStatus(status, address, problem);
   const invitation = JSON.parse(body) as Invitation;
   const { node, cluster, sealed_secret: sealed } = invitation;
   const secret = receiver.open(sealed);
@@ -159,7 +163,7 @@ export function checkJoin(config: Config): void {
  * the supervisor.
  */
 function refuseExistingData(dataDir: string): void {
-  const markerPaths = [join(dataDir, STANDALONE, 'identity.json'), join(dataDir, 'cluster')];
+  const markerPaths = [join(dataDir, STANDALONE_FOLDER, 'identity.json'), join(dataDir, 'cluster')];
   if (!markerPaths.some((path) => existsSync(path))) return;
   throw new StartError(
     'CONFIGURATION',
@@ -191,7 +195,7 @@ function refuseLoopback({ linkHost, host }: Config, address: string): void {
 async function checkSameMasterKey(
   config: Config,
   address: string,
-  keyring: Joining['keyring'],
+  keyring: JoinContext['keyring'],
 ): Promise<void> {
   const { status, body } = await askGateway(config, new URL(ENCRYPTION_ROUTE, address));
   if (status !== 200) return;
@@ -212,7 +216,7 @@ function processesIn(body: string): readonly { node: string; master_key?: string
   }
 }
 
-export function refusedWith(status: number, address: string, problem: string): StartError {
+export function joinErrorForStatus(status: number, address: string, problem: string): StartError {
   return joinRefusedError(
     address,
     problem,

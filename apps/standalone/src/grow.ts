@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type Config, STANDALONE } from '@kvstore/config';
+import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
 import { clearMember, moveMember, NodeDisk, prepareMember } from '@kvstore/disk';
 import { nodeIdOf, writePeers } from '@kvstore/process';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
@@ -29,7 +29,7 @@ export function growthBlocker(config: Config): string | undefined {
  */
 export async function grow(config: Config): Promise<void> {
   const dataDir = resolve(config.dataDir);
-  const standaloneDir = join(dataDir, STANDALONE);
+  const standaloneDir = join(dataDir, STANDALONE_FOLDER);
   if (!existsSync(join(standaloneDir, 'identity.json'))) return;
   const node = nodeIdOf(config);
   const lock = acquireDirectoryLock(standaloneDir);

@@ -17,12 +17,12 @@ import { withOptions } from './with-options.ts';
  * Replaces this process with the `node` program if the node is or becomes a member. Returns only if
  * the node is standalone. Throws `StartError`.
  */
-export async function runMember(start: ServiceStart): Promise<StandaloneStart> {
+export async function execNodeIfMember(start: ServiceStart): Promise<StandaloneStart> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
-  // `growAtExit` sets this variable. To grow is to convert a standalone node into the first member
+  // `restartAsMemberAtExit` sets this variable. To grow is to convert a standalone node into the first member
   // of a cluster.
-  if (process.env[GROW_VARIABLE] !== undefined) await tryToGrow(config, log);
+  if (process.env[GROW_VARIABLE] !== undefined) await tryToBecomeFirstMember(config, log);
   // `data` is undefined if the directory is not that of a cluster member.
   let data = await nodeDataIn(dataDir);
   if (data === undefined) {
@@ -58,7 +58,7 @@ function warnOfPeers({ config, log }: ServiceStart): void {
  * Converts this standalone node into the first member of a cluster. If the conversion fails before
  * the data is moved, nothing has changed, and the node continues standalone.
  */
-async function tryToGrow(config: Config, log: KvLogger): Promise<void> {
+async function tryToBecomeFirstMember(config: Config, log: KvLogger): Promise<void> {
   try {
     await grow(config);
   } catch (error) {
@@ -79,7 +79,7 @@ export interface Ports {
  * On exit, re-executes this process as the first member of a cluster. The ports are kept, so that
  * clients can reconnect. A stop signal before the exit cancels the restart.
  */
-export function growAtExit({ http, grpc, etcd, metrics }: Ports): void {
+export function restartAsMemberAtExit({ http, grpc, etcd, metrics }: Ports): void {
   const ports = {
     'http-port': http,
     'grpc-port': grpc,

@@ -10,7 +10,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import { readPeers } from '@kvstore/process';
 import { NodeDisk } from '@kvstore/disk';
 import { hostPort } from '@kvstore/std';
@@ -29,7 +29,7 @@ export interface NodeData {
  */
 export async function nodeDataIn(dataDir: string): Promise<NodeData | undefined> {
   if (existsSync(join(dataDir, 'cluster'))) return undefined;
-  if (existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
+  if (existsSync(join(dataDir, STANDALONE_FOLDER, 'identity.json'))) return undefined;
   const node = namesIn(dataDir).find((name) => existsSync(join(dataDir, name, 'peers.json')));
   if (node === undefined) return undefined;
   const { cluster, endpoints } = await readPeers(new NodeDisk(join(dataDir, node)));

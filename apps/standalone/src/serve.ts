@@ -11,7 +11,7 @@ import {
 } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { runService, startBanner } from '@kvstore/process';
-import { runMember } from './member.ts';
+import { execNodeIfMember } from './member.ts';
 import { startStandalone } from './standalone-node.ts';
 import { withStoredName } from './stored-name.ts';
 
@@ -22,8 +22,8 @@ if (kept !== undefined) process.stderr.write(`kvstore: ${kept}\n`);
 
 await runService(FEATURE_OPTIONS, 'start', ['gateway', 'consensus', 'storage'], async (given) => {
   const start = await withStoredName(given);
-  // For a cluster member, `runMember` replaces this process. It returns only for a standalone node.
-  const standaloneStart = await runMember(start);
+  // For a cluster member, `execNodeIfMember` replaces this process. It returns only for a standalone node.
+  const standaloneStart = await execNodeIfMember(start);
   refuseClusterFlags(process.argv);
   const unused = standaloneFlagWarning(process.argv);
   if (unused !== undefined) start.log.event('warn', unused);

@@ -6,7 +6,7 @@
  */
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
-import { type Config, STANDALONE } from '@kvstore/config';
+import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
 import {
   Consensus,
   ConsensusControl,
@@ -54,14 +54,14 @@ import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/st
 import type { StandaloneStart } from './founding/find-store.ts';
 import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
 import { growthBlocker } from './grow.ts';
-import { growAtExit, type Ports } from './member.ts';
+import { restartAsMemberAtExit, type Ports } from './member.ts';
 import { canRestart } from './replace-process.ts';
 
 const GROUP = 'g0';
 const GATEWAY = 'gateway-1';
 const READY_WAIT_MS = 10_000;
 const READY_POLL_MS = 2;
-const RAISE_TIMEOUT_MS = 5_000;
+const RAISE_LEVEL_TIMEOUT_MS = 5_000;
 const RESTART_DELAY_MS = 100;
 const RETRY_AFTER_MS = 2_000;
 
@@ -123,7 +123,7 @@ export async function startStandalone(
   const replica = gateway.http.get<Replica>(REPLICA);
   const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
-  await gatewayThreads?.connect();
+  await gatewayThreads?.startClients();
   await startServices(context, { sequencer, replica, client }, log, shutdown);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
@@ -135,8 +135,8 @@ export async function startStandalone(
     monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
   }
   // The alarm reports traffic from another store with the same cluster name.
-  const otherStoreAlarm = OtherStoreAlarm.of(metrics, log);
-  consensus.alarm = otherStoreAlarm;
+  const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
+  consensus.otherStoreAlarm = otherStoreAlarm;
   newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, replica), otherStoreAlarm);
   await newStoreGuard?.untilSafeToServe();
   // Set up an edge mirror before the ports open, so that it never accepts a write.
@@ -165,7 +165,7 @@ export async function startStandalone(
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
   // nothing to roll back, and an encrypted store, which needs the new level at once.
-  if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_TIMEOUT_MS);
+  if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_LEVEL_TIMEOUT_MS);
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
   return addressesOf(config, gateway, metricsPort, hasTls);
@@ -174,7 +174,7 @@ export async function startStandalone(
 async function backupStatusOf(node: string, backups: BackupThread) {
   // The answer is a problem with the backup destination, or 'none', or undefined if the backup
   // thread does not answer in time.
-  const trouble = await backups.trouble();
+  const trouble = await backups.checkDestination();
   const troubles = typeof trouble === 'object' ? [{ ...trouble, node }] : [];
   return { isRunning: true, node, standby: [], troubles };
 }
@@ -187,7 +187,7 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
   const context = await openMember({
     config,
     group: GROUP,
-    folder: STANDALONE,
+    folder: STANDALONE_FOLDER,
     // No subfolder, because this process owns the whole folder.
     part: '',
     nodes: [node],
@@ -202,7 +202,7 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
   const { disk, clusterId, founders } = directory.identity;
   if (clusterId === undefined || founders === undefined) {
     const soleFounder = { [node]: disk };
-    await directory.found(clusterId ?? clusterIdOf(soleFounder), soleFounder);
+    await directory.recordFoundedCluster(clusterId ?? clusterIdOf(soleFounder), soleFounder);
   }
   return context;
 }
@@ -233,7 +233,7 @@ function createJoinHandler(
     const ports = portsInUse();
     if (!isRestartScheduled && ports !== undefined) {
       isRestartScheduled = true;
-      growAtExit(ports);
+      restartAsMemberAtExit(ports);
       // Delay the restart, so that the response is sent first.
       setTimeout(
         () => void shutdown.run('it is becoming a member of a cluster', 0).catch(crash),
@@ -252,9 +252,9 @@ async function openBackups(
 ): Promise<BackupThread | undefined> {
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
-  // The `outside` bus is for reaching other processes. There are none here, so an unconnected bus
+  // The `externalBus` bus is for reaching other processes. There are none here, so an unconnected bus
   // is passed.
-  const backups = new BackupThread(start, { ...context, clusterId, outside: new MemoryBus() });
+  const backups = new BackupThread(start, { ...context, clusterId, externalBus: new MemoryBus() });
   await backups.untilOpened();
   return backups;
 }
@@ -278,7 +278,7 @@ async function startServices(
   log: KvLogger,
   shutdown: Shutdown,
 ): Promise<void> {
-  const { base, cut: tornTail, last } = sequencer.log.recovered;
+  const { base, truncatedTail: tornTail, last } = sequencer.log.recovered;
   if (tornTail !== undefined) logTornTail(log, tornTail);
   const { appliedIndex } = replica.status();
   if (appliedIndex > last.index) {
@@ -319,9 +319,10 @@ async function startServices(
 /** Resolves when writes can be acknowledged, without a time limit. */
 async function untilReady(
   client: ClusterClient,
-  gatewayThreads?: Pick<ClusterClient, 'notReady'>,
+  gatewayThreads?: Pick<ClusterClient, 'notReadyReason'>,
 ): Promise<void> {
-  while ((client.notReady ?? gatewayThreads?.notReady) !== undefined) await pause(READY_POLL_MS);
+  while ((client.notReadyReason ?? gatewayThreads?.notReadyReason) !== undefined)
+    await pause(READY_POLL_MS);
 }
 
 /**
@@ -330,8 +331,8 @@ async function untilReady(
  */
 async function warnIfNotReady(client: ClusterClient, log: KvLogger): Promise<void> {
   await pause(READY_WAIT_MS);
-  if (client.notReady === undefined) return;
-  log.event('warn', 'serving, but not ready yet', { cause: client.notReady });
+  if (client.notReadyReason === undefined) return;
+  log.event('warn', 'serving, but not ready yet', { cause: client.notReadyReason });
 }
 
 /** Does not keep the process alive. */

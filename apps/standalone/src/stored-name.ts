@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { DataDirectory, type ServiceStart } from '@kvstore/process';
@@ -15,7 +15,7 @@ export async function withStoredName(
   start: ServiceStart<FeatureConfig>,
 ): Promise<ServiceStart<FeatureConfig>> {
   const { config, set } = start;
-  const path = resolve(config.dataDir, STANDALONE);
+  const path = resolve(config.dataDir, STANDALONE_FOLDER);
   if (set?.has('nodeId') === true || !existsSync(resolve(path, 'identity.json'))) return start;
   const owner = await DataDirectory.ownerOf(new NodeDisk(path), path);
   return owner === undefined ? start : { ...start, config: { ...config, nodeId: owner.node } };

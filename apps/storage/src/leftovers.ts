@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { BEFORE_RECOVERY, REMOVED } from '@kvstore/config';
+import { BEFORE_RECOVERY_PREFIX, REMOVED_NODES_FOLDER } from '@kvstore/config';
 import type { NodeContext } from '@kvstore/process';
 
 /**
@@ -17,8 +17,8 @@ export function leftoversOf({
 }: Pick<NodeContext, 'dataPath' | 'group'>): string[] {
   return [
     ...pathsWithPrefix(join(dataPath, 'storage'), `${group}.aside-`),
-    ...pathsWithPrefix(dirname(dataPath), BEFORE_RECOVERY),
-    ...pathsWithPrefix(join(dirname(dataPath), REMOVED), ''),
+    ...pathsWithPrefix(dirname(dataPath), BEFORE_RECOVERY_PREFIX),
+    ...pathsWithPrefix(join(dirname(dataPath), REMOVED_NODES_FOLDER), ''),
   ];
 }
 

@@ -45,7 +45,7 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     () => counters.work,
   );
   gauge('keys', 'Live keys.', () => replica.status().keys);
-  gauge('leases', 'Leases that are alive.', () => replica.leases);
+  gauge('leases', 'Leases that are alive.', () => replica.leaseCount);
   gauge('uploads', 'Values that are arriving in chunks.', () => replica.stagedTotals.uploads);
   gauge(
     'staged_bytes',
@@ -74,9 +74,9 @@ export function observeStorage(metrics: MetricRegistry, replica: Replica, group:
     () => counters.entriesRefused,
   );
   counter('reads', 'Reads answered.', () => replica.readsServed);
-  counter('pulls', 'Requests for entries that this storage missed.', () => replica.pulls);
+  counter('pulls', 'Requests for entries that this storage missed.', () => replica.pullCount);
   gauge('fenced', '1 while this storage serves nothing until it is rebuilt.', () =>
-    Number(replica.fenced !== undefined),
+    Number(replica.fenceReason !== undefined),
   );
   counter(
     'fences',

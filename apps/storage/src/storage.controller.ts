@@ -60,7 +60,8 @@ export class StorageController {
       return { ...replica.status(), encryption: this.#encryption.handleRequest(encryption) };
     }
     // For tracing, `timesOf` lists the log entries whose timings are requested.
-    if (timesOf !== undefined) return { ...replica.status(), times: replica.times.of(timesOf) };
+    if (timesOf !== undefined)
+      return { ...replica.status(), times: replica.times.getMany(timesOf) };
     const monitor = this.#monitor;
     const replicaStatus = replica.statusWithSessions();
     const diskFault = this.#diskFault();

@@ -26,7 +26,7 @@ import {
   type ReplicaStore,
 } from '@kvstore/replica';
 import { loadCodec, openLsmStore, SealedStore } from '@kvstore/sqlite';
-import { FeatureLevelError, KEY_RULES, RELEASED_LEVEL } from '@kvstore/state-machine';
+import { FeatureLevelError, KEY_RULES, FIRST_RELEASE_LEVEL } from '@kvstore/state-machine';
 import { observeCapacity } from './capacity/capacity-metrics.ts';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { leftoversOf } from './leftovers.ts';
@@ -51,7 +51,7 @@ export interface StorageOptions {
 interface OpenedReplica {
   readonly replica: Replica;
   /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
-  readonly sealed: SealedData;
+  readonly encryptedFiles: SealedData;
 }
 
 @Module({})
@@ -70,7 +70,7 @@ export class StorageModule {
         {
           provide: DataEncryption,
           inject: [OPENED_REPLICA],
-          useFactory({ sealed: encryptedFiles }: OpenedReplica) {
+          useFactory({ encryptedFiles }: OpenedReplica) {
             const encryption = new DataEncryption('storage', context.keyring, encryptedFiles, log);
             encryption.registerMetrics(options.metrics);
             return encryption;
@@ -126,7 +126,7 @@ async function openReplica(
   // failure, the replica decides whether the data can be rebuilt from other nodes.
   const onStoreFailure = (error: Error): void => {
     if (replica === undefined) context.onFatal(error);
-    else replica.failed(error);
+    else replica.handleFailure(error);
   };
   try {
     const store = await openLsmStore({
@@ -188,10 +188,10 @@ async function openReplica(
     const manifestPath = join(dataPath, 'storage', group, 'manifest.db');
     // From now on, the check of the data directory reports a fault if the manifest is missing while
     // the replica is readable.
-    context.directoryCheck?.require(manifestPath, () => replica?.isReadable === true);
+    context.directoryCheck?.requireWhileInUse(manifestPath, () => replica?.isReadable === true);
     // `leftoversOf` lists the folders of old data that have been set aside, for example by a
     // rebuild.
-    return { replica, sealed: new SealedStore(store, keyring, () => leftoversOf(context)) };
+    return { replica, encryptedFiles: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {
     throw explainOpenError(error, dataPath);
   }
@@ -255,12 +255,12 @@ async function openOrSetAside(
 }
 
 /**
- * The first release of kvstore can read only the feature level `RELEASED_LEVEL`, and would report
+ * The first release of kvstore can read only the feature level `FIRST_RELEASE_LEVEL`, and would report
  * newer data as damaged. Once the level is higher, this marks the directory so that the first
  * release refuses it cleanly.
  */
 function lockOutFirstRelease({ directory }: NodeContext, replica: Replica | undefined): void {
-  if (replica === undefined || replica.status().featureLevel === RELEASED_LEVEL) return;
+  if (replica === undefined || replica.status().featureLevel === FIRST_RELEASE_LEVEL) return;
   // Ignore a failure: the data is just as safe without this, and the next start retries.
   directory.lockOutFirstRelease().catch(() => undefined);
 }

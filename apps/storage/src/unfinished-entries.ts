@@ -27,7 +27,7 @@ const MEMORY_PER_WORK = 4;
 const ADVICE_STEP_MIB = 256;
 const MIB = 1024 ** 2;
 
-interface Unfinished {
+interface UnfinishedEntry {
   readonly index: number;
   /** The number of processes that started to apply the entry. */
   readonly attempts: number;
@@ -45,7 +45,7 @@ export class UnfinishedEntries implements EntryMonitor {
   readonly #path: string;
   readonly #memoryLimitBytes: number;
   readonly #log: EventLog;
-  readonly #entries: Map<number, Unfinished>;
+  readonly #entries: Map<number, UnfinishedEntry>;
   /** The log index of the entry that is being applied. */
   #currentIndex = 0;
   #isAttemptCounted = false;
@@ -136,7 +136,7 @@ export class UnfinishedEntries implements EntryMonitor {
  * Returns the cause and the remedy for the log message. `currentLimitBytes` is the memory limit of the
  * current process.
  */
-function diagnosisOf({ work, memoryBytes, error }: Unfinished, currentLimitBytes: number) {
+function diagnosisOf({ work, memoryBytes, error }: UnfinishedEntry, currentLimitBytes: number) {
   // The entry threw without ever being reported as heavy, so memory is not the cause.
   if (error !== undefined && work === 0) {
     return {
@@ -158,11 +158,11 @@ function diagnosisOf({ work, memoryBytes, error }: Unfinished, currentLimitBytes
   };
 }
 
-function load(path: string): readonly Unfinished[] {
+function load(path: string): readonly UnfinishedEntry[] {
   try {
     const file = JSON.parse(readFileSync(path, 'utf8')) as {
       format: number;
-      entries: Unfinished[];
+      entries: UnfinishedEntry[];
     };
     if (file.format !== FORMAT) return [];
     return file.entries.filter(({ index, attempts, work, memoryBytes }) =>

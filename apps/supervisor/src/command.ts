@@ -28,14 +28,14 @@ import {
   type ControlReply,
   type ControlRequest,
   NOT_UNDERSTOOD,
-  type Outdated,
+  type OutdatedProcesses,
 } from './cluster/control-socket.ts';
 import { type Build, copyAddons, isInCheckout } from './kept-build/copy-build.ts';
 import { addGateway, type GatewayCommands, removeGateway } from './commands/gateway-commands.ts';
 import { helpOf } from './cli/help.ts';
 import {
   addMember,
-  retry,
+  retryTransient,
   listMembers,
   type MemberCommands,
   removeMember,
@@ -121,14 +121,16 @@ const PACKAGE_ROOT = fileURLToPath(
 );
 const HOW_TO_DISABLE_TLS = 'remove the folder tls in its data directory to turn TLS off';
 /** How long a member command waits for a restarted node to become ready. */
-const RESTART_MS = 120_000;
+const RESTART_TIMEOUT_MS = 120_000;
 const EXIT_NOT_READY = 2;
 const EXIT_NO_CLUSTER = 3;
 
 /** Returns the exit code, which tells scripts the outcome. */
 async function runWaitCommand({ names, timeoutMs, dataDir }: WaitCommand): Promise<number> {
   const { waitUntilReady } = await import('./commands/wait.ts');
-  const outcome = await waitUntilReady({ names, timeoutMs }, () => runningCluster(dataDir));
+  const outcome = await waitUntilReady({ names, timeoutMs }, () =>
+    readRunningClusterState(dataDir),
+  );
   const subject = names.length === 0 ? 'the cluster' : names.join(', ');
   const afterText = `after ${timeoutMs / 1_000} s`;
   switch (outcome.kind) {
@@ -176,7 +178,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       copyAddons(join(PACKAGE_ROOT, 'package.json'), join(dataDir, 'cluster'));
       const request = { kind: 'take-build', node: process.execPath, root: PACKAGE_ROOT } as const;
       const reply = await askSupervisor(join(dataDir, 'cluster'), request);
-      if (reply?.kind === 'done') return reply.outdated as Outdated;
+      if (reply?.kind === 'done') return reply.outdated as OutdatedProcesses;
       isLegacySupervisor = reply?.reason === NOT_UNDERSTOOD.reason;
       // A legacy supervisor cannot say which processes are outdated. So list every service as
       // outdated (`older`), and none as restarted by an earlier upgrade (`last`).
@@ -185,7 +187,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
     },
     // Returns the reasons why the processes are still not ready, or an empty list if they are.
     async untilReady(request) {
-      const outcome = await waitUntilReady(request, () => runningCluster(dataDir));
+      const outcome = await waitUntilReady(request, () => readRunningClusterState(dataDir));
       if (outcome.kind === 'no-cluster') return ['it has stopped'];
       return outcome.kind === 'late' ? outcome.missing : [];
     },
@@ -198,15 +200,15 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
       for (const name of names) await requestState(dataDir, { kind: 'stop', name });
       for (const name of names.toReversed()) await requestState(dataDir, { kind: 'start', name });
     },
-    status: () => retry(() => admin.status()),
-    canStop: (node) => retry(() => admin.canStop(node)),
-    transfer: (node) => retry(() => admin.transfer(node)),
+    status: () => retryTransient(() => admin.status()),
+    canStop: (node) => retryTransient(() => admin.canStop(node)),
+    transfer: (node) => retryTransient(() => admin.transfer(node)),
     printProgress: (line) => process.stdout.write(`${line}\n`),
   });
 }
 
 /** Returns undefined if no cluster is running, or if it is shutting down. */
-async function runningCluster(dataDir: string): Promise<ClusterState | undefined> {
+async function readRunningClusterState(dataDir: string): Promise<ClusterState | undefined> {
   const reply = await askSupervisor(join(dataDir, 'cluster'), { kind: 'status' }).catch(
     () => undefined,
   );
@@ -230,12 +232,12 @@ async function changeMembers(command: MemberCommand): Promise<void> {
     gateways: async () => (await requestState(dataDir, { kind: 'status' })).gateways,
     untilReady: async (node) => {
       const { waitUntilReady } = await import('./commands/wait.ts');
-      const request = { names: [node], timeoutMs: RESTART_MS };
-      const { kind } = await waitUntilReady(request, () => runningCluster(dataDir));
+      const request = { names: [node], timeoutMs: RESTART_TIMEOUT_MS };
+      const { kind } = await waitUntilReady(request, () => readRunningClusterState(dataDir));
       if (kind === 'ready') return;
       throw new CommandError(`${node} is a member, but not ready after its restart: see its log`);
     },
-    progress: (line) => process.stdout.write(`${line}\n`),
+    printProgress: (line) => process.stdout.write(`${line}\n`),
   };
   switch (command.kind) {
     case 'add':
@@ -270,7 +272,7 @@ async function changeGateways(command: GatewayCommand): Promise<void> {
     removeGateway: async (name) => {
       await sendControlRequest(dataDir, { kind: 'remove-gateway', name });
     },
-    progress: (line) => process.stdout.write(`${line}\n`),
+    printProgress: (line) => process.stdout.write(`${line}\n`),
   };
   if (command.kind === 'add-gateway') await addGateway(actions, command.name);
   else await removeGateway(actions, command.name);
@@ -347,10 +349,10 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   };
   const configured = await withConfigFile(options, env);
   if (configured.notice !== undefined) notice(configured.notice);
-  if (configured.options.isSecure && !options.isSecure) {
+  if (configured.options.hasClusterTls && !options.hasClusterTls) {
     notice(`this cluster uses TLS because it was once started with --tls: ${HOW_TO_DISABLE_TLS}`);
   }
-  const terminal = { out: (text: string) => process.stdout.write(text), notice };
+  const terminal = { print: (text: string) => process.stdout.write(text), notice };
   // Schedule a garbage collection that returns the memory used during startup to the system.
   shrinkAfterStart();
   return runCluster(configured.options, env, preparePrograms, terminal);

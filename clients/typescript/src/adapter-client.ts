@@ -2,7 +2,7 @@
  * Creates the client that an adapter (keyv, sessions, unstorage) uses. Each adapter has its own
  * namespace, because it may clear all keys in it.
  */
-import { checkBoolean, checkName, type Rules, shown } from './checks.ts';
+import { checkBoolean, checkName, type Rules, describeValue } from './checks.ts';
 import { checkTimeout } from './duration.ts';
 import type { CallOptions } from './http/transport.ts';
 import type { KvClient } from './kv-client.ts';
@@ -38,8 +38,8 @@ export function adapterClient(
     clientNamespace !== defaultNamespace
   ) {
     warnOnce(
-      `the adapter for ${defaultNamespace} ignores the namespace of its client: pass the option { namespace: ${shown(clientNamespace)} } ` +
-        `to use that one, or { namespace: ${shown(defaultNamespace)} } to keep the keys that it has stored`,
+      `the adapter for ${defaultNamespace} ignores the namespace of its client: pass the option { namespace: ${describeValue(clientNamespace)} } ` +
+        `to use that one, or { namespace: ${describeValue(defaultNamespace)} } to keep the keys that it has stored`,
     );
   }
   return kv.namespace(chosen ?? defaultNamespace);

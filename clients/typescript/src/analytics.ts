@@ -83,7 +83,7 @@ export async function usageOf(kv: Caller, prefix: string, options: UsageOptions)
   const { delimiter = '/', limit = 0, revision = 0, ...callOptions } = options;
   const request = { prefix, delimiter, limit, revision, paged: true };
   let usage: Usage = { keys: 0, bytes: 0, groups: [], revision };
-  for await (const page of pagesOf(kv, 'Usage', request, callOptions)) {
+  for await (const page of replyPages(kv, 'Usage', request, callOptions)) {
     const { keys, bytes, groups } = page as Usage;
     // The store reports each group whole, in one page. So groups need no merging, and only the
     // largest so far must be kept.
@@ -112,7 +112,7 @@ export async function aggregateOf(
   const skipped = new Map<string, Aggregate['skipped'][number]>();
   let totals: Figures | undefined;
   let revision = 0;
-  for await (const page of pagesOf(kv, 'Aggregate', request, callOptions)) {
+  for await (const page of replyPages(kv, 'Aggregate', request, callOptions)) {
     totals = mergeFigures(totals, page);
     revision = page.revision ?? 0;
     for (const { group = '', ...figures } of page.groups ?? []) {
@@ -143,7 +143,7 @@ function mergeFigures(before: Figures = { count: 0 }, page: Partial<Figures>): F
   };
 }
 
-export async function* pagesOf<Name extends 'Usage' | 'Aggregate' | 'SeriesGet' | 'List'>(
+export async function* replyPages<Name extends 'Usage' | 'Aggregate' | 'SeriesGet' | 'List'>(
   kv: Caller,
   name: Name,
   request: RequestOf<Name>,

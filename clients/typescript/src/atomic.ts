@@ -9,7 +9,7 @@ import {
   checkOptions,
   invalid,
   rule,
-  shown,
+  describeValue,
 } from './checks.ts';
 import { checkDuration, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
@@ -174,7 +174,7 @@ export class Atomic {
     const { fullKey, namespace } = entry;
     if (this.#namespace === undefined || namespace === this.#namespace) return fullKey;
     throw invalid(
-      `${shown(fullKey)} is in the namespace ${shown(namespace)}: a transaction in ${shown(this.#namespace)} cannot check it`,
+      `${describeValue(fullKey)} is in the namespace ${describeValue(namespace)}: a transaction in ${describeValue(this.#namespace)} cannot check it`,
     );
   }
 }

@@ -13,15 +13,15 @@ export interface BatchKind<Item> {
   /** The limits of one request. */
   readonly itemsMax: number;
   readonly bytesMax: number;
-  readonly bytes: (item: Item) => number;
-  readonly together: (items: readonly Item[]) => HttpCall;
+  readonly estimateBytes: (item: Item) => number;
+  readonly buildRequest: (items: readonly Item[]) => HttpCall;
   /** Returns the results in item order, with an error for each rejected item. */
-  readonly readAll: (answer: Answer) => readonly unknown[];
+  readonly parseResults: (answer: Answer) => readonly unknown[];
 }
 
-export interface AloneCall {
-  readonly call: () => HttpCall;
-  readonly read: (answer: Answer) => unknown;
+export interface SingleKeyCall {
+  readonly buildRequest: () => HttpCall;
+  readonly parseResult: (answer: Answer) => unknown;
 }
 
 export interface BatchItem {
@@ -36,14 +36,14 @@ export interface BatchItem {
    * The single-key request to use whenever this item ends up as the only one in its batch. If
    * undefined, the item is sent as a batch of one.
    */
-  readonly alone: AloneCall | undefined;
+  readonly singleKeyCall: SingleKeyCall | undefined;
   /** Whether the item must never share a batch, as when it has a condition. */
-  readonly isAlone: boolean;
+  readonly needsOwnRequest: boolean;
   /** Whether the item has a large value. Only a few such items are sent concurrently. */
   readonly isLarge?: boolean;
 }
 
-interface Waiting<Item> {
+interface PendingItem<Item> {
   readonly item: Item;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
@@ -55,7 +55,7 @@ export class Batches<Item extends BatchItem> {
   /** Limits how many large items are sent concurrently. */
   readonly #slots: Slots;
   /** Collects the items of one event loop turn. */
-  readonly #turnQueue: Turns<Waiting<Item>>;
+  readonly #turnQueue: Turns<PendingItem<Item>>;
 
   constructor(transport: Transport, kind: BatchKind<Item>, slots: Slots) {
     this.#transport = transport;
@@ -68,9 +68,9 @@ export class Batches<Item extends BatchItem> {
     return new Promise((resolve, reject) => this.#turnQueue.add({ item, resolve, reject }));
   }
 
-  #groupAndSend(all: readonly Waiting<Item>[]): void {
+  #groupAndSend(all: readonly PendingItem<Item>[]): void {
     // `Map.groupBy` is not available in Node.js 20.
-    const groups = new Map<string, Waiting<Item>[]>();
+    const groups = new Map<string, PendingItem<Item>[]>();
     for (const each of all) {
       const { timeout = '', retry = '' } = each.item.options;
       const groupKey = `${each.item.scope} ${timeout} ${retry}`;
@@ -83,12 +83,12 @@ export class Batches<Item extends BatchItem> {
     }
   }
 
-  *#splitIntoBatches(items: readonly Waiting<Item>[]): Iterable<readonly Waiting<Item>[]> {
-    const { bytes: bytesOf, bytesMax } = this.#kind;
-    let batch: Waiting<Item>[] = [];
+  *#splitIntoBatches(items: readonly PendingItem<Item>[]): Iterable<readonly PendingItem<Item>[]> {
+    const { estimateBytes: bytesOf, bytesMax } = this.#kind;
+    let batch: PendingItem<Item>[] = [];
     let bytes = 0;
     for (const each of items) {
-      if (each.item.isAlone) {
+      if (each.item.needsOwnRequest) {
         yield [each];
         continue;
       }
@@ -104,15 +104,15 @@ export class Batches<Item extends BatchItem> {
     if (batch.length > 0) yield batch;
   }
 
-  async #sendBatch(all: readonly Waiting<Item>[]): Promise<void> {
+  async #sendBatch(all: readonly PendingItem<Item>[]): Promise<void> {
     const batch = withoutAborted(all);
     const [first] = batch;
     if (first === undefined) return;
     const { item } = first;
     try {
-      if (batch.length === 1 && item.alone !== undefined) {
-        const { call, read } = item.alone;
-        const send = () => this.#transport.run(call(), item.options, read);
+      if (batch.length === 1 && item.singleKeyCall !== undefined) {
+        const { buildRequest, parseResult } = item.singleKeyCall;
+        const send = () => this.#transport.run(buildRequest(), item.options, parseResult);
         first.resolve(await (item.isLarge === true ? this.#slots.run(send) : send()));
         return;
       }
@@ -120,8 +120,8 @@ export class Batches<Item extends BatchItem> {
       // calls of the others.
       const { signal: _, ...shared } = item.options;
       const options = batch.length === 1 ? item.options : shared;
-      const call = this.#kind.together(batch.map((each) => each.item));
-      const results = await this.#transport.run(call, options, this.#kind.readAll);
+      const call = this.#kind.buildRequest(batch.map((each) => each.item));
+      const results = await this.#transport.run(call, options, this.#kind.parseResults);
       batch.forEach(({ resolve, reject }, i) => {
         if (results[i] instanceof KvError) reject(results[i]);
         else resolve(results[i]);
@@ -146,7 +146,9 @@ export class Batches<Item extends BatchItem> {
 }
 
 /** Rejects the aborted items, and returns the rest. */
-function withoutAborted<Item extends BatchItem>(all: readonly Waiting<Item>[]): Waiting<Item>[] {
+function withoutAborted<Item extends BatchItem>(
+  all: readonly PendingItem<Item>[],
+): PendingItem<Item>[] {
   return all.filter(({ item: { options }, reject }) => {
     if (options.signal?.aborted !== true) return true;
     reject(options.signal.reason);

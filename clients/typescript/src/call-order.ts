@@ -25,21 +25,21 @@ export interface Claim {
   readonly keys: readonly string[];
   /** Set for a write that affects a whole range of keys. */
   readonly range?: Range;
-  readonly writes: boolean;
+  readonly isWrite: boolean;
 }
 
 /**
  * A call's place in its key's queue. A multi-step call, such as `update`, keeps that place while a
  * user callback runs between its read and its write.
  */
-export interface Position {
+export interface QueuePosition {
   /**
    * Awaits the result of a user callback while keeping the position. A callback that awaits another
    * call on the same key would deadlock, so the position is given up after at most `HOLD_MS`.
    */
-  hold<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
+  holdDuring<Result>(pending: Result | PromiseLike<Result>): Promise<Result>;
   /** Runs `job` at once if the position is still held. Otherwise `job` goes to the back of the queue. */
-  step<Result>(job: () => Promise<Result>): Promise<Result>;
+  runStep<Result>(job: () => Promise<Result>): Promise<Result>;
 }
 
 const HOLD_MS = 1_000;
@@ -49,7 +49,7 @@ type Completion = Promise<void>;
 
 /** The last write of one key, and the reads since. */
 interface Queue {
-  write?: Completion | undefined;
+  lastWrite?: Completion | undefined;
   reads?: Set<Completion> | undefined;
 }
 
@@ -118,11 +118,11 @@ export class CallOrder {
     });
   }
 
-  /** Like `run`, for a multi-step call. `steps` gets the call's `Position`. */
+  /** Like `run`, for a multi-step call. `steps` gets the call's `QueuePosition`. */
   runSteps<Result>(
     claim: Claim,
     options: CallOptions,
-    steps: (position: Position) => Promise<Result>,
+    steps: (position: QueuePosition) => Promise<Result>,
   ): Promise<Result> {
     const call = this.run(claim, options, (leave) => {
       let holdsPosition = true;
@@ -132,7 +132,7 @@ export class CallOrder {
         leave();
       };
       return steps({
-        hold: async (pending) => {
+        holdDuring: async (pending) => {
           if (!isThenable(pending)) return pending;
           // Give up the position before the calls that wait behind it reach the client's timeout.
           const timer = setTimeout(onHoldTimeout, Math.min(HOLD_MS, this.#transport.timeoutMs / 2));
@@ -142,7 +142,7 @@ export class CallOrder {
             clearTimeout(timer);
           }
         },
-        step: (job) => (holdsPosition ? job() : this.run(claim, options, job)),
+        runStep: (job) => (holdsPosition ? job() : this.run(claim, options, job)),
       });
     });
     return this.#multiStepCalls.track(call);
@@ -156,8 +156,8 @@ export class CallOrder {
     const completions: Completion[] = [];
     for (const { keys, ranges } of this.#pendingByNamespace.values()) {
       for (const completion of ranges.keys()) completions.push(completion);
-      for (const { write, reads = [] } of keys.values()) {
-        if (write !== undefined) completions.push(write);
+      for (const { lastWrite, reads = [] } of keys.values()) {
+        if (lastWrite !== undefined) completions.push(lastWrite);
         for (const read of reads) completions.push(read);
       }
     }
@@ -169,7 +169,7 @@ export class CallOrder {
    * Queues a call. Returns the conflicting calls that it must wait for (`earlier`), and the
    * function that takes it out of the queues (`leave`).
    */
-  #enqueue({ namespace, keys, range, writes: isWrite }: Claim): {
+  #enqueue({ namespace, keys, range, isWrite }: Claim): {
     earlier: Completion[];
     leave: () => void;
   } {
@@ -181,9 +181,9 @@ export class CallOrder {
     const { promise: completion, resolve } = deferred<void>();
     const earlier: Completion[] = [];
     // Adds the conflicting calls of one key to `earlier`.
-    const waitBehind = ({ write, reads }: Queue): void => {
+    const waitBehind = ({ lastWrite, reads }: Queue): void => {
       // A call that names a key twice must not wait for its own completion.
-      if (write !== undefined && write !== completion) earlier.push(write);
+      if (lastWrite !== undefined && lastWrite !== completion) earlier.push(lastWrite);
       if (isWrite) for (const read of reads ?? []) earlier.push(read);
     };
     for (const key of keys) {
@@ -195,7 +195,7 @@ export class CallOrder {
       if (!isWrite) (queue.reads ??= new Set()).add(completion);
       // A write replaces the key's queue. It waits for all calls in the old queue, so later calls
       // need to wait only for this write.
-      pending.keys.set(key, isWrite ? { write: completion } : queue);
+      pending.keys.set(key, isWrite ? { lastWrite: completion } : queue);
     }
     if (range !== undefined) {
       const ownInterval = intervalOf(range);
@@ -217,9 +217,9 @@ export class CallOrder {
     if (pending === undefined) return;
     for (const key of keys) {
       const queue = pending.keys.get(key) ?? {};
-      if (queue.write === completion) queue.write = undefined;
+      if (queue.lastWrite === completion) queue.lastWrite = undefined;
       queue.reads?.delete(completion);
-      if (queue.write === undefined && !queue.reads?.size) pending.keys.delete(key);
+      if (queue.lastWrite === undefined && !queue.reads?.size) pending.keys.delete(key);
     }
     pending.ranges.delete(completion);
     if (pending.keys.size + pending.ranges.size === 0) this.#pendingByNamespace.delete(namespace);
@@ -233,8 +233,8 @@ export class CallOrder {
   #limitWait({ timeout }: CallOptions, giveUp: (error: KvError) => void): () => void {
     const limitMs = timeout === undefined ? this.#transport.timeoutMs : millisecondsOf(timeout);
     const check = (): void => {
-      // The default timeout counts from `progressAt`, the time at which any call last got a result.
-      const leftMs = this.#transport.progressAt + limitMs - nowMs();
+      // The default timeout counts from `lastProgressAt`, the time at which any call last got a result.
+      const leftMs = this.#transport.lastProgressAt + limitMs - nowMs();
       if (timeout === undefined && leftMs > 0) {
         timer = setTimeout(check, Math.min(leftMs, limitMs));
         return;

@@ -21,7 +21,7 @@ export function invalid(message: string, cause?: unknown): KvError {
 
 export function rule(expected: string, holds: (value: unknown) => boolean): Rule {
   return (value, name) => {
-    if (!holds(value)) throw invalid(`${name} must be ${expected}, not ${shown(value)}`);
+    if (!holds(value)) throw invalid(`${name} must be ${expected}, not ${describeValue(value)}`);
   };
 }
 
@@ -42,7 +42,7 @@ export const checkedElsewhere: Rule = () => undefined;
 const SHOWN_MAX = 60;
 
 /** Describes a value for an error message. */
-export function shown(value: unknown): string {
+export function describeValue(value: unknown): string {
   if (typeof value === 'string') {
     return JSON.stringify(value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value);
   }
@@ -85,7 +85,9 @@ const checkString = rule('a string', (value) => typeof value === 'string');
 export function checkText(value: unknown, name: string): void {
   checkString(value, name);
   if ((value as string).isWellFormed()) return;
-  throw invalid(`${name} has half of a surrogate pair, which UTF-8 cannot encode: ${shown(value)}`);
+  throw invalid(
+    `${name} has half of a surrogate pair, which UTF-8 cannot encode: ${describeValue(value)}`,
+  );
 }
 
 export function checkName(value: unknown, name: string): void {
@@ -112,7 +114,7 @@ export function checkOptions(options: unknown, rules: Rules): void {
 
 function warnOfUnknown(name: string, rules: Rules): void {
   const known = Object.keys(rules).filter((option) => rules[option]?.isUnsupported !== true);
-  warnOnce(`the option ${shown(name)} has no effect: ${remedyFor(name, known)}`);
+  warnOnce(`the option ${describeValue(name)} has no effect: ${remedyFor(name, known)}`);
 }
 
 /**

@@ -38,7 +38,7 @@ export function claimOf(
       : text('namespace') || 'default';
   if (name === 'DeleteRange') {
     const range = { prefix: text('prefix'), start: text('start'), end: text('end') };
-    return { namespace, keys: [], range, writes: true };
+    return { namespace, keys: [], range, isWrite: true };
   }
   const writes = WRITES.has(name);
   if (!writes && !READS.has(name)) return undefined;
@@ -48,5 +48,5 @@ export function claimOf(
   const keys = items.map((item) =>
     typeof item === 'object' ? (item as Fields | null)?.['key'] : item,
   );
-  return { namespace, keys: keys.filter((key) => typeof key === 'string'), writes };
+  return { namespace, keys: keys.filter((key) => typeof key === 'string'), isWrite: writes };
 }

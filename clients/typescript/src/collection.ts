@@ -118,7 +118,7 @@ export class Collection<Schema extends StandardSchema> {
     checkFunction(change, 'change');
     const fullKey = this.#fullKeyOf(key);
     const checkedChange = async (_value: unknown, entry: Entry | undefined) => {
-      const next = await (entry ? this.#schema.change(entry, change) : change(undefined));
+      const next = await (entry ? this.#schema.applyChange(entry, change) : change(undefined));
       if (next !== undefined) await this.#schema.checkWrite(fullKey, next);
       return next;
     };

@@ -11,7 +11,7 @@ import {
   checkObject,
   invalid,
   type Rules,
-  shown,
+  describeValue,
 } from './checks.ts';
 import { checkTimeout, type Duration, millisecondsOf } from './duration.ts';
 import { KvError } from './errors.ts';
@@ -22,7 +22,7 @@ import { Transport } from './http/transport.ts';
 import { LargeValues } from './large-values.ts';
 import type { Lease } from './lease.ts';
 import { PendingCalls } from './pending-calls.ts';
-import { type GetItem, gets, type WriteItem, writes } from './single-keys.ts';
+import { type GetItem, GET_BATCH_KIND, type WriteItem, WRITE_BATCH_KIND } from './single-keys.ts';
 import { Slots } from './slots.ts';
 import { WatchSocket } from './watch/watch-socket.ts';
 
@@ -77,7 +77,7 @@ function checkHeaders(headers: unknown, name: string): void {
     const isValidValue = isText || Number.isFinite(value);
     if (isValidValue && HEADER_NAME.test(field)) continue;
     throw invalid(
-      `the header ${shown(field)} needs a valid name, and one line of text as its value`,
+      `the header ${describeValue(field)} needs a valid name, and one line of text as its value`,
     );
   }
 }
@@ -87,9 +87,9 @@ export class Connection {
   /** Makes calls on the same key take effect in the order in which they were made. */
   readonly order: CallOrder;
   /** The pending calls that `order` does not track. */
-  readonly unordered = new PendingCalls();
+  readonly unorderedCalls = new PendingCalls();
   readonly gets: Batches<GetItem>;
-  readonly large: LargeValues;
+  readonly largeValues: LargeValues;
   /**
    * Returns a fingerprint of the current token, by which callers distinguish a new login from a
    * mere token refresh. Undefined if the token cannot change.
@@ -120,22 +120,22 @@ export class Connection {
     this.#socketClass = options.WebSocket;
     // Large uploads queue here instead of in the store, which has limited room for them.
     const slots = new Slots(LARGE_CONCURRENCY_MAX);
-    this.#writes = new Batches(this.transport, writes, slots);
-    this.gets = new Batches(this.transport, gets, slots);
-    this.large = new LargeValues(this.transport, slots);
+    this.#writes = new Batches(this.transport, WRITE_BATCH_KIND, slots);
+    this.gets = new Batches(this.transport, GET_BATCH_KIND, slots);
+    this.largeValues = new LargeValues(this.transport, slots);
   }
 
   /**
    * Sends a write, which the caller must already have queued through `order`. A write that has a
-   * JSON form (`asJson`) is retried in that form if a schema in the store rejects its value.
+   * JSON form (`jsonFallback`) is retried in that form if a schema in the store rejects its value.
    */
   write(item: WriteItem): Promise<unknown> {
-    const { asJson } = item;
+    const { jsonFallback } = item;
     const written = this.#writes.run(item);
-    if (asJson === undefined) return written;
+    if (jsonFallback === undefined) return written;
     return written.catch((thrown: unknown) => {
       if (!KvError.is(thrown, 'SCHEMA_VIOLATION')) throw thrown;
-      return this.#writes.run(asJson());
+      return this.#writes.run(jsonFallback());
     });
   }
 
@@ -161,7 +161,7 @@ export class Connection {
   }
 
   /** Grants a lease that is released when this connection closes. */
-  async keep(grant: () => Promise<Lease>): Promise<Lease> {
+  async grantTrackedLease(grant: () => Promise<Lease>): Promise<Lease> {
     this.closing.throwIfAborted();
     const lease = await grant();
     this.#leases.add(lease);
@@ -175,7 +175,7 @@ export class Connection {
     this.#closing.abort(new KvError('UNAVAILABLE', 'the client was closed'));
     // Wait for pending calls before releasing the leases. A lease may hold a lock, which has to
     // outlast the writes that it guards.
-    await Promise.all([this.order.settled(), this.unordered.settled()]);
+    await Promise.all([this.order.settled(), this.unorderedCalls.settled()]);
     // Leases that cannot be released now expire on their own.
     await Promise.allSettled([...this.#leases].map((lease) => lease.release()));
   }

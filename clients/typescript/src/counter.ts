@@ -2,13 +2,13 @@
  * Reads and writes an integer key as a number. A key that `increment` has created is stored as
  * text, so plain `get` and `update` return it as a string.
  */
-import { checkFunction, checkInteger, checkName, invalid, shown } from './checks.ts';
+import { checkFunction, checkInteger, checkName, invalid, describeValue } from './checks.ts';
 import type { Entry } from './entry.ts';
 import type { CallOptions } from './http/transport.ts';
 import type { IncrementOptions, ReadOptions } from './options.ts';
 
 /** The part of the client that a counter needs. */
-interface Keys {
+interface CounterClient {
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   increment(key: string, by?: number, options?: IncrementOptions): Promise<number>;
   update(
@@ -21,9 +21,9 @@ interface Keys {
 /** A missing key counts as 0. */
 export class Counter {
   readonly key: string;
-  readonly #kv: Keys;
+  readonly #kv: CounterClient;
 
-  constructor(kv: Keys, key: string) {
+  constructor(kv: CounterClient, key: string) {
     checkName(key, 'the key');
     this.key = key;
     this.#kv = kv;
@@ -59,5 +59,7 @@ function integerOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const text = entry.text();
   if (/^-?\d{1,16}$/.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw invalid(`${shown(entry.key)} is not a counter: its value is ${shown(text)}`);
+  throw invalid(
+    `${describeValue(entry.key)} is not a counter: its value is ${describeValue(text)}`,
+  );
 }

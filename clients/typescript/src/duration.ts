@@ -1,5 +1,5 @@
 /** Durations as the store writes them: `'500ms'`, `'30s'`, `'15m'`, `'24h'`, `'7d'`; a number is seconds. */
-import { invalid, shown } from './checks.ts';
+import { invalid, describeValue } from './checks.ts';
 
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`;
 
@@ -16,7 +16,7 @@ export function millisecondsOf(duration: Duration): number {
 /** Returns the duration in milliseconds. `name` is the option's name, for errors. */
 export function checkDuration(duration: unknown, name?: string): number {
   const ms = parsed(duration);
-  const given = (): string => `${name === undefined ? '' : `${name}: `}${shown(duration)}`;
+  const given = (): string => `${name === undefined ? '' : `${name}: `}${describeValue(duration)}`;
   if (!(ms >= 0 && ms <= Number.MAX_SAFE_INTEGER)) {
     throw invalid(
       `${given()} is not a duration: write '500ms', '30s', '15m', '24h', '7d', or a number of seconds`,
@@ -30,7 +30,7 @@ export function checkDuration(duration: unknown, name?: string): number {
 export function checkTimeout(duration: unknown, name: string): void {
   const ms = checkDuration(duration, name);
   if (ms > 0 && ms <= TIMEOUT_DAYS_MAX * UNIT_MS.d) return;
-  throw invalid(`${name} must be 1 ms to ${TIMEOUT_DAYS_MAX} days, not ${shown(duration)}`);
+  throw invalid(`${name} must be 1 ms to ${TIMEOUT_DAYS_MAX} days, not ${describeValue(duration)}`);
 }
 
 /** Converts a time to live for operations that accept only whole seconds. */

@@ -2,7 +2,7 @@
 import type { Entry as EntryMessage } from './gen/operations.ts';
 import { KvError } from './errors.ts';
 import { streamOf } from './parts.ts';
-import { decodeBytes, decodeValue, fromJsonBytes, storedAs } from './value.ts';
+import { decodeBytes, decodeValue, fromJsonBytes, toJsonBytes } from './value.ts';
 
 /**
  * An entry in the store's JSON form. This form omits a large value, and gives only its size, in
@@ -17,9 +17,9 @@ interface EntryExtras<Value> {
   /** The bytes of a large value. */
   readonly bytes?: Uint8Array;
   /** Reads a large value from the store, chunk by chunk. */
-  readonly parts?: () => AsyncGenerator<Uint8Array, void>;
+  readonly readChunks?: () => AsyncGenerator<Uint8Array, void>;
   /** The error that `bytes()` throws if a large value could not be read. */
-  readonly why?: KvError;
+  readonly readError?: KvError;
   /**
    * The error that the property `value` throws in an entry made by `unreadable`. This error does
    * not affect `bytes()` or `text()`.
@@ -108,7 +108,7 @@ export class Entry<Value = unknown> {
   bytes(): Uint8Array {
     const { omitted_bytes: omittedBytes } = this.#json;
     if (omittedBytes === undefined) return fromJsonBytes(this.#json);
-    const { bytes, why: readError } = this.#extras;
+    const { bytes, readError } = this.#extras;
     if (bytes !== undefined) return bytes;
     const message = `the value of ${JSON.stringify(this.key)} has ${omittedBytes} bytes, and was left out: stream() reads it`;
     throw readError ?? new KvError('VALUE_TOO_LARGE', message);
@@ -116,7 +116,7 @@ export class Entry<Value = unknown> {
 
   /** Streams the value. Use this to read a large value that was omitted. */
   stream(): ReadableStream<Uint8Array> {
-    const { parts: readChunks } = this.#extras;
+    const { readChunks } = this.#extras;
     return streamOf(
       this.hasValue || readChunks === undefined ? singleChunk(() => this.bytes()) : readChunks(),
     );
@@ -195,7 +195,7 @@ export class Entry<Value = unknown> {
     const { bytes } = this.#extras;
     if (bytes === undefined) return this.#json;
     const { omitted_bytes: _, ...json } = this.#json;
-    return { ...json, ...storedAs(bytes) };
+    return { ...json, ...toJsonBytes(bytes) };
   }
 }
 

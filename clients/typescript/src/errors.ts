@@ -82,7 +82,7 @@ export class KvError extends Error {
   }
 }
 
-export function errorOf(problem: Problem): KvError {
+export function errorFromProblem(problem: Problem): KvError {
   const { code, detail, retryable } = problem;
   const hint = isUnknownToGateway(problem)
     ? ' If the gateway is older than this client, upgrade the gateway.'

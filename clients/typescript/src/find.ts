@@ -21,7 +21,7 @@ import {
   LIST_RULES,
   type ListOptions,
   READ_RULES,
-  readFields,
+  readRequestFields,
   type ReadOptions,
 } from './options.ts';
 import { type JsonPage, PAGE_MAX } from './page.ts';
@@ -70,21 +70,25 @@ function textOf(value: unknown): string {
   return isDate(value) ? value.toISOString() : String(value);
 }
 
-export function textsOf(values: unknown, name: string): string[] {
+export function checkedFieldTexts(values: unknown, name: string): string[] {
   return Array.from(Array.isArray(values) ? values : [values], (value: unknown) => {
     checkValue(value, name);
     return textOf(value);
   });
 }
 
-export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: string } {
-  if (typeOf(match) !== 'Object') return { eq: textsOf(match, 'the value to find') };
-  checkMembers(match, 'the range to find', { eq: textsOf, from: checkValue, to: checkValue });
+export function matchRequestFields(match: Match): { eq: string[]; from?: string; to?: string } {
+  if (typeOf(match) !== 'Object') return { eq: checkedFieldTexts(match, 'the value to find') };
+  checkMembers(match, 'the range to find', {
+    eq: checkedFieldTexts,
+    from: checkValue,
+    to: checkValue,
+  });
   const range = match as FieldRange;
   return {
     // An explicit `eq: undefined` must throw. Otherwise `{ eq: user.mail }` would match every key
     // when `mail` is missing.
-    eq: 'eq' in range ? textsOf(range.eq, 'eq') : [],
+    eq: 'eq' in range ? checkedFieldTexts(range.eq, 'eq') : [],
     ...(range.from !== undefined && { from: textOf(range.from) }),
     ...(range.to !== undefined && { to: textOf(range.to) }),
   };
@@ -96,7 +100,7 @@ export function fieldsOf(match: Match): { eq: string[]; from?: string; to?: stri
  * token.
  */
 export function checkSelective(match: Match): void {
-  const { eq, from, to } = fieldsOf(match);
+  const { eq, from, to } = matchRequestFields(match);
   // An empty `from` excludes nothing, so it does not count as a bound. An empty `to` does count: it
   // excludes everything.
   if (eq.length > 0 || Boolean(from) || to !== undefined) return;
@@ -105,7 +109,7 @@ export function checkSelective(match: Match): void {
   );
 }
 
-export async function* foundPages(
+export async function* indexQueryPages(
   call: Call,
   name: string,
   match: Match,
@@ -114,7 +118,7 @@ export async function* foundPages(
   checkName(name, 'the name of the index');
   checkOptions(options, FIND_RULES);
   const { reverse = false, limit = Infinity, prefix = '' } = options;
-  const fields = { name, ...fieldsOf(match), ...readFields(options), reverse };
+  const fields = { name, ...matchRequestFields(match), ...readRequestFields(options), reverse };
   // An empty upper bound matches nothing, but the store would read it as no bound.
   if (fields.to === '') return;
   let remaining = limit;
@@ -145,8 +149,14 @@ export async function countMatches(
   checkName(name, 'the name of the index');
   checkOptions(options, COUNT_RULES);
   const { prefix = '' } = options;
-  const request = { name, ...fieldsOf(match), ...readFields(options), prefix, count_only: true };
-  // An empty upper bound matches nothing, as in `foundPages`.
+  const request = {
+    name,
+    ...matchRequestFields(match),
+    ...readRequestFields(options),
+    prefix,
+    count_only: true,
+  };
+  // An empty upper bound matches nothing, as in `indexQueryPages`.
   if (request.to === '') return 0;
   return (await call('IndexQuery', request, callOptionsOf(options))).count ?? 0;
 }

@@ -1,5 +1,5 @@
 /** Writes and reads the JSON of values. */
-import { invalid, shown, typeOf } from './checks.ts';
+import { invalid, describeValue, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
 /**
@@ -13,7 +13,7 @@ export function toJson(value: unknown): string | undefined {
     return isPlainData(value, 0) ? JSON.stringify(value) : JSON.stringify(value, refuseLoss);
   } catch (thrown) {
     if (KvError.is(thrown)) throw thrown;
-    const reason = (thrown as Partial<Error> | undefined)?.message ?? shown(thrown);
+    const reason = (thrown as Partial<Error> | undefined)?.message ?? describeValue(thrown);
     throw invalid(`the value cannot be written as JSON: ${reason}`, thrown);
   }
 }
@@ -43,8 +43,8 @@ function isPlainData(value: unknown, depth: number): boolean {
 function refuseLoss(this: Record<string, unknown>, member: string, value: unknown): unknown {
   const isInvalidDate = value === null && typeOf(this[member]) === 'Date';
   if (!isInvalidDate && !isLostInJson(value, this)) return value;
-  const what = isInvalidDate ? 'an invalid Date' : shown(value);
-  const where = member === '' ? '' : ` (member ${shown(member)})`;
+  const what = isInvalidDate ? 'an invalid Date' : describeValue(value);
+  const where = member === '' ? '' : ` (member ${describeValue(member)})`;
   throw invalid(
     `JSON cannot hold ${what}${where}: convert it to a string, a finite number, an array or a plain object`,
   );

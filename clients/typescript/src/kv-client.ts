@@ -37,10 +37,10 @@ import { type Duration, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
 import { KvError } from './errors.ts';
 import {
-  callOf,
+  buildHttpCall,
   type OperationName,
   type ReplyOf,
-  replyOf,
+  parseReply,
   type RequestOf,
 } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
@@ -51,7 +51,7 @@ import {
   type CountMatchesOptions,
   type FieldValue,
   type FindOptions,
-  foundPages,
+  indexQueryPages,
   type Match,
 } from './find.ts';
 import { type Traversal, traverse, type TraverseOptions } from './traverse.ts';
@@ -68,18 +68,25 @@ import {
   PUT_RULES,
   type PutOptions,
   READ_RULES,
-  readFields,
+  readRequestFields,
   type ReadOptions,
   UPDATE_RULES,
   type WriteConditions,
 } from './options.ts';
 import { type Page, type PageOptions, readPage } from './page.ts';
-import { type ByteSource, collected, isByteSource } from './parts.ts';
+import { type ByteSource, readAllBytes, isByteSource } from './parts.ts';
 import { Patch, type PatchOptions } from './patch.ts';
 import { type KeyRange, rangeOf } from './range.ts';
-import { additionOf, deleteOf, orAbsent, putOf, readOf, type WriteItem } from './single-keys.ts';
+import {
+  buildIncrementItem,
+  buildDeleteItem,
+  undefinedIfNotFound,
+  buildPutItem,
+  buildGetItem,
+  type WriteItem,
+} from './single-keys.ts';
 import type { StandardSchema } from './value-schema.ts';
-import { isBytes, suits } from './value.ts';
+import { isBytes, roundTripsAs } from './value.ts';
 import type { View } from './view/view.ts';
 import { type ViewOptions, type ViewScope, watchView } from './view/watch-view.ts';
 import { Watch, type WatchOptions } from './watch/watch.ts';
@@ -133,12 +140,12 @@ export class KvClient implements AsyncDisposable {
     key: string,
     options: ReadOptions = {},
   ): Promise<Entry<Value> | undefined> {
-    const item = readOf({ namespace: this.#namespace, key }, options);
+    const item = buildGetItem({ namespace: this.#namespace, key }, options);
     const { order, gets } = this.#connection;
     const read = order.run(this.#claim(key, /* writes */ false), item.options, () =>
       gets.run(item),
     );
-    const entry = (await orAbsent(read)) as Entry<Value> | undefined;
+    const entry = (await undefinedIfNotFound(read)) as Entry<Value> | undefined;
     // The store omits a large value from its entry, so that value needs another request.
     return entry === undefined || entry.hasValue ? entry : this.#withLargeValue(entry, options);
   }
@@ -166,7 +173,7 @@ export class KvClient implements AsyncDisposable {
 
   /** `value` may be a string, bytes, or anything that JSON can hold. */
   async put(key: string, value: unknown, options: PutOptions = {}): Promise<Written> {
-    const item = putOf({ namespace: this.#namespace, key }, value, options);
+    const item = buildPutItem({ namespace: this.#namespace, key }, value, options);
     return this.#write(item) as Promise<Written>;
   }
 
@@ -180,7 +187,7 @@ export class KvClient implements AsyncDisposable {
     checkOptions(options, PUT_RULES);
     const type = 'type' in source ? source.type : '';
     const contentType = options.contentType || type;
-    return this.#putLater(key, collected(source), { ...options, contentType });
+    return this.#putLater(key, readAllBytes(source), { ...options, contentType });
   }
 
   /** Changes members of a JSON value atomically: objects are merged, and `null` removes a member. The key must exist. */
@@ -190,13 +197,13 @@ export class KvClient implements AsyncDisposable {
 
   /** Returns whether the key existed. */
   async delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
-    const item = deleteOf({ namespace: this.#namespace, key }, options);
-    return (await orAbsent(this.#write(item))) === true;
+    const item = buildDeleteItem({ namespace: this.#namespace, key }, options);
+    return (await undefinedIfNotFound(this.#write(item))) === true;
   }
 
   /** Adds to an integer, and returns the sum. A missing key counts as 0. */
   async increment(key: string, by = 1, options: IncrementOptions = {}): Promise<number> {
-    const item = additionOf({ namespace: this.#namespace, key }, by, options);
+    const item = buildIncrementItem({ namespace: this.#namespace, key }, by, options);
     return this.#write(item) as Promise<number>;
   }
 
@@ -239,7 +246,9 @@ export class KvClient implements AsyncDisposable {
         `${ttl} is not a valid time to live here: remove the expiry (null), or delete the key`,
       );
     }
-    const reply = await orAbsent(this.call('SetTtl', { key, ttl_seconds }, callOptionsOf(options)));
+    const reply = await undefinedIfNotFound(
+      this.call('SetTtl', { key, ttl_seconds }, callOptionsOf(options)),
+    );
     return reply !== undefined;
   }
 
@@ -257,7 +266,7 @@ export class KvClient implements AsyncDisposable {
     checkOptions(options, UPDATE_RULES);
     const namespacedKey = { namespace: this.#namespace, key };
     const given = { ...options };
-    const read = readOf(namespacedKey, callOptionsOf(given));
+    const read = buildGetItem(namespacedKey, callOptionsOf(given));
     const { order, gets } = this.#connection;
     // Calls on one key wait in a queue. This call keeps its position there from its read to its
     // write, unless `change` takes too long. Without that time limit, a `change` that awaits
@@ -267,14 +276,14 @@ export class KvClient implements AsyncDisposable {
       read.options,
       async (queuePosition) => {
         for (;;) {
-          const found = (await orAbsent(queuePosition.step(() => gets.run(read)))) as
+          const found = (await undefinedIfNotFound(queuePosition.runStep(() => gets.run(read)))) as
             Entry<Value> | undefined;
           const entry = found && (await this.#withLargeValue(found, read.options));
-          const value = await queuePosition.hold(change(entry?.value, entry));
+          const value = await queuePosition.holdDuring(change(entry?.value, entry));
           if (value === undefined) return undefined;
-          const item = putOf(namespacedKey, value, replacementOptions(entry, value, given));
+          const item = buildPutItem(namespacedKey, value, replacementOptions(entry, value, given));
           try {
-            return (await queuePosition.step(() => this.#connection.write(item))) as Written;
+            return (await queuePosition.runStep(() => this.#connection.write(item))) as Written;
           } catch (thrown) {
             if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
           }
@@ -314,7 +323,7 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: FindOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    for await (const { entries } of foundPages(this.#boundCall, index, match, options)) {
+    for await (const { entries } of indexQueryPages(this.#boundCall, index, match, options)) {
       for (const json of entries) yield await this.#entryOf<Value>(json, options);
     }
   }
@@ -341,7 +350,7 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: PageOptions & FindOptions = {},
   ): Promise<Page<Entry<Value>>> {
-    const pages = (given: PageOptions) => foundPages(this.#boundCall, index, match, given);
+    const pages = (given: PageOptions) => indexQueryPages(this.#boundCall, index, match, given);
     return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
   }
 
@@ -386,7 +395,7 @@ export class KvClient implements AsyncDisposable {
 
   async count(range: KeyRange = '', options: ReadOptions = {}): Promise<number> {
     checkOptions(options, READ_RULES);
-    const request = { ...rangeOf(range), ...readFields(options), count_only: true };
+    const request = { ...rangeOf(range), ...readRequestFields(options), count_only: true };
     return (await this.call('List', request, callOptionsOf(options))).count ?? 0;
   }
 
@@ -437,7 +446,7 @@ export class KvClient implements AsyncDisposable {
       namespace: this.#namespace,
       range: keys,
       list,
-      complete,
+      loadLargeValue: complete,
     };
     return new Watch<Value>(watchSource, options);
   }
@@ -477,7 +486,9 @@ export class KvClient implements AsyncDisposable {
       const { socket, transport } = this.#connection;
       return { socket, namespace: this.#namespace, timeoutMs: transport.timeoutMs };
     };
-    return this.#connection.keep(() => Lease.grant(this.#boundCall, ttl, options, connect));
+    return this.#connection.grantTrackedLease(() =>
+      Lease.grant(this.#boundCall, ttl, options, connect),
+    );
   }
 
   /**
@@ -525,14 +536,14 @@ export class KvClient implements AsyncDisposable {
     options: CallOptions = {},
   ): Promise<ReplyOf<Name>> {
     checkOptions(options, CALL_RULES);
-    const call = callOf(name, request, { namespace: this.#namespace });
-    const { order, unordered, transport } = this.#connection;
+    const call = buildHttpCall(name, request, { namespace: this.#namespace });
+    const { order, unorderedCalls, transport } = this.#connection;
     const given = callOptionsOf(options);
-    const send = () => transport.run(call, given, (answer) => replyOf(name, answer));
+    const send = () => transport.run(call, given, (answer) => parseReply(name, answer));
     // Listings, leases and locks have no claim, so they do not wait for earlier calls.
     const claim = claimOf(name, request, this.#namespace);
     if (claim !== undefined) return order.run(claim, given, send);
-    return NOT_AWAITED_BY_CLOSE.has(name) ? send() : unordered.track(send());
+    return NOT_AWAITED_BY_CLOSE.has(name) ? send() : unorderedCalls.track(send());
   }
 
   /**
@@ -548,7 +559,7 @@ export class KvClient implements AsyncDisposable {
   }
 
   #claim(key: string, writes: boolean): Claim {
-    return { namespace: this.#namespace, keys: [key], writes };
+    return { namespace: this.#namespace, keys: [key], isWrite: writes };
   }
 
   #write(item: WriteItem): Promise<unknown> {
@@ -569,12 +580,12 @@ export class KvClient implements AsyncDisposable {
       this.#claim(key, /* writes */ true),
       callOptionsOf(given),
       async (queuePosition) => {
-        const item = putOf(
+        const item = buildPutItem(
           { namespace: this.#namespace, key },
-          await queuePosition.hold(value),
+          await queuePosition.holdDuring(value),
           given,
         );
-        return queuePosition.step(() => this.#connection.write(item)) as Promise<Written>;
+        return queuePosition.runStep(() => this.#connection.write(item)) as Promise<Written>;
       },
     );
   }
@@ -590,7 +601,7 @@ export class KvClient implements AsyncDisposable {
    * fetched, and can be read later with `entry.stream()`.
    */
   #withLargeValue<Value>(entry: Entry<Value>, options: ReadOptions): Promise<Entry<Value>> {
-    return this.#connection.large.complete(entry, options) as Promise<Entry<Value>>;
+    return this.#connection.largeValues.loadValue(entry, options) as Promise<Entry<Value>>;
   }
 
   readonly #boundCall = <Name extends OperationName>(
@@ -616,7 +627,7 @@ function replacementOptions(
   const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);
   // The content type is kept if the value is compressed, or if it would be read back unchanged with
   // that type.
-  const keepsType = Boolean(encoding) || suits(value, contentType);
+  const keepsType = Boolean(encoding) || roundTripsAs(value, contentType);
   // `ttl: 'keep'` preserves a lease as well as an expiry time.
   const keepsTtl = !options.lease && Boolean(expiresAt ?? lease);
   return {

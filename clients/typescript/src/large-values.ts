@@ -4,12 +4,12 @@
  */
 import { backoffMs } from './backoff.ts';
 import { Entry, type JsonEntry } from './entry.ts';
-import { errorOf, KvError, type Problem } from './errors.ts';
-import { callOf, isDotSegment } from './http/operation-call.ts';
+import { errorFromProblem, KvError, type Problem } from './errors.ts';
+import { buildHttpCall, isDotSegment } from './http/operation-call.ts';
 import { sleep } from './http/timer.ts';
 import type { CallOptions, Transport } from './http/transport.ts';
 import { callOptionsOf, type ReadOptions } from './options.ts';
-import { joined, type PartsReader, readerOf } from './parts.ts';
+import { concatParts, type PartsReader, readerOf } from './parts.ts';
 import type { Slots } from './slots.ts';
 import { fromJsonBytes } from './value.ts';
 
@@ -38,7 +38,7 @@ export class LargeValues {
   }
 
   /** Returns the entry with its value or, with `omitLarge`, with a way to stream it. */
-  async complete(
+  async loadValue(
     entry: Entry,
     options: ReadOptions & { readonly revision?: number | undefined } = {},
   ): Promise<Entry> {
@@ -46,11 +46,11 @@ export class LargeValues {
     const entryJson = entry.toJSON();
     const call = callOptionsOf(options);
     const parts = () => this.#readParts(entryJson, call, options.revision);
-    if (options.omitLarge === true) return new Entry(entryJson, { parts });
+    if (options.omitLarge === true) return new Entry(entryJson, { readChunks: parts });
     return this.#concurrencySlots.run(async () => {
       const all: Uint8Array[] = [];
       for await (const part of parts()) all.push(part);
-      return new Entry(entryJson, { bytes: joined(all, entry.size) });
+      return new Entry(entryJson, { bytes: concatParts(all, entry.size) });
     });
   }
 
@@ -78,7 +78,7 @@ export class LargeValues {
           // If the read fails, `next` is undefined, which ends this attempt. Only an abort is
           // thrown.
           const next = await this.#transport
-            .within(reader.next(), options)
+            .withTimeout(reader.next(), options)
             .catch((thrown: unknown) => {
               options.signal?.throwIfAborted();
               cause = thrown;
@@ -182,7 +182,7 @@ export class LargeValues {
     // This request asks for the raw bytes. `min_revision` is there to make this URL differ from the
     // one that returned the entry as JSON. Both responses have the same ETag, so a browser might
     // otherwise answer with the cached JSON.
-    const request = callOf('Get', { ...keyFields, min_revision: mod_revision });
+    const request = buildHttpCall('Get', { ...keyFields, min_revision: mod_revision });
     const call = { ...request, headers: {}, isStreamed: true };
     return this.#transport.run(call, options, ({ headers, body }) => {
       if (!body)
@@ -198,8 +198,8 @@ export class LargeValues {
       path: '/graphql',
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ query: QUERY, variables }),
-      writes: false,
-      needsKey: false,
+      isWrite: false,
+      needsIdempotencyKey: false,
     };
     return this.#transport.run(call, options, ({ text }) => {
       const { data, errors } = JSON.parse(text) as {
@@ -208,7 +208,7 @@ export class LargeValues {
         };
         readonly errors?: readonly { readonly extensions: Problem }[];
       };
-      if (errors?.[0] !== undefined) throw errorOf(errors[0].extensions);
+      if (errors?.[0] !== undefined) throw errorFromProblem(errors[0].extensions);
       if (!data?.key) throw new KvError('KEY_NOT_FOUND', 'There is no such key in this namespace.');
       const { value, modRevision: revision } = data.key;
       return {

@@ -190,24 +190,24 @@ export class Lease implements AsyncDisposable {
     const id = socket.add({
       selector: { lease: this.id, lease_only: true },
       namespace,
-      previous: false,
-      from: undefined,
-      store: undefined,
+      includesPrevious: false,
+      fromRevision: undefined,
+      storeId: undefined,
       hasBegun: false,
-      subscribed: () => {
+      onSubscribed: () => {
         isGatewayRenewing = true;
         clearTimeout(this.#expiryTimer);
         firstSubscribed.resolve();
       },
-      interrupted: () => {
+      onInterrupted: () => {
         if (!isGatewayRenewing) return;
         isGatewayRenewing = false;
         this.#abortAtMs = nowMs() + this.#ttlMs;
         this.#scheduleExpiry();
       },
-      changed: () => undefined,
-      progressed: () => undefined,
-      failed: (error) => this.#controller.abort(error),
+      onChange: () => undefined,
+      onProgress: () => undefined,
+      onFailure: (error) => this.#controller.abort(error),
     });
     this.signal.addEventListener('abort', () => {
       clearTimeout(this.#expiryTimer);

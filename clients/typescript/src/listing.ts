@@ -2,7 +2,7 @@
 import { checkOptions } from './checks.ts';
 import type { JsonEntry } from './entry.ts';
 import type { Call } from './lease.ts';
-import { callOptionsOf, LIST_RULES, type ListOptions, readFields } from './options.ts';
+import { callOptionsOf, LIST_RULES, type ListOptions, readRequestFields } from './options.ts';
 import { type JsonPage, PAGE_MAX } from './page.ts';
 import type { Range } from './range.ts';
 
@@ -20,7 +20,7 @@ export async function* pagesOf(
     // Every page uses the same limit, because a cursor is tied to the request that produced it.
     const request = {
       ...range,
-      ...readFields(options),
+      ...readRequestFields(options),
       reverse,
       keys_only: keysOnly,
       limit: Math.min(limit, PAGE_MAX),

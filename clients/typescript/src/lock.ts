@@ -77,7 +77,7 @@ export class Lock implements AsyncDisposable {
         ...(margin !== undefined && { margin }),
       });
       try {
-        return new Lock(kv, name, await waiter.hold(lease, deadline), lease);
+        return new Lock(kv, name, await waiter.acquire(lease, deadline), lease);
       } catch (thrown) {
         // If the release fails, the lease expires anyway.
         void lease.release().catch(() => undefined);
@@ -152,7 +152,7 @@ class LockWaiter {
   }
 
   /** Acquires the lock, and returns its fencing revision. */
-  async hold(lease: Lease, deadline: number): Promise<number> {
+  async acquire(lease: Lease, deadline: number): Promise<number> {
     const options = callOptionsOf(this.#options);
     const signal = options.signal ? AbortSignal.any([options.signal, lease.signal]) : lease.signal;
     for (;;) {

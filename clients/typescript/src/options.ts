@@ -9,7 +9,7 @@ import {
   invalid,
   rule,
   type Rules,
-  shown,
+  describeValue,
   unsupported,
 } from './checks.ts';
 import { checkDuration, checkTimeout, type Duration } from './duration.ts';
@@ -99,8 +99,9 @@ export function checkTags(tags: unknown, name: string): void {
   checkObject(tags, name);
   for (const [tag, text] of Object.entries(tags as object)) {
     // In a URL, the first `=` ends the name of the tag.
-    if (tag.includes('=')) throw invalid(`the name of a tag cannot contain "=": ${shown(tag)}`);
-    checkText(text, `the tag ${shown(tag)}`);
+    if (tag.includes('='))
+      throw invalid(`the name of a tag cannot contain "=": ${describeValue(tag)}`);
+    checkText(text, `the tag ${describeValue(tag)}`);
   }
 }
 
@@ -214,7 +215,7 @@ export function leaseField({ lease }: Pick<SetOptions, 'lease'>): { readonly lea
   return lease === undefined ? {} : { lease: typeof lease === 'number' ? lease : lease.id };
 }
 
-export function readFields({ consistency, minRevision, revision }: ReadOptions) {
+export function readRequestFields({ consistency, minRevision, revision }: ReadOptions) {
   return {
     ...(consistency && { consistency }),
     ...(minRevision && { min_revision: minRevision }),

@@ -35,13 +35,13 @@ function isBlob(value: object): value is Blob {
 }
 
 /** Reads the whole source. Throws once it exceeds the size limit for a value. */
-export async function collected(source: ByteSource): Promise<Uint8Array> {
+export async function readAllBytes(source: ByteSource): Promise<Uint8Array> {
   const reader = readerOf(isBlob(source) ? source.stream() : source);
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for (;;) {
     const { done = false, value } = await reader.next();
-    if (done) return joined(parts, bytes);
+    if (done) return concatParts(parts, bytes);
     // Unlike `instanceof`, `typeOf` also recognizes an array from another realm.
     if (value === undefined || typeOf(value) !== 'Uint8Array') {
       await reader.cancel();
@@ -58,7 +58,7 @@ export async function collected(source: ByteSource): Promise<Uint8Array> {
   }
 }
 
-export function joined(parts: readonly Uint8Array[], bytes: number): Uint8Array {
+export function concatParts(parts: readonly Uint8Array[], bytes: number): Uint8Array {
   const [only] = parts;
   if (parts.length === 1 && only !== undefined) return only;
   const whole = new Uint8Array(bytes);

@@ -2,16 +2,23 @@
  * JSON merge patches (RFC 7396). The store applies them, so members that a patch does not mention
  * keep their exact JSON text.
  */
-import { checkName, checkOptions, invalid, type Rules, shown, unsupported } from './checks.ts';
+import {
+  checkName,
+  checkOptions,
+  invalid,
+  type Rules,
+  describeValue,
+  unsupported,
+} from './checks.ts';
 import type { Connection } from './connection.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
-import { callOf, replyOf } from './http/operation-call.ts';
+import { buildHttpCall, parseReply } from './http/operation-call.ts';
 import { toJson } from './json.ts';
 import { callOptionsOf, conditionsOf, WRITE_RULES, type WriteOptions } from './options.ts';
 import { isRecord } from './plain-data.ts';
-import { orAbsent, type Place, readOf } from './single-keys.ts';
-import { asJson, isBytes } from './value.ts';
+import { undefinedIfNotFound, type NamespacedKey, buildGetItem } from './single-keys.ts';
+import { tryParseJson, isBytes } from './value.ts';
 import type { Written } from './written.ts';
 
 /** Every member is optional, and `null` removes it. An array is replaced as a whole. */
@@ -40,18 +47,19 @@ const RULES: Rules = {
 
 export class Patch {
   readonly #connection: Connection;
-  readonly #target: Place;
+  readonly #target: NamespacedKey;
   readonly #json: string;
   readonly #options: PatchOptions & { readonly [CHECK_RESULT]?: ResultCheck };
 
-  constructor(connection: Connection, place: Place, patch: unknown, options: PatchOptions) {
+  constructor(connection: Connection, place: NamespacedKey, patch: unknown, options: PatchOptions) {
     checkName(place.key, 'the key');
     checkOptions(options, RULES);
     // As a patch, a string would replace the whole value.
     if (typeof patch === 'string')
       throw invalid('a patch must not be a string: pass the object itself, or use put()');
     const json = isBytes(patch) ? undefined : toJson(patch);
-    if (json === undefined) throw invalid(`a patch must be a JSON value, not ${shown(patch)}`);
+    if (json === undefined)
+      throw invalid(`a patch must be a JSON value, not ${describeValue(patch)}`);
     this.#connection = connection;
     this.#target = place;
     this.#json = json;
@@ -79,20 +87,20 @@ export class Patch {
     // Calls on one key wait in a queue. This call keeps its position there from its read to its
     // write, unless the application's check takes too long.
     return this.#connection.order.runSteps(this.#claim, options, async (position) => {
-      let entry = await position.step(() => this.#read());
+      let entry = await position.runStep(() => this.#read());
       for (;;) {
-        const stored = asJson(entry.text());
+        const stored = tryParseJson(entry.text());
         // If the stored value is not JSON, skip the check: the store will refuse the patch anyway.
         if (stored !== undefined)
-          await position.hold(check(applyMergePatch(stored, asJson(this.#json))));
+          await position.holdDuring(check(applyMergePatch(stored, tryParseJson(this.#json))));
         const { revision } = entry;
         const guarded = { ...options, ifRevision: options.ifRevision ?? revision };
         try {
-          return await position.step(() => this.#send(guarded));
+          return await position.runStep(() => this.#send(guarded));
         } catch (thrown) {
           if (!KvError.is(thrown, 'CONDITION_FAILED') || conditionsFail(options, entry))
             throw thrown;
-          entry = await position.step(() => this.#read());
+          entry = await position.runStep(() => this.#read());
           // The key is unchanged, so no concurrent write caused the failure, and a retry would fail
           // too.
           if (entry.revision === revision) throw thrown;
@@ -103,27 +111,30 @@ export class Patch {
 
   /** Tells `connection.order` which key this call writes, so that calls on that key run in order. */
   get #claim() {
-    return { namespace: this.#target.namespace, keys: [this.#target.key], writes: true };
+    return { namespace: this.#target.namespace, keys: [this.#target.key], isWrite: true };
   }
 
   async #read(): Promise<Entry> {
-    const { gets, large } = this.#connection;
-    const read = readOf(this.#target, callOptionsOf(this.#options));
-    const entry = (await orAbsent(gets.run(read))) as Entry | undefined;
-    if (entry !== undefined) return large.complete(entry, read.options);
-    throw new KvError('KEY_NOT_FOUND', `there is no key ${shown(this.#target.key)} to patch`);
+    const { gets, largeValues } = this.#connection;
+    const read = buildGetItem(this.#target, callOptionsOf(this.#options));
+    const entry = (await undefinedIfNotFound(gets.run(read))) as Entry | undefined;
+    if (entry !== undefined) return largeValues.loadValue(entry, read.options);
+    throw new KvError(
+      'KEY_NOT_FOUND',
+      `there is no key ${describeValue(this.#target.key)} to patch`,
+    );
   }
 
   #send(options: PatchOptions): Promise<Written> {
     const { idempotencyKey = '' } = options;
-    const call = callOf('Patch', {
+    const call = buildHttpCall('Patch', {
       ...this.#target,
       patch: this.#json,
       conditions: conditionsOf(options) ?? {},
       idempotency_key: idempotencyKey,
     });
     return this.#connection.transport.run(call, options, (answer) => {
-      const { version = 0, revision = 0 } = replyOf('Patch', answer);
+      const { version = 0, revision = 0 } = parseReply('Patch', answer);
       return { version, revision };
     });
   }

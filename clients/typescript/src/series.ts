@@ -1,5 +1,5 @@
 /** A time series: numeric samples with millisecond timestamps. */
-import { type Caller, pagesOf } from './analytics.ts';
+import { type Caller, replyPages } from './analytics.ts';
 import {
   checkArray,
   checkCount,
@@ -187,7 +187,7 @@ export class Series {
       ...(reverse === true && { reverse }),
     };
     let samplesLeft = limit;
-    for await (const { samples = [] } of pagesOf(this.#kv, 'SeriesGet', request, callOptions)) {
+    for await (const { samples = [] } of replyPages(this.#kv, 'SeriesGet', request, callOptions)) {
       for (const { time_ms: time = 0, value = 0 } of samples.slice(0, samplesLeft))
         yield { time, value };
       samplesLeft -= samples.length;
@@ -271,7 +271,7 @@ export async function* seriesNames(
 ): AsyncGenerator<string, void> {
   checkText(prefix, 'the prefix');
   const request = { prefix, delimiter: SAMPLES_SEPARATOR, keys_only: true, limit: 1_000 };
-  for await (const { prefixes = [] } of pagesOf(kv, 'List', request, options)) {
+  for await (const { prefixes = [] } of replyPages(kv, 'List', request, options)) {
     for (const each of prefixes) yield each.slice(0, -SAMPLES_SEPARATOR.length);
   }
 }

@@ -12,14 +12,14 @@ import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
 import { millisecondsOf, wholeSeconds } from './duration.ts';
 import { Entry, type JsonEntry } from './entry.ts';
-import { errorOf, KvError, type Problem } from './errors.ts';
+import { errorFromProblem, KvError, type Problem } from './errors.ts';
 import type {
   Conditions,
   OperationCondition,
   TransactionOperation,
   TransactionResult,
 } from './gen/operations.ts';
-import { callOf, isDotSegment } from './http/operation-call.ts';
+import { buildHttpCall, isDotSegment } from './http/operation-call.ts';
 import type { CallOptions } from './http/transport.ts';
 import {
   callOptionsOf,
@@ -33,34 +33,34 @@ import {
   conditionsOf,
   type DeleteOptions,
   type PutOptions,
-  readFields,
+  readRequestFields,
   type ReadOptions,
   type WriteOptions,
 } from './options.ts';
 import { bytesOf, encodeValue, JSON_TYPE, jsonBytesOf } from './value.ts';
 import type { Written } from './written.ts';
 
-export interface Place {
+export interface NamespacedKey {
   readonly namespace: string;
   readonly key: string;
 }
 
-type KeyItem = BatchItem & Place;
+type KeyItem = BatchItem & NamespacedKey;
 
 export interface WriteItem extends KeyItem {
   /**
    * The caller's idempotency key, as a request field. A write that has one never shares a batch, so
    * a batch takes this field from its first item.
    */
-  readonly once?: { readonly idempotency_key?: string };
+  readonly idempotency?: { readonly idempotency_key?: string };
   readonly operation: TransactionOperation;
   /** The write to send instead if a schema of the store refuses this one. */
-  readonly asJson?: (() => WriteItem) | undefined;
+  readonly jsonFallback?: (() => WriteItem) | undefined;
 }
 
 export interface GetItem extends KeyItem {
   /** The read options, such as the consistency, as request fields. */
-  readonly read: ReturnType<typeof readFields>;
+  readonly requestFields: ReturnType<typeof readRequestFields>;
 }
 
 const KIB = 1_024;
@@ -68,19 +68,19 @@ const KIB = 1_024;
 const FIELDS_BYTES = 200;
 const TAG_BYTES = 330;
 
-export const writes: BatchKind<WriteItem> = {
+export const WRITE_BATCH_KIND: BatchKind<WriteItem> = {
   itemsMax: 512,
   bytesMax: 340 * KIB,
   // An estimate: a UTF-16 code unit takes up to three bytes in UTF-8.
-  bytes: ({ key, operation: { value = '', tags = {} } }) =>
+  estimateBytes: ({ key, operation: { value = '', tags = {} } }) =>
     FIELDS_BYTES + 3 * (key.length + value.length) + TAG_BYTES * Object.keys(tags).length,
-  together: (items) =>
-    callOf('Transaction', {
+  buildRequest: (items) =>
+    buildHttpCall('Transaction', {
       namespace: items[0]?.namespace ?? '',
       operations: items.map(({ operation }) => operation),
-      ...items[0]?.once,
+      ...items[0]?.idempotency,
     }),
-  readAll: ({ text }) => {
+  parseResults: ({ text }) => {
     const { revision, results } = JSON.parse(text) as {
       readonly revision: number;
       readonly results: readonly TransactionResult[];
@@ -107,19 +107,19 @@ interface JsonResult extends Problem {
   readonly status: 'ok' | 'error';
 }
 
-export const gets: BatchKind<GetItem> = {
+export const GET_BATCH_KIND: BatchKind<GetItem> = {
   // Batches stay small, so that later reads are sent while earlier ones are being answered.
   itemsMax: 256,
   bytesMax: 1_000 * KIB,
   // A key takes up to three bytes per UTF-16 code unit, plus two quotes and a comma.
-  bytes: ({ key }) => 3 * key.length + 3,
-  together: (items) =>
-    callOf('BatchGet', {
+  estimateBytes: ({ key }) => 3 * key.length + 3,
+  buildRequest: (items) =>
+    buildHttpCall('BatchGet', {
       namespace: items[0]?.namespace ?? '',
-      ...items[0]?.read,
+      ...items[0]?.requestFields,
       keys: items.map(({ key }) => key),
     }),
-  readAll: ({ text }) => {
+  parseResults: ({ text }) => {
     const { results } = JSON.parse(text) as { readonly results: readonly JsonResult[] };
     const read = results.map(entryOrError);
     // Retry the whole batch if any item is retryable, since reading again is harmless.
@@ -142,7 +142,7 @@ const RETRYABLE_CODES: ReadonlySet<unknown> = new Set([
 function entryOrError(result: JsonResult): Entry | KvError | undefined {
   if (result.status === 'ok') return new Entry(result);
   if (result.code === 'KEY_NOT_FOUND') return undefined;
-  return errorOf({ ...result, retryable: RETRYABLE_CODES.has(result.code) });
+  return errorFromProblem({ ...result, retryable: RETRYABLE_CODES.has(result.code) });
 }
 
 /** Binary values up to this size are batched, in base64. */
@@ -154,7 +154,11 @@ const BATCHED_CODE_UNITS_MAX = 64 * KIB;
  */
 const SMALL_VALUE_BYTES_MAX = 320 * KIB;
 
-export function putOf(target: Place, value: unknown, options: PutOptions): WriteItem {
+export function buildPutItem(
+  target: NamespacedKey,
+  value: unknown,
+  options: PutOptions,
+): WriteItem {
   checkName(target.key, 'the key');
   checkOptions(options, PUT_RULES);
   const encoded = encodeValue(value, options.contentType);
@@ -188,12 +192,12 @@ export function putOf(target: Place, value: unknown, options: PutOptions): Write
   const mayResendAsJson = JSON_IF_REQUIRED in options && encoded.text === value;
   return {
     ...baseItemOf(target, options),
-    isAlone: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,
+    needsOwnRequest: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,
     // A string can take up to three bytes for each UTF-16 code unit.
     isLarge: binaryLength > SMALL_VALUE_BYTES_MAX || codeUnits > SMALL_VALUE_BYTES_MAX / 3,
-    once: idempotency,
-    asJson: mayResendAsJson
-      ? () => putOf(target, value, { ...options, contentType: JSON_TYPE })
+    idempotency,
+    jsonFallback: mayResendAsJson
+      ? () => buildPutItem(target, value, { ...options, contentType: JSON_TYPE })
       : undefined,
     // Built lazily, because a large value that is sent alone is never converted to text.
     get operation() {
@@ -206,20 +210,23 @@ export function putOf(target: Place, value: unknown, options: PutOptions): Write
         ...transactionConditions(conditions),
       } as const;
     },
-    alone:
+    singleKeyCall:
       isDotSegment(target.key) && isValidInTransaction()
         ? undefined
         : {
-            call: () => {
+            buildRequest: () => {
               const request = {
                 ...target,
                 ...fields,
                 ...idempotency,
                 ...(conditions && { conditions }),
               };
-              return { ...callOf('Put', request, { keeps: keepsTtl }), body: bytesOf(encoded) };
+              return {
+                ...buildHttpCall('Put', request, { keepsTtl: keepsTtl }),
+                body: bytesOf(encoded),
+              };
             },
-            read: ({ text }) => {
+            parseResult: ({ text }) => {
               const { version, revision } = JSON.parse(text) as Written;
               return { version, revision };
             },
@@ -227,34 +234,38 @@ export function putOf(target: Place, value: unknown, options: PutOptions): Write
   };
 }
 
-export function deleteOf(target: Place, options: DeleteOptions): WriteItem {
+export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): WriteItem {
   checkName(target.key, 'the key');
   checkOptions(options, WRITE_RULES);
   const idempotency = idempotencyField(options);
   const conditions = conditionsOf(options);
   return {
     ...baseItemOf(target, options),
-    isAlone: needsOwnRequest(options),
-    once: idempotency,
+    needsOwnRequest: needsOwnRequest(options),
+    idempotency,
     operation: { type: 'delete', key: target.key, ...transactionConditions(conditions) },
     // With `strict`, deleting a missing key fails with KEY_NOT_FOUND. So a success means that the
     // key existed.
-    alone: isDotSegment(target.key)
+    singleKeyCall: isDotSegment(target.key)
       ? undefined
       : {
-          call: () =>
-            callOf('Delete', {
+          buildRequest: () =>
+            buildHttpCall('Delete', {
               ...target,
               strict: true,
               ...idempotency,
               ...(conditions && { conditions }),
             }),
-          read: () => true,
+          parseResult: () => true,
         },
   };
 }
 
-export function additionOf(target: Place, by: number, options: IncrementOptions): WriteItem {
+export function buildIncrementItem(
+  target: NamespacedKey,
+  by: number,
+  options: IncrementOptions,
+): WriteItem {
   checkName(target.key, 'the key');
   checkInteger(by, 'the amount');
   checkOptions(options, INCREMENT_RULES);
@@ -265,26 +276,26 @@ export function additionOf(target: Place, by: number, options: IncrementOptions)
     by,
     ...(ttl !== 'keep' && { ttl_seconds: wholeSeconds(ttl) }),
   } as const;
-  return { ...baseItemOf(target, options), operation, alone: undefined };
+  return { ...baseItemOf(target, options), operation, singleKeyCall: undefined };
 }
 
 /** Builds the item for a read. A read at a given `revision` always uses the single-key request. */
-export function readOf(target: Place, options: ReadOptions): GetItem {
+export function buildGetItem(target: NamespacedKey, options: ReadOptions): GetItem {
   checkName(target.key, 'the key');
   checkOptions(options, READ_RULES);
-  const read = readFields(options);
+  const read = readRequestFields(options);
   const { consistency = '', min_revision: minRevision = '', revision } = read;
   return {
     ...baseItemOf(target, options),
     scope: `${target.namespace} ${consistency} ${minRevision}`,
-    isAlone: revision !== undefined,
-    read,
-    alone:
+    needsOwnRequest: revision !== undefined,
+    requestFields: read,
+    singleKeyCall:
       isDotSegment(target.key) && revision === undefined
         ? undefined
         : {
-            call: () => callOf('Get', { ...target, ...read }),
-            read: ({ text }) => new Entry(JSON.parse(text) as JsonEntry),
+            buildRequest: () => buildHttpCall('Get', { ...target, ...read }),
+            parseResult: ({ text }) => new Entry(JSON.parse(text) as JsonEntry),
           },
   };
 }
@@ -301,8 +312,13 @@ function idempotencyField({ idempotencyKey }: WriteOptions) {
   return idempotencyKey === undefined ? {} : { idempotency_key: idempotencyKey };
 }
 
-function baseItemOf(target: Place, options: CallOptions) {
-  return { ...target, scope: target.namespace, isAlone: false, options: callOptionsOf(options) };
+function baseItemOf(target: NamespacedKey, options: CallOptions) {
+  return {
+    ...target,
+    scope: target.namespace,
+    needsOwnRequest: false,
+    options: callOptionsOf(options),
+  };
 }
 
 /** Converts the conditions to the form that a transaction uses. */
@@ -319,7 +335,9 @@ function transactionConditions(
   return { conditions: [all] };
 }
 
-export async function orAbsent<Found>(found: Promise<Found>): Promise<Found | undefined> {
+export async function undefinedIfNotFound<Found>(
+  found: Promise<Found>,
+): Promise<Found | undefined> {
   try {
     return await found;
   } catch (thrown) {

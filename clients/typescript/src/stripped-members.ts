@@ -1,7 +1,7 @@
 /**
  * Preserves the object members that a validation schema strips as unknown, so that a
  * read-modify-write does not lose them. A newer version of the program may have written them.
- * `findStripped` records them after the read, and `restore` puts them back before the write.
+ * `findStripped` records them after the read, and `restoreStripped` puts them back before the write.
  *
  * Invariants
  *   1. A member that the schema has kept, or that the program has set, is never restored.
@@ -19,7 +19,7 @@ export interface Stripped {
    * The schema's output as the program receives it. Each child that is listed in `nested` carries
    * an `ORIGIN` mark.
    */
-  readonly shown: unknown;
+  readonly output: unknown;
   /** The members that the schema stripped from this object itself. Empty for an array. */
   readonly members: readonly (readonly [name: string, value: unknown])[];
   /** The children that have stripped members themselves, by member name or array index. */
@@ -35,7 +35,7 @@ interface Marked {
 
 /** The mark is a function, so that logging the value does not print the stripped members. */
 function withOriginMark(stripped: Stripped): unknown {
-  return Object.assign(stripped.shown as object, { [ORIGIN]: () => stripped });
+  return Object.assign(stripped.output as object, { [ORIGIN]: () => stripped });
 }
 
 function originOf(value: unknown): Stripped | undefined {
@@ -59,7 +59,7 @@ export function findStripped(stored: unknown, output: unknown): Stripped | undef
     nested.set(name, strippedInChild);
     markedOutput[name] = withOriginMark(strippedInChild);
   }
-  return members.length + nested.size === 0 ? undefined : { shown: markedOutput, members, nested };
+  return members.length + nested.size === 0 ? undefined : { output: markedOutput, members, nested };
 }
 
 function findInArray(stored: readonly unknown[], output: readonly unknown[]): Stripped | undefined {
@@ -85,7 +85,7 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
     nested.set(String(i), strippedInChild);
     return withOriginMark(strippedInChild);
   });
-  return nested.size === 0 ? undefined : { shown: markedOutput, members: [], nested };
+  return nested.size === 0 ? undefined : { output: markedOutput, members: [], nested };
 }
 
 /**
@@ -120,7 +120,7 @@ export function strippedNames({ members, nested }: Stripped): string[] {
  * Returns a copy of `valueToWrite` without its `ORIGIN` marks. Of the stripped members, only those listed
  * in `namesToRestore` are put back.
  */
-export function restore(
+export function restoreStripped(
   valueToWrite: unknown,
   stripped: Stripped | undefined,
   namesToRestore: ReadonlySet<string>,
@@ -131,7 +131,7 @@ export function restore(
     ([name, value]) =>
       [
         name,
-        restore(value, originOf(value) ?? stripped?.nested.get(name), namesToRestore),
+        restoreStripped(value, originOf(value) ?? stripped?.nested.get(name), namesToRestore),
       ] as const,
   );
   const restoredMembers = (stripped?.members ?? []).filter(
@@ -141,7 +141,7 @@ export function restore(
 }
 
 /**
- * Like `restore`, for the items of an array. An item's stripped members are found through its
+ * Like `restoreStripped`, for the items of an array. An item's stripped members are found through its
  * `ORIGIN` mark. An item that has lost the mark, as in `structuredClone`, is matched by content
  * instead, which works only if the item is unchanged.
  */
@@ -151,9 +151,11 @@ function restoreItems(
   namesToRestore: ReadonlySet<string>,
 ): unknown[] {
   const origins = items.map(originOf);
-  const unmatched = new Set(Array.isArray(stripped?.shown) ? stripped.nested.values() : []);
+  const unmatched = new Set(Array.isArray(stripped?.output) ? stripped.nested.values() : []);
   for (const origin of origins) if (origin !== undefined) unmatched.delete(origin);
   const matchByContent = (item: unknown) =>
-    takeFirstMatch(unmatched, ({ shown: markedOutput }) => isSame(markedOutput, item));
-  return items.map((item, i) => restore(item, origins[i] ?? matchByContent(item), namesToRestore));
+    takeFirstMatch(unmatched, ({ output: markedOutput }) => isSame(markedOutput, item));
+  return items.map((item, i) =>
+    restoreStripped(item, origins[i] ?? matchByContent(item), namesToRestore),
+  );
 }

@@ -3,9 +3,9 @@
  * edge's source node, and the option `follow` locates its target node.
  */
 import { checkCount, checkName, checkOptions, checkText, invalid } from './checks.ts';
-import { type FieldValue, textsOf } from './find.ts';
+import { type FieldValue, checkedFieldTexts } from './find.ts';
 import type { Call } from './lease.ts';
-import { callOptionsOf, READ_RULES, readFields, type ReadOptions } from './options.ts';
+import { callOptionsOf, READ_RULES, readRequestFields, type ReadOptions } from './options.ts';
 
 export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
   /**
@@ -63,7 +63,7 @@ const TRAVERSE_RULES = {
   follow: checkText,
   depth: checkCount,
   limit: checkCount,
-  eq: textsOf,
+  eq: checkedFieldTexts,
   prefix: checkText,
 };
 
@@ -80,13 +80,13 @@ export async function traverse(
   if (depth === 0 || limit === 0) throw invalid('depth and limit must be at least 1');
   const request = {
     index,
-    start: textsOf(start, 'the start'),
+    start: checkedFieldTexts(start, 'the start'),
     follow,
     depth: depth ?? 0,
     limit: limit ?? 0,
     ...(prefix !== undefined && { prefix }),
-    eq: 'eq' in options ? textsOf(options.eq, 'eq') : [],
-    ...readFields(options),
+    eq: 'eq' in options ? checkedFieldTexts(options.eq, 'eq') : [],
+    ...readRequestFields(options),
   };
   const reply = await call('Traverse', request, callOptionsOf(options));
   return {

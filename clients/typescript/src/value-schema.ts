@@ -8,8 +8,8 @@ import { isThenable, rule } from './checks.ts';
 import type { Entry } from './entry.ts';
 import { KvError } from './errors.ts';
 import { isSame } from './plain-data.ts';
-import { findStripped, restore, type Stripped, strippedNames } from './stripped-members.ts';
-import { asJson, bytesOf, decodeBytes, encodeValue } from './value.ts';
+import { findStripped, restoreStripped, type Stripped, strippedNames } from './stripped-members.ts';
+import { tryParseJson, bytesOf, decodeBytes, encodeValue } from './value.ts';
 
 /** The Standard Schema interface. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -81,13 +81,13 @@ export class ValueSchema {
   }
 
   /** Applies `change` to the entry's value, and preserves the members that the schema does not know. */
-  async change(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
+  async applyChange(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
     const output = outputOrThrow(entry.key, result);
     // `stripped` describes the members that the schema has dropped from its output, if any.
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
-    const changedValue = await change(stripped.shown);
+    const changedValue = await change(stripped.output);
     return changedValue === undefined
       ? undefined
       : this.#restoreUnknownMembers(entry.key, changedValue, stripped);
@@ -105,7 +105,7 @@ export class ValueSchema {
     stripped: Stripped,
   ): Promise<unknown> {
     const withMembers = (names: Iterable<string>) =>
-      restore(changedValue, stripped, new Set(names));
+      restoreStripped(changedValue, stripped, new Set(names));
     const withoutMembers = withMembers([]);
     const intendedOutput = outputOrThrow(key, await this.#validate(withoutMembers));
     const areIgnoredBySchema = async (names: Iterable<string>): Promise<boolean> => {
@@ -130,7 +130,7 @@ export class ValueSchema {
    */
   #validateStored(input: unknown, contentType: string): MaybePromise<InputAndResult> {
     return andThen(this.#validate(input), (result): MaybePromise<InputAndResult> => {
-      const parsed = result.issues === undefined ? undefined : asJson(input, contentType);
+      const parsed = result.issues === undefined ? undefined : tryParseJson(input, contentType);
       if (parsed === undefined) return { input, result };
       return andThen(this.#validate(parsed), (parsedResult) => ({
         input: parsed,

@@ -2,7 +2,7 @@
  * Encodes and decodes values: strings, bytes, or anything that JSON can hold. The content type
  * stored with a value decides how it is decoded, so `get` returns what `put` was given.
  */
-import { checkText, invalid, shown, typeOf } from './checks.ts';
+import { checkText, invalid, describeValue, typeOf } from './checks.ts';
 import { fromJson, toJson } from './json.ts';
 import { isByteSource } from './parts.ts';
 
@@ -40,7 +40,7 @@ export function encodeValue(value: unknown, contentType?: string): Encoded {
   if (isByteSource(value)) throw invalid('a stream or a file must be written with putStream');
   const text = toJson(value);
   if (text === undefined)
-    throw invalid(`${shown(value)} is not a value: use delete to remove a key`);
+    throw invalid(`${describeValue(value)} is not a value: use delete to remove a key`);
   return { text, contentType: contentType ?? JSON_TYPE };
 }
 
@@ -50,7 +50,7 @@ function copyOf(value: ArrayBuffer | ArrayBufferView): Uint8Array {
 }
 
 /** Whether a value that is stored with this type is read back unchanged. */
-export function suits(value: unknown, contentType: string): boolean {
+export function roundTripsAs(value: unknown, contentType: string): boolean {
   if (IS_JSON.test(contentType)) return !isBytes(value);
   return isBytes(value) || (typeof value === 'string' && contentType !== BYTES);
 }
@@ -84,7 +84,7 @@ export function decodeValue(stored: JsonBytes, contentType: string): unknown {
 
 /** Like `decodeValue`, for a value that arrived as raw bytes. */
 export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
-  const text = contentType === BYTES ? undefined : textIn(bytes);
+  const text = contentType === BYTES ? undefined : tryDecodeUtf8(bytes);
   if (text === undefined) return bytes;
   return IS_JSON.test(contentType) ? fromJson(text) : text;
 }
@@ -93,9 +93,9 @@ export function decodeBytes(bytes: Uint8Array, contentType: string): unknown {
  * Tries to parse text or bytes as JSON. Returns undefined if that fails, or if the content type is
  * JSON, because such a value was already parsed.
  */
-export function asJson(decoded: unknown, contentType = TEXT): unknown {
+export function tryParseJson(decoded: unknown, contentType = TEXT): unknown {
   if (IS_JSON.test(contentType)) return undefined;
-  const text = typeof decoded === 'string' ? decoded : textIn(decoded as Uint8Array);
+  const text = typeof decoded === 'string' ? decoded : tryDecodeUtf8(decoded as Uint8Array);
   try {
     return decodeValue({ value: text ?? '' }, JSON_TYPE);
   } catch {
@@ -104,15 +104,15 @@ export function asJson(decoded: unknown, contentType = TEXT): unknown {
 }
 
 /** Converts bytes to the store's JSON form. */
-export function storedAs(bytes: Uint8Array): JsonBytes {
-  const text = textIn(bytes);
+export function toJsonBytes(bytes: Uint8Array): JsonBytes {
+  const text = tryDecodeUtf8(bytes);
   return text === undefined
     ? { value: toBase64(bytes), encoding: 'base64' }
     : { value: text, encoding: 'utf8' };
 }
 
 /** Returns undefined if the bytes are not valid UTF-8. */
-function textIn(bytes: Uint8Array): string | undefined {
+function tryDecodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {

@@ -1,5 +1,5 @@
 import { lacksField } from '../src/earlier-release.ts';
-import { errorOf, KvError } from '../src/errors.ts';
+import { errorFromProblem, KvError } from '../src/errors.ts';
 
 test.each([
   ['Unknown query parameter "prefix"; it takes limit.', 'prefix', true],
@@ -16,5 +16,5 @@ test.each([
   ['INVALID_ARGUMENT', 'The field fields has "nocase:/m": write /name.', true],
   ['INVALID_ARGUMENT', 'The key is empty.', false],
 ])('%s with %j suggests an upgrade: %s', (code, detail, expected) => {
-  expect(errorOf({ code, detail }).message.includes('upgrade the gateway')).toBe(expected);
+  expect(errorFromProblem({ code, detail }).message.includes('upgrade the gateway')).toBe(expected);
 });

@@ -3,10 +3,10 @@ import { type Endpoint, Endpoints } from '../src/http/endpoints.ts';
 test('a gateway that timed out is asked only when the others fail, until it answers', () => {
   const endpoints = new Endpoints(['a:1', 'b:1']);
   const [silent, other] = endpoints.all as [Endpoint, Endpoint];
-  endpoints.answered(other, 50);
-  endpoints.timedOut(silent);
+  endpoints.recordAnswer(other, 50);
+  endpoints.recordTimeout(silent);
   expect(endpoints.pick()).toBe(other);
   expect(endpoints.pick(other)).toBe(silent);
-  endpoints.answered(silent, 0);
+  endpoints.recordAnswer(silent, 0);
   expect(endpoints.pick()).toBe(silent);
 });

@@ -44,7 +44,7 @@ export class MemoryKeyring implements Keyring {
     return Promise.reject(new KeyUnavailableError(key.masterKey, message, 'Set it.'));
   }
 
-  isCurrentMaster(key: WrappedKey): boolean {
+  isUnderCurrentMaster(key: WrappedKey): boolean {
     return key.masterKey === this.#masterKey;
   }
 

@@ -129,7 +129,7 @@ export class LocalCluster {
   /** Resolves when the node takes part. A node that is not a founder waits until it is admitted. */
   async start(node: NodeId): Promise<void> {
     const { log, hardStates, store } = await this.#options.openStores(node, (error) => {
-      this.member(node).replica.failed(error);
+      this.member(node).replica.handleFailure(error);
     });
     const shared = {
       ...this.identity,
@@ -237,7 +237,7 @@ export class LocalCluster {
       clock: realClock,
       timers: realTimers,
       random: new SeededRandom(this.#incarnation),
-      ...(isBeside && { lease: () => this.#members.get(home)?.leaseBoard.read() }),
+      ...(isBeside && { lease: () => this.#members.get(home)?.leaseBoard.readLeasedIndex() }),
       onFatal: (error) => this.failures.push(error),
     });
     this.#clients.push(client);

@@ -58,7 +58,7 @@ export function logStoreConformance(
       await reopen();
       expect(await readAll()).toEqual(entries);
       expect(log.recovered.last).toMatchObject({ index: 20, term: 1, chain: entries[19]?.chain });
-      expect(log.recovered.cut).toBeUndefined();
+      expect(log.recovered.truncatedTail).toBeUndefined();
     });
 
     test('empty bodies and bodies of the largest size survive', async () => {

@@ -46,7 +46,7 @@ export class MemoryLogStore implements LogStore {
       last: positionOf(entries.at(-1) ?? base?.position),
       spans: spansOf(entries),
       configurations: entries.filter(({ kind }) => kind === EntryKind.configuration),
-      cut: undefined,
+      truncatedTail: undefined,
       damage: undefined,
     };
     for (const entry of entries) this.#usedBytes += entryBytes(entry);

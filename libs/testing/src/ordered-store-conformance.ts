@@ -358,9 +358,9 @@ export function replicaStoreConformance(
 function placedPairs(cursor: PairCursor, sharing: number): KeyValue[] {
   const pairs: KeyValue[] = [];
   for (let pair = cursor.next(0); pair !== undefined;) {
-    const first = pair.bytes[pair.valueAt];
-    pair.load();
-    const value = pair.bytes.slice(pair.valueAt, pair.valueAt + pair.valueLength);
+    const first = pair.bytes[pair.valueOffset];
+    pair.loadSeparatedValue();
+    const value = pair.bytes.slice(pair.valueOffset, pair.valueOffset + pair.valueLength);
     expect(value[0] ?? first).toBe(first);
     pairs.push({ key: pair.key.slice(0, pair.keyLength), value });
     pair = cursor.next(sharing);

@@ -33,11 +33,11 @@ function place({ key, value }: KeyValue, separates: boolean): PairView {
     key: padded(key, 0),
     keyLength: key.length,
     bytes: padded(isSeparated ? value.subarray(0, 1) : value, 2),
-    valueAt: 2,
+    valueOffset: 2,
     valueLength: isSeparated ? 1 : value.length,
     isSeparated,
-    load(): void {
-      Object.assign(pair, { bytes: value, valueAt: 0, valueLength: value.length });
+    loadSeparatedValue(): void {
+      Object.assign(pair, { bytes: value, valueOffset: 0, valueLength: value.length });
       pair.isSeparated = false;
     },
   };

@@ -16,7 +16,7 @@ beforeEach(async () => {
   await cluster.startAll();
   const [one, other] = cluster.nodes as [NodeId, NodeId];
   clients = [cluster.client(one), cluster.client(other)];
-  await eventually('ready', () => clients.every((client) => client.notReady === undefined));
+  await eventually('ready', () => clients.every((client) => client.notReadyReason === undefined));
 });
 afterEach(async () => {
   await cluster.stopAll();

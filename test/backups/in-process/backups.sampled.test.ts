@@ -76,7 +76,7 @@ beforeEach(async () => {
   });
   await cluster.startAll();
   client = cluster.client();
-  await eventually('the cluster serves', () => client.notReady === undefined);
+  await eventually('the cluster serves', () => client.notReadyReason === undefined);
   expect(await client.raiseLevel(10_000)).toBeUndefined();
 });
 afterEach(async () => {
@@ -127,7 +127,7 @@ test('random revisions since the first backup are restored as they were acknowle
     ...shared,
     pulls,
     storages,
-    marked,
+    latestMark: marked,
     clusterTag,
     version: 'test',
     fetchCommitIndex: async () => 0,
@@ -136,7 +136,7 @@ test('random revisions since the first backup are restored as they were acknowle
   const [before, first] = await Promise.all([write(1), maker.make(repository)]);
   const tail = new LogTail(first.record.position, {
     pulls,
-    marked,
+    latestMark: marked,
     timers: realTimers,
     archive: undefined,
   });

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { type KeptValue, LiveKeys, replay, ScratchStore } from '@kvstore/backup';
+import { type RestorableValue, LiveKeys, replay, ScratchStore } from '@kvstore/backup';
 import type { LogEntry } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -66,7 +66,11 @@ function entriesOf(name: string): readonly LogEntry[] {
   return entries;
 }
 
-function lineOf(key: string, kept: Omit<KeptValue, 'value' | 'bytes'>, value: Uint8Array): string {
+function lineOf(
+  key: string,
+  kept: Omit<RestorableValue, 'value' | 'bytes'>,
+  value: Uint8Array,
+): string {
   const { contentType, contentEncoding, tags, expiresAt, checksum } = kept;
   const hash = createHash('sha256').update(value).digest('hex');
   return JSON.stringify([key, contentType, contentEncoding, tags, expiresAt, checksum, hash]);

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { RESTORING, STANDALONE } from '@kvstore/config';
+import { RESTORING_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { eventually } from '@kvstore/testing';
 import { NodeProcess, root } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
@@ -87,7 +87,7 @@ test.each([
 test('an unfinished restore stops init until its folder is removed', async () => {
   await startAll(START);
   const [first, second] = machines;
-  const unfinished = join(second.dataDir, RESTORING);
+  const unfinished = join(second.dataDir, RESTORING_FOLDER);
   mkdirSync(unfinished, { recursive: true });
   await expect(init(second)).rejects.toMatchObject(refusal('a restore into'));
   await expect(init(first)).rejects.toMatchObject(refusal(second.url));
@@ -106,7 +106,7 @@ test('a waiting node that has received data does not join another store', async 
 
   founder.start({ app: 'standalone', env: { KVSTORE_LINK_PORT: '0' } });
   await untilLogged(holder, 'another store');
-  expect(readdirSync(holder.dataDir)).toEqual([STANDALONE]);
+  expect(readdirSync(holder.dataDir)).toEqual([STANDALONE_FOLDER]);
   expect(holder.isRunning).toBe(true);
 });
 

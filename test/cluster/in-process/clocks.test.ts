@@ -33,7 +33,7 @@ class Clocks {
   async start(): Promise<ClusterClient> {
     await this.cluster.startAll();
     const client = this.cluster.client();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     return client;
   }
 
@@ -80,7 +80,7 @@ test.each([1, 3])(
       expect(expiresAt).toBeGreaterThan(presentMs + HOUR - MINUTE);
     }
     await clocks.restart();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     await eventually('ended', async () => (await kindOf(client, 'before')) === 'not-found');
     expect(await kindOf(client, 'after-0')).toBe('found');
     expect(await kindOf(client, 'longer')).toBe('found');
@@ -116,7 +116,7 @@ test('after clocks are set back, a new key still lives for its TTL', async () =>
   expect(later).toBeGreaterThanOrEqual(createdAt);
   expect(expiresAt).toBe(later + HOUR);
   await clocks.restart();
-  await eventually('ready', () => client.notReady === undefined);
+  await eventually('ready', () => client.notReadyReason === undefined);
   expect(await kindOf(client, 'after')).toBe('found');
   expect(clocks.notices).toContainEqual({ kind: 'clocks-behind', behindMs: expect.any(Number) });
   await clocks.stop();

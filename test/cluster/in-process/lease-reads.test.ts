@@ -13,7 +13,7 @@ describe('a read by the lease of a leader', () => {
     await cluster.startAll();
     for (const node of cluster.nodes) clients.set(node, cluster.client(node, true));
     for (const client of clients.values()) {
-      await eventually('ready', () => client.notReady === undefined);
+      await eventually('ready', () => client.notReadyReason === undefined);
     }
   });
 

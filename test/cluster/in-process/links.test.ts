@@ -34,7 +34,7 @@ async function lanesOf(node: NodeId, behind: Lanes): Promise<Lanes> {
   proxies.set(node, await TcpProxy.start(listener.port));
   const linked = (lane: keyof Lanes): LinkedBus =>
     new LinkedBus({
-      behind: behind[lane],
+      fallback: behind[lane],
       listener,
       lane,
       hasBeats: lane === 'control',
@@ -73,7 +73,7 @@ test.each<ProxyDirection>(['to-server', 'to-client', 'both'])(
   async (direction) => {
     await cluster.startAll();
     const client = cluster.client();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     let written = 0;
     const write = async (): Promise<void> => {
       written += 1;

@@ -47,7 +47,7 @@ beforeEach(async () => {
   });
   await cluster.startAll();
   client = cluster.client();
-  await eventually('the cluster serves', () => client.notReady === undefined);
+  await eventually('the cluster serves', () => client.notReadyReason === undefined);
 });
 afterEach(async () => {
   await cluster.stopAll();

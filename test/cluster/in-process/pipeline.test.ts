@@ -51,7 +51,7 @@ describe('one member', () => {
     cluster = new LocalCluster({ members: 1, openStores: stores.open });
     await cluster.startAll();
     client = cluster.client();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
   });
   afterEach(async () => {
     await cluster.stopAll();
@@ -107,13 +107,13 @@ describe('one member', () => {
   test('without a leader a write is refused as certainly not applied, and works again afterwards', async () => {
     const node = cluster.nodes[0]!;
     await cluster.stop(node);
-    await eventually('leader unheard', () => client.notReady !== undefined);
+    await eventually('leader unheard', () => client.notReadyReason !== undefined);
     expect(await client.write(put('a', 'lost'), 100)).toMatchObject({
       kind: 'failure',
       code: 'NO_LEADER',
     });
     await cluster.start(node);
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     expect(await client.get(get('a'), 1_000)).toMatchObject({ kind: 'not-found' });
     expect(await decided(client, put('a', 'kept'))).toMatchObject({ version: 1 });
   });
@@ -221,7 +221,7 @@ describe('a lossy bus', () => {
     const cluster = new LocalCluster({ members: 1, openStores: lastingStores(), delivery: lossy });
     await cluster.startAll();
     const client = cluster.client();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     const writes = Array.from({ length: 300 }, async (_, i) => {
       await new Promise((resolve) => setTimeout(resolve, random.below(500)));
       return client.write(put(`k${i % 10}`, `v${i}`), 20_000);
@@ -235,7 +235,7 @@ describe('a lossy bus', () => {
       }
     }
     expect([...versions.values()]).toEqual(Array.from({ length: 10 }, () => 30));
-    expect(cluster.member(cluster.nodes[0]!).replica.pulls).toBeGreaterThan(0);
+    expect(cluster.member(cluster.nodes[0]!).replica.pullCount).toBeGreaterThan(0);
     await cluster.stopAll();
     expect(cluster.failures).toEqual([]);
   });
@@ -249,7 +249,7 @@ test('a gateway becomes ready also when every outcome takes longer than its retr
   const cluster = new LocalCluster({ members: 1, openStores: lastingStores(), delivery: slow });
   await cluster.startAll();
   const client = cluster.client();
-  await eventually('ready', () => client.notReady === undefined);
+  await eventually('ready', () => client.notReadyReason === undefined);
   await cluster.stopAll();
   expect(cluster.failures).toEqual([]);
 });
@@ -281,7 +281,7 @@ describe('three members', () => {
     const cluster = new LocalCluster({ members: 3, openStores: lastingStores() });
     await cluster.startAll();
     const client = cluster.client();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     await Promise.all(
       Array.from({ length: 50 }, (_, i) => decided(client, put(`k${i}`, 'before'))),
     );
@@ -310,7 +310,7 @@ describe('three members', () => {
     await cluster.start(first);
     await cluster.start(second);
     const client = cluster.client();
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     for (let i = 0; i < 10; i++) await decided(client, put(`k${i}`, 'v'));
     for (const node of [first, second]) await cluster.stop(node);
     for (const node of [first, second]) await cluster.start(node);

@@ -36,7 +36,7 @@ beforeAll(async () => {
   await cluster.startAll();
   await eventually('a leader', () => cluster.leader !== undefined);
   client = cluster.client(cluster.leader);
-  await eventually('ready', () => client.notReady === undefined);
+  await eventually('ready', () => client.notReadyReason === undefined);
 });
 afterAll(async () => {
   await cluster.stopAll();

@@ -34,7 +34,7 @@ beforeEach(async () => {
   });
   await cluster.startAll();
   client = cluster.client();
-  await eventually('ready', () => client.notReady === undefined);
+  await eventually('ready', () => client.notReadyReason === undefined);
 });
 afterEach(async () => {
   await cluster.stopAll();

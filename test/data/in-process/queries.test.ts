@@ -16,7 +16,7 @@ beforeEach(async () => {
   cluster = new LocalCluster({ members: 3, openStores: lastingStores() });
   await cluster.startAll();
   client = cluster.client();
-  await eventually('ready', () => client.notReady === undefined);
+  await eventually('ready', () => client.notReadyReason === undefined);
 });
 afterEach(async () => {
   await cluster.stopAll();

@@ -101,6 +101,6 @@ function memberCommands(cluster: ClusterProcess): MemberCommands {
     },
     untilReady: () => cluster.untilReady(),
     gateways: async () => cluster.file.gateways,
-    progress: () => undefined,
+    printProgress: () => undefined,
   };
 }

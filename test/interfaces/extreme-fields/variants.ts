@@ -63,14 +63,19 @@ export function fieldsOf(schema: MessageSchema): Field[] {
 }
 
 export function etcdFieldsOf(schema: Method['request'], depth = 0): Field[] {
-  return Object.entries(schema.fields).map(([name, { number, kind, isList, names, of }]) => ({
-    name,
-    number,
-    kind: kindOf(kind),
-    isList: isList === true,
-    choices: new Map(names?.map((each, i) => [each, i])),
-    fields: of === undefined || depth === DEPTH_MAX ? [] : etcdFieldsOf(of(), depth + 1),
-  }));
+  return Object.entries(schema.fields).map(
+    ([name, { number, kind, isList, names, nestedSchema }]) => ({
+      name,
+      number,
+      kind: kindOf(kind),
+      isList: isList === true,
+      choices: new Map(names?.map((each, i) => [each, i])),
+      fields:
+        nestedSchema === undefined || depth === DEPTH_MAX
+          ? []
+          : etcdFieldsOf(nestedSchema(), depth + 1),
+    }),
+  );
 }
 
 function kindOf(declared: string): Field['kind'] {

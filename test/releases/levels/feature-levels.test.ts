@@ -28,7 +28,7 @@ import {
   decodeRecord,
   decodeResult,
   type DefinitionChange,
-  type Encodable,
+  type EncodableCommand,
   encodeCommand as encode,
   encodeIndexSpec,
   EXEMPT,
@@ -162,7 +162,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   /** The uploads, each with its number of chunks. */
   const uploads: { readonly id: number; chunks: number }[] = [];
   /** Commands that run before all others. They empty the store and advance its revision. */
-  const due: Encodable[] = [];
+  const due: EncodableCommand[] = [];
   // Ids follow log time from 2020 on, which is about the last third of a log. Only the earlier ones are guessed here.
   let stampMs = level < TIMED_IDS_LEVEL ? 1_000_000 : Date.UTC(2020, 0) - 24 * HOUR_MS;
   const pick = <T>(...values: readonly T[]): T => values[random.below(values.length)] as T;
@@ -181,7 +181,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       [{ kind: 'mod-revision-not-in', revisions }],
     );
   };
-  const beginAnew = (): Encodable[] => {
+  const beginAnew = (): EncodableCommand[] => {
     const write = { principal: 'alice', namespace: 'default', ...NOT_ONCE };
     const all = { from: new Uint8Array(0), to: undefined, notAfter: undefined };
     return [
@@ -192,9 +192,9 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   };
   /** Revision of the access rules, if all commands that set them were applied. */
   let access = 0;
-  const encodeCommand = (writer: ByteWriter, given: Encodable): void =>
+  const encodeCommand = (writer: ByteWriter, given: EncodableCommand): void =>
     encode(writer, given, level < 7 ? undefined : { allowedBy: pick(1_000, 1_000, 1_000, 0) });
-  const changeDefinition = (): Encodable => {
+  const changeDefinition = (): EncodableCommand => {
     const limits = { keys: pick(undefined, 2, 8), bytes: pick(undefined, 60, 200) };
     const set = { kind: 'set', body: encodeQuotaLimits(limits) } as const;
     const claim = { kind: 'claim', holder: pick('one', 'two'), ttlMs: 5 * HOUR_MS } as const;
@@ -208,7 +208,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       change: pick<DefinitionChange>(set, set, set, claim, { kind: 'delete' }),
     });
   };
-  const setSink = (): Encodable => {
+  const setSink = (): EncodableCommand => {
     const cursor = revision(Math.max(0, machine.revision - random.below(30)));
     const body = encodeSinkBody({ mode: pick('active', 'paused'), cursor, rest: encodeUtf8('{}') });
     return withLevel({
@@ -222,7 +222,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     });
   };
   /** Changes a schema of a namespace of its own, or writes there. */
-  const underSchema = (): Encodable => {
+  const underSchema = (): EncodableCommand => {
     const write = { principal: 'alice', namespace: 'checked', ...NOT_ONCE };
     const schema = {
       id: { kind: SCHEMA_KIND, namespace: write.namespace, name: 'a' },
@@ -252,7 +252,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       ...pick({}, { schemas: EXEMPT }, { schemas: schemaDigest([schema]) }),
     };
   };
-  const ofMirror = (): Encodable => {
+  const ofMirror = (): EncodableCommand => {
     const write = { principal: 'mirror', namespace: 'default', ...NOT_ONCE };
     const state = decodeResult<{ kind: 'mirror' }>(
       'mirror',
@@ -306,7 +306,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       writeMirrorItem(items, item);
     return { kind: 'mirror-apply', ...write, turn, step: step + 1, items: items.finish() };
   };
-  const changeIndex = (): Encodable => {
+  const changeIndex = (): EncodableCommand => {
     const fields = pick<IndexSpec['fields']>(
       [{ type: 'string', path: '/s' }],
       [{ type: 'number', path: '/n/0' }],
@@ -328,7 +328,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       change: pick<DefinitionChange>(set, set, set, { kind: 'delete' }),
     });
   };
-  const putJson = (): Encodable => {
+  const putJson = (): EncodableCommand => {
     const number = pick('0', '-0.0', '1e2', '-12.50', '"1"', `${random.below(500)}`);
     const text = pick('é', '\\u00e9', '\\ud83d', `${random.below(500)}`, `${random.below(500)}`);
     const array =
@@ -351,7 +351,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       ttlMs: 1 + random.below(10 * HOUR_MS),
     };
   };
-  const patchOrAdd = (): Encodable => {
+  const patchOrAdd = (): EncodableCommand => {
     const write = {
       principal: 'alice',
       namespace: pick('indexed', 'indexed', 'indexed', 'active'),
@@ -373,7 +373,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       validatedFor: pick(undefined, undefined, undefined, machine.revision),
     };
   };
-  const ofActive = (): Encodable => {
+  const ofActive = (): EncodableCommand => {
     const write = { principal: 'mirror', namespace: 'active', ...NOT_ONCE };
     const key = encodeUtf8(`k${random.below(30)}`);
     const asked = { kind: 'active', namespace: 'active', after: undefined } as const;
@@ -382,7 +382,11 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       machine.query(asked, () => false),
     );
     const [own] = 'states' in result ? result.states : [];
-    const act = (action: ActiveAction): Encodable => ({ kind: 'active-active', ...write, action });
+    const act = (action: ActiveAction): EncodableCommand => ({
+      kind: 'active-active',
+      ...write,
+      action,
+    });
     if (own === undefined) {
       const settings = { winsTies: pick(true, false), backlogMax: pick(8, 99, 99) };
       return act({ kind: 'add', epoch: index, peer: 'a', ...settings, emptyAt: undefined });
@@ -406,7 +410,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     const page = { writes: [{ stamp, key, record }], next: { stamp, key: undefined }, more: false };
     const [part = key] = encodeActiveParts(own.cursor, { states: [peer], ...page }, []);
     const step = { step: own.step, holder: 'g' };
-    return pick<Encodable>(
+    return pick<EncodableCommand>(
       { kind: 'put', ...write, key, conditions: [], ...content },
       { kind: 'put', ...write, key, conditions: [], ...content },
       { kind: 'delete', ...write, key, conditions: [] },
@@ -419,7 +423,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       }),
     );
   };
-  const putStamped = (): Encodable => ({
+  const putStamped = (): EncodableCommand => ({
     kind: 'transaction',
     principal: 'alice',
     namespace: 'stamped',
@@ -440,7 +444,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   });
   /** The latest upload, which has one chunk of three bytes and is in `default`. */
   let lastUpload = 0;
-  const ofEtcd = (): Encodable => {
+  const ofEtcd = (): EncodableCommand => {
     const write = {
       principal: 'alice',
       namespace: pick('default', 'default', 'indexed'),
@@ -508,14 +512,14 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       } as const;
       due.push(
         { kind: 'upload-begin', ...of, key: someKey(), conditions: [], bytes: 0 },
-        ...Array.from({ length: count }, (_, n): Encodable => ({
+        ...Array.from({ length: count }, (_, n): EncodableCommand => ({
           kind: 'upload-chunk',
           ...of,
           upload,
           n,
           bytes: new Uint8Array(bytes),
         })),
-        pick<Encodable>(
+        pick<EncodableCommand>(
           { kind: 'transaction', ...of, compares: [], success: [flat], failure: [] },
           {
             kind: 'nested-transaction',
@@ -532,7 +536,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       return { kind: 'lease-import', ...write, lease, ttlMs: 30 * HOUR_MS, remainingMs };
     }
     const nested = { kind: 'nested-transaction', ...write, ...branch(1) } as const;
-    return pick<Encodable>(
+    return pick<EncodableCommand>(
       nested,
       nested,
       nested,
@@ -547,7 +551,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       { kind: 'mark-compacted', ...write, revision: recent },
     );
   };
-  const putRestored = (): Encodable => {
+  const putRestored = (): EncodableCommand => {
     const restored = {
       version: random.below(6),
       createdAt: logTimeMs(stampMs - 48 * HOUR_MS),
@@ -559,7 +563,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
   };
   const command = (writer: ByteWriter): void => {
     if (level >= NESTED_TRANSACTIONS_LEVEL && due.length > 0)
-      return encodeCommand(writer, due.shift() as Encodable);
+      return encodeCommand(writer, due.shift() as EncodableCommand);
     if (level >= ID_BASE_LEVEL && index > 250 && random.below(20) === 0) {
       const write = { principal: 'restore', namespace: 'default', ...NOT_ONCE };
       const to = { revision: revision(index * pick(0, 20_000)), idBase: index * pick(1, 2 ** 32) };
@@ -642,7 +646,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       // Most leases are of one namespace, and none is granted twice.
       const fresh = { namespace: pick('default', 'default', 'default', 'other'), ...NOT_ONCE };
       const leased = { ...content, ttlMs: undefined, lease };
-      const leasing = pick<Encodable>(
+      const leasing = pick<EncodableCommand>(
         { kind: 'put', ...onKey, ...fresh, ...leased, conditions: [] },
         { kind: 'put', ...onKey, ...fresh, ...leased, conditions: [] },
         { kind: 'put', ...onKey, ...leased, contentEncoding: 'gzip' },
@@ -667,7 +671,7 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     }
     encodeCommand(
       writer,
-      pick<Encodable>(
+      pick<EncodableCommand>(
         { kind: 'put', ...onKey, ...content, ttlMs: 'keep' },
         { kind: 'put', ...onKey, ...content, contentEncoding: 'gzip' },
         { kind: 'set-ttl', ...onKey, ttlMs: pick(undefined, 1 + random.below(HOUR_MS)) },
@@ -758,7 +762,7 @@ test.each(Object.entries(LOGS))('the log %s leaves the state that it always left
 });
 
 function withLevel(
-  command: Omit<Extract<Encodable, { kind: 'change-definition' }>, 'level'>,
-): Encodable {
+  command: Omit<Extract<EncodableCommand, { kind: 'change-definition' }>, 'level'>,
+): EncodableCommand {
   return { ...command, level: levelOfChange(DEFINITION_KINDS, command) };
 }

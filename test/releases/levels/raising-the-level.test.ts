@@ -30,7 +30,7 @@ test('gateways that start together raise the level, and a later one gets its ses
   const first = [cluster.client(), cluster.client(), cluster.client()];
   await eventually('they know the level', reached(first));
   const later = cluster.client();
-  await eventually('it is ready', () => later.notReady === undefined);
+  await eventually('it is ready', () => later.notReadyReason === undefined);
   await eventually('it knows the level', reached([later]));
   expect(await later.write(put('a', '1'), 5_000)).toMatchObject({ outcome: { version: 1 } });
   await eventually('everywhere', () => levels().every((level) => level === FEATURE_LEVEL));

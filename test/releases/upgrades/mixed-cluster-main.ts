@@ -30,4 +30,4 @@ const programs = async () => ({
   nats: [String(process.env['KVSTORE_NATS_BIN'])] as const,
 });
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
-process.exit(await runCluster(command.options, process.env, programs, { out: say, notice: say }));
+process.exit(await runCluster(command.options, process.env, programs, { print: say, notice: say }));

@@ -32,7 +32,7 @@ beforeEach(async () => {
   });
   await cluster.startAll();
   client = cluster.client();
-  await eventually('the cluster serves', () => client.notReady === undefined);
+  await eventually('the cluster serves', () => client.notReadyReason === undefined);
   await write(30);
 });
 afterEach(async () => {
@@ -116,7 +116,7 @@ longTest()('without a majority every storage stops to serve, and keeps its data'
   const before = nodes.map((node) => hashOf(storeOf(node)));
   await eventually('none serves', () => nodes.every((node) => !replicaOf(node).status().healthy));
   for (const node of nodes) {
-    expect(replicaOf(node).fenced).toBe('no majority of the storages has the same data');
+    expect(replicaOf(node).fenceReason).toBe('no majority of the storages has the same data');
   }
   expect(fences()).toEqual([1, 1, 1]);
   expect(nodes.map((node) => hashOf(storeOf(node)))).toEqual(before);

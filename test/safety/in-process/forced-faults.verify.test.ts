@@ -71,7 +71,7 @@ describe('the last live message is lost and nothing is written any more', () => 
     const gateway = await rawGateway(leader);
     const session = await gateway.register();
     await cluster.untilEqual();
-    const before = cluster.storages.map(({ replica }) => replica.pulls);
+    const before = cluster.storages.map(({ replica }) => replica.pullCount);
     let dropped = 0;
     cluster.consensus(leader).lanes.data.leaves = (subject) => {
       if (subject !== cluster.subjects.live) return true;
@@ -86,7 +86,7 @@ describe('the last live message is lost and nothing is written any more', () => 
       entry: { version: 1 },
     });
     await cluster.untilEqual();
-    const after = cluster.storages.map(({ replica }) => replica.pulls);
+    const after = cluster.storages.map(({ replica }) => replica.pullCount);
     for (const [i, pulls] of after.entries()) expect(pulls).toBeGreaterThan(before[i] as number);
     expect(dropped).toBe(1);
   });
@@ -379,7 +379,7 @@ describe('a storage that missed everything', () => {
     await cluster.startStorage(third);
     await cluster.untilEqual();
     const fromConsensus = cluster.storage(third).replica;
-    expect(fromConsensus.pulls).toBeGreaterThan(1);
+    expect(fromConsensus.pullCount).toBeGreaterThan(1);
     expect(fromConsensus.archiveReads).toBe(0);
 
     const running = archiverOf(leader);

@@ -53,7 +53,7 @@ test('a log that holds many memtables is replayed with no more live memtables th
   const cluster = new LocalCluster({ members: 1, openStores });
   await cluster.startAll();
   const client = cluster.client();
-  await eventually('a session', () => client.notReady === undefined);
+  await eventually('a session', () => client.notReadyReason === undefined);
   for (let i = 0; i < VALUES; i++) {
     const written = await client.write(put(`key-${i}`, VALUE), 5_000);
     expect(written.kind).toBe('decided');

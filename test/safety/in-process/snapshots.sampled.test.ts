@@ -78,7 +78,7 @@ async function start(openStore: OpenStore, config = {}): Promise<void> {
   });
   await cluster.startAll();
   client = cluster.client(n1);
-  await eventually('the cluster serves', () => client.notReady === undefined);
+  await eventually('the cluster serves', () => client.notReadyReason === undefined);
 }
 
 async function write(count: number): Promise<void> {
@@ -126,7 +126,7 @@ function outcomes(node: NodeId): Record<string, number> {
 async function expectAllReadable(node: NodeId): Promise<void> {
   expect(status(node).keys).toBe(written);
   const reader = cluster.client(node);
-  await eventually('the reader is ready', () => reader.notReady === undefined);
+  await eventually('the reader is ready', () => reader.notReadyReason === undefined);
   for (const i of [0, written - 1]) {
     expect(await reader.get(get(`k${i}`), 5_000)).toMatchObject({ kind: 'found' });
   }
@@ -241,7 +241,7 @@ describe('on stores in memory', () => {
     await untilEqual();
     const { replica } = cluster.member(n3);
     expect(replica.counters.fences).toBe(1);
-    expect(replica.fenced).toBeUndefined();
+    expect(replica.fenceReason).toBeUndefined();
     expect(stores.get(n3)!.damage).toBeUndefined();
     await expectAllReadable(n3);
   });
@@ -266,7 +266,7 @@ describe('on stores in memory', () => {
     await eventually('it is fenced', () => replica.counters.fences > 0);
     await write(3);
     await untilEqual();
-    expect(replica.fenced).toBeUndefined();
+    expect(replica.fenceReason).toBeUndefined();
     expect(replica.counters.fences).toBe(1);
     expect(outcomes(n1)).toEqual({ installed: 1 });
     await expectAllReadable(n1);
@@ -277,7 +277,7 @@ describe('on stores in memory', () => {
     await write(1);
     await untilEqual();
     const failure = new Error('the disk cannot sync');
-    cluster.member(n1).replica.failed(failure);
+    cluster.member(n1).replica.handleFailure(failure);
     await eventually('it stopped', () => cluster.failures.length > 0);
     expect(cluster.failures.splice(0)).toEqual([failure]);
   });
@@ -398,7 +398,7 @@ describe('on real files', () => {
       await eventually('it is fenced', () => replica.counters.fences >= 1);
       await write(2);
       await untilEqual();
-      expect(replica.fenced).toBeUndefined();
+      expect(replica.fenceReason).toBeUndefined();
       await eventually('what an earlier fence kept is gone', () => asides(n3).length === 1);
       await expectAllReadable(n3);
       for (const store of stores.values()) await store.flush();

@@ -131,11 +131,11 @@ export class ClusterChecker implements ClusterWitness, NetworkTap {
   }
 
   consensusStarted(node: NodeId, sequencer: Sequencer): void {
-    const { last, cut } = sequencer.log.recovered;
+    const { last, truncatedTail } = sequencer.log.recovered;
     this.#tell(
       `consensus/${node}`,
       'recovered',
-      `last ${last.index}/${last.term}${cut ? ', tail cut' : ''}`,
+      `last ${last.index}/${last.term}${truncatedTail ? ', tail cut' : ''}`,
     );
   }
 

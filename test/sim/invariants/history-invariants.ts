@@ -21,7 +21,7 @@ import {
 } from '@kvstore/testing';
 import {
   changeKey,
-  changeOf,
+  decodeChangeKey,
   CHANGES_END,
   decodeIdentity,
   newestVersionKey,
@@ -147,7 +147,7 @@ export class HistoryInvariants {
         if (isItsOwn && at > began && at <= until) expected.set(at, (expected.get(at) ?? 0) + 1);
       }
       const wanted = [...expected].map(([at, keys]) => `${at}×${keys}`).join(' ');
-      const found = told.map(({ revision: at, keys }) => `${at}×${keys}`).join(' ');
+      const found = told.map(({ revision, keys }) => `${revision}×${keys}`).join(' ');
       this.#ledger.expect('I33', found === wanted, () => {
         return `"${prefix}" from ${began} to ${until}: told ${found}; there was ${wanted}`;
       });
@@ -159,7 +159,7 @@ export class HistoryInvariants {
     const all: Change[] = [];
     const from = changeKey(revision(0), 0);
     for (const { key, value: identity } of this.#store.scan({ from, to: CHANGES_END })) {
-      const record = this.#recordAt(newestVersionKeyOf(identity), changeOf(key).revision);
+      const record = this.#recordAt(newestVersionKeyOf(identity), decodeChangeKey(key).revision);
       if (record === undefined) throw new Error('a change without its version');
       all.push({ ...decodeIdentity(identity), record: decodeRecord(record) });
     }

@@ -56,6 +56,6 @@ export class LeaseInvariants {
   }
 
   #readableAt(node: NodeId): number | undefined {
-    return this.boardOf(node)?.read();
+    return this.boardOf(node)?.readLeasedIndex();
   }
 }

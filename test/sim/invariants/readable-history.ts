@@ -8,7 +8,7 @@ import type { NodeId, Revision } from '@kvstore/std';
 import {
   CHANGES_END,
   changeKey,
-  changeOf,
+  decodeChangeKey,
   newestVersionKeyOf,
   setRevision,
   VERSIONS_END,
@@ -46,7 +46,7 @@ export class ReadableHistory {
     this.#appliedIndex = index;
     const from = changeKey((this.#revision + 1) as Revision, 0);
     for (const { key, value } of store.scan({ from, to: CHANGES_END })) {
-      const { revision } = changeOf(key);
+      const { revision } = decodeChangeKey(key);
       const identity = Buffer.from(value).toString('latin1');
       const versions = this.#versions.get(identity) ?? [];
       versions.push({ revision, record: valueAt(store, identity, revision) });
@@ -68,7 +68,7 @@ export class ReadableHistory {
       }
     }
     const from = changeKey((watermark + 1) as Revision, 0);
-    const found = [...store.scan({ from, to: CHANGES_END })].map(({ key }) => changeOf(key));
+    const found = [...store.scan({ from, to: CHANGES_END })].map(({ key }) => decodeChangeKey(key));
     const wanted = this.#changes.filter((at) => at > watermark && at <= present);
     const isWhole = found.map(({ revision }) => revision).join() === wanted.join();
     this.#ledger.expect('S13', isWhole, () => {

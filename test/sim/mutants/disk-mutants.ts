@@ -96,8 +96,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       inDisk(
         'append-queue',
-        'if (append.durable < append.entries.length) break;',
-        'if (append.durable < append.entries.length) {\n        append.resolve();\n        break;\n      }',
+        'if (append.durableCount < append.entries.length) break;',
+        'if (append.durableCount < append.entries.length) {\n        append.resolve();\n        break;\n      }',
       ),
     ],
   },
@@ -157,9 +157,9 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/storage/lsm/src/lsm-engine.ts',
-        find: 'this.#withinEntry = false;\n    this.#logBytes += logBytes;',
+        find: 'this.#isMidEntry = false;\n    this.#logBytes += logBytes;',
         replace:
-          'this.#withinEntry = false;\n    this.#liveSegments.watermark = this.#readOwnerState().watermark;\n    this.#logBytes += logBytes;',
+          'this.#isMidEntry = false;\n    this.#liveSegments.watermark = this.#readOwnerState().watermark;\n    this.#logBytes += logBytes;',
       },
     ],
   },
@@ -170,7 +170,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/storage/lsm/src/compaction/level-metadata.ts',
-        find: 'if (this.overlapped(deeper, segments).length > 0) return false;',
+        find: 'if (this.overlappingSegments(deeper, segments).length > 0) return false;',
         replace: '',
       },
     ],

@@ -19,8 +19,9 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/consensus/raft/src/leader.ts',
-        find: 'if (this.#transfer !== undefined || !this.#membershipChanges.hasCommitted) return undefined;\n    const { time }',
-        replace: 'if (!this.#membershipChanges.hasCommitted) return undefined;\n    const { time }',
+        find: 'if (this.#transfer !== undefined || !this.#membershipChanges.hasCommittedInTerm)\n      return undefined;\n    const { time }',
+        replace:
+          'if (!this.#membershipChanges.hasCommittedInTerm) return undefined;\n    const { time }',
       },
       { file: 'libs/consensus/raft/src/leader.ts', find: 'this.#lease.giveUp();', replace: '' },
     ],

@@ -48,13 +48,13 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'membership/steering',
-        "if (!this.hasCommitted) return { kind: 'refused', reason: 'not-ready' };",
+        "if (!this.hasCommittedInTerm) return { kind: 'refused', reason: 'not-ready' };",
         '',
       ),
       // Both checks are removed, because either one alone prevents the bug.
       {
         file: 'libs/consensus/sequencer/src/members/member-requests.ts',
-        find: 'if (!(await this.#sequencer.confirm(deadlineMs - clock.monotonicMs())))\n        return this.#notLeaderReply;',
+        find: 'if (!(await this.#sequencer.confirmLeadership(deadlineMs - clock.monotonicMs())))\n        return this.#notLeaderReply;',
         replace: '',
       },
     ],
@@ -109,8 +109,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'membership/promotion',
-        'return membership.storageOf(node) >= membership.changePoint(log);',
-        'return membership.storageOf(node) >= 0;',
+        'return membership.storageDurableIndexOf(node) >= membership.changePoint(log);',
+        'return membership.storageDurableIndexOf(node) >= 0;',
       ),
     ],
   },
@@ -131,8 +131,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'membership/membership',
-        'return quorum.reached((voter) => this.storageOf(voter));',
-        'return Math.max(0, ...quorum.voters.map((voter) => this.storageOf(voter)));',
+        'return quorum.reached((voter) => this.storageDurableIndexOf(voter));',
+        'return Math.max(0, ...quorum.voters.map((voter) => this.storageDurableIndexOf(voter)));',
       ),
     ],
   },

@@ -148,7 +148,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'read-index/read-rounds',
-        'if (round === undefined || confirmed < round.heartbeats) return [];',
+        'if (round === undefined || confirmed < round.heartbeatRound) return [];',
         'if (round === undefined) return [];',
       ),
     ],
@@ -159,7 +159,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'leader',
-        'return this.#reads.canStart && this.#membershipChanges.hasCommitted;',
+        'return this.#reads.canStart && this.#membershipChanges.hasCommittedInTerm;',
         'return this.#reads.canStart;',
       ),
     ],
@@ -171,8 +171,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'read-index/read-rounds',
-        'if (round === undefined || confirmed < round.heartbeats) return [];',
-        'if (round === undefined || confirmed < round.heartbeats - 1) return [];',
+        'if (round === undefined || confirmed < round.heartbeatRound) return [];',
+        'if (round === undefined || confirmed < round.heartbeatRound - 1) return [];',
       ),
     ],
   },

@@ -147,7 +147,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/storage/replica/src/replica.ts',
-        find: 'this.#catchUp.need(mark.commitIndex);',
+        find: 'this.#catchUp.ensureAppliedUpTo(mark.commitIndex);',
         replace: '',
       },
     ],
@@ -174,8 +174,8 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/runtime/cluster-client/src/writer.ts',
-        find: "case 'not-leader':\n        batch.copies -= 1;",
-        replace: "case 'not-leader':\n        batch.copies = 0;",
+        find: "case 'not-leader':\n        batch.possibleLogCopies -= 1;",
+        replace: "case 'not-leader':\n        batch.possibleLogCopies = 0;",
       },
     ],
   },
@@ -196,9 +196,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/runtime/cluster-client/src/writer.ts',
-        find: 'if (batch.committedAt === undefined) this.#propose(batch);\n    else this.#queryNextStorage(batch, this.#session);',
+        find: 'if (batch.committedIndex === undefined) this.#propose(batch);\n    else this.#queryNextStorage(batch, this.#session);',
         replace:
-          'if (batch.committedAt === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#removeFromWindow(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#queryNextStorage(batch, this.#session);',
+          'if (batch.committedIndex === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#removeFromWindow(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#queryNextStorage(batch, this.#session);',
       },
     ],
   },
@@ -237,7 +237,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/consensus/sequencer/src/proposals/proposer.ts',
-        find: 'if (clockMonitor.holdsWrites || this',
+        find: 'if (clockMonitor.mustDelayWrites || this',
         replace: 'if (this',
       },
     ],
@@ -259,7 +259,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/model/state-machine/src/transactions/commit.ts',
-        find: 'keyspace.atOnce(plan.write)',
+        find: 'keyspace.inOneRevision(plan.write)',
         replace: 'plan.write()',
       },
     ],

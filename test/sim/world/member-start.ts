@@ -14,7 +14,12 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { Configuration } from '@kvstore/raft';
-import { answerStart, type HardStateStore, type StartStore, takePart } from '@kvstore/sequencer';
+import {
+  checkAndRecordStart,
+  type HardStateStore,
+  type StartStore,
+  takePart,
+} from '@kvstore/sequencer';
 import type { NodeId } from '@kvstore/std';
 import { answerControl } from '@kvstore/testing';
 import { CLUSTER_ID, IDENTITY } from './identity.ts';
@@ -53,7 +58,7 @@ export function serveHello(options: MemberStartOptions, state?: StartState): voi
     const { start } = request as HelloRequest;
     if (state === undefined || start === undefined) return hello;
     const told = decodeDiskStart(start);
-    const forgotten = await answerStart(state.starts, told);
+    const forgotten = await checkAndRecordStart(state.starts, told);
     if (forgotten === undefined) options.onRemembered(node, told.mark.token);
     const more = { term: state.term(), start: state.starts.ownStart, forgotten };
     return { ...hello, member: { ...member, ...more } };

@@ -294,7 +294,7 @@ export class SimCluster {
   }
 
   #readLease({ id, leaseBoard }: SimNode): LogIndex | undefined {
-    const index = leaseBoard.read();
+    const index = leaseBoard.readLeasedIndex();
     if (index !== undefined) this.#witness.leaseRead(id, index);
     return index;
   }

@@ -107,8 +107,8 @@ export class SimNetwork {
   storageLanesOf(process: SimProcess): StorageLanes {
     const data = this.connectionOf(process, 'data') as Connection;
     return {
-      near: data.towards(({ machine }) => machine === process.machine),
-      far: data.towards(({ machine }) => machine !== process.machine),
+      local: data.towards(({ machine }) => machine === process.machine),
+      remote: data.towards(({ machine }) => machine !== process.machine),
       gateway: process.machine,
     };
   }

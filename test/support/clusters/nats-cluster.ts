@@ -218,7 +218,7 @@ export class NatsCluster {
     });
     this.#clients.push(client);
     client.start();
-    await eventually('the client is ready', () => client.notReady === undefined);
+    await eventually('the client is ready', () => client.notReadyReason === undefined);
     return client;
   }
 

@@ -3,7 +3,7 @@ import { declarationTexts, operationNames, operationOf } from '@kvstore/api';
 import {
   type Arguments,
   asksForHelp,
-  checkWords,
+  checkPositionals,
   type Options,
   readArguments,
   UsageError,
@@ -24,7 +24,7 @@ export interface ClientCommand {
   readonly usage: string;
   /**
    * The API operations that the command calls. The help text defaults to the comment on the first
-   * operation in the API's declaration (see `commentOf`).
+   * operation in the API's declaration (see `apiCommentOf`).
    */
   readonly operations: readonly ApiOperation[];
   readonly summary?: string;
@@ -39,29 +39,29 @@ export interface ClientCommand {
 
 /** The summary defaults to the first sentence of the first operation's comment, without the full stop. */
 export function summaryOf({ summary, operations: [first] }: ClientCommand): string {
-  return summary ?? /^.*?[.](?= |$)/.exec(commentOf(first))?.[0].slice(0, -1) ?? '';
+  return summary ?? /^.*?[.](?= |$)/.exec(apiCommentOf(first))?.[0].slice(0, -1) ?? '';
 }
 
-let texts: ReturnType<typeof declarationTexts> | undefined;
+let cachedDeclarationTexts: ReturnType<typeof declarationTexts> | undefined;
 
 /**
  * Returns a comment from the API's declaration. `name` is an operation, or a field written as
  * `Message.field`.
  */
-export function commentOf(name = ''): string {
-  texts ??= declarationTexts();
-  return texts.comments[name] ?? '';
+export function apiCommentOf(name = ''): string {
+  cachedDeclarationTexts ??= declarationTexts();
+  return cachedDeclarationTexts.comments[name] ?? '';
 }
 
 /**
  * Whether `--namespace` applies to the command. The option also applies if `operations` is empty,
  * because every such command works on keys.
  */
-function hasNamespace({ operations }: ClientCommand): boolean {
-  return operations.length === 0 || operations.some(takesNamespace);
+function acceptsNamespaceOption({ operations }: ClientCommand): boolean {
+  return operations.length === 0 || operations.some(operationHasNamespace);
 }
 
-export function takesNamespace(operation: ApiOperation): boolean {
+export function operationHasNamespace(operation: ApiOperation): boolean {
   if (operation === 'Watch') return true;
   const fields = operationOf(operation)?.request.fields ?? [];
   return fields.some(({ name }) => name === 'namespace' || name === 'only_namespace');
@@ -73,9 +73,9 @@ export function takesNamespace(operation: ApiOperation): boolean {
  */
 export function helpOf(command: ClientCommand): string {
   const { name, usage, options = {}, summary, details, operations } = command;
-  const comment = summary === undefined ? commentOf(operations[0]) : `${summary}.`;
+  const comment = summary === undefined ? apiCommentOf(operations[0]) : `${summary}.`;
   const { namespace: _, ...withoutNamespace } = SESSION_OPTIONS;
-  const sessionOptions = hasNamespace(command) ? SESSION_OPTIONS : withoutNamespace;
+  const sessionOptions = acceptsNamespaceOption(command) ? SESSION_OPTIONS : withoutNamespace;
   const rows = Object.entries({ ...options, ...sessionOptions }).map(
     ([option, { value, short, text = '' }]) => {
       const names = short === undefined ? `--${option}` : `-${short}, --${option}`;
@@ -109,8 +109,8 @@ export async function runClientCommand(
   }
   const acceptsProgram = usage.includes('-- ');
   const given = readArguments(argv, options, acceptsProgram);
-  checkWords(usage, given.words, command.wordsAllowedEmpty?.(given));
-  if (given.has('namespace') && !hasNamespace(command)) {
+  checkPositionals(usage, given.words, command.wordsAllowedEmpty?.(given));
+  if (given.has('namespace') && !acceptsNamespaceOption(command)) {
     throw new UsageError(
       `--namespace has no effect: ${command.name} does not apply to a single namespace`,
     );
@@ -130,5 +130,5 @@ export async function runClientCommand(
   if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
-  await Promise.race([command.run(session, given), session.noServer]);
+  await Promise.race([command.run(session, given), session.rejectsIfUnreachable]);
 }

@@ -43,7 +43,7 @@ test.each([
   const command = clientCommandOf(['limit', 'set']);
   const calls: unknown[] = [];
   const call = (...asked: readonly unknown[]) => Promise.resolve({ calls: calls.push(asked) });
-  const session = { kv: { call }, namespace: 'own', output: { document: () => undefined } };
+  const session = { kv: { call }, namespace: 'own', output: { printDocument: () => undefined } };
   await command?.run(
     session as unknown as Session,
     readArguments(line.split(' '), command.options ?? {}, false),

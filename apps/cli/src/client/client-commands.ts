@@ -6,7 +6,7 @@ import { activeCommands } from './commands/active.ts';
 import { auditVerify } from './commands/audit.ts';
 import { backupCommands } from './commands/backups.ts';
 import { callCommands } from './commands/calls.ts';
-import { declaredCommand } from './commands/declared.ts';
+import { generateCommand } from './commands/declared.ts';
 import { encryptionCommands } from './commands/encryption.ts';
 import { indexCommands } from './commands/indexes.ts';
 import { init } from './commands/init.ts';
@@ -62,7 +62,7 @@ let generatedCommands: readonly ClientCommand[] | undefined;
 export function allClientCommands(): readonly ClientCommand[] {
   const covered = new Set(dedicatedCommands.flatMap(({ operations }) => operations));
   generatedCommands ??= API_OPERATIONS.filter((name) => !covered.has(name)).map((name) =>
-    declaredCommand(name as Parameters<typeof declaredCommand>[0]),
+    generateCommand(name as Parameters<typeof generateCommand>[0]),
   );
   return [...dedicatedCommands, ...generatedCommands];
 }

@@ -4,10 +4,10 @@
  * that typing is not held up.
  */
 import { KvClient } from '@kvstore/client';
-import { checkWords, type Options, UsageError } from '@kvstore/config';
+import { checkPositionals, type Options, UsageError } from '@kvstore/config';
 import { escapeControls } from '../terminal.ts';
 import type { ClientCommand } from './client-command.ts';
-import { folder } from './commands/listings.ts';
+import { listFolder } from './commands/listings.ts';
 import { httpFetch } from './http-fetch.ts';
 import { securityOf } from './security.ts';
 import { SESSION_OPTIONS } from './session.ts';
@@ -56,7 +56,7 @@ export async function completion(
 ): Promise<void> {
   const [shell = ''] = line;
   if (shell === 'words') {
-    const words = await wordsFor(line.slice(line[1] === '--' ? 2 : 1), names, commandOf);
+    const words = await candidatesFor(line.slice(line[1] === '--' ? 2 : 1), names, commandOf);
     // Drop words with control characters: a shell prints them unescaped, and treats a line break as
     // the end of a word.
     const printable = words.filter((word) => escapeControls(word) === word);
@@ -66,7 +66,7 @@ export async function completion(
   if (shell === '--help' || shell === '-h') return void process.stdout.write(HELP);
   const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;
   if (script === undefined) throw new UsageError('completion expects bash, zsh or fish');
-  checkWords('SHELL', line);
+  checkPositionals('SHELL', line);
   process.stdout.write(script);
 }
 
@@ -81,7 +81,7 @@ export async function completion(
  *   3. For a word that begins with `-`: the command's options.
  *   4. If the command's first argument is a KEY, PREFIX or NAME: keys from the store.
  */
-async function wordsFor(
+async function candidatesFor(
   line: readonly string[],
   names: readonly string[],
   commandOf: (words: readonly string[]) => ClientCommand | undefined,
@@ -130,7 +130,9 @@ async function keysFor(prefix: string, line: readonly string[]): Promise<readonl
       retry: false,
       timeout: TIMEOUT_MS / 1_000,
     });
-    return await Array.fromAsync(folder(kv, { prefix, limit: KEYS_MAX, consistency: 'eventual' }));
+    return await Array.fromAsync(
+      listFolder(kv, { prefix, limit: KEYS_MAX, consistency: 'eventual' }),
+    );
   } catch {
     return [];
   }

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
-import { compacted, JsonError, JsonScanner } from './json-scanner.ts';
+import { minifyJson, JsonError, JsonScanner } from './json-scanner.ts';
 
 function scans(text: string): boolean {
   const scanner = new JsonScanner(text);
   try {
-    scanner.value();
+    scanner.scanValue();
   } catch (error) {
     if (error instanceof JsonError) return false;
     throw error;
@@ -29,7 +29,7 @@ test('the scanner accepts what JSON.parse accepts, and compacting keeps the mean
       const text = valid.slice(0, at) + char + valid.slice(at + removed);
       expect(scans(text)).toBe(parsed(text) !== undefined);
       if (scans(text))
-        expect(parsed(Buffer.from(compacted(text)).toString())).toEqual(parsed(text));
+        expect(parsed(Buffer.from(minifyJson(text)).toString())).toEqual(parsed(text));
     }),
     { numRuns: 2_000 },
   );

@@ -11,11 +11,11 @@ const [SPACE, QUOTE, BACKSLASH] = [0x20, 0x22, 0x5c];
 export class JsonError extends Error {
   override readonly name = 'JsonError';
   /** Index of the error in the text. */
-  readonly at: number;
+  readonly offset: number;
 
   constructor(at: number, message = 'this is not valid JSON') {
     super(message);
-    this.at = at;
+    this.offset = at;
   }
 }
 
@@ -39,7 +39,7 @@ export class JsonScanner {
    */
   #isInJsonMember = false;
   /** The index of the next character to read. */
-  at = 0;
+  offset = 0;
 
   constructor(text: string, { refusesLoss = false, keepsIntegers = false }: ScanOptions = {}) {
     this.#text = text;
@@ -50,35 +50,35 @@ export class JsonScanner {
   /** Skips white space. Returns the next character, or '' at the end. */
   peek(): string {
     // At the end of the text, '.' stops the loop, as any character other than white space would.
-    while (' \t\r\n'.includes(this.#text[this.at] ?? '.')) this.at++;
-    return this.#text[this.at] ?? '';
+    while (' \t\r\n'.includes(this.#text[this.offset] ?? '.')) this.offset++;
+    return this.#text[this.offset] ?? '';
   }
 
   /** Moves past the next value, and returns its source text. Throws `JsonError`. */
-  value(depth = 0): string {
+  scanValue(depth = 0): string {
     const first = this.peek();
-    const start = this.at;
+    const start = this.offset;
     if (depth === DEPTH_MAX) {
       throw new JsonError(start, `the JSON is nested more than ${DEPTH_MAX} levels deep`);
     }
     if (first === '{') this.#scanObject(depth);
-    else if (first === '[') for (const _ of this.#elements(']')) this.value(depth + 1);
+    else if (first === '[') for (const _ of this.#elements(']')) this.scanValue(depth + 1);
     else if (first === '"') this.#scanString();
     else this.#scanScalar();
-    return this.#text.slice(start, this.at);
+    return this.#text.slice(start, this.offset);
   }
 
   /** Yields the name and the value's source text for each member of the next object. */
   *members(): Generator<readonly [name: string, source: string]> {
     this.peek();
-    for (const _ of this.#elements('}')) yield [this.#readMemberName(), this.value()];
+    for (const _ of this.#elements('}')) yield [this.#readMemberName(), this.scanValue()];
   }
 
   /** Yields the index and the source text of each item of the next array. */
   *items(): Generator<readonly [position: string, source: string]> {
     this.peek();
     let position = 0;
-    for (const _ of this.#elements(']')) yield [String(position++), this.value()];
+    for (const _ of this.#elements(']')) yield [String(position++), this.scanValue()];
   }
 
   #scanObject(depth: number): void {
@@ -86,56 +86,57 @@ export class JsonScanner {
     const wasInJsonMember = this.#isInJsonMember;
     for (const _ of this.#elements('}')) {
       this.peek();
-      const start = this.at;
+      const start = this.offset;
       const name = this.#readMemberName();
       if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
       if (this.#refusesLoss) names.add(name);
       this.#isInJsonMember = wasInJsonMember || name === 'json';
-      this.value(depth + 1);
+      this.scanValue(depth + 1);
       this.#isInJsonMember = wasInJsonMember;
     }
   }
 
   /** Starts at the opening bracket, and yields before each element. */
   *#elements(closingBracket: string): Generator<void> {
-    this.at++;
+    this.offset++;
     if (this.#consumeIf(closingBracket)) return;
     do yield;
     while (this.#consumeIf(','));
-    if (!this.#consumeIf(closingBracket)) throw new JsonError(this.at);
+    if (!this.#consumeIf(closingBracket)) throw new JsonError(this.offset);
   }
 
   #consumeIf(char: string): boolean {
     if (this.peek() !== char) return false;
-    this.at++;
+    this.offset++;
     return true;
   }
 
   #readMemberName(): string {
-    if (this.peek() !== '"') throw new JsonError(this.at);
-    const name = JSON.parse(this.value()) as string;
-    if (!this.#consumeIf(':')) throw new JsonError(this.at);
+    if (this.peek() !== '"') throw new JsonError(this.offset);
+    const name = JSON.parse(this.scanValue()) as string;
+    if (!this.#consumeIf(':')) throw new JsonError(this.offset);
     return name;
   }
 
   #scanString(): void {
     const text = this.#text;
-    let at = this.at + 1;
+    let at = this.offset + 1;
     for (let code = text.charCodeAt(at); code !== QUOTE; code = text.charCodeAt(at)) {
       if (code === BACKSLASH) at = endOfMatch(ESCAPE, text, at);
       else if (code >= SPACE) at++;
       else throw new JsonError(at);
     }
-    this.at = at + 1;
+    this.offset = at + 1;
   }
 
   #scanScalar(): void {
-    const start = this.at;
-    this.at = endOfMatch(SCALAR, this.#text, start);
+    const start = this.offset;
+    this.offset = endOfMatch(SCALAR, this.#text, start);
     if (!this.#refusesLoss || this.#isInJsonMember) return;
-    const source = this.#text.slice(start, this.at);
+    const source = this.#text.slice(start, this.offset);
     if (this.#keepsIntegers && /^-?\d+$/.test(source)) return;
-    if (isRounded(source)) throw new JsonError(start, `${quoted(source)} would be rounded`);
+    if (losesDigitsWhenParsed(source))
+      throw new JsonError(start, `${quoted(source)} would be rounded`);
   }
 }
 
@@ -146,7 +147,7 @@ function endOfMatch(pattern: RegExp, text: string, at: number): number {
 }
 
 /** Whether parsing the number changes its significant digits. */
-export function isRounded(source: string): boolean {
+export function losesDigitsWhenParsed(source: string): boolean {
   // Drops the sign, the decimal point, the exponent, and leading and trailing zeros: `-0.0120e5`
   // gives `12`.
   const significantDigits = (number: string): string =>
@@ -157,7 +158,7 @@ export function isRounded(source: string): boolean {
 }
 
 /** Removes the white space between the tokens of valid JSON. */
-export function compacted(source: string): Uint8Array {
+export function minifyJson(source: string): Uint8Array {
   const bytes = Buffer.from(source);
   let [length, isInString, isEscaped] = [0, false, false];
   for (const byte of bytes) {

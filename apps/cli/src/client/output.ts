@@ -26,13 +26,13 @@ export class Output {
   }
 
   /** Prints a value. On a terminal, adds a trailing line feed (byte 10) if the value has none. */
-  async value(bytes: Uint8Array): Promise<void> {
+  async printValue(bytes: Uint8Array): Promise<void> {
     const needsNewline = process.stdout.isTTY && bytes.at(-1) !== 10;
     await this.write(needsNewline ? Buffer.concat([bytes, Buffer.from('\n')]) : bytes);
   }
 
   /** Prints a large value, reading each part only after the previous one is written. */
-  async valueInParts(parts: AsyncIterable<Uint8Array>): Promise<void> {
+  async printValueInParts(parts: AsyncIterable<Uint8Array>): Promise<void> {
     let last: Uint8Array = new Uint8Array();
     for await (const part of parts) {
       await this.write(part);
@@ -51,13 +51,13 @@ export class Output {
     return escapeControlsInLines(this.#decoder.decode(bytes, { stream: true }));
   }
 
-  async json(...values: readonly unknown[]): Promise<void> {
+  async printJson(...values: readonly unknown[]): Promise<void> {
     await this.write(values.map((value) => `${JSON.stringify(value)}\n`).join(''));
   }
 
   /** Further calls with the same columns continue the table. */
-  async rows(rows: readonly Row[], columns?: readonly string[]): Promise<void> {
-    if (this.isJson) return this.json(...rows);
+  async printRows(rows: readonly Row[], columns?: readonly string[]): Promise<void> {
+    if (this.isJson) return this.printJson(...rows);
     if (rows.length === 0) return;
     const names = columns ?? [...new Set(rows.flatMap(Object.keys))];
     const lines = rows.map((row) => names.map((name) => cellOf(row[name])));
@@ -78,12 +78,12 @@ export class Output {
     await this.write(`${text.join('\n')}\n`);
   }
 
-  async stream<Item>(items: AsyncIterable<Item>, rowOf: (item: Item) => Row): Promise<void> {
-    for await (const part of batchesOf(items)) await this.rows(part.map(rowOf));
+  async streamRows<Item>(items: AsyncIterable<Item>, rowOf: (item: Item) => Row): Promise<void> {
+    for await (const part of batchesOf(items)) await this.printRows(part.map(rowOf));
   }
 
   /** Prints JSON lines, whatever the output format. */
-  async jsonLines<Item>(
+  async printJsonLines<Item>(
     items: AsyncIterable<Item>,
     toJson: (item: Item) => unknown,
   ): Promise<void> {
@@ -102,7 +102,7 @@ export class Output {
    * Prints keys, each followed by `separator`. A pipe gets them unescaped, with a warning if a key
    * contains the separator.
    */
-  async keys(keys: AsyncIterable<string>, separator: '\n' | '\0'): Promise<void> {
+  async printKeys(keys: AsyncIterable<string>, separator: '\n' | '\0'): Promise<void> {
     const { isTTY } = process.stdout;
     let hasWarned = false;
     for await (const part of batchesOf(keys)) {
@@ -121,8 +121,8 @@ export class Output {
   }
 
   /** Prints a whole reply: its plain fields first, then a table for each list. */
-  async document(reply: Row): Promise<void> {
-    if (this.isJson) return this.json(reply);
+  async printDocument(reply: Row): Promise<void> {
+    if (this.isJson) return this.printJson(reply);
     const flat = flattened(reply);
     const plainFields = Object.entries(flat).filter(([, value]) => !isTable(value));
     const width = Math.max(...plainFields.map(([name]) => name.length));
@@ -146,8 +146,8 @@ export class Output {
     this.#columns = [];
     const rows = items.map(flattened);
     const hasTables = rows.some((row) => Object.values(row).some(isTable));
-    if (!hasTables) return this.rows(rows);
-    for (const row of rows) await this.document(row);
+    if (!hasTables) return this.printRows(rows);
+    for (const row of rows) await this.printDocument(row);
   }
 }
 

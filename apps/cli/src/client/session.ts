@@ -53,7 +53,7 @@ export class Session {
    * Rejects when nothing listens at any address: a user should not wait for a server that was never
    * started.
    */
-  readonly noServer: Promise<never>;
+  readonly rejectsIfUnreachable: Promise<never>;
   readonly #endpoints: readonly string[];
   readonly #options: KvClientOptions;
 
@@ -63,7 +63,7 @@ export class Session {
     if (timeout !== undefined) checkTimeout(timeout);
     const { promise, reject } = Promise.withResolvers<never>();
     promise.catch(() => undefined);
-    this.noServer = promise;
+    this.rejectsIfUnreachable = promise;
     // With an explicit timeout, do not fail fast, because the store may still be starting.
     const baseFetch = httpFetch(security);
     const fetch = timeout === undefined ? failFast(baseFetch, endpoints.length, reject) : baseFetch;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from 'node:zlib';
 import { Entry } from '@kvstore/client';
-import { plainBytes, plainParts, readObject } from './values.ts';
+import { decompressedBytes, decompressedStream, readObject } from './values.ts';
 
 describe('JSON of the command line', () => {
   const directory = mkdtempSync(join(tmpdir(), 'kvstore-'));
@@ -48,10 +48,11 @@ const COMPRESSED = {
 };
 
 describe.each([
-  ['whole', async (entry: Entry) => Buffer.from(await plainBytes(entry)).toString()],
+  ['whole', async (entry: Entry) => Buffer.from(await decompressedBytes(entry)).toString()],
   [
     'in parts',
-    async (entry: Entry) => Buffer.concat(await Array.fromAsync(plainParts(entry))).toString(),
+    async (entry: Entry) =>
+      Buffer.concat(await Array.fromAsync(decompressedStream(entry))).toString(),
   ],
 ])('a compressed value that is read %s', (_how, read) => {
   test.each(Object.entries(COMPRESSED))('is exact, or refused: %s', async (coding, bytes) => {
@@ -75,5 +76,7 @@ describe.each([
 test('a value that decompresses to gigabytes is not read whole', async () => {
   const frame = zstdCompressSync(Buffer.alloc(8 * 1024 * 1024));
   const entry = entryOf('zstd', ...Array<Buffer>(256).fill(frame));
-  await expect(plainBytes(entry)).rejects.toThrow('the value of k decompresses to more than');
+  await expect(decompressedBytes(entry)).rejects.toThrow(
+    'the value of k decompresses to more than',
+  );
 });

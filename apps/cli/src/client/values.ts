@@ -71,13 +71,13 @@ export function validatedJson(
   try {
     text = typeof value === 'string' ? value : decodeText(value);
     const scanner = new JsonScanner(text, options);
-    const source = scanner.value();
-    if (scanner.peek() !== '') throw new JsonError(scanner.at);
+    const source = scanner.scanValue();
+    if (scanner.peek() !== '') throw new JsonError(scanner.offset);
     return source;
   } catch (error) {
     if (error instanceof DecodeError) throw new UsageError(`${what}: ${error.message}`);
     if (!(error instanceof JsonError)) throw error;
-    const { line, column } = positionAfter(text.slice(0, error.at));
+    const { line, column } = positionAfter(text.slice(0, error.offset));
     throw new UsageError(`${what}: line ${line}, column ${column}: ${error.message}`);
   }
 }
@@ -86,7 +86,7 @@ export function validatedJson(
 const PLAIN_BYTES_MAX = 64 * 1024 * 1024;
 
 /** The whole value, decompressed if it has a content encoding. Throws `CommandError`. */
-export async function plainBytes(entry: Entry): Promise<Uint8Array> {
+export async function decompressedBytes(entry: Entry): Promise<Uint8Array> {
   const stored = entry.bytes();
   if (entry.contentEncoding === undefined) return stored;
   const plain = await joinUpTo(decompressed(entry, entry.contentEncoding, stored), PLAIN_BYTES_MAX);
@@ -95,10 +95,10 @@ export async function plainBytes(entry: Entry): Promise<Uint8Array> {
 }
 
 /**
- * Like `plainBytes`, but streams a value of any size in parts. If the reply omitted the value as
+ * Like `decompressedBytes`, but streams a value of any size in parts. If the reply omitted the value as
  * too large, it is fetched from the store.
  */
-export async function* plainParts(entry: Entry): AsyncGenerator<Uint8Array, void> {
+export async function* decompressedStream(entry: Entry): AsyncGenerator<Uint8Array, void> {
   const stream = entry.stream() as unknown as AsyncIterable<Buffer, void>;
   if (entry.contentEncoding === undefined) return yield* stream;
   yield* decompressed(entry, entry.contentEncoding, await readWhole(stream));
@@ -114,11 +114,11 @@ async function* decompressed(entry: Entry, coding: string, stored: Uint8Array) {
   try {
     yield* decompressParts(coding, stored, { chunkSize: 256 * 1024, afterFrame });
   } catch (error) {
-    throw undecodable(entry, error);
+    throw decompressionError(entry, error);
   }
 }
 
-function undecodable({ key, contentEncoding }: Entry, error: unknown): CommandError {
+function decompressionError({ key, contentEncoding }: Entry, error: unknown): CommandError {
   return new CommandError(
     `the value of ${key} is marked as ${contentEncoding}, but cannot be decompressed (${(error as Error).message}): get -o json prints it as it is stored`,
   );

@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { variablesOf, warningsOf } from './commands/programs.ts';
+import { variablesOf, prefixWarningsOf } from './commands/programs.ts';
 
 const entry = (key: string, value = key) => new Entry({ key, value });
 
@@ -42,5 +42,7 @@ test.each([
   ['', ['a', 'b/c'], undefined],
 ])('the prefix %j with the keys %j warns: %s', (prefix, keys, warning) => {
   const entries = keys.map((key) => entry(key));
-  expect(warningsOf(prefix, entries)).toEqual(warning ? [expect.stringContaining(warning)] : []);
+  expect(prefixWarningsOf(prefix, entries)).toEqual(
+    warning ? [expect.stringContaining(warning)] : [],
+  );
 });

@@ -24,18 +24,18 @@ import { filesOf, filesOfOtherLayout } from './machine-files.ts';
 import {
   type Layout,
   LAYOUTS,
-  type Machines,
+  type NatsPlan,
   machinesOf,
-  placed,
+  withAssignments,
   withoutMachines,
 } from './machines.ts';
 import {
   openAuthority,
   issueCertificates,
-  contentOf,
-  remove,
-  replace,
-  secret,
+  readFileIfExists,
+  removeFile,
+  writePrivateFile,
+  readOrCreateSecret,
 } from './private-files.ts';
 import { planOf, type SecurePlan, STORAGE_OPTIONS } from './secure/plan.ts';
 import { writeFolders } from './secure/write-folders.ts';
@@ -121,7 +121,7 @@ function configureSecure(args: Arguments, outputDir: string, previous?: SecurePl
   return writeFolders(outputDir, plan, previous === undefined);
 }
 
-function configureOnNats(args: Arguments, outputDir: string, previous?: Machines): string {
+function configureOnNats(args: Arguments, outputDir: string, previous?: NatsPlan): string {
   const misplacedOption = STORAGE_OPTIONS.find((name) => args.has(name));
   if (misplacedOption !== undefined) throw new UsageError(`--${misplacedOption} needs --secure`);
   if (previous === undefined && args.words.length === 0) {
@@ -132,7 +132,7 @@ function configureOnNats(args: Arguments, outputDir: string, previous?: Machines
   const { natsPort, routePort } = previous ?? { natsPort: 4222, routePort: 6222 };
   const [newLayout, backup] = [args.text('layout'), args.text('backup')];
   const emptyPlan = { founders: [], nodes: {}, gateways: {}, gone: [] };
-  const planWithOptions: Machines = {
+  const planWithOptions: NatsPlan = {
     ...(previous ?? emptyPlan),
     cluster: clusterNameOf(args, outputDir, previous?.cluster),
     natsPort: portOf(args.text('nats-port'), natsPort),
@@ -142,7 +142,10 @@ function configureOnNats(args: Arguments, outputDir: string, previous?: Machines
     ...(args.has('token') && { token: true }),
     ...(args.has('tls') && { tls: true }),
   };
-  const natsPlan = placed(withoutMachines(planWithOptions, args.all('without')), args.words);
+  const natsPlan = withAssignments(
+    withoutMachines(planWithOptions, args.all('without')),
+    args.words,
+  );
   const { layout = 'services' } = natsPlan;
   return (
     writeMachineFolders(outputDir, natsPlan) +
@@ -182,34 +185,35 @@ function portOf(value: string | undefined, fallback: number): number {
   throw new UsageError(`"${value}" is not a port`);
 }
 
-function readPreviousRun(outputDir: string): Machines | SecurePlan | undefined {
+function readPreviousRun(outputDir: string): NatsPlan | SecurePlan | undefined {
   const path = join(outputDir, 'cluster.json');
-  const text = contentOf(path);
+  const text = readFileIfExists(path);
   if (text === undefined) return undefined;
   try {
-    return JSON.parse(text) as Machines | SecurePlan;
+    return JSON.parse(text) as NatsPlan | SecurePlan;
   } catch {
     throw new CommandError(`${path} is damaged: restore it`);
   }
 }
 
 /** Writes the files of a cluster on NATS, and returns one line to print for each machine. */
-function writeMachineFolders(outputDir: string, natsPlan: Machines): string {
+function writeMachineFolders(outputDir: string, natsPlan: NatsPlan): string {
   const secretsDir = join(outputDir, 'secrets');
-  const clusterSecret = secret(join(secretsDir, 'cluster-secret'));
+  const clusterSecret = readOrCreateSecret(join(secretsDir, 'cluster-secret'));
   // A second secret that processes also accept, while the cluster secret is being rotated. The file
   // is empty otherwise.
-  const secondSecret = contentOf(join(secretsDir, 'cluster-secret-also'));
-  if (secondSecret === undefined) replace(join(secretsDir, 'cluster-secret-also'), '');
-  const passwordOf = (user: string): string => secret(join(secretsDir, 'nats', user));
-  const token = natsPlan.token === true ? secret(join(secretsDir, 'auth-token')) : undefined;
+  const secondSecret = readFileIfExists(join(secretsDir, 'cluster-secret-also'));
+  if (secondSecret === undefined) writePrivateFile(join(secretsDir, 'cluster-secret-also'), '');
+  const passwordOf = (user: string): string => readOrCreateSecret(join(secretsDir, 'nats', user));
+  const token =
+    natsPlan.token === true ? readOrCreateSecret(join(secretsDir, 'auth-token')) : undefined;
   const machineList = machinesOf(natsPlan);
   const authority =
     natsPlan.tls === true ? openAuthority(join(secretsDir, 'tls'), natsPlan.cluster) : undefined;
   if (authority !== undefined) {
     const { cert, key } = authority.issue({ name: 'admin', hosts: [] });
-    replace(join(secretsDir, 'tls/client.crt'), cert);
-    replace(join(secretsDir, 'tls/client.key'), key);
+    writePrivateFile(join(secretsDir, 'tls/client.crt'), cert);
+    writePrivateFile(join(secretsDir, 'tls/client.key'), key);
   }
   for (const machine of machineList) {
     const machineFiles = filesOf(machine, natsPlan, { password: passwordOf });
@@ -222,11 +226,12 @@ function writeMachineFolders(outputDir: string, natsPlan: Machines): string {
         ? []
         : issueCertificates(machine.node ?? machine.gateway, machine.address, authority)),
     ];
-    for (const [name, content] of files) replace(join(outputDir, machine.address, name), content);
+    for (const [name, content] of files)
+      writePrivateFile(join(outputDir, machine.address, name), content);
     for (const name of filesOfOtherLayout(machineFiles))
-      remove(join(outputDir, machine.address, name));
+      removeFile(join(outputDir, machine.address, name));
   }
-  replace(join(outputDir, 'cluster.json'), `${JSON.stringify(natsPlan, undefined, 2)}\n`);
+  writePrivateFile(join(outputDir, 'cluster.json'), `${JSON.stringify(natsPlan, undefined, 2)}\n`);
   return machineList
     .map(({ address, node, gateway, backup }) => {
       const names = [node, gateway, backup].filter((name) => name !== undefined);

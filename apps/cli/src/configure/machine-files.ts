@@ -8,7 +8,7 @@ import {
   SenderRole,
 } from '@kvstore/contract';
 import { hostPort } from '@kvstore/std';
-import { type Machine, type Machines, machinesOf } from './machines.ts';
+import { type Machine, type NatsPlan, machinesOf } from './machines.ts';
 
 const RAFT_GROUP = 'g0';
 /** The user for routes, which are the connections among the nats-servers. */
@@ -38,7 +38,7 @@ type Process = Pick<BusIdentity, 'role' | 'name' | 'gateway'>;
 /** Returns the contents of a machine's files, by file name. */
 export function filesOf(
   machine: Machine,
-  plan: Machines,
+  plan: NatsPlan,
   secrets: Secrets,
 ): ReadonlyMap<string, string> {
   const files = new Map<string, string>();
@@ -52,7 +52,7 @@ export function filesOf(
   return files;
 }
 
-function processesOf({ node, gateway, backup }: Machine, { layout }: Machines): readonly Process[] {
+function processesOf({ node, gateway, backup }: Machine, { layout }: NatsPlan): readonly Process[] {
   const backupProcesses: readonly Process[] =
     backup === undefined ? [] : [{ role: SenderRole.backup, name: backup }];
   if (node === undefined) return [{ role: SenderRole.gateway, name: gateway }, ...backupProcesses];
@@ -100,7 +100,7 @@ const METRICS_PORTS = {
 /** The port on which a node's consensus receives messages from the other nodes. */
 const LINK_PORT = 4300;
 
-function optionsYamlOf(process: Process, { address }: Machine, plan: Machines): string {
+function optionsYamlOf(process: Process, { address }: Machine, plan: NatsPlan): string {
   const { cluster, nodes, natsPort } = plan;
   const { role, name } = process;
   const isGateway = role === SenderRole.gateway || role === 'node';
@@ -141,7 +141,7 @@ export function yamlOf(options: object): string {
  * later gets all other nodes, but never itself: a node that is in its own list acts as a founder,
  * instead of waiting to be added.
  */
-function initialClusterOf(node: string, { founders, nodes }: Machines): readonly string[] {
+function initialClusterOf(node: string, { founders, nodes }: NatsPlan): readonly string[] {
   return founders.includes(node) ? founders : Object.keys(nodes).filter((each) => each !== node);
 }
 
@@ -151,7 +151,7 @@ const NATS_TLS = {
   caFile: `${INSTALL_DIR}/${TLS_FILES.ca}`,
 };
 
-function natsConfigOf(node: string, plan: Machines, secrets: Secrets): string {
+function natsConfigOf(node: string, plan: NatsPlan, secrets: Secrets): string {
   const { cluster, nodes, founders, natsPort, routePort } = plan;
   // A cluster that was founded with one node, and still has only one, needs no routes.
   const isAlone = founders.length === 1 && Object.keys(nodes).length === 1;

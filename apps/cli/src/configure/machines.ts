@@ -10,7 +10,7 @@ export const LAYOUTS = ['services', 'nodes'] as const;
 export type Layout = (typeof LAYOUTS)[number];
 
 /** The plan of a whole cluster. `machinesOf` derives the individual machines from it. */
-export interface Machines {
+export interface NatsPlan {
   readonly cluster: string;
   /** The client port of each nats-server. */
   readonly natsPort: number;
@@ -54,7 +54,7 @@ const INITIAL_SIZES: readonly number[] = [1, 3, 5, 7];
  * Applies assignments such as `node-4=10.0.0.4`. Throws a one-line `UsageError` that says what to
  * correct.
  */
-export function placed(machines: Machines, words: readonly string[]): Machines {
+export function withAssignments(machines: NatsPlan, words: readonly string[]): NatsPlan {
   const nodes = { ...machines.nodes };
   const gateways = { ...machines.gateways };
   for (const word of words) {
@@ -83,7 +83,7 @@ export function placed(machines: Machines, words: readonly string[]): Machines {
 }
 
 /** Removes the named nodes and gateways. */
-export function withoutMachines(machines: Machines, names: readonly string[]): Machines {
+export function withoutMachines(machines: NatsPlan, names: readonly string[]): NatsPlan {
   const known = [...Object.keys(machines.nodes), ...Object.keys(machines.gateways)];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
@@ -100,7 +100,7 @@ export function withoutMachines(machines: Machines, names: readonly string[]): M
   };
 }
 
-export function machinesOf({ nodes, gateways, backup }: Machines): readonly Machine[] {
+export function machinesOf({ nodes, gateways, backup }: NatsPlan): readonly Machine[] {
   const machines = [
     ...Object.entries(nodes).map(([node, address]) => ({
       address,
@@ -120,7 +120,7 @@ export function machinesOf({ nodes, gateways, backup }: Machines): readonly Mach
   }));
 }
 
-function validated(machines: Machines): Machines {
+function validated(machines: NatsPlan): NatsPlan {
   const all = machinesOf(machines);
   const { backup, natsPort, routePort } = machines;
   if (natsPort === routePort) {

@@ -39,15 +39,15 @@ export function issueCertificates(
   ];
 }
 
-export function secret(path: string, encoding: 'hex' | 'base64' = 'hex'): string {
-  const existing = contentOf(path);
+export function readOrCreateSecret(path: string, encoding: 'hex' | 'base64' = 'hex'): string {
+  const existing = readFileIfExists(path);
   if (existing !== undefined) return decodeLine(Buffer.from(existing));
   const generated = randomBytes(SECRET_BYTES).toString(encoding);
-  replace(path, generated);
+  writePrivateFile(path, generated);
   return generated;
 }
 
-export function contentOf(path: string): string | undefined {
+export function readFileIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
@@ -57,7 +57,7 @@ export function contentOf(path: string): string | undefined {
 }
 
 /** Replaces the file, making it readable only by its owner. */
-export function replace(path: string, content: string): void {
+export function writePrivateFile(path: string, content: string): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     replaceFileSync(path, content, { mode: 0o600 });
@@ -66,7 +66,7 @@ export function replace(path: string, content: string): void {
   }
 }
 
-export function remove(path: string): void {
+export function removeFile(path: string): void {
   try {
     rmSync(path, { force: true });
   } catch (error) {

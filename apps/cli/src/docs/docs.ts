@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { asksForHelp, checkWords, readArguments, UsageError } from '@kvstore/config';
+import { asksForHelp, checkPositionals, readArguments, UsageError } from '@kvstore/config';
 import { nearestName } from '@kvstore/std';
 import { CommandError } from '../command-error.ts';
 
@@ -22,7 +22,7 @@ const OPTIONS = { help: { short: 'h' } };
 export function docs(line: readonly string[]): string {
   if (asksForHelp(line, OPTIONS)) return HELP;
   const { words } = readArguments(line, OPTIONS);
-  checkWords('[PAGE]', words);
+  checkPositionals('[PAGE]', words);
   const folder = manualFolder();
   const [given] = words;
   return given === undefined ? contents(folder) : readPage(folder, findPage(folder, given));

@@ -1,9 +1,9 @@
 /** Lists the backups, and shows the state of the backup service. */
 import { KvError, type ReplyOf } from '@kvstore/client';
-import { Outcome, Problem, Table } from '../parts/controls.tsx';
-import { bytes, count, rounded, time } from '../parts/format.ts';
+import { ActionOutcome, ErrorNotice, Table } from '../parts/controls.tsx';
+import { formatBytes, formatCount, formatRounded, formatTime } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
-import { may } from '../permissions.ts';
+import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { RestoreForm, RestoreProgress } from './restore.tsx';
 
@@ -13,7 +13,7 @@ type Health = NonNullable<Backups['health']>;
 const POLL_MS = 2_000;
 
 export function BackupsView({ session }: { session: Session }) {
-  const { kv, standing } = session;
+  const { kv, access } = session;
   // Polls the list of backups. Polling stops if there is no backup service (`isNotSetUp`), because
   // each request would add an error to the gateway's log and metrics.
   const list = useLoaded(
@@ -27,7 +27,7 @@ export function BackupsView({ session }: { session: Session }) {
     return isNotSetUp(list.error) ? (
       <SetupHint onCheck={list.reload} />
     ) : (
-      <Problem of={list.error} />
+      <ErrorNotice of={list.error} />
     );
   }
   const {
@@ -42,12 +42,12 @@ export function BackupsView({ session }: { session: Session }) {
     health,
     restorable,
   } = list.value.backups;
-  const mayChange = may(standing, 'backup:write');
+  const mayChange = hasPermission(access, 'backup:write');
   const startJob = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
   return (
     <>
-      <Problem of={list.error} />
+      <ErrorNotice of={list.error} />
       {[trouble, restore?.trouble].map(
         (each) =>
           each && (
@@ -58,8 +58,9 @@ export function BackupsView({ session }: { session: Session }) {
       )}
       <p>
         Backups are stored in <code>{target}</code>.{' '}
-        {next && `The next one is due at ${time(next)}.`}{' '}
-        {typeof lagMs === 'number' && `The archived log is ${rounded(lagMs / 1_000)} s behind.`}
+        {next && `The next one is due at ${formatTime(next)}.`}{' '}
+        {typeof lagMs === 'number' &&
+          `The archived log is ${formatRounded(lagMs / 1_000)} s behind.`}
       </p>
       {health && <HealthSummary name="This destination" of={health} />}
       <RestorableRanges of={restorable} />
@@ -67,7 +68,7 @@ export function BackupsView({ session }: { session: Session }) {
         <p class={copy.trouble && 'notice critical'}>
           Backups are copied to <code>{copy.target}</code>.{' '}
           {copy.newest
-            ? `The copy has ${copy.newest}, and is ${rounded((copy.lag_ms ?? 0) / 1_000)} s behind.`
+            ? `The copy has ${copy.newest}, and is ${formatRounded((copy.lag_ms ?? 0) / 1_000)} s behind.`
             : 'No backup has been found there yet.'}{' '}
           {copy.trouble && `Copying is failing: ${copy.trouble.message}. ${copy.trouble.remedy}`}
         </p>
@@ -76,7 +77,7 @@ export function BackupsView({ session }: { session: Session }) {
       <RestorableRanges of={copy?.restorable} />
       {running && (
         <p>
-          Running since {time(running.since)}: {running.job}.
+          Running since {formatTime(running.since)}: {running.job}.
         </p>
       )}
       {mayChange && (
@@ -87,7 +88,7 @@ export function BackupsView({ session }: { session: Session }) {
           Back up now
         </button>
       )}
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
       <Table
         title="Stored backups"
         rows={backups}
@@ -95,9 +96,9 @@ export function BackupsView({ session }: { session: Session }) {
         empty="None yet."
         columns={[
           ['Backup', ({ id }) => <code>{id}</code>],
-          ['Made', (backup) => time(backup.time)],
-          ['#Revision', ({ revision }) => count(revision)],
-          ['#Size', (backup) => bytes(backup.bytes)],
+          ['Made', (backup) => formatTime(backup.time)],
+          ['#Revision', ({ revision }) => formatCount(revision)],
+          ['#Size', (backup) => formatBytes(backup.bytes)],
           ['Encrypted', ({ encrypted }) => (encrypted ? 'yes' : 'no')],
           ['Verified', verificationText],
           mayChange && [
@@ -124,7 +125,7 @@ export function BackupsView({ session }: { session: Session }) {
 function verificationText(backup: NonNullable<Backups['backups']>[number]) {
   if (backup.damaged) return 'damaged';
   const note = backup.verified_files_only ? ' (files only)' : '';
-  return backup.verified_at && `${time(backup.verified_at)}${note}`;
+  return backup.verified_at && `${formatTime(backup.verified_at)}${note}`;
 }
 
 function HealthSummary({ name, of }: { name: string; of: Health }) {
@@ -133,7 +134,7 @@ function HealthSummary({ name, of }: { name: string; of: Health }) {
     <p class={trouble && 'notice critical'}>
       {trouble && `${name} is failing: ${trouble.message}. ${trouble.remedy} `}
       {point
-        ? `${name} was proven restorable up to ${time(point)}.`
+        ? `${name} was proven restorable up to ${formatTime(point)}.`
         : `${name} has no verified restore point.`}
     </p>
   );
@@ -144,12 +145,13 @@ function RestorableRanges({ of }: { of: Backups['restorable'] }) {
     <>
       {of?.ranges?.map(({ from, to }) => (
         <p>
-          Can restore from {time(from)} to {time(to)}.
+          Can restore from {formatTime(from)} to {formatTime(to)}.
         </p>
       ))}
       {of?.gaps?.map(({ from, to }) => (
         <p class="notice critical">
-          Gap: nothing between {time(from)} and {to ? time(to) : 'the next backup'} can be restored.
+          Gap: nothing between {formatTime(from)} and {to ? formatTime(to) : 'the next backup'} can
+          be restored.
         </p>
       ))}
     </>

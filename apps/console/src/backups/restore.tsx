@@ -1,8 +1,8 @@
 /** The form that starts a restore, and the restore's progress display. */
 import type { ReplyOf, RequestOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { Field, Form, Outcome, Question, Select } from '../parts/controls.tsx';
-import { plural, time } from '../parts/format.ts';
+import { Field, Form, ActionOutcome, ConfirmDialog, Select } from '../parts/controls.tsx';
+import { plural, formatTime } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 
@@ -70,14 +70,14 @@ export function RestoreForm({ session: { kv }, backups = [], onStarted }: Restor
         <button class="destructive">Restore</button>
       </Form>
       {request && (
-        <Question
+        <ConfirmDialog
           text={questionOf(request)}
           answer="restore"
           onConfirm={() => action.run(() => start(request))}
           onClose={() => setRequest(undefined)}
         />
       )}
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
     </section>
   );
 }
@@ -90,7 +90,8 @@ function describeKeys({ only_namespace: namespace, prefix }: Request): string {
 function questionOf(request: Request): string {
   const { backup, replace } = request;
   const keys = describeKeys(request);
-  const point = time(request.time) ?? (backup ? `backup ${backup}` : 'the latest archived state');
+  const point =
+    formatTime(request.time) ?? (backup ? `backup ${backup}` : 'the latest archived state');
   return `Restore ${keys} to ${point}?${replace ? ' The existing keys will be deleted.' : ''}`;
 }
 
@@ -100,8 +101,8 @@ export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> })
   return (
     <div role="status">
       <p>
-        Restore started at {time(since)}: {phase}.{' '}
-        {phase === 'done' && `Restored ${plural(keys, 'key')} as of ${time(source?.time)}.`}
+        Restore started at {formatTime(since)}: {phase}.{' '}
+        {phase === 'done' && `Restored ${plural(keys, 'key')} as of ${formatTime(source?.time)}.`}
         {phase !== 'done' && phase !== 'failed' && (
           <progress aria-label="Restore" {...(total && { max: total, value: done })} />
         )}

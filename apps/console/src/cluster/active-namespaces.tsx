@@ -4,7 +4,7 @@
  */
 import type { ReplyOf } from '@kvstore/client';
 import { Badge, Table } from '../parts/controls.tsx';
-import { count } from '../parts/format.ts';
+import { formatCount } from '../parts/format.ts';
 
 /** The badge level of each state. Any other state is shown as a warning. */
 const LEVELS: Readonly<Record<string, string>> = { active: 'ok', stopped: 'critical' };
@@ -20,10 +20,11 @@ export function ActiveNamespaces({ rows }: { rows: ReplyOf<'Status'>['active'] }
         ['State', ({ state = '' }) => <Badge level={LEVELS[state] ?? 'warning'}>{state}</Badge>],
         [
           '#Age',
-          ({ age_ms: ms }) => (typeof ms === 'number' ? `${count(Math.ceil(ms / 1_000))} s` : ''),
+          ({ age_ms: ms }) =>
+            typeof ms === 'number' ? `${formatCount(Math.ceil(ms / 1_000))} s` : '',
         ],
-        ['#Backlog', ({ backlog }) => count(backlog)],
-        ['#Conflicts', ({ conflicts }) => count(conflicts)],
+        ['#Backlog', ({ backlog }) => formatCount(backlog)],
+        ['#Conflicts', ({ conflicts }) => formatCount(conflicts)],
       ]}
     />
   );

@@ -3,8 +3,8 @@
  * gateway's requests, capacity and quotas.
  */
 import type { ReplyOf } from '@kvstore/client';
-import { Problem, Table } from '../parts/controls.tsx';
-import { byNode, bytes, count, micros, percent } from '../parts/format.ts';
+import { ErrorNotice, Table } from '../parts/controls.tsx';
+import { byNode, formatBytes, formatCount, formatMicros, formatPercent } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { fieldsOf, viewLink } from '../parts/links.ts';
 import { Plot } from '../plots/plot.tsx';
@@ -57,11 +57,11 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
     [kv],
     ENCRYPTION_POLL_MS,
   );
-  if (value === undefined) return <Problem of={error} />;
+  if (value === undefined) return <ErrorNotice of={error} />;
   const [status, metrics] = value;
   return (
     <>
-      <Problem of={error} />
+      <ErrorNotice of={error} />
       <div class={error === undefined ? undefined : 'stale'}>
         <div role="status">
           {alertsOf(status).map(({ level, text }) => (
@@ -93,10 +93,10 @@ function Summary({
   const facts = {
     Leader: leader ?? 'none',
     Healthy: `${members.filter((each) => faultOf(each) === undefined).length} of ${members.length}`,
-    Term: count(term),
-    Revision: count(status.revision),
-    Keys: count(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
-    'Requests per second': count(metrics.seconds?.at(-1)?.count),
+    Term: formatCount(term),
+    Revision: formatCount(status.revision),
+    Keys: formatCount(Math.max(0, ...members.map(({ storage }) => storage?.keys ?? 0))),
+    'Requests per second': formatCount(metrics.seconds?.at(-1)?.count),
     Encryption: encryption && encryptionLabel(encryption),
     ...(status.mirror && { Role: status.mirror.role }),
     ...(status.mirror?.state && mirrorFacts(status.mirror)),
@@ -119,8 +119,8 @@ function encryptionLabel({ complete, enabled }: NonNullable<Encryption>): string
 }
 
 function mirrorFacts({ state, lag, age_ms: ageMs }: NonNullable<Status['mirror']>) {
-  const age = typeof ageMs === 'number' ? `${count(Math.ceil(ageMs / 1_000))} s` : undefined;
-  return { Mirror: state, 'Lag in revisions': count(lag), Age: age };
+  const age = typeof ageMs === 'number' ? `${formatCount(Math.ceil(ageMs / 1_000))} s` : undefined;
+  return { Mirror: state, 'Lag in revisions': formatCount(lag), Age: age };
 }
 
 /**
@@ -142,12 +142,12 @@ function Nodes({ status, metrics }: { status: Status; metrics: Metrics }) {
         ['Node', ({ member }) => member.node],
         ['Role', ({ member }) => (member.role === 'learner' ? member.role : member.raft_state)],
         ['State', ({ member }) => <Health of={member} />],
-        ['#Log lag', (row) => count(row.log_lag)],
-        ['#Apply lag', (row) => count(row.apply_lag)],
-        ['#Fsync p99', (row) => micros(row.fsync_p99_us)],
-        ['#CPU', (row) => percent(row.cpu_percent)],
-        ['#Memory', (row) => bytes(row.memory_bytes)],
-        ['#Data', ({ member }) => bytes(member.storage?.bytes)],
+        ['#Log lag', (row) => formatCount(row.log_lag)],
+        ['#Apply lag', (row) => formatCount(row.apply_lag)],
+        ['#Fsync p99', (row) => formatMicros(row.fsync_p99_us)],
+        ['#CPU', (row) => formatPercent(row.cpu_percent)],
+        ['#Memory', (row) => formatBytes(row.memory_bytes)],
+        ['#Data', ({ member }) => formatBytes(member.storage?.bytes)],
         ['Disk', ({ disk }) => disk && <Meter of={disk} />],
       ]}
     />
@@ -234,12 +234,12 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
         empty="None. Console requests are not counted."
         columns={[
           ['Operation', ({ op }) => op],
-          ['#Requests', (row) => count(row.count)],
-          ['#Errors', (row) => count(row.errors)],
-          ['#p50', (row) => micros(row.p50_us)],
-          ['#p95', (row) => micros(row.p95_us)],
-          ['#p99', (row) => micros(row.p99_us)],
-          ['#Longest', (row) => micros(row.max_us)],
+          ['#Requests', (row) => formatCount(row.count)],
+          ['#Errors', (row) => formatCount(row.errors)],
+          ['#p50', (row) => formatMicros(row.p50_us)],
+          ['#p95', (row) => formatMicros(row.p95_us)],
+          ['#p99', (row) => formatMicros(row.p99_us)],
+          ['#Longest', (row) => formatMicros(row.max_us)],
         ]}
       />
     </>
@@ -248,7 +248,7 @@ function Requests({ metrics: { gateway, seconds = [], operations } }: { metrics:
 
 function Capacities({ rows }: { rows: readonly Capacity[] | undefined }) {
   const formatAmount = ({ resource }: Capacity, amount: number | undefined) =>
-    resource === 'storage' ? bytes(amount) : count(amount)?.concat('/s');
+    resource === 'storage' ? formatBytes(amount) : formatCount(amount)?.concat('/s');
   const thresholdForecast = (
     row: Capacity,
     thresholdPercent: number | undefined,
@@ -297,11 +297,14 @@ function Quotas({ rows }: { rows: NonNullable<Status['quotas']> }) {
       idOf={({ namespace }) => namespace}
       columns={[
         ['Namespace', ({ namespace }) => namespace],
-        ['#Keys', (row) => formatUsage(count(row.used_keys ?? 0), count(row.keys))],
+        ['#Keys', (row) => formatUsage(formatCount(row.used_keys ?? 0), formatCount(row.keys))],
         [
           '#Bytes',
           (row) =>
-            formatUsage(bytes((row.used_bytes ?? 0) + (row.upload_bytes ?? 0)), bytes(row.bytes)),
+            formatUsage(
+              formatBytes((row.used_bytes ?? 0) + (row.upload_bytes ?? 0)),
+              formatBytes(row.bytes),
+            ),
         ],
         [
           'Share',
@@ -336,7 +339,7 @@ function Meter({ of }: { of: Capacity }) {
         high={of.critical_percent}
         value={of.used_percent}
       />{' '}
-      {percent(of.used_percent)}
+      {formatPercent(of.used_percent)}
     </>
   );
 }

@@ -1,7 +1,7 @@
 /** Lists the problems that need an operator's attention, the most urgent first. */
 import type { ReplyOf } from '@kvstore/client';
 
-export interface Need {
+export interface Alert {
   readonly level: 'warning' | 'critical';
   readonly text: string;
 }
@@ -39,9 +39,9 @@ export function alertsOf({
   failover,
   backups,
   active = [],
-}: Status): readonly Need[] {
+}: Status): readonly Alert[] {
   const { leader, members = [] } = groups?.[0] ?? {};
-  const alerts: Need[] = [];
+  const alerts: Alert[] = [];
   if (!leader) {
     alerts.push({
       level: 'critical',
@@ -96,7 +96,7 @@ function capacityAlert({
   level,
   used_percent: used,
   warning_in_days: days,
-}: Capacity): Need | undefined {
+}: Capacity): Alert | undefined {
   const [what, remedy] =
     resource === 'storage'
       ? ['its disk', 'Enlarge it, or keep less history.']

@@ -3,10 +3,10 @@
  * the input.
  */
 import { useState } from 'preact/hooks';
-import { Checkbox, Field, Form, Modal, Problem, Select } from '../parts/controls.tsx';
+import { Checkbox, Field, Form, Modal, ErrorNotice, Select } from '../parts/controls.tsx';
 import { useAction } from '../parts/hooks.ts';
 import type { Fields } from '../parts/links.ts';
-import { firstRange } from '../permissions.ts';
+import { defaultKeyRange } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { VALUE_NAMES } from './search.ts';
 
@@ -23,7 +23,7 @@ const TYPES = [
 ] as const;
 
 export function AddIndex({
-  session: { kv, standing },
+  session: { kv, access },
   onClose,
 }: {
   session: Session;
@@ -31,7 +31,7 @@ export function AddIndex({
 }) {
   // The form starts with the user's first namespace, and the shortest prefix that the user may
   // list.
-  const defaultRange = firstRange(standing);
+  const defaultRange = defaultKeyRange(access);
   // One number for each field in the form. `VALUE_NAMES.length` is the most fields that an index
   // can have.
   const [fieldNumbers, setFieldNumbers] = useState([1]);
@@ -80,7 +80,7 @@ export function AddIndex({
           )}
         </div>
         <Checkbox label="Unique: refuse a second key with the same values" name="unique" />
-        <Problem of={action.error} />
+        <ErrorNotice of={action.error} />
         <div class="row">
           <button type="button" onClick={onClose}>
             Cancel

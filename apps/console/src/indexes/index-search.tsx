@@ -3,8 +3,8 @@ import { Entry, type KvClient } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { previewOf } from '../keys/editable.ts';
 import { KeyLink } from '../keys/key-link.tsx';
-import { Checkbox, Field, Form, Problem, Table } from '../parts/controls.tsx';
-import { plural, time } from '../parts/format.ts';
+import { Checkbox, Field, Form, ErrorNotice, Table } from '../parts/controls.tsx';
+import { plural, formatTime } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { type Fields, viewLink } from '../parts/links.ts';
 import type { Session } from '../session.ts';
@@ -72,14 +72,14 @@ function Matches({ kv, search }: { kv: KvClient; search: Search }) {
     async () => kv.call('IndexQuery', { ...matchOf(search), count_only: true }),
     [],
   );
-  if (page.error !== undefined) return <Problem of={page.error} />;
+  if (page.error !== undefined) return <ErrorNotice of={page.error} />;
   // `next` equals `cursor` if the user has moved on but the old page is still shown. "Next page"
   // ignores clicks in that state.
   const { entries, next_cursor: next } = page.value ?? {};
   const total = counted.value?.count;
   return (
     <>
-      <Problem of={counted.error} />
+      <ErrorNotice of={counted.error} />
       <Table
         title={total === undefined ? 'Matching keys' : plural(total, 'matching key')}
         rows={entries?.map(({ key = '', ...json }) => new Entry({ ...json, key }))}
@@ -88,7 +88,7 @@ function Matches({ kv, search }: { kv: KvClient; search: Search }) {
         columns={[
           ['Key', ({ key }) => <KeyLink namespace={search.namespace} name={key} />],
           ['Value', (entry) => <span class="key">{previewOf(entry)}</span>],
-          ['Written', ({ updatedAt }) => time(updatedAt)],
+          ['Written', ({ updatedAt }) => formatTime(updatedAt)],
         ]}
       />
       <p class="row">

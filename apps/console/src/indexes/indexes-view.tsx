@@ -3,12 +3,19 @@
  * and the search terms.
  */
 import { useState } from 'preact/hooks';
-import { Badge, Confirm, Field, Form, Outcome, Problem } from '../parts/controls.tsx';
-import { count } from '../parts/format.ts';
+import {
+  Badge,
+  ConfirmButton,
+  Field,
+  Form,
+  ActionOutcome,
+  ErrorNotice,
+} from '../parts/controls.tsx';
+import { formatCount } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
 import { fieldsOf, viewLink } from '../parts/links.ts';
-import { firstRange, may } from '../permissions.ts';
+import { defaultKeyRange, hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { AddIndex } from './add-index.tsx';
 import { IndexSearch } from './index-search.tsx';
@@ -19,8 +26,8 @@ const POLL_MS = 1_000;
 const LEVELS: Readonly<Record<string, string>> = { ready: 'ok', building: 'warning' };
 
 export function IndexesView({ session, query }: { session: Session; query: string }) {
-  const search = fieldsOf(query, { ...EMPTY_SEARCH, ...firstRange(session.standing) });
-  const Content = may(session.standing, 'cluster:read') ? IndexListing : IndexByName;
+  const search = fieldsOf(query, { ...EMPTY_SEARCH, ...defaultKeyRange(session.access) });
+  const Content = hasPermission(session.access, 'cluster:read') ? IndexListing : IndexByName;
   return <Content session={session} search={search} />;
 }
 
@@ -44,7 +51,7 @@ function IndexByName({ session, search }: { session: Session; search: Search }) 
  * the column as numeric.
  */
 function IndexListing({ session, search }: { session: Session; search: Search }) {
-  const { kv, standing } = session;
+  const { kv, access } = session;
   const list = useLoaded(() => kv.call('IndexList', {}, { timeout: '3s' }), [kv], POLL_MS);
   const action = useAction(list.reload);
   const [isAdding, setAdding] = useState(false);
@@ -52,8 +59,8 @@ function IndexListing({ session, search }: { session: Session; search: Search })
   const selected = indexes?.find(
     (it) => it.namespace === search.namespace && it.name === search.name,
   );
-  const mayChange = may(standing, 'cluster:write');
-  const maySearch = may(standing, 'kvstore:list');
+  const mayChange = hasPermission(access, 'cluster:write');
+  const maySearch = hasPermission(access, 'kvstore:list');
   const remove = async (namespace: string, name: string): Promise<string> => {
     await kv.call('IndexRemove', { namespace, name });
     return `The index ${name} was removed.`;
@@ -73,7 +80,7 @@ function IndexListing({ session, search }: { session: Session; search: Search })
   }
   return (
     <>
-      <Problem of={list.error} />
+      <ErrorNotice of={list.error} />
       {indexes && search.name !== '' && (
         <p class="notice warning">
           There is no index {search.name} in {search.namespace}.
@@ -109,12 +116,12 @@ function IndexListing({ session, search }: { session: Session; search: Search })
               <Badge level={warning ? 'warning' : (LEVELS[state] ?? 'critical')}>{state}</Badge>
             ),
           ],
-          ['#Indexed keys', ({ keys }) => count(keys)],
-          ['#Left out', (index) => count(index.left_out_keys)],
+          ['#Indexed keys', ({ keys }) => formatCount(keys)],
+          ['#Left out', (index) => formatCount(index.left_out_keys)],
           mayChange && [
             'Actions',
             ({ namespace = '', name = '', unique }) => (
-              <Confirm
+              <ConfirmButton
                 label="Remove"
                 of={name}
                 question={`Remove the index ${name} of ${namespace}? The keys stay, but queries on the index will fail${unique ? ', and duplicates will be accepted' : ''}.`}
@@ -132,7 +139,7 @@ function IndexListing({ session, search }: { session: Session; search: Search })
             </p>
           ),
       )}
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
     </>
   );
 }

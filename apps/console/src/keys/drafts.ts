@@ -9,11 +9,11 @@ import type { Entry } from '@kvstore/client';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Session } from '../session.ts';
 import type { Changes } from './editable.ts';
-import type { Place } from './versions.ts';
+import type { KeyLocation } from './versions.ts';
 
-export interface Draft extends Place {
+export interface Draft extends KeyLocation {
   /** The entry that the changes are based on, or undefined if the key did not exist. */
-  readonly opened: Entry | undefined;
+  readonly openedEntry: Entry | undefined;
   readonly changes: Changes;
 }
 
@@ -24,11 +24,11 @@ class Drafts {
     return [...this.#drafts.values()];
   }
 
-  at(place: Place): Draft | undefined {
+  get(place: KeyLocation): Draft | undefined {
     return this.#drafts.get(idOf(place));
   }
 
-  set(place: Place, draft: Draft | undefined): void {
+  set(place: KeyLocation, draft: Draft | undefined): void {
     if (draft === undefined) this.#drafts.delete(idOf(place));
     else this.#drafts.set(idOf(place), draft);
     for (const listener of listeners) listener({});
@@ -39,13 +39,13 @@ class Drafts {
   }
 }
 
-const idOf = ({ namespace, key }: Place): string => JSON.stringify([namespace, key]);
+const idOf = ({ namespace, key }: KeyLocation): string => JSON.stringify([namespace, key]);
 /**
  * Returns the user's name, or undefined if no user has logged in. A token comes without a username,
  * so the name is then taken from the store's `WhoAmI` reply.
  */
-const userOf = ({ credentials, standing }: Session): string | undefined =>
-  credentials && (credentials.username || standing.principal);
+const userOf = ({ credentials, access }: Session): string | undefined =>
+  credentials && (credentials.username || access.principal);
 const byUser = new Map<string | undefined, Drafts>();
 /**
  * The state setters of the components that show drafts. Passing a new object makes a component

@@ -1,5 +1,5 @@
 import { Entry } from '@kvstore/client';
-import { bytesOf, editableOf, needsTtl, replaceOptions, tagsOf } from './editable.ts';
+import { toStoredBytes, editableOf, needsTtl, replaceOptions, tagsOf } from './editable.ts';
 
 test.each(['', 'a\nb\n', 'a\r\nb\r\n', 'a\rb', '\ufeff{"é": "🙂"}\r\n', 'a\0b', '{"a": 1.0} \r\n'])(
   '%j comes back from the editor byte for byte',
@@ -7,7 +7,7 @@ test.each(['', 'a\nb\n', 'a\r\nb\r\n', 'a\rb', '\ufeff{"é": "🙂"}\r\n', 'a\0b
     const editable = editableOf(new Entry({ key: 'a', value }));
     if (editable.kind !== 'text') throw new Error(editable.why);
     expect(editable.text).not.toContain('\r');
-    expect(Buffer.from(bytesOf(editable.text, editable))).toEqual(Buffer.from(value));
+    expect(Buffer.from(toStoredBytes(editable.text, editable))).toEqual(Buffer.from(value));
   },
 );
 
@@ -28,7 +28,7 @@ test.each([
   const editable = editableOf(new Entry({ key: 'a', value }));
   if (editable.kind !== 'text') throw new Error(editable.why);
   const text = editable.text.replace('"a": 1', '"a": 2');
-  expect(Buffer.from(bytesOf(text, editable)).toString()).toBe(saved);
+  expect(Buffer.from(toStoredBytes(text, editable)).toString()).toBe(saved);
 });
 
 test('two tags with one name are refused', () => {

@@ -5,10 +5,10 @@
  * guaranteed, the value is not editable.
  */
 import type { Duration, Entry, PutOptions } from '@kvstore/client';
-import { bytes } from '../parts/format.ts';
+import { formatBytes } from '../parts/format.ts';
 import { compactJson, indentJson, jsonError, languageOf } from './formats.ts';
 
-interface Text {
+interface EditableText {
   readonly kind: 'text';
   readonly stored: string;
   /** The text in the editor, always with LF line endings. */
@@ -21,7 +21,7 @@ interface Text {
 }
 
 /** A 'fixed' value cannot be edited as text, and `why` tells the user the reason. */
-export type Editable = Text | { readonly kind: 'fixed'; readonly why: string };
+export type Editable = EditableText | { readonly kind: 'fixed'; readonly why: string };
 
 export type Tag = readonly [name: string, value: string];
 
@@ -33,7 +33,7 @@ export interface Changes {
   readonly tags?: readonly Tag[];
 }
 
-const EMPTY_TEXT: Text = {
+const EMPTY_TEXT: EditableText = {
   kind: 'text',
   stored: '',
   text: '',
@@ -69,7 +69,7 @@ export function editableOf(entry: Entry | undefined): Editable {
  * Converts the editor's text back to the stored form, with the original line endings. One-line JSON
  * is compacted again, and keeps its trailing white space.
  */
-export function bytesOf(text: string, opened: Text): Uint8Array<ArrayBuffer> {
+export function toStoredBytes(text: string, opened: EditableText): Uint8Array<ArrayBuffer> {
   const encode = (it: string) => new TextEncoder().encode(it);
   if (text === opened.text) return encode(opened.stored);
   if (!opened.isOneLine || jsonError(text)) return encode(text.replaceAll('\n', opened.lineEnd));
@@ -88,7 +88,7 @@ export function textOf(entry: Entry | undefined): string | undefined {
 /** Returns a short preview of the value for a table cell. */
 export function previewOf(entry: Entry): string {
   const isText = entry.hasValue && !entry.contentEncoding && entry.toJSON().encoding !== 'base64';
-  const text = isText ? entry.text() : `(${bytes(entry.size)})`;
+  const text = isText ? entry.text() : `(${formatBytes(entry.size)})`;
   return text.length > PREVIEW_MAX ? `${text.slice(0, PREVIEW_MAX)}…` : text;
 }
 
@@ -107,7 +107,7 @@ export function tagsOf(tags: readonly Tag[]): Readonly<Record<string, string>> {
  * `opened` is the entry that the user opened, and `base` is the entry that a write would replace.
  * They differ after a conflict. Each is undefined if the key does not exist.
  */
-export interface Edit {
+export interface EditVersions {
   readonly opened: Entry | undefined;
   readonly base: Entry | undefined;
 }
@@ -119,7 +119,7 @@ export interface Edit {
  * `ttl` is the user's input. A duration or a number of seconds sets a new expiry, and 'none'
  * removes the expiry. An empty string keeps the expiry or lease of `base`.
  */
-export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions {
+export function replaceOptions({ opened, base }: EditVersions, ttl: string): PutOptions {
   const tags = (base ?? opened)?.tags;
   const kept = { ifRevision: base?.revision ?? 0, ...(tags && { tags }) };
   if (ttl === 'none') return kept;
@@ -133,7 +133,7 @@ export function replaceOptions({ opened, base }: Edit, ttl: string): PutOptions 
  * the expiring key no longer exists. It also happens for the keys `.` and `..`, which cannot appear
  * in a URL path: `ttl: 'keep'` works only on a route that has the key in its path.
  */
-export function needsTtl({ opened, base }: Edit): boolean {
+export function needsTtl({ opened, base }: EditVersions): boolean {
   if (base === undefined) return Boolean(opened?.expiresAt ?? opened?.lease);
   return base.expiresAt !== undefined && !base.lease && !isUrlSafeKey(base.key);
 }

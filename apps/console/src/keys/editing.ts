@@ -8,12 +8,12 @@
 import { type Entry, KvError, type PutOptions } from '@kvstore/client';
 import { useMemo, useState } from 'preact/hooks';
 import { useAction } from '../parts/hooks.ts';
-import { may } from '../permissions.ts';
+import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { useDrafts } from './drafts.ts';
 import {
   blobOf,
-  bytesOf,
+  toStoredBytes,
   type Changes,
   editableOf,
   needsTtl,
@@ -21,16 +21,16 @@ import {
   tagsOf,
 } from './editable.ts';
 import { proposedType } from './formats.ts';
-import type { Place } from './versions.ts';
+import type { KeyLocation } from './versions.ts';
 
 export interface KeyProps {
   readonly session: Session;
-  readonly place: Place;
+  readonly place: KeyLocation;
   readonly onChanged: () => void;
 }
 
 /** `entry` is undefined if there is no such key. */
-export interface Seen {
+export interface KeyReadResult {
   readonly entry: Entry | undefined;
 }
 
@@ -38,21 +38,24 @@ export interface Seen {
  * Reads the key. For a user who may write but not read, reports the key as missing, so that the
  * user can still create it.
  */
-export async function read({ kv, standing }: Session, { namespace, key }: Place): Promise<Seen> {
-  if (!may(standing, 'kvstore:read', key) && may(standing, 'kvstore:write', key))
+export async function readKey(
+  { kv, access }: Session,
+  { namespace, key }: KeyLocation,
+): Promise<KeyReadResult> {
+  if (!hasPermission(access, 'kvstore:read', key) && hasPermission(access, 'kvstore:write', key))
     return { entry: undefined };
   return { entry: await kv.namespace(namespace).get(key, { omitLarge: true }) };
 }
 
-export function useEditing({ session, place, onChanged }: KeyProps, initial: Seen) {
+export function useEditing({ session, place, onChanged }: KeyProps, initial: KeyReadResult) {
   const kv = session.kv.namespace(place.namespace);
   const drafts = useDrafts(session);
-  const draft = drafts.at(place);
+  const draft = drafts.get(place);
   // `entry` is the version that the user opened. `round` counts its reloads, so that dependent
   // views can reload too.
   const [{ entry, round }, setOpened] = useState({ ...initial, round: 0 });
   // The key as it was read again after a conflict. Undefined while there is no conflict.
-  const [conflict, setConflict] = useState<Seen>();
+  const [conflict, setConflict] = useState<KeyReadResult>();
   const action = useAction();
   const editable = useMemo(() => editableOf(entry), [entry]);
   // The version that a write would replace: the opened one, or after a conflict the newer one.
@@ -72,17 +75,17 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: See
   // Merges changes into the draft. The draft keeps only the fields that differ from `unchanged`,
   // and is dropped if none do.
   const edit = (newChanges: Changes): void => {
-    const changed = Object.entries({ ...drafts.at(place)?.changes, ...newChanges }).filter(
+    const changed = Object.entries({ ...drafts.get(place)?.changes, ...newChanges }).filter(
       ([name, value]) => JSON.stringify(value) !== JSON.stringify(unchanged[name as keyof Changes]),
     );
     const changes = Object.fromEntries(changed);
-    drafts.set(place, changed.length > 0 ? { ...place, opened: entry, changes } : undefined);
+    drafts.set(place, changed.length > 0 ? { ...place, openedEntry: entry, changes } : undefined);
   };
   const refresh = async (): Promise<void> => {
-    const reloaded = await read(session, place);
+    const reloaded = await readKey(session, place);
     // Drop the draft only if it is unchanged: during a slow save, the user may have left, come back
     // and continued typing.
-    if (drafts.at(place) === draft) drafts.set(place, undefined);
+    if (drafts.get(place) === draft) drafts.set(place, undefined);
     setOpened({ ...reloaded, round: round + 1 });
     setConflict(undefined);
   };
@@ -96,7 +99,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: See
         return notice;
       } catch (error) {
         if (!KvError.is(error, 'CONDITION_FAILED')) throw error;
-        return setConflict(await read(session, place));
+        return setConflict(await readKey(session, place));
       } finally {
         onChanged();
       }
@@ -116,7 +119,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: See
   const save = async (): Promise<string> => {
     const value =
       editable.kind === 'text'
-        ? new Blob([bytesOf(fields.text, editable)])
+        ? new Blob([toStoredBytes(fields.text, editable)])
         : await blobOf(entry as Entry);
     const { contentType } = fields;
     return write(value, { ...encodingOf(entry), contentType, tags: tagsOf(fields.tags) });

@@ -1,10 +1,17 @@
 /** The actions of a folder: create or open a key, upload files, and delete the folder. */
 import { KvError } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { Field, FileButton, Form, Modal, Outcome, Question } from '../parts/controls.tsx';
+import {
+  Field,
+  FileButton,
+  Form,
+  Modal,
+  ActionOutcome,
+  ConfirmDialog,
+} from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
-import { may } from '../permissions.ts';
+import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { type Address, folderOf, linkTo } from './address.ts';
 
@@ -21,14 +28,16 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const [isNaming, setNaming] = useState(false);
   /** The number of keys to delete, set while the confirmation dialog is open. */
   const [deleteCount, setDeleteCount] = useState<number>();
-  const mayWrite = may(session.standing, 'kvstore:write');
+  const mayWrite = hasPermission(session.access, 'kvstore:write');
   // The prefix up to and including its last separator. Equal to `prefix` if the page lists a whole
   // folder.
   const listedFolder = folderOf(prefix, separator);
   // If the page lists the prefix `app/user-`, new keys normally go into its folder `app/`
   // (`listedFolder`). For a user who may not write to that whole folder, they begin with `app/user-`
   // instead.
-  const newKeyPrefix = may(session.standing, 'kvstore:write', listedFolder) ? listedFolder : prefix;
+  const newKeyPrefix = hasPermission(session.access, 'kvstore:write', listedFolder)
+    ? listedFolder
+    : prefix;
   const runAndRefresh = (work: () => Promise<string>): void =>
     action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {
@@ -79,7 +88,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
           </button>
         )}
       </div>
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
       {isNaming && (
         <Modal title={title} onClose={() => setNaming(false)}>
           <Form stacked onSubmit={({ key = '' }) => open(key)}>
@@ -95,7 +104,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         </Modal>
       )}
       {deleteCount !== undefined && (
-        <Question
+        <ConfirmDialog
           text={`Delete everything in ${prefix}? It has ${plural(deleteCount, 'key')}.`}
           answer="delete"
           onConfirm={() => runAndRefresh(remove)}

@@ -1,17 +1,17 @@
 /** Lists the versions of a key, and shows the diff between any two. */
 import type { Entry } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { Problem, Table } from '../parts/controls.tsx';
-import { time } from '../parts/format.ts';
+import { ErrorNotice, Table } from '../parts/controls.tsx';
+import { formatTime } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 import { Difference } from './difference.tsx';
 import { textOf } from './editable.ts';
-import { type Place, type Versions, fetchVersions } from './versions.ts';
+import { type KeyLocation, type Versions, fetchVersions } from './versions.ts';
 
 interface HistoryProps {
   readonly session: Session;
-  readonly place: Place;
+  readonly place: KeyLocation;
   /** Undefined if the user may not write the key. */
   readonly onRestore: ((version: Entry) => void) | undefined;
 }
@@ -54,7 +54,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
           ['To', (entry) => radioButton('to', entry)],
           ['#Revision', ({ revision }) => revision],
           ['Change', ({ removed, version }) => (removed ? `${removed}d` : `version ${version}`)],
-          ['Time', ({ updatedAt }) => time(updatedAt)],
+          ['Time', ({ updatedAt }) => formatTime(updatedAt)],
           onRestore !== undefined && [
             'Actions',
             (entry) =>
@@ -73,7 +73,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
       {cursor !== undefined && (
         <button onClick={() => action.run(showOlder)}>Older versions</button>
       )}
-      <Problem of={firstPage.error ?? action.error} />
+      <ErrorNotice of={firstPage.error ?? action.error} />
       {from && to && (
         <section aria-label="Difference">
           <h2>

@@ -1,7 +1,7 @@
 /** Previews an image value. Inside an `img` element, an SVG cannot run scripts or load resources. */
 import type { Entry } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { Problem } from '../parts/controls.tsx';
+import { ErrorNotice } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
 import { blobOf } from './editable.ts';
 
@@ -9,7 +9,7 @@ export function Image({ of: entry }: { of: Entry }) {
   const [type] = (!entry.contentEncoding && /^image\/[\w.+-]+/i.exec(entry.contentType)) || [];
   const { value: url, error } = useLoaded(async () => type && dataUrl(entry, type), [entry]);
   const [broken, setBroken] = useState<string>();
-  if (!url) return <Problem of={error} />;
+  if (!url) return <ErrorNotice of={error} />;
   if (url === broken) return <p class="faint">The browser cannot display this image.</p>;
   return <img class="preview" src={url} alt="The value" onError={() => setBroken(url)} />;
 }

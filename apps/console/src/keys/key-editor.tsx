@@ -3,22 +3,22 @@ import type { Entry } from '@kvstore/client';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { EditorModule } from '../editor/main.ts';
 import {
-  Confirm,
+  ConfirmButton,
   Field,
   FileButton,
   Form,
-  Outcome,
-  Problem,
-  Question,
+  ActionOutcome,
+  ErrorNotice,
+  ConfirmDialog,
 } from '../parts/controls.tsx';
-import { bytes, time } from '../parts/format.ts';
+import { formatBytes, formatTime } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { saveFile } from '../parts/save-file.ts';
-import { may } from '../permissions.ts';
+import { hasPermission } from '../permissions.ts';
 import { Difference } from './difference.tsx';
 import { useDrafts } from './drafts.ts';
 import { blobOf, needsTtl, textOf } from './editable.ts';
-import { type KeyProps, read, type Seen, useEditing } from './editing.ts';
+import { type KeyProps, readKey, type KeyReadResult, useEditing } from './editing.ts';
 import { languageOf } from './formats.ts';
 import { History } from './history.tsx';
 import { Image } from './image.tsx';
@@ -33,13 +33,14 @@ export function KeyEditor(props: KeyProps) {
   useEffect(() => heading.current?.focus(), []);
   // A draft holds unsaved edits of the key that `place` names. If there is one, editing resumes
   // from the entry that the draft was made from, and the key is not read again.
-  const draft = useDrafts(session).at(place);
+  const draft = useDrafts(session).get(place);
   const {
     value: loaded,
     error,
     reload,
   } = useLoaded(
-    () => Promise.all([draft ? { entry: draft.opened } : read(session, place), loadEditor()]),
+    () =>
+      Promise.all([draft ? { entry: draft.openedEntry } : readKey(session, place), loadEditor()]),
     [],
   );
   return (
@@ -47,21 +48,25 @@ export function KeyEditor(props: KeyProps) {
       <h2 class="key" ref={heading} tabIndex={-1}>
         {place.key}
       </h2>
-      <Problem of={error} />
+      <ErrorNotice of={error} />
       {error !== undefined && <button onClick={reload}>Retry</button>}
       {loaded && <Editor {...props} first={loaded[0]} module={loaded[1]} />}
     </section>
   );
 }
 
-type Confirmation = Omit<Parameters<typeof Question>[0], 'onClose'>;
+type Confirmation = Omit<Parameters<typeof ConfirmDialog>[0], 'onClose'>;
 
 /**
  * The form for a loaded key. `first` holds the entry with which editing starts, and `module` is the
  * lazily loaded code editor. Syntax and schema errors are hidden while a new key's text is still
  * empty.
  */
-function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: EditorModule }) {
+function Editor({
+  first,
+  module,
+  ...props
+}: KeyProps & { first: KeyReadResult; module: EditorModule }) {
   const { session, place } = props;
   // The form's state and actions. `editing.round` counts the reloads of the entry. `History` below
   // has it as its `key`, so that the history reloads too.
@@ -71,7 +76,7 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
-  const mayWrite = may(session.standing, 'kvstore:write', place.key);
+  const mayWrite = hasPermission(session.access, 'kvstore:write', place.key);
   // The stored value as text, or undefined if the value cannot be edited as text.
   const storedAsText = editable.kind === 'text' ? editable : undefined;
   const { hasSchema, violation } = useSchemaCheck(
@@ -163,7 +168,11 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
         <div class="row">
           {mayWrite && <button class="primary">{conflict ? 'Overwrite' : 'Save'}</button>}
           {isChanged ? (
-            <Confirm label="Discard" question="Discard your changes?" onConfirm={editing.reload} />
+            <ConfirmButton
+              label="Discard"
+              question="Discard your changes?"
+              onConfirm={editing.reload}
+            />
           ) : (
             <button type="button" onClick={editing.reload}>
               Reload
@@ -186,15 +195,17 @@ function Editor({ first, module, ...props }: KeyProps & { first: Seen; module: E
           )}
         </div>
       </Form>
-      {confirmation && <Question {...confirmation} onClose={() => setConfirmation(undefined)} />}
-      <Outcome of={action} />
+      {confirmation && (
+        <ConfirmDialog {...confirmation} onClose={() => setConfirmation(undefined)} />
+      )}
+      <ActionOutcome of={action} />
       {entry && storedAsText && !conflict && text !== storedAsText.text && (
         <section aria-label="Unsaved changes">
           <h2>Unsaved changes</h2>
           <Difference from={storedAsText.text} to={text} />
         </section>
       )}
-      {may(session.standing, 'kvstore:read', place.key) && (
+      {hasPermission(session.access, 'kvstore:read', place.key) && (
         <History
           key={editing.round}
           session={session}
@@ -227,9 +238,9 @@ function metadataLine(entry: Entry, isFormShown: boolean): string {
   const { version, revision, size, updatedAt, expiresAt, lease, contentType, tags } = entry;
   return [
     `version ${version}, revision ${revision}`,
-    bytes(size),
-    `written ${time(updatedAt)}`,
-    expiresAt && `expires ${time(expiresAt)}`,
+    formatBytes(size),
+    `written ${formatTime(updatedAt)}`,
+    expiresAt && `expires ${formatTime(expiresAt)}`,
     lease && `lease ${lease}`,
     ...(isFormShown ? [] : [contentType, ...Object.entries(tags).map((tag) => tag.join('='))]),
   ]

@@ -1,8 +1,8 @@
 /** Lists one page of a folder: first its subfolders with their key counts, then its keys. */
 import type { Entry, KvClient } from '@kvstore/client';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { Problem } from '../parts/controls.tsx';
-import { bytes, count, plural, timeLeft } from '../parts/format.ts';
+import { ErrorNotice } from '../parts/controls.tsx';
+import { formatBytes, formatCount, plural, timeLeft } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 import { type Address, folderOf, linkTo } from './address.ts';
@@ -16,9 +16,9 @@ interface KeyListProps {
    * Empty unless the user may list only certain prefixes within this folder. Those prefixes are
    * then shown as subfolders, in place of a listing.
    */
-  readonly parts: readonly string[];
+  readonly allowedPrefixes: readonly string[];
   /** A counter of writes. The list reloads whenever it changes. */
-  readonly changes: number;
+  readonly writeCount: number;
 }
 
 const ICONS = {
@@ -26,12 +26,7 @@ const ICONS = {
   file: 'M3.5 1.5h6l3 3v10h-9zM9.5 1.5v3h3',
 };
 
-export function KeyList({
-  session,
-  address,
-  parts: allowedPrefixes,
-  changes: writeCount,
-}: KeyListProps) {
+export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyListProps) {
   const { kv } = session;
   /**
    * The stack of pages that the user has paged to, each identified by its first key or folder name.
@@ -51,7 +46,7 @@ export function KeyList({
   const listElement = useRef<HTMLDivElement>(null);
   // Scroll when another key is opened, and when the listing first appears.
   useEffect(() => scrollToOpenKey(listElement.current), [address.key, listing.value === undefined]);
-  if (listing.error !== undefined) return <Problem of={listing.error} />;
+  if (listing.error !== undefined) return <ErrorNotice of={listing.error} />;
   if (listing.value === undefined) return <p class="faint">Loading.</p>;
   const { folders, entries, hasDetails, next: nextPageStart } = listing.value;
   const parent = folderOf(address.prefix, address.separator);
@@ -154,7 +149,7 @@ export function KeyList({
           </button>
         )}
         {(pageStarts.length > 0 || nextPageStart) && (
-          <span class="faint">Page {count(pageStarts.length + 1)}</span>
+          <span class="faint">Page {formatCount(pageStarts.length + 1)}</span>
         )}
       </p>
     </>
@@ -177,7 +172,7 @@ function Details({ of: { size, contentType, lease, expiresAt } }: { of: Entry })
   const shortNames = { plain: 'text', 'octet-stream': 'bytes', 'www-form-urlencoded': 'form' };
   return (
     <>
-      <td class="number">{bytes(size)}</td>
+      <td class="number">{formatBytes(size)}</td>
       <td class="type" title={contentType}>
         {Object.hasOwn(shortNames, subtype)
           ? shortNames[subtype as keyof typeof shortNames]

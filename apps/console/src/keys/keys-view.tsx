@@ -5,7 +5,7 @@
 import { useState } from 'preact/hooks';
 import { Field, Form, Select } from '../parts/controls.tsx';
 import { useLoaded } from '../parts/hooks.ts';
-import { firstRange, listablePrefixes, may } from '../permissions.ts';
+import { defaultKeyRange, listablePrefixes, hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { type Address, addressOf, foldersOf, linkTo } from './address.ts';
 import { FolderActions } from './folder-actions.tsx';
@@ -13,11 +13,11 @@ import { KeyEditor } from './key-editor.tsx';
 import { KeyList } from './key-list.tsx';
 
 export function KeysView({ session, query }: { session: Session; query: string }) {
-  const { kv, standing } = session;
-  const listable = listablePrefixes(standing);
+  const { kv, access } = session;
+  const listable = listablePrefixes(access);
   // By default, open the prefix that the user may list. If there are several, open the root, which
   // shows them as subfolders.
-  const defaultRange = { ...firstRange(standing), ...(listable.length > 1 && { prefix: '' }) };
+  const defaultRange = { ...defaultKeyRange(access), ...(listable.length > 1 && { prefix: '' }) };
   const requested = addressOf(query, defaultRange);
   /**
    * A user may be allowed to list only some prefixes within the requested folder. If one of them
@@ -62,12 +62,12 @@ export function KeysView({ session, query }: { session: Session; query: string }
           <button>List</button>
         </Form>
         <FolderActions session={session} address={address} onChanged={onChanged} />
-        {may(standing, 'kvstore:list') && (
+        {hasPermission(access, 'kvstore:list') && (
           <KeyList
             session={session}
             address={address}
-            parts={listablePrefixesIn(prefix)}
-            changes={changeCount}
+            allowedPrefixes={listablePrefixesIn(prefix)}
+            writeCount={changeCount}
           />
         )}
       </section>

@@ -6,12 +6,12 @@
  */
 import type { Entry, KvClient } from '@kvstore/client';
 import { useRef, useState } from 'preact/hooks';
-import { Confirm, Outcome } from '../parts/controls.tsx';
+import { ConfirmButton, ActionOutcome } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import { saveFile } from '../parts/save-file.ts';
 import { secondsUntil, setStoreTime } from '../parts/store-time.ts';
-import { may } from '../permissions.ts';
+import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 
 const NAMED_MAX = 5;
@@ -58,7 +58,7 @@ export function SelectionActions({
   const amount = plural(keys.length, 'key');
   // Whether the user has the permission for every selected key.
   const isAllowed = (needed: string): boolean =>
-    keys.length > 0 && keys.every((key) => may(session.standing, needed, key));
+    keys.length > 0 && keys.every((key) => hasPermission(session.access, needed, key));
   // Deleting also needs the read permission, because the transaction compares the keys' revisions.
   const remove = async (): Promise<string> => {
     const transaction = kv
@@ -85,7 +85,7 @@ export function SelectionActions({
             <button onClick={() => action.run(() => exportKeys(kv, keys))}>Export</button>
           )}
           {isAllowed('kvstore:read') && isAllowed('kvstore:write') && (
-            <Confirm
+            <ConfirmButton
               label="Delete selected"
 
               question={`Delete ${amount} (${names})?`}
@@ -94,7 +94,7 @@ export function SelectionActions({
           )}
         </div>
       )}
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
     </div>
   );
 }

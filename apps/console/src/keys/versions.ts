@@ -1,9 +1,9 @@
 /** The history of a key, a page at a time. */
 import { Entry, KvError, type KvErrorCode } from '@kvstore/client';
-import { authorizationOf, newRequestId, type Session, STORE } from '../session.ts';
+import { authorizationOf, newRequestId, type Session, STORE_URL } from '../session.ts';
 import { isUrlSafeKey } from './editable.ts';
 
-export interface Place {
+export interface KeyLocation {
   readonly namespace: string;
   readonly key: string;
 }
@@ -35,7 +35,7 @@ interface GraphqlAnswer {
 
 export async function fetchVersions(
   session: Session,
-  place: Place,
+  place: KeyLocation,
   cursor?: string,
 ): Promise<Versions> {
   // The REST route has the key in its URL path, which cannot express `.` and `..`. GraphQL sends
@@ -50,8 +50,12 @@ export async function fetchVersions(
   return { entries, cursor: page.next_cursor };
 }
 
-async function fetchViaGraphql(session: Session, place: Place, cursor?: string): Promise<Versions> {
-  const answer = await fetch(`${STORE}graphql`, {
+async function fetchViaGraphql(
+  session: Session,
+  place: KeyLocation,
+  cursor?: string,
+): Promise<Versions> {
+  const answer = await fetch(`${STORE_URL}graphql`, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...authorizationOf(session), ...newRequestId() },
     body: JSON.stringify({ query: QUERY, variables: { ...place, cursor } }),

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Action } from './hooks.ts';
 
-export function Problem({ of }: { of: unknown }) {
+export function ErrorNotice({ of }: { of: unknown }) {
   if (of === undefined) return null;
   return (
     <p role="alert" class="notice critical">
@@ -15,11 +15,11 @@ export function Problem({ of }: { of: unknown }) {
 }
 
 /** Shows an action's notice, and its error if it failed. */
-export function Outcome({ of }: { of: Action }) {
+export function ActionOutcome({ of }: { of: Action }) {
   return (
     <>
       <p role="status">{of.notice}</p>
-      <Problem of={of.error} />
+      <ErrorNotice of={of.error} />
     </>
   );
 }
@@ -199,7 +199,7 @@ interface QuestionProps {
   readonly onClose: () => void;
 }
 
-export function Question({ text, answer, onConfirm, onClose }: QuestionProps) {
+export function ConfirmDialog({ text, answer, onConfirm, onClose }: QuestionProps) {
   return (
     <Modal title={text} onClose={onClose}>
       <p class="row">
@@ -230,7 +230,7 @@ interface ConfirmProps {
 }
 
 /** A button that asks for confirmation before an irreversible action. */
-export function Confirm({ label, of, question, onConfirm }: ConfirmProps) {
+export function ConfirmButton({ label, of, question, onConfirm }: ConfirmProps) {
   const [isAsking, setAsking] = useState(false);
   return (
     <>
@@ -243,7 +243,7 @@ export function Confirm({ label, of, question, onConfirm }: ConfirmProps) {
         {label}
       </button>
       {isAsking && (
-        <Question
+        <ConfirmDialog
           text={question}
           answer={label.toLowerCase()}
           onConfirm={onConfirm}

@@ -9,30 +9,30 @@ type Amount = number | null | undefined;
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
 const PERIODS = Object.entries({ d: 86_400, h: 3_600, min: 60 });
 
-export function count(amount: Amount): string | undefined {
+export function formatCount(amount: Amount): string | undefined {
   return amount?.toLocaleString('en');
 }
 
 export function plural(amount: number, noun: string): string {
-  return `${count(amount)} ${noun}${amount === 1 ? '' : 's'}`;
+  return `${formatCount(amount)} ${noun}${amount === 1 ? '' : 's'}`;
 }
 
-export function bytes(amount: Amount): string | undefined {
+export function formatBytes(amount: Amount): string | undefined {
   if (typeof amount !== 'number') return undefined;
   const power = Math.floor(Math.log2(Math.max(amount, 1)) / 10);
-  return `${rounded(amount / 1024 ** power)} ${UNITS[power]}`;
+  return `${formatRounded(amount / 1024 ** power)} ${UNITS[power]}`;
 }
 
 /** Formats a number of microseconds as milliseconds. */
-export function micros(amount: Amount): string | undefined {
-  return typeof amount === 'number' ? `${rounded(amount / 1_000)} ms` : undefined;
+export function formatMicros(amount: Amount): string | undefined {
+  return typeof amount === 'number' ? `${formatRounded(amount / 1_000)} ms` : undefined;
 }
 
-export function percent(amount: Amount): string | undefined {
+export function formatPercent(amount: Amount): string | undefined {
   return typeof amount === 'number' ? `${amount} %` : undefined;
 }
 
-export function time(at: Date | string | null | undefined): string | undefined {
+export function formatTime(at: Date | string | null | undefined): string | undefined {
   // The Swedish locale gives an ISO-like local time: 2026-12-26 14:30:05.
   return at ? new Date(at).toLocaleString('sv') : undefined;
 }
@@ -42,10 +42,10 @@ export function timeLeft(until: Date | string | undefined): string | undefined {
   if (until === undefined) return undefined;
   const seconds = Math.max(0, secondsUntil(until));
   const [unit, length] = PERIODS.find(([, each]) => seconds >= 2 * each) ?? ['s', 1];
-  return `${count(Math.round(seconds / length))} ${unit}`;
+  return `${formatCount(Math.round(seconds / length))} ${unit}`;
 }
 
-export function rounded(amount: number): string {
+export function formatRounded(amount: number): string {
   return amount.toLocaleString('en', { maximumFractionDigits: fractionDigitsFor(amount) });
 }
 

@@ -2,13 +2,13 @@
  * Loads a large part of the console on first use. Each such part is a separate script that sets one
  * global variable.
  */
-import { STORE } from '../session.ts';
+import { STORE_URL } from '../session.ts';
 
 /** Runs the script inline, because the content security policy allows scripts only by hash, not by URL. */
 export async function loadScript<Module>(name: 'editor' | 'plot'): Promise<Module> {
   const loaded = () => (globalThis as Record<string, unknown>)[`kv_${name}`] as Module | undefined;
   if (loaded() === undefined) {
-    const answer = await fetch(`${STORE}console/${name}.js`);
+    const answer = await fetch(`${STORE_URL}console/${name}.js`);
     if (!answer.ok) throw new Error(`The ${name} cannot be loaded: status ${answer.status}.`);
     const text = await answer.text();
     if (loaded() === undefined) {

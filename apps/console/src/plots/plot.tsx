@@ -1,8 +1,8 @@
 /** A line chart over time. The legend shows the newest values, or the values under the pointer. */
 import { useEffect, useRef } from 'preact/hooks';
 import type UPlot from 'uplot';
-import { Problem } from '../parts/controls.tsx';
-import { rounded, time } from '../parts/format.ts';
+import { ErrorNotice } from '../parts/controls.tsx';
+import { formatRounded, formatTime } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { loadScript } from '../parts/load-script.ts';
 import type { Span } from './time-range.ts';
@@ -16,7 +16,7 @@ interface PlotProps {
    * True for a time series that a user has stored, and false for the cluster's own metrics. A
    * stored series may cover any period and any range of values, so it gets other axes.
    */
-  readonly isOfUser?: boolean;
+  readonly isUserSeries?: boolean;
   /** The time range to show. Defaults to the range of the data. */
   readonly span?: Span;
   /** Called when the user has dragged over a part of the plot. */
@@ -30,7 +30,7 @@ const DRAG_PIXELS_MIN = 5;
 const AXIS = { stroke: '#7d8590', grid: { stroke: '#7d859030' }, ticks: { show: false } };
 
 const clockOf = (second: number): string => new Date(second * 1_000).toLocaleTimeString('en-GB');
-const dateOf = (second: number): string => time(new Date(second * 1_000)) ?? '';
+const dateOf = (second: number): string => formatTime(new Date(second * 1_000)) ?? '';
 const formatPrecise = (value: number): string => String(Number(value.toPrecision(10)));
 const formatCompact = (value: number): string =>
   value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 6 });
@@ -44,7 +44,7 @@ const USER_AXES: UPlot.Axis[] = [
   { ...AXIS, size: 64, values: (_, ticks) => ticks.map(formatCompact) },
 ];
 
-export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: PlotProps) {
+export function Plot({ title, lines, data, isUserSeries = false, span, onZoom }: PlotProps) {
   const container = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot>(null);
   // The chart is created once, so its callbacks read the current props from this ref.
@@ -54,7 +54,7 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
   useEffect(() => {
     if (Chart === undefined) return undefined;
     const element = container.current as HTMLDivElement;
-    const size = () => ({ width: element.clientWidth, height: isOfUser ? 2 * HEIGHT : HEIGHT });
+    const size = () => ({ width: element.clientWidth, height: isUserSeries ? 2 * HEIGHT : HEIGHT });
     const zoom = (chart: UPlot): void => {
       const { left, width } = chart.select;
       // Clear the selection. `false` keeps uPlot from calling this hook again.
@@ -65,21 +65,21 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
     const options: UPlot.Options = {
       ...size(),
       series: [
-        { label: 'at', value: legendFormatter(isOfUser ? dateOf : clockOf) },
+        { label: 'at', value: legendFormatter(isUserSeries ? dateOf : clockOf) },
         ...lines.map(({ label, colour }): UPlot.Series => ({
           label,
           stroke: colour,
           width: 2,
           points: { show: true, size: 3, fill: colour },
-          value: legendFormatter(isOfUser ? formatPrecise : rounded),
+          value: legendFormatter(isUserSeries ? formatPrecise : formatRounded),
         })),
       ],
       scales: {
         x: { range: (_, min, max) => [...(latest.current.span ?? ([min, max] as const))] },
-        y: isOfUser ? {} : { range: (_, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] },
+        y: isUserSeries ? {} : { range: (_, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] },
       },
       axes: [{ ...AXIS, space: 90, size: 30, values: (_, ticks) => ticks.map(clockOf) }, AXIS],
-      ...(isOfUser && { axes: USER_AXES, padding: [null, HALF_DATE_PIXELS, null, null] }),
+      ...(isUserSeries && { axes: USER_AXES, padding: [null, HALF_DATE_PIXELS, null, null] }),
       cursor: { drag: { x: onZoom !== undefined, setScale: false }, y: false },
       hooks: { setSelect: [zoom] },
     };
@@ -102,7 +102,7 @@ export function Plot({ title, lines, data, isOfUser = false, span, onZoom }: Plo
   return (
     <section>
       <h2>{title}</h2>
-      <Problem of={error} />
+      <ErrorNotice of={error} />
       <div ref={container} class="plot" role="img" aria-label={title} />
     </section>
   );

@@ -1,6 +1,6 @@
 /** Selects the time range of plots: a rolling period that ends now, or fixed start and end times. */
-import { Field, Form, Problem, Select } from '../parts/controls.tsx';
-import { time } from '../parts/format.ts';
+import { Field, Form, ErrorNotice, Select } from '../parts/controls.tsx';
+import { formatTime } from '../parts/format.ts';
 import { PERIODS, rangeOf, spanOf, type TimeRange } from './time-range.ts';
 
 interface RangePickerProps {
@@ -10,7 +10,7 @@ interface RangePickerProps {
   readonly onRange: (range: TimeRange) => void;
 }
 
-const toLocal = (text: string): string => time(text)?.replace(' ', 'T') ?? '';
+const toLocal = (text: string): string => formatTime(text)?.replace(' ', 'T') ?? '';
 /**
  * Converts a field's local time to UTC. Empty or invalid text is returned unchanged, because
  * `toJSON` gives null for it.
@@ -75,7 +75,7 @@ export function RangePicker({ range, secondsMax = Infinity, onRange }: RangePick
           </button>
         </span>
       </Form>
-      {span instanceof Error && <Problem of={span} />}
+      {span instanceof Error && <ErrorNotice of={span} />}
     </>
   );
 }

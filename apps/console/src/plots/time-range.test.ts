@@ -1,4 +1,4 @@
-import { LAST_HOUR, rangeOf, spanOf, stepOf } from './time-range.ts';
+import { LAST_HOUR, rangeOf, spanOf, bucketSecondsOf } from './time-range.ts';
 
 const NOW_MS = 10_000_000;
 
@@ -24,7 +24,7 @@ test.each([
 
 test('a range of any length has between 60 and 400 buckets', () => {
   for (let length = 60; length < 1e11; length *= 1.5) {
-    const buckets = length / stepOf([0, length]);
+    const buckets = length / bucketSecondsOf([0, length]);
     expect(buckets).toBeGreaterThanOrEqual(60);
     expect(buckets).toBeLessThanOrEqual(400);
   }

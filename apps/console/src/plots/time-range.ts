@@ -44,7 +44,7 @@ export function rangeOf([from, until]: Span): TimeRange {
 }
 
 /** Returns the shortest round bucket length that gives at most `BUCKETS_MAX` points. */
-export function stepOf([from, until]: Span): number {
+export function bucketSecondsOf([from, until]: Span): number {
   const least = (until - from) / BUCKETS_MAX;
   return STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;
 }

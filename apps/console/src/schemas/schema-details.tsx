@@ -3,12 +3,12 @@ import type { ReplyOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { indentJson } from '../keys/formats.ts';
 import { KeyLink } from '../keys/key-link.tsx';
-import { Problem } from '../parts/controls.tsx';
-import { count } from '../parts/format.ts';
+import { ErrorNotice } from '../parts/controls.tsx';
+import { formatCount } from '../parts/format.ts';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { viewLink } from '../parts/links.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
-import { may } from '../permissions.ts';
+import { hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 
 interface SchemaId {
@@ -22,11 +22,12 @@ export function schemaLink(id: SchemaId): string {
 }
 
 export function SchemaDetails({ session, id }: { session: Session; id: SchemaId }) {
-  const { kv, standing } = session;
+  const { kv, access } = session;
   const { namespace, prefix, version } = id;
   const loaded = useLoaded(() => kv.call('SchemaGet', id), [kv]);
   const { schema, oldest_version: oldest = version } = loaded.value?.schema ?? {};
-  const mayCheck = may(standing, 'kvstore:list', prefix) && may(standing, 'kvstore:read', prefix);
+  const mayCheck =
+    hasPermission(access, 'kvstore:list', prefix) && hasPermission(access, 'kvstore:read', prefix);
   return (
     <>
       <p class="row">
@@ -41,7 +42,7 @@ export function SchemaDetails({ session, id }: { session: Session; id: SchemaId 
           {namespace}/{prefix}*
         </span>
       </h2>
-      <Problem of={loaded.error} />
+      <ErrorNotice of={loaded.error} />
       {schema && <pre class="scrolls">{indentJson(schema)}</pre>}
       {schema && mayCheck && <StoredValues session={session} id={id} schema={schema} />}
     </>
@@ -68,11 +69,11 @@ function StoredValues({
       <button onClick={() => action.run(check)}>
         {cursor === '' ? 'Check stored values' : 'Check the next values'}
       </button>
-      <Problem of={action.error} />
+      <ErrorNotice of={action.error} />
       {page && (
         <PagedTable
           noun="violations"
-          title={`Violations among ${count(page.checked)} checked`}
+          title={`Violations among ${formatCount(page.checked)} checked`}
           rows={page.violations ?? []}
           idOf={({ key }) => key}
           empty="None."

@@ -2,16 +2,20 @@
  * Lists the JSON Schemas of a namespace. The URL holds the namespace, and the prefix and version of
  * the open schema.
  */
-import { Confirm, Field, Form, Outcome, Problem } from '../parts/controls.tsx';
+import { ConfirmButton, Field, Form, ActionOutcome, ErrorNotice } from '../parts/controls.tsx';
 import { useAction, useLoaded } from '../parts/hooks.ts';
 import { fieldsOf, viewLink } from '../parts/links.ts';
 import { PagedTable } from '../parts/paged-table.tsx';
-import { firstRange, may } from '../permissions.ts';
+import { defaultKeyRange, hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { SchemaDetails, schemaLink } from './schema-details.tsx';
 
 export function SchemasView({ session, query }: { session: Session; query: string }) {
-  const defaults = { namespace: firstRange(session.standing).namespace, prefix: '', version: '' };
+  const defaults = {
+    namespace: defaultKeyRange(session.access).namespace,
+    prefix: '',
+    version: '',
+  };
   const { namespace, prefix, version } = fieldsOf(query, defaults);
   if (version === '') return <SchemaList key={query} session={session} namespace={namespace} />;
   return (
@@ -25,7 +29,7 @@ export function SchemasView({ session, query }: { session: Session; query: strin
 
 /** The table of schemas. A `#` before a column's title marks the column as numeric. */
 function SchemaList({
-  session: { kv, standing },
+  session: { kv, access },
   namespace,
 }: {
   session: Session;
@@ -43,7 +47,7 @@ function SchemaList({
         <Field label="Namespace" name="namespace" defaultValue={namespace} />
         <button>Show</button>
       </Form>
-      <Problem of={list.error} />
+      <ErrorNotice of={list.error} />
       <PagedTable
         noun="schemas"
         title={`Schemas of ${namespace}`}
@@ -66,10 +70,10 @@ function SchemaList({
           ],
           ['#Version', ({ version }) => version],
           ['Compatibility', ({ compatibility }) => compatibility],
-          may(standing, 'cluster:write') && [
+          hasPermission(access, 'cluster:write') && [
             'Actions',
             ({ prefix = '' }) => (
-              <Confirm
+              <ConfirmButton
                 label="Delete"
                 of={`${prefix}*`}
                 question={`Delete the schema of ${prefix}* with all its versions? The keys stay, but writes are no longer checked against it.`}
@@ -79,7 +83,7 @@ function SchemaList({
           ],
         ]}
       />
-      <Outcome of={action} />
+      <ActionOutcome of={action} />
     </>
   );
 }

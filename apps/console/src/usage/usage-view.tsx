@@ -5,10 +5,10 @@
 import type { KvClient, Usage } from '@kvstore/client';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { type Address, addressOf, foldersOf, linkTo } from '../keys/address.ts';
-import { Field, Form, Problem, Select, Table } from '../parts/controls.tsx';
-import { bytes, count, plural } from '../parts/format.ts';
+import { Field, Form, ErrorNotice, Select, Table } from '../parts/controls.tsx';
+import { formatBytes, formatCount, plural } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
-import { firstRange, may } from '../permissions.ts';
+import { defaultKeyRange, hasPermission } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { tilesOf } from './treemap.ts';
 
@@ -19,13 +19,13 @@ const usageLink = (folderAddress: Parameters<typeof linkTo>[0]): string =>
   linkTo(folderAddress).replace('#keys', '#usage');
 
 export function UsageView({
-  session: { kv, standing: permissions },
+  session: { kv, access: permissions },
   query,
 }: {
   session: Session;
   query: string;
 }) {
-  const folderAddress = addressOf(query, firstRange(permissions));
+  const folderAddress = addressOf(query, defaultKeyRange(permissions));
   const { namespace, prefix, separator } = folderAddress;
   // The count is part of the section's `key`. Raising it remounts `Sizes`, which measures the same
   // folder again.
@@ -64,7 +64,7 @@ export function UsageView({
         </p>
         <Sizes kv={kv} address={folderAddress} />
       </section>
-      {may(permissions, 'cluster:read') && <HotKeys kv={kv} />}
+      {hasPermission(permissions, 'cluster:read') && <HotKeys kv={kv} />}
     </>
   );
 }
@@ -84,7 +84,8 @@ function Sizes({
     () => kv.namespace(namespace).usage(prefix, options),
     [],
   );
-  if (usage === undefined) return error ? <Problem of={error} /> : <p class="faint">Counting…</p>;
+  if (usage === undefined)
+    return error ? <ErrorNotice of={error} /> : <p class="faint">Counting…</p>;
   const rows = [...usage.groups, ...othersOf(usage)].map(({ name, folder, ...size }) => {
     const isOthers = name === '';
     const label = isOthers ? '(others)' : name.slice(prefix.length) || name;
@@ -102,7 +103,7 @@ function Sizes({
     <div class="halves">
       <section>
         <h2>
-          {bytes(usage.bytes)} in {plural(usage.keys, 'key')}
+          {formatBytes(usage.bytes)} in {plural(usage.keys, 'key')}
         </h2>
         {rows.length > 0 && (
           <div class="treemap" aria-hidden="true">
@@ -110,7 +111,7 @@ function Sizes({
               <a
                 href={rows[i]?.href ?? ''}
                 tabIndex={-1}
-                title={`${rows[i]?.label}: ${bytes(rows[i]?.bytes)}`}
+                title={`${rows[i]?.label}: ${formatBytes(rows[i]?.bytes)}`}
                 style={{
                   left: `${x}%`,
                   top: `${y}%`,
@@ -121,7 +122,7 @@ function Sizes({
               >
                 <span>
                   <b>{rows[i]?.label}</b>
-                  {bytes(rows[i]?.bytes)}
+                  {formatBytes(rows[i]?.bytes)}
                 </span>
               </a>
             ))}
@@ -143,8 +144,8 @@ function Sizes({
               </a>
             ),
           ],
-          ['#Keys', ({ keys }) => count(keys)],
-          ['#Size', (row) => bytes(row.bytes)],
+          ['#Keys', ({ keys }) => formatCount(keys)],
+          ['#Size', (row) => formatBytes(row.bytes)],
           ['#Share', (row) => `${Math.round((100 * row.bytes) / usage.bytes)} %`],
         ]}
       />
@@ -192,11 +193,11 @@ function HotKeys({ kv }: { kv: KvClient }) {
               </div>
             ),
           ],
-          ['#Reads', ({ reads }) => count(reads)],
-          ['#Writes', ({ writes }) => count(writes)],
+          ['#Reads', ({ reads }) => formatCount(reads)],
+          ['#Writes', ({ writes }) => formatCount(writes)],
         ]}
       />
-      <Problem of={hot.error} />
+      <ErrorNotice of={hot.error} />
       {gateway && (
         <p class="faint">
           <span class="badge hint">Reads</span> and <span class="badge warning">writes</span> in the

@@ -5,22 +5,16 @@
 import type { KvClient } from '@kvstore/client';
 import { useState } from 'preact/hooks';
 import { KeyLink } from '../keys/key-link.tsx';
-import { Field, Form, Problem, Table } from '../parts/controls.tsx';
-import { count, time } from '../parts/format.ts';
+import { Field, Form, ErrorNotice, Table } from '../parts/controls.tsx';
+import { formatCount, formatTime } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import { type Fields, fieldsOf, viewLink } from '../parts/links.ts';
-import { firstRange } from '../permissions.ts';
+import { defaultKeyRange } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { isOutage, useEvents, type Watched } from './events.ts';
 
-export function WatchView({
-  session: { kv, standing },
-  query,
-}: {
-  session: Session;
-  query: string;
-}) {
-  const watched = fieldsOf(query, { ...firstRange(standing), after: '' });
+export function WatchView({ session: { kv, access }, query }: { session: Session; query: string }) {
+  const watched = fieldsOf(query, { ...defaultKeyRange(access), after: '' });
   const [restartCount, setRestartCount] = useState(0);
   const action = useAction();
   const start = async ({ namespace: given, prefix = '', after }: Fields): Promise<void> => {
@@ -45,7 +39,7 @@ export function WatchView({
         <Field label="After revision" name="after" type="number" placeholder="current" />
         <button class="primary">Watch</button>
       </Form>
-      <Problem of={action.error} />
+      <ErrorNotice of={action.error} />
       {watched.after !== '' && <Changes key={restartCount} kv={kv} watched={watched} />}
     </section>
   );
@@ -64,17 +58,19 @@ function Changes({ kv, watched }: { kv: KvClient; watched: Watched }) {
           <span role="status">{isPaused ? 'Paused.' : state}</span>
         </p>
       )}
-      <Problem of={error} />
+      <ErrorNotice of={error} />
       <Table
         title={
-          total > rows.length ? `The last ${rows.length} of ${count(total)} changes` : 'Changes'
+          total > rows.length
+            ? `The last ${rows.length} of ${formatCount(total)} changes`
+            : 'Changes'
         }
         rows={rows}
         idOf={({ id }) => id}
         empty="None so far."
         wraps
         columns={[
-          ['Time', (row) => <time title={row.time}>{time(row.time)}</time>],
+          ['Time', (row) => <time title={row.time}>{formatTime(row.time)}</time>],
           ['#Revision', ({ revision }) => revision],
           ['Change', ({ type }) => type],
           ['Key', ({ key }) => <KeyLink namespace={watched.namespace} name={key} />],

@@ -31,7 +31,7 @@ export function credentialsOf(
   exchange: Exchange,
   tokens: EtcdTokens,
 ): Credentials {
-  if (name === 'Authenticate') return loginOf(exchange);
+  if (name === 'Authenticate') return loginCredentialsOf(exchange);
   const { credentials } = exchange;
   const token = exchange.field('token') ?? (credentials?.includes(' ') ? undefined : credentials);
   return token ? messageCredentials(exchange, tokens.authorizationOf(token)) : credentials;
@@ -41,7 +41,11 @@ export function credentialsOf(
  * Converts an authentication failure to the error that an etcd client should see. Other failures
  * are returned unchanged.
  */
-export function refusalOf(name: MethodName, { credentials }: Exchange, why: Failure): Failure {
+export function toEtcdAuthFailure(
+  name: MethodName,
+  { credentials }: Exchange,
+  why: Failure,
+): Failure {
   if (why.code !== 'UNAUTHENTICATED') return why;
   if (name === 'Authenticate') return EtcdErrors.loginFailed;
   if (credentials === undefined) return EtcdErrors.noUser;
@@ -53,7 +57,7 @@ export function refusalOf(name: MethodName, { credentials }: Exchange, why: Fail
 }
 
 /** Turns the user name and password in the body of an `Authenticate` request into Basic credentials. */
-function loginOf(exchange: Exchange): Credentials {
+function loginCredentialsOf(exchange: Exchange): Credentials {
   try {
     const login = exchange.request(layoutOf(methods.Authenticate.request));
     return messageCredentials(exchange, basicAuthorization(login as RequestOf<'Authenticate'>));

@@ -68,7 +68,7 @@ export class EtcdServer {
     this.#port = etcd.port;
     // If there is a standby region, `regionGate` refuses requests while this region may not serve them.
     const regionGate = regionFence(service);
-    this.#streams = new OpenStreams(authenticator, keyspace, regionGate.refusal);
+    this.#streams = new OpenStreams(authenticator, keyspace, regionGate.streamRefusal);
     // Some etcd clients fail on an empty history, so `firstRevision` ensures that the store has at
     // least one change before calls are served.
     const firstRevision = new FirstRevision(regionGate.client ?? options.client, keyspace);
@@ -80,11 +80,12 @@ export class EtcdServer {
       tokens,
       alarm,
       metrics,
-      first: firstRevision,
+      firstRevision,
       streams: this.#streams,
     });
     serveEtcd(routes, etcd.clientUrls);
-    const whyNotReady = () => service.kv.notReady ?? regionGate.problem() ?? firstRevision.notReady;
+    const whyNotReady = () =>
+      service.kv.notReadyReason ?? regionGate.unhealthyReason() ?? firstRevision.notReadyReason;
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,
@@ -109,8 +110,8 @@ export class EtcdServer {
     };
     const pages = {
       metrics: new EtcdMetrics(etcd.leadership, alarm, thread),
-      notReady: whyNotReady,
-      notReadable: whyNotReadable,
+      whyNotReady,
+      whyNotReadable,
     };
     const jsonEdge = new JsonEdge(routes, pages, bufferedBytesMax, log);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
@@ -142,7 +143,7 @@ export class EtcdServer {
    * Used instead of `listen`: returns a function that serves a socket which another thread has
    * accepted. Emitting 'listening' starts the timeouts of node:http. See `HttpApp.createAcceptor`.
    */
-  acceptor(): (socket: Socket) => void {
+  createAcceptor(): (socket: Socket) => void {
     this.#http.emit('listening');
     return (socket) => void this.#http.emit('connection', socket.setKeepAlive(true, KEEP_ALIVE_MS));
   }
@@ -176,7 +177,7 @@ export class EtcdServer {
     let isStarting = true;
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.registerIfTrusted(socket);
-      isStarting &&= client.notReady !== undefined && performance.now() < startupDeadlineMs;
+      isStarting &&= client.notReadyReason !== undefined && performance.now() < startupDeadlineMs;
       // A starting gateway cannot serve writes yet. A gRPC client spreads its calls over all open
       // connections, and does not retry failed writes, so some of its writes would fail here. gRPC
       // connections are therefore refused during startup.

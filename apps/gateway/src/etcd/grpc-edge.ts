@@ -38,7 +38,7 @@ const NO_MESSAGE = Buffer.alloc(0);
 export function serveGrpc(server: RpcServer, routes: EtcdRoutes): void {
   for (const { grpcPath, status } of UNIMPLEMENTED)
     server.unary(grpcPath, (_, call) => call.fail(status));
-  for (const [name, route] of routes.all) {
+  for (const [name, route] of routes.byMethod) {
     const path = `/${methods[name].service}/${name}`;
     if (route.kind === 'unary') {
       server.unary(path, (message, call) => route.serve(new GrpcUnary(message, call)));
@@ -125,7 +125,7 @@ class GrpcUnary extends GrpcExchange<UnaryCall> implements UnaryExchange {
   }
 
   setTraceResponse(value: string): void {
-    this.call.trailing = { [TRACE_RESPONSE]: value };
+    this.call.trailingMetadata = { [TRACE_RESPONSE]: value };
   }
 
   answer(layout: Layout, response: object): void {

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { failure, type Failure, FailureException, GrpcStatus, Limits } from '@kvstore/contract';
 import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { BodyRoom } from '@kvstore/nest-kit';
+import { BodyMemoryLimiter } from '@kvstore/nest-kit';
 import { crashIfInvariant } from '@kvstore/std';
 import type { Inbox } from './exchange.ts';
 import type { EtcdRoutes, Route } from './routes.ts';
@@ -28,14 +28,14 @@ export class JsonEdge {
   readonly #log: EventLog;
   readonly #pages: PageSources;
   /** The memory budget for bodies that are arriving or not answered yet. */
-  readonly #bodyBudget: BodyRoom;
+  readonly #bodyBudget: BodyMemoryLimiter;
 
   constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number, log: EventLog) {
     this.#log = log;
-    for (const [name, route] of routes.all)
+    for (const [name, route] of routes.byMethod)
       for (const path of methods[name].routes) this.#routes.set(path, route);
     this.#pages = pages;
-    this.#bodyBudget = new BodyRoom({
+    this.#bodyBudget = new BodyMemoryLimiter({
       bytesMax: bodiesBytesMax,
       bodyBytesMaxOf: () => BODY_BYTES_MAX,
       waitMsMax: () => Limits.timeoutMsDefault,

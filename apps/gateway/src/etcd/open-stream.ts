@@ -21,7 +21,7 @@ const QUEUED_BYTES_MAX = 16 * 1024 * 1024;
 /** The memory that a queued request uses in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
 
-export interface StreamParts {
+export interface OpenStreamOptions {
   readonly request: Layout;
   readonly response: Layout;
   /** Maps an exception to the error for the client. */
@@ -37,7 +37,7 @@ interface QueuedRequest {
 export class OpenStream implements EtcdStream<object>, Inbox {
   readonly exchange: StreamExchange;
   onDrain: (() => void) | undefined;
-  readonly #options: StreamParts;
+  readonly #options: OpenStreamOptions;
   readonly #ended = new AbortController();
   readonly #failed = Promise.withResolvers<Failure>();
   #context: OperationContext | undefined;
@@ -46,7 +46,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
   readonly #queue: QueuedRequest[] = [];
   #queuedBytes = 0;
 
-  constructor(exchange: StreamExchange, options: StreamParts) {
+  constructor(exchange: StreamExchange, options: OpenStreamOptions) {
     this.exchange = exchange;
     this.#options = options;
     exchange.onDrain = () => this.onDrain?.();
@@ -147,7 +147,7 @@ export class OpenStream implements EtcdStream<object>, Inbox {
       while (this.#queue.length > 0) {
         for (const { request, bytes } of this.#queue.splice(0)) {
           if (this.signal.aborted) return;
-          await (request === undefined ? receiver.onHalfClose() : receiver.message(request));
+          await (request === undefined ? receiver.onHalfClose() : receiver.onMessage(request));
           this.#queuedBytes -= bytes;
         }
       }

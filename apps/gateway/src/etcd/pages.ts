@@ -11,9 +11,9 @@ import { answerError, answerJson } from './json-exchange.ts';
 export interface PageSources {
   readonly metrics: MetricSource;
   /** Returns the reason why the gateway is not ready, or undefined if it is ready. */
-  readonly notReady: () => string | undefined;
+  readonly whyNotReady: () => string | undefined;
   /** Resolves to the reason why a serializable read fails, if it does. Never rejects. */
-  readonly notReadable: () => Promise<string | undefined>;
+  readonly whyNotReadable: () => Promise<string | undefined>;
 }
 
 /**
@@ -38,7 +38,7 @@ export async function servePage(
     return answerJson(response, 200, JSON.stringify(versions));
   }
   if (path === '/health') {
-    const reason = query.get('serializable') === 'true' ? undefined : sources.notReady();
+    const reason = query.get('serializable') === 'true' ? undefined : sources.whyNotReady();
     const body = { health: String(reason === undefined), reason: reason ?? '' };
     return answerJson(response, reason === undefined ? 200 : 503, JSON.stringify(body));
   }
@@ -51,7 +51,7 @@ export async function servePage(
     return answerError(response, { code: GrpcStatus.notFound, message: 'Not Found' });
   const checks = named.filter((name) => !query.getAll('exclude').includes(name));
   // `livez` always passes. Its check is listed, but never run.
-  const reason = probe === 'livez' ? undefined : await whyNotReady(checks, sources);
+  const reason = probe === 'livez' ? undefined : await runReadinessChecks(checks, sources);
   const passed = query.has('verbose') ? checks.map((name) => `[+]${name} ok\n`).join('') : '';
   response.writeHead(reason === undefined ? 200 : 503, { 'content-type': 'text/plain' });
   response.end(reason === undefined ? `${passed}ok\n` : `${reason}\n`);
@@ -61,10 +61,10 @@ export async function servePage(
  * Runs only the strictest of the selected checks. The gateway's readiness stands in for
  * `linearizable_read`.
  */
-async function whyNotReady(
+async function runReadinessChecks(
   checks: readonly string[],
   sources: PageSources,
 ): Promise<string | undefined> {
-  if (checks.includes('linearizable_read')) return sources.notReady();
-  return checks.length === 0 ? undefined : sources.notReadable();
+  if (checks.includes('linearizable_read')) return sources.whyNotReady();
+  return checks.length === 0 ? undefined : sources.whyNotReadable();
 }

@@ -30,7 +30,7 @@ import type {
   OperationContext,
   Service,
 } from '@kvstore/service';
-import { credentialsOf, refusalOf } from './credentials.ts';
+import { credentialsOf, toEtcdAuthFailure } from './credentials.ts';
 import type { Exchange, Inbox, StreamExchange, UnaryExchange } from './exchange.ts';
 import { OpenStream } from './open-stream.ts';
 import type { OpenStreams } from './open-streams.ts';
@@ -53,7 +53,7 @@ interface RouteParts extends Pick<
   EtcdRegistry,
   'keyspace' | 'authenticator' | 'tokens' | 'alarm' | 'metrics'
 > {
-  readonly first: FirstRevision;
+  readonly firstRevision: FirstRevision;
   readonly streams: OpenStreams;
 }
 
@@ -67,7 +67,7 @@ export class EtcdRoutes implements EtcdRegistry {
   readonly metrics: MetricRegistry;
   readonly watches: Service['watches'];
   /** The registered routes, by method. */
-  readonly all = new Map<MethodName, Route>();
+  readonly byMethod = new Map<MethodName, Route>();
   readonly #calls: Calls;
   readonly #audit: Service['audit'];
   readonly #firstRevision: FirstRevision;
@@ -77,7 +77,7 @@ export class EtcdRoutes implements EtcdRegistry {
 
   constructor(
     { calls, watches, audit }: Service,
-    { keyspace, authenticator, tokens, alarm, metrics, first: firstRevision, streams }: RouteParts,
+    { keyspace, authenticator, tokens, alarm, metrics, firstRevision, streams }: RouteParts,
   ) {
     this.#calls = calls;
     this.#audit = audit;
@@ -104,16 +104,16 @@ export class EtcdRoutes implements EtcdRegistry {
         exchange.answer(response, output);
         return onEncoded?.(output as ResponseOf<Name>);
       },
-      fail: (exchange, why) => exchange.fail(refusalOf(name, exchange, why)),
+      fail: (exchange, why) => exchange.fail(toEtcdAuthFailure(name, exchange, why)),
     });
     const serve = (exchange: UnaryExchange): void => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);
       this.#calls.serve(runPipeline, exchange);
     };
-    this.all.set(name, { kind: 'unary', serve });
+    this.byMethod.set(name, { kind: 'unary', serve });
   }
 
-  waiting<Name extends MethodName>(
+  blockingUnary<Name extends MethodName>(
     name: Name,
     handler: (
       request: RequestOf<Name>,
@@ -130,7 +130,7 @@ export class EtcdRoutes implements EtcdRegistry {
       if (!isFailure(output)) stream.answer(output);
       return output;
     });
-    this.all.set(name, { kind: 'waiting', serve });
+    this.byMethod.set(name, { kind: 'waiting', serve });
   }
 
   serverStream<Name extends MethodName>(
@@ -145,17 +145,17 @@ export class EtcdRoutes implements EtcdRegistry {
       // The pipeline audits only the opening of the stream. This second audit operation is recorded
       // only if the stream later ends because the caller has lost access.
       const interruptionAudit = this.#audit
-        ?.operation('etcd', name, { isAdministrative: false, subjectOf: this.#subjectOf })
+        ?.forOperation('etcd', name, { isAdministrative: false, subjectOf: this.#subjectOf })
         .begin(call);
       interruptionAudit?.setInput(request, client);
       await onOpen(request as RequestOf<Name>, stream);
       // `failureOf` is called only because it logs unexpected errors.
       stream.failed
-        .then((why) => interruptionAudit?.interrupted(why))
+        .then((why) => interruptionAudit?.recordIfAccessLost(why))
         .catch((error: unknown) => stream.failureOf(error));
       return EMPTY_MESSAGE;
     });
-    this.all.set(name, { kind: 'server-stream', serve });
+    this.byMethod.set(name, { kind: 'server-stream', serve });
   }
 
   bidiStream<Name extends MethodName>(
@@ -166,7 +166,7 @@ export class EtcdRoutes implements EtcdRegistry {
       stream.deliverTo(onOpen(stream));
       return EMPTY_MESSAGE;
     });
-    this.all.set(name, { kind: 'bidi-stream', serve });
+    this.byMethod.set(name, { kind: 'bidi-stream', serve });
   }
 
   /**
@@ -214,7 +214,10 @@ export class EtcdRoutes implements EtcdRegistry {
     hasRequest: boolean,
     onOpen: (request: object, stream: OpenStream) => Promise<object>,
   ): (exchange: StreamExchange) => OpenStream {
-    const streamParts = { ...layoutsOf(name), failureOf: this.#calls.failureOf.bind(this.#calls) };
+    const streamParts = {
+      ...layoutsOf(name),
+      failureOf: this.#calls.handleException.bind(this.#calls),
+    };
     // Lets the pipeline's callbacks find their stream. The exchange and `context.call` are the same
     // object.
     const streamByCall = new WeakMap<Call, OpenStream>();
@@ -229,7 +232,8 @@ export class EtcdRoutes implements EtcdRegistry {
         this.#admitAndDecode(exchange, hasRequest ? streamParts.request : undefined),
       // Responses are sent through the stream, so the handler's result is not encoded.
       encode: () => undefined,
-      fail: (exchange, why) => streamByCall.get(exchange)?.end(refusalOf(name, exchange, why)),
+      fail: (exchange, why) =>
+        streamByCall.get(exchange)?.end(toEtcdAuthFailure(name, exchange, why)),
     });
     return (exchange) => {
       exchange.credentials = credentialsOf(name, exchange, this.tokens);

@@ -39,7 +39,7 @@ export class AnswerText implements TextMeter {
    * Set once a mutation has begun. An error for lack of memory must then not claim that nothing was
    * written.
    */
-  isWrite = false;
+  hasMutationBegun = false;
   readonly #memory: AnswerMemory;
   readonly #deadlineMs: number;
   readonly #deferred: DeferredValue[] = [];
@@ -129,7 +129,7 @@ export class AnswerText implements TextMeter {
   async #reserve(bytes: number): Promise<void> {
     const refusal = await this.#memory.reserve(bytes, this.#deadlineMs - performance.now());
     if (refusal !== undefined)
-      throw new FailureException(this.isWrite ? afterWrite(refusal) : refusal);
+      throw new FailureException(this.hasMutationBegun ? asCommitUnknown(refusal) : refusal);
   }
 }
 
@@ -143,7 +143,7 @@ function* slicesOf(text: string): Generator<string> {
   }
 }
 
-function afterWrite({ detail }: Failure): Failure {
+function asCommitUnknown({ detail }: Failure): Failure {
   return failure(
     'COMMIT_UNKNOWN',
     `The mutation may have been applied, but its result cannot be returned. ${detail}`,

@@ -20,7 +20,7 @@ import type { ParameterTable } from '../http/query.ts';
 import { readJson } from '../http/json/read-json.ts';
 import type { GraphqlCall } from './execution/document-cache.ts';
 import type { PersistedQueries } from './persisted-queries.ts';
-import { opened } from './resolvers/json-scalar.ts';
+import { parseOuterLevel } from './resolvers/json-scalar.ts';
 import { urlParameters } from './url-parameters.ts';
 
 export interface GraphqlRequest {
@@ -39,7 +39,7 @@ interface DecodedCall extends GraphqlCall {
    * Whether the gateway should store the document as a persisted query. The client has sent both
    * its text and its hash, and will send only the hash from now on.
    */
-  readonly persists: boolean;
+  readonly shouldPersist: boolean;
 }
 
 /** The default batch size of Apollo Client. */
@@ -127,8 +127,8 @@ function decodeCallMembers(
   persistedQueries: PersistedQueries,
 ): DecodedCall {
   const { query, operationName = null, extensions } = parsedJson;
-  // The variables may still be unparsed JSON text. `opened` parses their outer level.
-  const variables = opened(parsedJson.variables ?? null);
+  // The variables may still be unparsed JSON text. `parseOuterLevel` parses their outer level.
+  const variables = parseOuterLevel(parsedJson.variables ?? null);
   // Drop the body's reference to the parsed variables. The body stays in memory until it is
   // answered, and parsed JSON can be many times larger than its text.
   parsedJson.variables = undefined;
@@ -149,7 +149,7 @@ function decodeCallMembers(
   }
   return {
     document,
-    persists: Boolean(query && persistedQuery),
+    shouldPersist: Boolean(query && persistedQuery),
     variables: { ...variables },
     // Some clients send an empty name instead of none.
     operationName: operationName || undefined,

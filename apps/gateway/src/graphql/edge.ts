@@ -20,7 +20,7 @@ import {
   acceptsJson,
   EVENT_STREAM,
   GRAPHQL_TYPES,
-  namedType,
+  preferredMediaType,
   requireJson,
 } from '../http/accept.ts';
 import type { KeyExchange, NodeExchange } from '../http/keys/key-exchange.ts';
@@ -29,21 +29,21 @@ import { decodeCall, decodeRequest, type GraphqlRequest } from './decode.ts';
 import { responseErrors, refusalErrors, resultJson } from './errors.ts';
 import { DocumentCache } from './execution/document-cache.ts';
 import { Engine } from './execution/engine.ts';
-import { execute, type Prepared } from './execution/execute.ts';
+import { execute, type PreparedOperation } from './execution/execute.ts';
 import { Endpoints, GraphqlContext } from './graphql-context.ts';
 import type { GraphqlOptions } from './graphql-options.ts';
 import { type InputWarning, inputWarnings } from './input-warnings.ts';
 import {
   PersistedQueries,
   PersistedQueryNotFound,
-  type TextChannel,
+  type PersistedQueryChannel,
   withProtocolCode,
 } from './persisted-queries.ts';
 import { respond } from './respond.ts';
 import { ChangeEncoder } from './subscriptions/change-encoder.ts';
 import { GraphqlSocket } from './subscriptions/graphql-socket.ts';
 import { GraphqlStream } from './subscriptions/graphql-stream.ts';
-import type { SubscriptionParts } from './subscriptions/subscription.ts';
+import type { SubscriptionDependencies } from './subscriptions/subscription.ts';
 
 const NEEDS_STREAM = `A subscription needs a WebSocket to /graphql that speaks graphql-transport-ws, or a separate request with Accept: ${EVENT_STREAM}.`;
 
@@ -61,7 +61,7 @@ const SUBSCRIBED: Outcome = { status: 200, json: undefined, code: 'OK' };
 export async function startEdge(
   service: Service,
   options: GraphqlOptions,
-  threadChannel?: TextChannel,
+  threadChannel?: PersistedQueryChannel,
 ): Promise<GraphqlEdge> {
   return new GraphqlEdge(service, await Engine.start(), options, threadChannel);
 }
@@ -70,13 +70,13 @@ export class GraphqlEdge {
   /** Creates the handler for a WebSocket. */
   readonly handlerFactory: SocketHandlerFactory;
   readonly documents: DocumentCache;
-  readonly persisted: PersistedQueries;
+  readonly persistedQueries: PersistedQueries;
   readonly #options: GraphqlOptions;
   readonly #answerBudget: AnswerBudget;
   readonly #calls: Calls;
   readonly #engine: Engine;
   readonly #endpoints: Endpoints;
-  readonly #subscriptionParts: SubscriptionParts;
+  readonly #subscriptionParts: SubscriptionDependencies;
   /** Counts requests that were refused as a whole. */
   readonly #refusalMonitor: OperationMonitor;
   readonly #loadedAtMs = performance.now();
@@ -85,9 +85,9 @@ export class GraphqlEdge {
     service: Service,
     engine: Engine,
     options: GraphqlOptions,
-    threadChannel?: TextChannel,
+    threadChannel?: PersistedQueryChannel,
   ) {
-    this.persisted = new PersistedQueries(threadChannel);
+    this.persistedQueries = new PersistedQueries(threadChannel);
     this.#options = options;
     this.#answerBudget = service.answers;
     this.#calls = service.calls;
@@ -100,9 +100,9 @@ export class GraphqlEdge {
       new GraphqlSocket(socket, this.#subscriptionParts, this.documents);
   }
 
-  /** Answers with JSON. `#calls.group` puts all calls that the document makes into one trace. */
+  /** Answers with JSON. `#calls.traceGroup` puts all calls that the document makes into one trace. */
   answer(exchange: KeyExchange, body: Uint8Array): Promise<unknown> {
-    return this.#calls.group('graphql document', exchange, () =>
+    return this.#calls.traceGroup('graphql document', exchange, () =>
       this.#runAndRespond(exchange, body),
     );
   }
@@ -113,7 +113,7 @@ export class GraphqlEdge {
    */
   answerWithEvents(exchange: NodeExchange, body: Uint8Array): Promise<unknown> {
     const stream = new GraphqlStream(exchange, this.#subscriptionParts);
-    return this.#calls.group('graphql document', exchange, () =>
+    return this.#calls.traceGroup('graphql document', exchange, () =>
       this.#runAndRespond(exchange, body, stream),
     );
   }
@@ -130,7 +130,7 @@ export class GraphqlEdge {
     const accept = exchange.field('accept');
     // Use whichever of `GRAPHQL_TYPES` the client prefers. If the client names none, the response
     // is plain JSON, or an event stream if the client accepts only that.
-    const requestedType = namedType(accept, GRAPHQL_TYPES);
+    const requestedType = preferredMediaType(accept, GRAPHQL_TYPES);
     const acceptsOnlyEvents =
       stream !== undefined && requestedType === undefined && !acceptsJson(accept);
     const responseType = acceptsOnlyEvents ? EVENT_STREAM : (requestedType ?? 'application/json');
@@ -181,7 +181,7 @@ export class GraphqlEdge {
     context: GraphqlContext,
     stream?: GraphqlStream,
   ): Promise<Outcome> {
-    const fetching = this.persisted.fetchIfUnknown(request.body);
+    const fetching = this.persistedQueries.fetchIfUnknown(request.body);
     if (fetching !== undefined) await fetching;
     const prepared = this.#prepare(request);
     if (prepared.plan.operation === OperationTypeNode.SUBSCRIPTION) {
@@ -194,7 +194,7 @@ export class GraphqlEdge {
     const warnings = isMutation ? this.#checkInputs(prepared) : [];
     // The answer's text may turn out not to fit in memory. Record that a mutation has begun, so
     // that the error in that case does not claim that nothing was written.
-    context.text.isWrite ||= isMutation;
+    context.text.hasMutationBegun ||= isMutation;
     const executed = await execute(prepared, context, undefined, context.text);
     const errors = responseErrors(executed.errors, this.#calls, exchange.requestId);
     const code = errors[0]?.extensions.code ?? 'OK';
@@ -205,7 +205,7 @@ export class GraphqlEdge {
    * Returns warnings about mutation inputs that are probably mistakes. With
    * `graphql_strict_inputs`, throws the first one as a `FailureException` instead.
    */
-  #checkInputs(prepared: Prepared): readonly InputWarning[] {
+  #checkInputs(prepared: PreparedOperation): readonly InputWarning[] {
     const warnings = inputWarnings(prepared);
     const [first] = warnings;
     if (first === undefined || this.#options.hasStrictInputs !== true) return warnings;
@@ -214,10 +214,10 @@ export class GraphqlEdge {
     );
   }
 
-  #prepare({ body, mayWrite }: GraphqlRequest): Prepared {
-    const call = decodeCall(body, this.persisted);
+  #prepare({ body, mayWrite }: GraphqlRequest): PreparedOperation {
+    const call = decodeCall(body, this.persistedQueries);
     const prepared = this.documents.prepare(call);
-    if (call.persists) this.persisted.store(call.document);
+    if (call.shouldPersist) this.persistedQueries.store(call.document);
     if (mayWrite || prepared.plan.operation !== OperationTypeNode.MUTATION) return prepared;
     const detail = 'A GET only reads: send a mutation as POST with a JSON body.';
     throw new FailureException(failure('METHOD_NOT_ALLOWED', detail));

@@ -19,11 +19,11 @@ const LOCATIONS_MAX = 20;
 const MESSAGE_MAX = 1_000;
 
 /** The message that graphql-js gives when comparing same-named fields takes too long. */
-const ABORTED = 'Validation aborted.';
-const REPEATED =
+const VALIDATION_ABORTED_MESSAGE = 'Validation aborted.';
+const TOO_MANY_REPEATS_MESSAGE =
   'The document repeats its fields too often to be checked: select each field only once.';
 
-interface AnsweredError extends GraphQLFormattedError {
+interface ResponseError extends GraphQLFormattedError {
   readonly extensions: Readonly<Record<string, unknown>> & { readonly code: ErrorCode };
 }
 
@@ -47,7 +47,7 @@ export function refusalErrors(
   thrown: unknown,
   calls: Calls,
   requestId: string,
-): readonly AnsweredError[] {
+): readonly ResponseError[] {
   const errors: readonly unknown[] = thrown instanceof AggregateError ? thrown.errors : [thrown];
   return responseErrors(errors, calls, requestId);
 }
@@ -56,7 +56,7 @@ export function responseErrors(
   errors: readonly unknown[],
   calls: Calls,
   requestId: string,
-): readonly AnsweredError[] {
+): readonly ResponseError[] {
   const shown = errors.slice(0, ERRORS_MAX).map((error) => responseError(error, calls, requestId));
   const omitted = errors.length - shown.length;
   if (omitted === 0) return shown;
@@ -64,8 +64,8 @@ export function responseErrors(
   return [...shown, responseError(new FailureException(more), calls, requestId)];
 }
 
-function responseError(error: unknown, calls: Calls, requestId: string): AnsweredError {
-  const found = graphqlFailureOf(error) ?? calls.failureOf(error, requestId);
+function responseError(error: unknown, calls: Calls, requestId: string): ResponseError {
+  const found = graphqlFailureOf(error) ?? calls.handleException(error, requestId);
   const { locations, path } = error instanceof GraphQLError ? error : {};
   return {
     message: found.detail,
@@ -85,7 +85,10 @@ function graphqlFailureOf(error: unknown): Failure | undefined {
   const { originalError: cause, message } = error;
   if (cause instanceof FailureException) return cause.failure;
   if (cause !== undefined && !(cause instanceof GraphQLError)) return undefined;
-  return failure('INVALID_ARGUMENT', message === ABORTED ? REPEATED : shortened(message));
+  return failure(
+    'INVALID_ARGUMENT',
+    message === VALIDATION_ABORTED_MESSAGE ? TOO_MANY_REPEATS_MESSAGE : shortened(message),
+  );
 }
 
 /**

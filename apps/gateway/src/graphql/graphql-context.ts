@@ -14,7 +14,7 @@ import { requestOf } from './messages.ts';
 import { ValueRoom } from './value-room.ts';
 
 /** How many fields of a document may call the store concurrently. Each answer may have 4 MiB. */
-const RUNNING_MAX = 16;
+const CONCURRENT_FIELDS_MAX = 16;
 
 const TIMED_OUT = 'The document timed out before this field ran.';
 
@@ -27,7 +27,7 @@ export class Endpoints {
     this.#calls = calls;
   }
 
-  of<Name extends OperationName>(name: Name): MessageEndpoint<Name> {
+  forOperation<Name extends OperationName>(name: Name): MessageEndpoint<Name> {
     const cache: { [Each in Name]?: MessageEndpoint<Each> } = this.#cache;
     return (cache[name] ??= messageEndpoint(this.#calls, 'graphql', name));
   }
@@ -41,7 +41,7 @@ export class GraphqlContext {
   readonly #deadlineMs: number;
   readonly #valueBudget = new ValueRoom();
   readonly #memory: AnswerMemory;
-  readonly #concurrencyLimit = new Semaphore(RUNNING_MAX);
+  readonly #concurrencyLimit = new Semaphore(CONCURRENT_FIELDS_MAX);
 
   constructor(endpoints: Endpoints, document: Call, deadlineMs: number, memory: AnswerMemory) {
     this.text = new AnswerText(memory, deadlineMs);
@@ -70,7 +70,7 @@ export class GraphqlContext {
     const answer = await this.#concurrencyLimit.run(() => {
       const { credentials, requestId, socket, forwardedFor } = this.#documentCall;
       const timeoutMs = Math.floor(this.#deadlineMs - performance.now());
-      return this.#endpoints.of(name)({
+      return this.#endpoints.forOperation(name)({
         credentials,
         requestId,
         socket,

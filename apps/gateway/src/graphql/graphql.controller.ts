@@ -6,14 +6,14 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { Service } from '@kvstore/service';
 import { Controller, Get, Inject, Post, Req, Res, type OnModuleDestroy } from '@nestjs/common';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
-import { acceptsEvents, wantsPage } from '../http/accept.ts';
+import { acceptsEventStream, prefersHtmlToJson } from '../http/accept.ts';
 import { NodeExchange } from '../http/keys/key-exchange.ts';
 import { answerFramedPage } from '../http/pages/page-frame.ts';
 import type { SocketHandlerFactory } from '../http/websocket/web-sockets.ts';
 import type { GraphqlEdge } from './edge.ts';
 import { GRAPHIQL_PAGE } from './graphiql-page.ts';
 import { GRAPHQL_OPTIONS, type GraphqlOptions } from './graphql-options.ts';
-import type { TextChannel } from './persisted-queries.ts';
+import type { PersistedQueryChannel } from './persisted-queries.ts';
 
 const NO_BODY = new Uint8Array(0);
 
@@ -21,7 +21,7 @@ const NO_BODY = new Uint8Array(0);
 export class GraphqlController implements OnModuleDestroy {
   readonly #service: Service;
   readonly #options: GraphqlOptions;
-  readonly #persistedQueryChannel: TextChannel | undefined;
+  readonly #persistedQueryChannel: PersistedQueryChannel | undefined;
   #edgePromise: Promise<GraphqlEdge> | undefined;
   #loadedEdge: GraphqlEdge | undefined;
 
@@ -30,14 +30,14 @@ export class GraphqlController implements OnModuleDestroy {
     this.#options = options;
     // Lets the gateway's threads ask each other for the text of a persisted query, by its hash.
     this.#persistedQueryChannel = service.thread?.channel('persisted queries', (sha256: string) =>
-      this.#loadedEdge?.persisted.find(sha256),
+      this.#loadedEdge?.persistedQueries.find(sha256),
     );
   }
 
   /** The page for browsers, and queries in the URL. */
   @Get()
   async get(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
-    if (wantsPage(request.raw.headers.accept)) {
+    if (prefersHtmlToJson(request.raw.headers.accept)) {
       await answerFramedPage(request, reply, this.#service.identity, GRAPHIQL_PAGE);
     } else {
       await this.#answer(request, reply);
@@ -76,7 +76,7 @@ export class GraphqlController implements OnModuleDestroy {
     const edge = await this.loadEdge();
     const exchange = new NodeExchange(request, reply);
     const { body = NO_BODY } = request as { readonly body?: Uint8Array };
-    if (acceptsEvents(exchange.field('accept'))) await edge.answerWithEvents(exchange, body);
+    if (acceptsEventStream(exchange.field('accept'))) await edge.answerWithEvents(exchange, body);
     else await edge.answer(exchange, body);
   }
 

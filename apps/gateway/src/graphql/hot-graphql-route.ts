@@ -5,7 +5,7 @@
 import { isFailure } from '@kvstore/contract';
 import type { HotRoutes } from '@kvstore/nest-kit';
 import type { Service } from '@kvstore/service';
-import { acceptsEvents, wantsEvents, wantsPage } from '../http/accept.ts';
+import { acceptsEventStream, prefersEventStream, prefersHtmlToJson } from '../http/accept.ts';
 import { HotExchange } from '../http/keys/key-exchange.ts';
 import { answerProblem } from '../http/keys/key-replies.ts';
 import type { GraphqlController } from './graphql.controller.ts';
@@ -30,7 +30,7 @@ export function withGraphqlRoute(
       const edge = await controller.loadEdge();
       await edge.answer(exchange, exchange.readValue());
     } catch (error) {
-      const failure = calls.failureOf(error, exchange.requestId);
+      const failure = calls.handleException(error, exchange.requestId);
       if (!exchange.hasBegun) answerProblem(exchange, failure);
     }
   }
@@ -48,13 +48,17 @@ export function withGraphqlRoute(
     serves: (target, head) => {
       if (!isGraphql(target)) return otherRoutes.serves(target, head);
       const accept = head.field('accept');
-      return !wantsPage(accept) && !wantsEvents(accept);
+      return !prefersHtmlToJson(accept) && !prefersEventStream(accept);
     },
     // A second check, once the body has arrived. `serves` has declined the requests that prefer an
     // event stream to JSON. A subscription gets an event stream even if it merely accepts one, so
     // it must go to the controller too.
     servesBody: (target, head, body) =>
-      !(isGraphql(target) && acceptsEvents(head.field('accept')) && maySubscribe(target, body)),
+      !(
+        isGraphql(target) &&
+        acceptsEventStream(head.field('accept')) &&
+        maySubscribe(target, body)
+      ),
     handler: (request) => {
       if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request, '/graphql'));
       else otherRoutes.handler(request);

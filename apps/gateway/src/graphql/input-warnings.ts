@@ -6,7 +6,7 @@
  * no warning.
  */
 import { valueFromASTUntyped } from 'graphql';
-import type { Prepared } from './execution/execute.ts';
+import type { PreparedOperation } from './execution/execute.ts';
 import type { JsonInput } from './resolvers/json-scalar.ts';
 
 export interface InputWarning {
@@ -31,14 +31,17 @@ const GUARDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   seriesDelete: { from: UNBOUNDED, to: UNBOUNDED },
 };
 /** The input members that hold lists of writes or comparisons. */
-const LISTS = ['operations', 'compare', 'success', 'failure', 'entries'];
+const LIST_MEMBERS = ['operations', 'compare', 'success', 'failure', 'entries'];
 /**
  * Detects a value that was passed through `JSON.stringify` by mistake: a JSON string whose content
  * starts like an object, or like a list of objects or strings.
  */
 const STRINGIFIED = /^"[[{](?: |\\n)*(?:\\"|\{)/;
 
-export function inputWarnings({ plan: { root }, variables }: Prepared): readonly InputWarning[] {
+export function inputWarnings({
+  plan: { root },
+  variables,
+}: PreparedOperation): readonly InputWarning[] {
   const warnings: InputWarning[] = [];
   if (root.kind !== 'object') return warnings;
   for (const { name, info } of root.fields) {
@@ -55,11 +58,11 @@ export function inputWarnings({ plan: { root }, variables }: Prepared): readonly
 function* checkInput(mutation: string, input: Input): Generator<Finding> {
   for (const [name, effect] of Object.entries(GUARDS[mutation] ?? {})) {
     // If a member's variable has no value, the member is present in `input`, but undefined.
-    if (name in input && isMissing(input[name])) yield missing(`input.${name}`, effect);
+    if (name in input && isMissing(input[name])) yield missingValueWarning(`input.${name}`, effect);
   }
   // For a mutation with a single write, the input itself is that write.
   yield* checkItem(input, 'input');
-  for (const name of LISTS) {
+  for (const name of LIST_MEMBERS) {
     if (isMissing(input[name])) continue;
     // GraphQL accepts a single item in place of a list.
     for (const [at, item] of [input[name]].flat().entries()) {
@@ -73,19 +76,22 @@ function* checkItem(item: Input, place: string): Generator<Finding> {
   const { conditions, type, by, target, number, text, json, value, patch } = item;
   if ('conditions' in item) {
     const members = Object.entries(conditions ?? {});
-    if (members.length === 0) yield missing(`${place}.conditions`, 'the write is unconditional');
+    if (members.length === 0)
+      yield missingValueWarning(`${place}.conditions`, 'the write is unconditional');
     for (const [name, given] of members) {
-      if (isMissing(given)) yield missing(`${place}.conditions.${name}`, UNCHECKED);
+      if (isMissing(given)) yield missingValueWarning(`${place}.conditions.${name}`, UNCHECKED);
     }
   }
-  if (type === 'ADD' && isMissing(by)) yield missing(`${place}.by`, 'the operation adds 0');
+  if (type === 'ADD' && isMissing(by))
+    yield missingValueWarning(`${place}.by`, 'the operation adds 0');
   // An item with a `target` is a comparison, whose operand is in one of these four members.
   if (target !== undefined && [number, text, json, value].every(isMissing)) {
-    yield missing(place, 'the key is compared with 0 or an empty value');
+    yield missingValueWarning(place, 'the key is compared with 0 or an empty value');
   }
   if (jsonTextOf(patch).startsWith('"'))
-    yield stringified(`${place}.patch`, 'replaces the whole value');
-  if (STRINGIFIED.test(jsonTextOf(json))) yield stringified(`${place}.json`, 'is not parsed');
+    yield stringifiedJsonWarning(`${place}.patch`, 'replaces the whole value');
+  if (STRINGIFIED.test(jsonTextOf(json)))
+    yield stringifiedJsonWarning(`${place}.json`, 'is not parsed');
 }
 
 function isMissing(value: unknown): boolean {
@@ -102,12 +108,12 @@ function jsonTextOf(value: unknown): string {
   return typeof jsonText === 'string' ? jsonText : '';
 }
 
-function missing(place: string, effect: string): Finding {
+function missingValueWarning(place: string, effect: string): Finding {
   const message = `${place} has no value, so ${effect}. Give it a value, and declare its variable non-null.`;
   return { code: 'MISSING_VALUE', message };
 }
 
-function stringified(place: string, effect: string): Finding {
+function stringifiedJsonWarning(place: string, effect: string): Finding {
   const message = `${place} is a string, which ${effect}. Pass the object itself, without JSON.stringify.`;
   return { code: 'JSON_AS_STRING', message };
 }

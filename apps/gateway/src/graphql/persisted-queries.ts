@@ -27,17 +27,17 @@ export function withProtocolCode(error: GraphQLFormattedError): GraphQLFormatted
 }
 
 /** Asks the other threads of the gateway for the query text that has a given hash. */
-export type TextChannel = ThreadChannel<string, string | undefined>;
+export type PersistedQueryChannel = ThreadChannel<string, string | undefined>;
 
 export class PersistedQueries {
   readonly #texts = new LRUCache<string, string>({
     maxSize: BYTES_MAX,
     sizeCalculation: (text) => ENTRY_OVERHEAD_BYTES + 2 * text.length,
   });
-  readonly #threads: TextChannel | undefined;
+  readonly #threads: PersistedQueryChannel | undefined;
   readonly #fetches = new Map<string, Promise<void>>();
 
-  constructor(threads?: TextChannel) {
+  constructor(threads?: PersistedQueryChannel) {
     this.#threads = threads;
   }
 
@@ -51,14 +51,14 @@ export class PersistedQueries {
    */
   fetchIfUnknown(body: unknown): Promise<void> | undefined {
     if (this.#threads === undefined) return undefined;
-    const sha256 = namedHash(body);
+    const sha256 = requestedHash(body);
     if (sha256 === undefined || this.find(sha256) !== undefined) return undefined;
     const fetching = this.#fetches.get(sha256) ?? this.#fetch(this.#threads, sha256);
     this.#fetches.set(sha256, fetching);
     return fetching;
   }
 
-  async #fetch(threads: TextChannel, sha256: string): Promise<void> {
+  async #fetch(threads: PersistedQueryChannel, sha256: string): Promise<void> {
     const texts = await threads.askOthers(sha256).finally(() => this.#fetches.delete(sha256));
     const text = texts.find((each) => each !== undefined);
     if (text !== undefined) this.store(text);
@@ -77,7 +77,7 @@ export class PersistedQueries {
 }
 
 /** Returns the hash that the body sends instead of query text. The body has not been validated yet. */
-function namedHash(body: unknown): string | undefined {
+function requestedHash(body: unknown): string | undefined {
   const { query, extensions } = (body ?? {}) as {
     readonly query?: unknown;
     readonly extensions?: { readonly persistedQuery?: { readonly sha256Hash?: unknown } };

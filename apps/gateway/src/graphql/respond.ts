@@ -41,6 +41,11 @@ export function respond(
   const httpStatus = isEventStream ? 200 : status;
   if (text === undefined) return exchange.respond(httpStatus, headerLines, Buffer.from(body));
   const pieces = () => piecesOf(text.parts(body));
-  const answer = { status: httpStatus, fields: headerLines, pieces, isWrite: text.isWrite };
+  const answer = {
+    status: httpStatus,
+    fields: headerLines,
+    pieces,
+    isWrite: text.hasMutationBegun,
+  };
   return sendJson(exchange, answer, { memory, timeoutMs: exchange.timeoutMs });
 }

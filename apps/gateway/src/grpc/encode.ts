@@ -25,8 +25,8 @@ export function encodePut({ namespace, key }: KeyName, outcome: PutOutcome): Buf
 }
 
 /** Encodes a `GetResponse`. */
-export function encodeFound(name: KeyName, found: Found): Buffer {
-  return writeFound(name, found).finish();
+export function encodeGetResponse(name: KeyName, found: Found): Buffer {
+  return writeGetResponse(name, found).finish();
 }
 
 /**
@@ -34,13 +34,13 @@ export function encodeFound(name: KeyName, found: Found): Buffer {
  * length of the value field, and the caller must send the value's `valueBytes` bytes right after
  * it.
  */
-export function encodeFoundHead(name: KeyName, found: Found, valueBytes: number): Buffer {
-  // A streamed value is stored in chunks, so `entry.value` is empty, and `writeFound` omits field
+export function encodeGetResponseHead(name: KeyName, found: Found, valueBytes: number): Buffer {
+  // A streamed value is stored in chunks, so `entry.value` is empty, and `writeGetResponse` omits field
   // 3.
-  return writeFound(name, found).bytesHeader(3, valueBytes).finish();
+  return writeGetResponse(name, found).bytesHeader(3, valueBytes).finish();
 }
 
-function writeFound({ namespace, key }: KeyName, { entry, revision }: Found): ProtoWriter {
+function writeGetResponse({ namespace, key }: KeyName, { entry, revision }: Found): ProtoWriter {
   const writer = sharedWriter.clear().text(1, namespace).bytes(2, key);
   writer.bytes(3, entry.value).text(4, entry.contentType);
   for (const { name, value } of entry.tags) {

@@ -76,7 +76,7 @@ export class GrpcCall implements TraceableCall {
   }
 
   setTraceResponse(value: string): void {
-    this.#call.trailing = { [TRACE_RESPONSE]: value };
+    this.#call.trailingMetadata = { [TRACE_RESPONSE]: value };
   }
 
   /** Throws `FailureException` if the message is invalid, or the deadline has passed. */

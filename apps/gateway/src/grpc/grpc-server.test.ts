@@ -138,7 +138,7 @@ test('health follows readiness', async () => {
   const check = (): Promise<Buffer> => client.raw('/grpc.health.v1.Health/Check', Buffer.alloc(0));
   const [SERVING, NOT_SERVING] = [Buffer.from([0x08, 1]), Buffer.from([0x08, 2])];
   expect(await check()).toEqual(SERVING);
-  gateway.client.notReady = 'no leader';
+  gateway.client.notReadyReason = 'no leader';
   const deadline = Date.now() + 3_000;
   let now = await check();
   while (!now.equals(NOT_SERVING) && Date.now() < deadline) now = await check();

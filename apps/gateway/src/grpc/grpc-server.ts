@@ -20,7 +20,7 @@ import { unaryMethod } from './methods.ts';
 import { watchMethod } from './watch-method.ts';
 import type { GatewayTls } from '../tls/gateway-tls.ts';
 import { grpcFailure } from './grpc-failure.ts';
-import { HEALTH_PATHS, HEALTH_SERVICE, HealthService } from './health.ts';
+import { HEALTH_PATH_PREFIX, HEALTH_SERVICE, HealthService } from './health.ts';
 import { serveReflection } from './reflection.ts';
 
 const SERVICE_NAME = 'kvstore.v1.KVStore';
@@ -57,7 +57,7 @@ export class GrpcServer {
         const remedy = 'let clients share channels, raise max_connections, or add a gateway';
         log.event('error', 'too many gRPC connections: further ones are closed', { remedy });
       }),
-      onTick: () => this.#health.setServing(service.kv.notReady === undefined),
+      onTick: () => this.#health.setServing(service.kv.notReadyReason === undefined),
     });
     for (const name of operationNames) {
       const serve = unaryMethod(service.calls, name);
@@ -67,8 +67,8 @@ export class GrpcServer {
     }
     this.#server.serverStream(streamOf('Watch').path, watchMethod(service));
     this.#health.addTo(this.#server, () => {
-      const { ids } = service.storeIdentity;
-      return ids === undefined ? undefined : { [STORE_ID_HEADER]: ids };
+      const { ownAndRelatedIds } = service.storeIdentity;
+      return ownAndRelatedIds === undefined ? undefined : { [STORE_ID_HEADER]: ownAndRelatedIds };
     });
     serveReflection(this.#server, [SERVICE_NAME, HEALTH_SERVICE]);
   }
@@ -103,7 +103,7 @@ export class GrpcServer {
   async close(graceMs: number): Promise<void> {
     await this.#server.close(graceMs);
     // Also close the connections that are still in their TLS handshake.
-    this.#tlsListener?.cut();
+    this.#tlsListener?.closeAllConnections();
   }
 
   /**
@@ -114,9 +114,9 @@ export class GrpcServer {
     const refusal = this.#service.storeIdentity.refusalOf(metadata.get(STORE_ID_HEADER));
     if (refusal === undefined) return undefined;
     const status = grpcFailure(refusal, requestIdOf(metadata.get(REQUEST_ID_HEADER)));
-    const { ids } = this.#service.storeIdentity;
-    if (ids === undefined) return status;
-    return { ...status, metadata: { ...status.metadata, [STORE_ID_HEADER]: ids } };
+    const { ownAndRelatedIds } = this.#service.storeIdentity;
+    if (ownAndRelatedIds === undefined) return status;
+    return { ...status, metadata: { ...status.metadata, [STORE_ID_HEADER]: ownAndRelatedIds } };
   }
 
   /**
@@ -132,7 +132,7 @@ export class GrpcServer {
     if (caller instanceof Promise) return void caller.catch(() => undefined);
     if (caller.kind === 'caller') return undefined;
     const target = metadata.get(':path');
-    if (target?.startsWith(HEALTH_PATHS) === true) return undefined;
+    if (target?.startsWith(HEALTH_PATH_PREFIX) === true) return undefined;
     const requestId = requestIdOf(metadata.get(REQUEST_ID_HEADER));
     this.#service.audit?.recordRefusal(
       'grpc',

@@ -61,9 +61,9 @@ test('a watcher receives the current health and each change', async () => {
   expect(await none.next()).toEqual({ status: 'SERVICE_UNKNOWN' });
   port.call.cancel();
   expect(await port.end).toBe(status.CANCELLED);
-  gateway.client.notReady = 'no leader';
+  gateway.client.notReadyReason = 'no leader';
   expect(await store.next()).toEqual({ status: 'NOT_SERVING' });
-  gateway.client.notReady = undefined;
+  gateway.client.notReadyReason = undefined;
   expect(await store.next()).toEqual({ status: 'SERVING' });
 });
 

@@ -9,7 +9,7 @@ import { readRequest } from './read-request.ts';
 
 export const HEALTH_SERVICE = 'grpc.health.v1.Health';
 /** The path prefix of all health methods. */
-export const HEALTH_PATHS = `/${HEALTH_SERVICE}/`;
+export const HEALTH_PATH_PREFIX = `/${HEALTH_SERVICE}/`;
 
 /** `HealthCheckResponse.ServingStatus`. */
 const Serving = { yes: 1, no: 2, unknownService: 3 } as const;
@@ -25,20 +25,20 @@ export class HealthService {
   }
 
   /** `trailersOfCheck` supplies the metadata that `Check` answers with. */
-  addTo(server: RpcServer, trailersOfCheck?: () => UnaryCall['trailing']): void {
-    server.unary(`${HEALTH_PATHS}Check`, (message, call) => {
-      const service = readRequest(message, readService, (status) => call.fail(status));
+  addTo(server: RpcServer, trailersOfCheck?: () => UnaryCall['trailingMetadata']): void {
+    server.unary(`${HEALTH_PATH_PREFIX}Check`, (message, call) => {
+      const service = readRequest(message, readServiceName, (status) => call.fail(status));
       if (service === undefined) return;
-      call.trailing = trailersOfCheck?.();
+      call.trailingMetadata = trailersOfCheck?.();
       if (this.#services.includes(service)) return call.respond(encode(this.#status));
       const text = `Health status unknown for service ${service}`;
       call.fail({ code: GrpcStatus.notFound, message: text });
     });
-    server.serverStream(`${HEALTH_PATHS}Watch`, (message, call) => {
-      const service = readRequest(message, readService, (status) => call.end(status));
+    server.serverStream(`${HEALTH_PATH_PREFIX}Watch`, (message, call) => {
+      const service = readRequest(message, readServiceName, (status) => call.end(status));
       if (service !== undefined) this.#watch(service, call);
     });
-    server.unary(`${HEALTH_PATHS}List`, (_message, call) => call.respond(this.#encodeList()));
+    server.unary(`${HEALTH_PATH_PREFIX}List`, (_message, call) => call.respond(this.#encodeList()));
   }
 
   setServing(serving: boolean): void {
@@ -83,7 +83,7 @@ function encode(status: number): Buffer {
 }
 
 /** Decodes a `HealthCheckRequest`. Throws `DecodeError`. */
-export function readService(message: Buffer): string {
+export function readServiceName(message: Buffer): string {
   const reader = new ProtoReader(message);
   let service = '';
   for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {

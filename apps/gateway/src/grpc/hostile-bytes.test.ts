@@ -1,7 +1,7 @@
 /** Feeds harmful bytes to the decoders of the gRPC port. */
 import { join } from 'node:path';
 import { hostileBytes } from '@kvstore/testing';
-import { readService } from './health.ts';
+import { readServiceName } from './health.ts';
 import { readDelete, readGet, readPut } from './messages.ts';
 import { readReflectionRequest } from './reflection.ts';
 import { loadProto } from '../../test-support/service-definition.ts';
@@ -38,7 +38,7 @@ const messages = [
   ['delete request', readDelete, request('Delete', { ...onKey, strict: true })],
   // The service is in field 1. For reflection, a host is in field 1 and the name of a symbol in
   // field 4.
-  ['health request', readService, Uint8Array.from(Buffer.from('\x0a\x03kvs'))],
+  ['health request', readServiceName, Uint8Array.from(Buffer.from('\x0a\x03kvs'))],
   [
     'reflection request',
     readReflectionRequest,

@@ -4,7 +4,7 @@ import { ProtoReader, ProtoWriter } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
 import { checksumOf } from '@kvstore/service';
 import { logTimeMs, revision, DecodeError } from '@kvstore/std';
-import { encodeDeleted, encodeFound, encodePut } from './encode.ts';
+import { encodeDeleted, encodeGetResponse, encodePut } from './encode.ts';
 import { ConsistencyNumber, readDelete, readGet, readPut } from './messages.ts';
 import { loadProto } from '../../test-support/service-definition.ts';
 
@@ -149,7 +149,7 @@ test('clients decode responses as they were written', () => {
         ...times,
         ...(rest.lease !== undefined && { lease: rest.lease }),
       };
-      const found = encodeFound(name, { kind: 'found', entry, revision: revision(d) });
+      const found = encodeGetResponse(name, { kind: 'found', entry, revision: revision(d) });
       expect(response('Get', found)).toEqual({
         namespace,
         key,

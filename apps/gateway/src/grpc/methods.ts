@@ -26,9 +26,9 @@ import {
   type OperationContext,
   putInputOf,
   refuseField,
-  valueInParts,
+  streamChunkedValue,
 } from '@kvstore/service';
-import { encodeDeleted, encodeFound, encodeFoundHead, encodePut } from './encode.ts';
+import { encodeDeleted, encodeGetResponse, encodeGetResponseHead, encodePut } from './encode.ts';
 import type { GrpcCall } from './grpc-call.ts';
 import { ConsistencyNumber, readDelete, readGet, readPut } from './messages.ts';
 
@@ -64,7 +64,7 @@ export function unaryMethod(calls: Calls, name: OperationName): Endpoint<GrpcCal
     encode: (call, found, input, context) =>
       isChunked(found.entry)
         ? respondLarge(call, found, input, context)
-        : call.respond(encodeFound(input.read, found)),
+        : call.respond(encodeGetResponse(input.read, found)),
     fail,
   });
 }
@@ -104,6 +104,6 @@ async function respondLarge(
   { read }: GetInput,
   context: OperationContext,
 ): Promise<void> {
-  const value = orThrow(await valueInParts(found, context));
-  await call.respondParts(encodeFoundHead(read, found, value.bytes), value);
+  const value = orThrow(await streamChunkedValue(found, context));
+  await call.respondParts(encodeGetResponseHead(read, found, value.bytes), value);
 }

@@ -8,7 +8,7 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import type { StreamCall, StreamHandler } from '@kvstore/grpc';
 import { REQUEST_ID_HEADER, requestIdOf } from '@kvstore/nest-kit';
 import {
-  asMessage,
+  encodeRevisionProtobuf,
   isOutage,
   PROTOBUF_FORMAT,
   type Service,
@@ -37,7 +37,7 @@ export function watchMethod({ calls, watches }: Service): StreamHandler {
   return (message, call) => {
     const output = new StreamOutput(call);
     begin(message, call, output).catch((error: unknown) =>
-      output.end(calls.failureOf(error, output.requestId), undefined),
+      output.end(calls.handleException(error, output.requestId), undefined),
     );
   };
 }
@@ -70,7 +70,7 @@ class StreamOutput implements WatchOutput, WatchConnection {
    * all watchers.
    */
   changes(revision: WatchedRevision): boolean {
-    return this.#call.write(revision.renderCached(asMessage));
+    return this.#call.write(revision.renderCached(encodeRevisionProtobuf));
   }
 
   progress(revision: Revision): void {

@@ -23,7 +23,9 @@ export function wantsEntry(accept: string | undefined): boolean {
   if (accept === undefined || !accept.toLowerCase().includes('vnd.kvstore')) return false;
   const ranges = parse(accept);
   const entryQuality = ranges.find((range) => range.type === ENTRY_TYPE)?.quality ?? 0;
-  const rawRanges = ranges.filter((range) => range.type !== ENTRY_TYPE && !isOurs(range.type));
+  const rawRanges = ranges.filter(
+    (range) => range.type !== ENTRY_TYPE && !isKvStoreType(range.type),
+  );
   const rawQuality = Math.max(0, ...rawRanges.map((range) => range.quality));
   if (entryQuality === 0 && rawQuality === 0)
     throw notAcceptable(`the stored value, or ${ENTRY_TYPE}`);
@@ -48,12 +50,12 @@ export function acceptsJson(accept: string | undefined): boolean {
  * names in `Accept`. Accepting HTML would prove nothing: scripts in a page accept anything by
  * default, and some HTTP libraries name `text/html`.
  */
-export function isPageRequest(accept: string | undefined): boolean {
+export function isBrowserNavigation(accept: string | undefined): boolean {
   return accept?.includes('application/xhtml+xml') === true;
 }
 
 /** Whether a GET of `/graphql` asks for the page and not for the answer to a query. */
-export function wantsPage(accept: string | undefined): boolean {
+export function prefersHtmlToJson(accept: string | undefined): boolean {
   return prefersToJson(accept, 'text/html');
 }
 
@@ -61,26 +63,26 @@ export function wantsPage(accept: string | undefined): boolean {
  * Whether a request to `/graphql` prefers server-sent events to JSON. Merely accepting them is not
  * enough, because the urql client does so with every query.
  */
-export function wantsEvents(accept: string | undefined): boolean {
+export function prefersEventStream(accept: string | undefined): boolean {
   return prefersToJson(accept, EVENT_STREAM);
 }
 
 /** Whether a request to `/graphql` names server-sent events at all. A subscription then gets them. */
-export function acceptsEvents(accept: string | undefined): boolean {
+export function acceptsEventStream(accept: string | undefined): boolean {
   if (accept?.toLowerCase().includes(EVENT_STREAM) !== true) return false;
-  return namedType(accept, [EVENT_STREAM]) !== undefined;
+  return preferredMediaType(accept, [EVENT_STREAM]) !== undefined;
 }
 
 function prefersToJson(accept: string | undefined, type: string): boolean {
   if (accept?.toLowerCase().includes(type) !== true) return false;
-  return namedType(accept, [type, ...GRAPHQL_TYPES]) === type;
+  return preferredMediaType(accept, [type, ...GRAPHQL_TYPES]) === type;
 }
 
 /**
  * The type in `types` that the client names with the highest weight. On a tie, the one that comes
  * first in `accept` wins.
  */
-export function namedType<T extends string>(
+export function preferredMediaType<T extends string>(
   accept: string | undefined,
   types: readonly T[],
 ): T | undefined {
@@ -98,7 +100,7 @@ export function acceptsToken(field: string | undefined, token: string): boolean 
   return range !== undefined && range.quality > 0;
 }
 
-function isOurs(type: string): boolean {
+function isKvStoreType(type: string): boolean {
   return type.startsWith('application/vnd.kvstore');
 }
 

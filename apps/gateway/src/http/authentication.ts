@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isOutage, type Service } from '@kvstore/service';
-import { wantsPage } from './accept.ts';
+import { prefersHtmlToJson } from './accept.ts';
 import { identityOfRequest } from '../tls/client-certificate.ts';
 import { PAGE_FILES } from './pages/page-files.ts';
 
@@ -73,7 +73,7 @@ function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
   if (method !== 'GET' && method !== 'HEAD') return false;
   const path = url.replace(/\?.*$/s, '');
   // This path serves both a page and the API. Only the page is public.
-  if (path === '/graphql') return wantsPage(headers.accept);
+  if (path === '/graphql') return prefersHtmlToJson(headers.accept);
   if (path === BACKUPS_PATH) return /[?&]restore_ticket=[^&]/.test(url);
   return HEALTH_TARGETS.has(url) || PAGES.has(path);
 }

@@ -16,16 +16,16 @@ const EMPTY = new Uint8Array(0);
 /** A client that sends nothing for this long is treated as disconnected. */
 const STALLED_MS = 30_000;
 
-export type ReadValue = Uint8Array | IncomingValue | Failure;
+export type BodyReadResult = Uint8Array | IncomingValue | Failure;
 
-export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadValue {
+export function readValue(request: IncomingMessage): Promise<BodyReadResult> | BodyReadResult {
   const contentLength = request.headers['content-length'];
   const isChunked = request.headers['transfer-encoding']?.toLowerCase() === 'chunked';
   const bytes = contentLength === undefined ? undefined : Number(contentLength);
   // A request with no length that is not chunked has either no body, or an unsupported
-  // Transfer-Encoding. `readSmall` handles both.
-  if (bytes === undefined && !isChunked) return readSmall(request);
-  if (bytes !== undefined && bytes <= Limits.inlineBytesMax) return readSmall(request);
+  // Transfer-Encoding. `readSmallBody` handles both.
+  if (bytes === undefined && !isChunked) return readSmallBody(request);
+  if (bytes !== undefined && bytes <= Limits.inlineBytesMax) return readSmallBody(request);
   if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
   // The time spent storing the parts does not count toward the client's time limit for sending the
   // request.
@@ -34,7 +34,7 @@ export function readValue(request: IncomingMessage): Promise<ReadValue> | ReadVa
 }
 
 /** Reads a whole body of at most `Limits.inlineBytesMax` bytes. */
-export function readSmall(
+export function readSmallBody(
   request: IncomingMessage,
 ): Promise<Uint8Array | Failure> | Uint8Array | Failure {
   const contentLength = request.headers['content-length'];

@@ -61,7 +61,7 @@ function refuseTags(name: string): never {
  * The conditions of a PUT or DELETE, from its headers and `?if_version=`. All must hold. Version 0
  * means that the key does not exist.
  */
-export function writeConditions(
+export function parseWriteConditions(
   fields: KeyFields,
   ifVersion: number | undefined,
 ): readonly Condition[] {
@@ -92,7 +92,7 @@ export interface ReadConditions {
 const UNCONDITIONAL: ReadConditions = { match: undefined, noneMatch: undefined };
 
 /** The conditions of a read request, from its headers. */
-export function readConditions(fields: KeyFields): ReadConditions {
+export function parseReadConditions(fields: KeyFields): ReadConditions {
   const match = fields.field('if-match');
   const noneMatch = fields.field('if-none-match');
   if (match === undefined && noneMatch === undefined) return UNCONDITIONAL;
@@ -116,7 +116,7 @@ export function evaluateRead(
  * Adds a hint to the failure if `If-Match` has a weak tag, which can never match. The hint names
  * the tag to send instead.
  */
-export function explainCondition(fields: KeyFields, conditionFailure: Failure): Failure {
+export function withWeakTagHint(fields: KeyFields, conditionFailure: Failure): Failure {
   const tags = parseEntityTags(fields.field('if-match'), 'If-Match', 'skip');
   if (tags === undefined || tags === '*') return conditionFailure;
   const tag = tags.find((each) => !each.strong);

@@ -42,7 +42,7 @@ const MD5 = /^[A-Za-z0-9+/]{22}(==)?$/;
  * a digest.
  */
 const MEMBER = /^([a-z*][a-z0-9_.*-]*)=:([A-Za-z0-9+/]*={0,2}):(;.*)?$/;
-const ANNOUNCED = new RegExp(DIGEST_FIELDS.join('|'), 'i');
+const DIGEST_FIELD_PATTERN = new RegExp(DIGEST_FIELDS.join('|'), 'i');
 
 /** Returns undefined if the request has no digest. */
 export function digestsIn(fields: DigestFields): readonly Digest[] | undefined {
@@ -94,7 +94,7 @@ export async function* verifiedByTrailers(
     readonly trailers: Headers;
   },
 ): AsyncGenerator<Uint8Array> {
-  const isAnnounced = ANNOUNCED.test(request.headers.trailer ?? '');
+  const isAnnounced = DIGEST_FIELD_PATTERN.test(request.headers.trailer ?? '');
   const hashes = new Hashes(isAnnounced ? ALGORITHMS.keys() : []);
   yield* hashes.hashWhileYielding(parts);
   const digests = digestsInHeaders(request.trailers);

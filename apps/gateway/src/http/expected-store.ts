@@ -46,6 +46,9 @@ export function storeRefusalOfSocket(
 }
 
 /** The extra headers of `/livez`, from which clients learn the store's ids before their first request. */
-export function storeFields({ ids }: StoreIdentity): Readonly<Record<string, string>> {
-  return { 'cache-control': 'no-store', ...(ids !== undefined && { [STORE_ID_HEADER]: ids }) };
+export function storeFields({ ownAndRelatedIds }: StoreIdentity): Readonly<Record<string, string>> {
+  return {
+    'cache-control': 'no-store',
+    ...(ownAndRelatedIds !== undefined && { [STORE_ID_HEADER]: ownAndRelatedIds }),
+  };
 }

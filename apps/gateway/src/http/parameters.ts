@@ -2,7 +2,7 @@
 import type { Consistency } from '@kvstore/cluster-client';
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import { parseDuration } from '@kvstore/options';
-import { DEFAULT_NAMESPACE, inOrder } from '@kvstore/service';
+import { DEFAULT_NAMESPACE, sortedTags } from '@kvstore/service';
 import type { Tag } from '@kvstore/state-machine';
 import { revision, type Revision } from '@kvstore/std';
 import type { Query } from './query.ts';
@@ -20,7 +20,7 @@ export function timeoutOf(query: Query): number {
  * Reads the timeout of a request that has not been decoded yet. The route rejects an invalid
  * timeout later.
  */
-export function timeoutIn(target: string): number {
+export function peekTimeoutMs(target: string): number {
   const given = parseDuration(new URLSearchParams(queryOf(target)).get('timeout') ?? '');
   return Math.min(given ?? Limits.timeoutMsDefault, Limits.timeoutMsMax);
 }
@@ -28,7 +28,9 @@ export function timeoutIn(target: string): number {
 export function durationOf(query: Query, name: string): number | undefined {
   const text = query.get(name);
   if (text === undefined) return undefined;
-  return parseDuration(text) ?? refuse(`${name} must be a duration, <integer>(ms|s|m|h|d)`);
+  return (
+    parseDuration(text) ?? refuseParameter(`${name} must be a duration, <integer>(ms|s|m|h|d)`)
+  );
 }
 
 const INTEGER = /^\d{1,16}$/;
@@ -39,7 +41,7 @@ export function integerOf(query: Query, name: string): number | undefined {
   const value = INTEGER.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(value)
     ? value
-    : refuse(`${name} must be an integer from 0 to 2^53-1`);
+    : refuseParameter(`${name} must be an integer from 0 to 2^53-1`);
 }
 
 export function revisionOf(query: Query, name: string): Revision | undefined {
@@ -51,17 +53,17 @@ export function booleanOf(query: Query, name: string): boolean {
   const text = query.get(name);
   if (text === undefined || text === 'false') return false;
   if (text === 'true') return true;
-  return refuse(`${name} must be true or false`);
+  return refuseParameter(`${name} must be true or false`);
 }
 
 /** `tag=name=value`, repeatable; the value may hold further `=` signs. */
 export function tagsOf(query: Query): readonly Tag[] {
   const tags = query.getAll('tag').map((text) => {
     const equals = text.indexOf('=');
-    if (equals === -1) return refuse('tag must be written as tag=name=value');
+    if (equals === -1) return refuseParameter('tag must be written as tag=name=value');
     return { name: text.slice(0, equals), value: text.slice(equals + 1) };
   });
-  return inOrder(tags);
+  return sortedTags(tags);
 }
 
 const LINEARIZABLE: Consistency = { kind: 'linearizable' };
@@ -76,13 +78,14 @@ export function consistencyOf(query: Query, minRevision: Revision | undefined): 
     case 'eventual':
       return { kind: text };
     case 'session':
-      if (minRevision === undefined) return refuse('consistency=session needs min_revision');
+      if (minRevision === undefined)
+        return refuseParameter('consistency=session needs min_revision');
       return { kind: 'session', minRevision };
     default:
-      return refuse('consistency must be linearizable, lease, session or eventual');
+      return refuseParameter('consistency must be linearizable, lease, session or eventual');
   }
 }
 
-function refuse(what: string): never {
+function refuseParameter(what: string): never {
   throw new FailureException(failure('INVALID_ARGUMENT', `The query parameter ${what}.`));
 }

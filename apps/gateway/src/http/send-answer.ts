@@ -84,7 +84,12 @@ export function sendJson(
   if (answer.isWrite) memory.forceReserve(PIECE_BYTES_MAX);
   else if (!memory.tryReserve(PIECE_BYTES_MAX))
     return sendWhenReserved(exchange, answer, resources);
-  return sendInPieces(exchange, answer, memory, measure(exchange, pieces, memory, [firstPiece]));
+  return sendInPieces(
+    exchange,
+    answer,
+    memory,
+    measureDocument(exchange, pieces, memory, [firstPiece]),
+  );
 }
 
 async function sendWhenReserved(
@@ -94,20 +99,25 @@ async function sendWhenReserved(
 ): Promise<void> {
   const remainingMs = exchange.arrivedMs + timeoutMs - performance.now();
   orThrow(await memory.reserve(PIECE_BYTES_MAX, remainingMs));
-  await sendInPieces(exchange, answer, memory, measure(exchange, answer.pieces(), memory, []));
+  await sendInPieces(
+    exchange,
+    answer,
+    memory,
+    measureDocument(exchange, answer.pieces(), memory, []),
+  );
 }
 
 interface Measured {
   readonly bytes: number;
   /** Undefined if the pieces were dropped, and must be encoded again. */
-  readonly kept: readonly Buffer[] | undefined;
+  readonly keptPieces: readonly Buffer[] | undefined;
 }
 
 /**
  * Encodes the remaining pieces to find the total length, and keeps them if they fit in memory.
  * `keptPieces` starts with the pieces already encoded.
  */
-async function measure(
+async function measureDocument(
   { socket }: KeyExchange,
   remainingPieces: Iterable<Buffer>,
   memory: AnswerMemory,
@@ -135,7 +145,7 @@ async function measure(
     // The client has disconnected, so the length is not needed.
     if (socket.destroyed) break;
   }
-  return { bytes, kept: isKeeping ? keptPieces : undefined };
+  return { bytes, keptPieces: isKeeping ? keptPieces : undefined };
 }
 
 async function sendInPieces(
@@ -144,7 +154,7 @@ async function sendInPieces(
   memory: AnswerMemory,
   measuring: Promise<Measured>,
 ): Promise<void> {
-  const { bytes, kept: keptPieces } = await measuring;
+  const { bytes, keptPieces } = await measuring;
   memory.finishGrowing();
   const parts = keptPieces === undefined ? onePiecePerTurn(pieces()) : slicesOf(keptPieces);
   await exchange.respondParts(status, fields, { kind: 'value', bytes, parts });

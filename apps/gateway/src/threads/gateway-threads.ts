@@ -21,7 +21,7 @@ import {
   cloneableOptions,
   type GatewayThreadData,
   IDENTITY_CALLS,
-  linkClient,
+  shareClientState,
   type ToGatewayThread,
   Topic,
 } from './messages.ts';
@@ -62,7 +62,7 @@ export class GatewayThreads implements ServingThreads {
       grpc: this.#createPort('grpc', metrics),
       etcd: this.#createPort('etcd', metrics),
     };
-    linkClient(main.client, thread, this.#board);
+    shareClientState(main.client, thread, this.#board);
     thread.channel(Topic.health, (question: HealthQuery) => health.answer(question));
     // Only the main thread can run these functions of `identity`. The other threads call each one
     // through a channel of the same name.
@@ -82,7 +82,7 @@ export class GatewayThreads implements ServingThreads {
       const data: GatewayThreadData = {
         config,
         memory,
-        ports: lanes.serve(links.index),
+        ports: lanes.openPortsForThread(links.index),
         links,
         cluster: cloneableOptions(main.cluster),
         leases: main.leases,
@@ -92,12 +92,12 @@ export class GatewayThreads implements ServingThreads {
     });
   }
 
-  get notReady(): string | undefined {
+  get notReadyReason(): string | undefined {
     return this.#board.hasAllSessions ? undefined : 'a gateway thread has no session yet';
   }
 
   /** Starts each thread's cluster client. */
-  async connect(): Promise<void> {
+  async startClients(): Promise<void> {
     await this.#mainThread.channel(Topic.connect).askOthers(undefined);
   }
 

@@ -71,7 +71,7 @@ export function cloneableOptions(options: ClusterClientOptions): CloneableOption
 }
 
 /** Publishes the session of this thread's client, and keeps all clients at the same feature level. */
-export function linkClient(
+export function shareClientState(
   client: ClusterClient,
   thread: GatewayThread,
   board: ClusterBoard,

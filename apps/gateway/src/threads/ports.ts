@@ -15,10 +15,10 @@ export type Acceptors = Readonly<Record<PortName, (socket: Socket) => void>>;
 /** The other gateway threads, as the gateway of the main thread sees them. */
 export interface ServingThreads {
   /** Why the threads are not ready, or undefined if they are. */
-  readonly notReady: string | undefined;
+  readonly notReadyReason: string | undefined;
   /** Throws `StartError`. */
   listen(): Promise<PortNumbers>;
-  /** Makes the threads report not ready, so that proxies send requests elsewhere. See `Gateway.leave`. */
+  /** Makes the threads report not ready, so that proxies send requests elsewhere. See `Gateway.reportNotReady`. */
   leave(): void;
   /** Closes the ports, and resolves when the threads have finished their requests and ended. */
   close(): Promise<void>;

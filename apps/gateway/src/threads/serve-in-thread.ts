@@ -27,7 +27,12 @@ import type { GatewayIdentity } from '@kvstore/service';
 import { assert, crash } from '@kvstore/std';
 import { openGateway } from '../open-gateway.ts';
 import { ClusterBoard } from './cluster-board.ts';
-import { type GatewayThreadData, linkClient, type ToGatewayThread, Topic } from './messages.ts';
+import {
+  type GatewayThreadData,
+  shareClientState,
+  type ToGatewayThread,
+  Topic,
+} from './messages.ts';
 import { ThreadConnections } from './thread-connections.ts';
 
 const MAIN_THREAD_INDEX = 0;
@@ -60,7 +65,7 @@ await runMain(async () => {
       metrics,
     },
   );
-  linkClient(client, thread, board);
+  shareClientState(client, thread, board);
   const healthChannel = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
   health.delegateTo((question) => healthChannel.ask(MAIN_THREAD_INDEX, question));
   const connections = new ThreadConnections(thread, await gateway.createAcceptors());
@@ -79,7 +84,7 @@ await runMain(async () => {
   parentPort.on('message', (message: ToGatewayThread | { readonly kind: 'stop' }) => {
     if (message.kind === 'connection') connections.serve(message.port, message.socket);
     else if (message.kind === 'nats') natsStatus = message.nats;
-    else if (message.kind === 'leave') gateway.leave();
+    else if (message.kind === 'leave') gateway.reportNotReady();
     else shutdown.run('the node is stopping', 0).catch(crash);
   });
   flushCompileCache();
@@ -97,7 +102,7 @@ function clusterOptions(
     lanes: { data: new PortBus(ports.data), control: new PortBus(ports.control) },
     busyReadsMin: Math.max(THREAD_BUSY_READS_MIN, BUSY_READS_MIN / memory.gatewayThreads),
     diskTag: () => board.diskTag,
-    ...(leaseBoard && { lease: () => leaseBoard.read() }),
+    ...(leaseBoard && { lease: () => leaseBoard.readLeasedIndex() }),
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom(),

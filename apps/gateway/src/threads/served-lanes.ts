@@ -14,7 +14,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { ClusterBoard } from './cluster-board.ts';
-import { SharedRounds } from './shared-rounds.ts';
+import { ReadIndexMerger } from './shared-rounds.ts';
 import { type Recipients, ThreadLane } from './thread-lane.ts';
 
 const EVERY_THREAD = (): boolean => true;
@@ -26,7 +26,7 @@ export class ServedLanes {
    * Merges the threads' ReadIndex requests. Undefined in a standalone node, where they need no
    * network round trip.
    */
-  readonly #readIndexMerger: SharedRounds | undefined;
+  readonly #readIndexMerger: ReadIndexMerger | undefined;
   readonly #servers: PortServer[] = [];
 
   /**
@@ -41,7 +41,7 @@ export class ServedLanes {
     const frames = gatewayFrames(options);
     this.#readIndexMerger = options.isAlone
       ? undefined
-      : new SharedRounds(lanes.data, frames, options);
+      : new ReadIndexMerger(lanes.data, frames, options);
     this.#data = new ThreadLane(lanes.data, recipientsBySession(options, frames, board));
     // The threads cannot read the bus status, or the cluster to which this node's disk belongs
     // (`diskTag`). So the main thread publishes both again before it forwards a control message.
@@ -58,7 +58,7 @@ export class ServedLanes {
   }
 
   /** Returns the port ends for the thread with this index. */
-  serve(index: number): Readonly<Record<keyof Lanes, PortEnd>> {
+  openPortsForThread(index: number): Readonly<Record<keyof Lanes, PortEnd>> {
     const servePort = (bus: Bus): PortEnd => {
       const [localEnd, threadEnd] = openPort();
       this.#servers.push(new PortServer(localEnd, bus));

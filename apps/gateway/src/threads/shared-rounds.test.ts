@@ -9,7 +9,7 @@ import {
 import { term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
 import fc from 'fast-check';
-import { SharedRounds } from './shared-rounds.ts';
+import { ReadIndexMerger } from './shared-rounds.ts';
 
 const frames = new FrameCodec({
   cluster: 'test',
@@ -24,7 +24,7 @@ function recordingRounds() {
   const sent: string[] = [];
   const request = async (subject: string): Promise<Payload> =>
     Uint8Array.of(sent.push(subject) - 1);
-  const rounds = new SharedRounds({ request }, frames, { clock: time, timers: time });
+  const rounds = new ReadIndexMerger({ request }, frames, { clock: time, timers: time });
   const ask = async (thread: number, leader = 'a', isBusy = true): Promise<number> => {
     const frame = frames.seal(FrameKind.readIndex, term(1), encodeReadIndexRequest({ isBusy }));
     const reply = await rounds.requesterFor(thread)(leader, frame, 1_000);

@@ -25,7 +25,7 @@ interface HeldRequest extends BarrierRequest {
   readonly resolve: (reply: Promise<Payload>) => void;
 }
 
-export class SharedRounds {
+export class ReadIndexMerger {
   readonly #bus: Pick<Bus, 'request'>;
   readonly #frames: FrameCodec;
   readonly #barrier: ReadBarrier<HeldRequest>;

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { PassThrough } from 'node:stream';
-import { readCredentials } from '@kvstore/service';
+import { parseCredentials } from '@kvstore/service';
 import { Authority, withOpenssl } from '../../../../test/support/certificates.ts';
 import { temporaryDirectory } from '../../../../test/support/temporary-directory.ts';
 import { connectionCredentials, recordCertificate } from './client-certificate.ts';
@@ -19,7 +19,7 @@ withOpenssl.each([
   const { cert } = authority.issue('client', { name, use: 'clientAuth' });
   const connection = new PassThrough();
   recordCertificate(connection, new X509Certificate(cert));
-  const shown = readCredentials(connectionCredentials(connection, undefined, undefined) ?? '');
+  const shown = parseCredentials(connectionCredentials(connection, undefined, undefined) ?? '');
   expect(shown).toEqual({ kind: 'certificate', username });
 });
 
@@ -34,6 +34,6 @@ withOpenssl.each([
   const { cert } = authority.issue('client', { name, names, use: 'clientAuth' });
   const connection = new PassThrough();
   recordCertificate(connection, new X509Certificate(cert));
-  const shown = readCredentials(connectionCredentials(connection, undefined, undefined) ?? '');
+  const shown = parseCredentials(connectionCredentials(connection, undefined, undefined) ?? '');
   expect(shown).toEqual({ kind: 'certificate', username });
 });

@@ -5,7 +5,7 @@ import { type GatewayThread, type Shutdown, StartError } from '@kvstore/lifecycl
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { CertificatesInUse, lostNames } from '@kvstore/outbound';
-import { followCertificates, type HealthRegistry } from '@kvstore/process';
+import { reloadCertificatesOnChange, type HealthRegistry } from '@kvstore/process';
 import type { RequestAudit } from '@kvstore/service';
 import {
   type ClientAuth,
@@ -65,7 +65,7 @@ export class GatewayTls {
         audit?.recordRefusedHandshake(address, cause);
     };
     health.addNote('certificate', () => {
-      const report = CertificatesInUse.of(log)
+      const report = CertificatesInUse.forLogger(log)
         .reports()
         .find(({ owner }) => owner === 'tls');
       return report?.warnings.join('; ') || undefined;
@@ -106,8 +106,8 @@ export class GatewayTls {
     const { log, shutdown, lookMs } = parts;
     // Poll the files, and switch all listeners to the new certificate when they change.
     // `mismatchOf` reports a new certificate that seems to have lost host names by mistake.
-    followCertificates({
-      owner: 'tls',
+    reloadCertificatesOnChange({
+      configSection: 'tls',
       certificatesOf: (identity) => identity,
       mismatchOf({ cert }) {
         const lostHostNames = lostNames(initialIdentity.cert, cert, config.host).join(', ');

@@ -55,7 +55,7 @@ test('a watch ends when the directory refuses its user', async () => {
     authenticator,
     metrics: new MetricRegistry(),
     answers,
-    failureOf: (error, id) => calls.failureOf(error, id),
+    failureOf: (error, id) => calls.handleException(error, id),
   });
   const now = jest.spyOn(Date, 'now').mockReturnValue(Date.now() + 10 * LATER_MS);
   ldap.mockResolvedValue(true);

@@ -3,7 +3,7 @@
  * client can send a string that is mistaken for a certificate.
  */
 import 'reflect-metadata';
-import { readCredentials } from '@kvstore/service';
+import { parseCredentials } from '@kvstore/service';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
@@ -53,5 +53,5 @@ test.each(['hot', 'node'] as const)(
 );
 
 test.each(FORGED)('%j does not authenticate', (text) =>
-  expect(readCredentials(text)).toBeUndefined(),
+  expect(parseCredentials(text)).toBeUndefined(),
 );

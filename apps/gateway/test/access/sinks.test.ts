@@ -94,7 +94,7 @@ beforeAll(async () => {
         clock: realClock,
         timers: { ...realTimers, after },
         show: eventOf,
-        refusalOf: (sink) => ownerAccessCheck(stores, sink),
+        ownerAccessCheckOf: (sink) => ownerAccessCheck(stores, sink),
       }),
   );
   await gateway.start({}, [], userAuthenticator(gateway, { password: async () => true }));

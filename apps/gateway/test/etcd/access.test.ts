@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Definitions } from '@kvstore/cluster-client';
 import { ETCD_LEVEL, EtcdTokens } from '@kvstore/features/etcd/api';
 import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
-import { encodeDocument, readCredentials, type User } from '@kvstore/service';
+import { encodeDocument, parseCredentials, type User } from '@kvstore/service';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../test-support/etcd-client.ts';
@@ -121,7 +121,7 @@ test('a token stays valid while it is used, and expires an hour after its last u
 
 test('a token holds the password only while older gateways need it', async () => {
   const contentOf = (token: string) =>
-    readCredentials(new EtcdTokens(Buffer.alloc(32)).authorizationOf(token));
+    parseCredentials(new EtcdTokens(Buffer.alloc(32)).authorizationOf(token));
   harness.client.featureLevel = ETCD_LEVEL;
   const { token: old } = await login('ann');
   harness.client.featureLevel = FEATURE_LEVEL;

@@ -11,7 +11,7 @@ import {
   type Authenticator,
   encodeDocument,
   openAuthenticator,
-  readCredentials,
+  parseCredentials,
   type LdapSessions,
 } from '@kvstore/service';
 import { SignJWT } from 'jose';
@@ -184,7 +184,7 @@ describe('a JWT', () => {
   }
 
   test('leaves its password out of the token once all gateways are new, and takes no revision', async () => {
-    const contentOf = async (name: string) => readCredentials(credentialsOf(await tokenOf(name)));
+    const contentOf = async (name: string) => parseCredentials(credentialsOf(await tokenOf(name)));
     const { header } = await login('ann');
     const session = { kind: 'ldap-session', id: expect.stringMatching(/^[\da-f-]{36}$/) };
     expect(await contentOf('root')).toEqual({ ...session, username: 'root' });

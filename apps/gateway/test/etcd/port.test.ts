@@ -45,11 +45,11 @@ test.each([
     const { client } = port.harness;
     const status = async () => (await fetch(port.url + path)).status;
     const statuses = [await status()];
-    client.notReady = 'no leader';
+    client.notReadyReason = 'no leader';
     statuses.push(await status());
     client.failing = failure('UNAVAILABLE', 'no storage');
     statuses.push(await status());
-    client.notReady = undefined;
+    client.notReadyReason = undefined;
     client.failing = undefined;
     expect(statuses).toEqual(expected);
   },
@@ -95,9 +95,9 @@ test('/version names the emulated etcd version, and /health follows the cluster'
   };
   expect(await get('/version')).toEqual([200, { etcdserver: '3.5.30', etcdcluster: '3.5.0' }]);
   expect(await get('/health')).toEqual([200, { health: 'true', reason: '' }]);
-  port.harness.client.notReady = 'no leader';
+  port.harness.client.notReadyReason = 'no leader';
   expect(await get('/health')).toEqual([503, { health: 'false', reason: 'no leader' }]);
-  port.harness.client.notReady = undefined;
+  port.harness.client.notReadyReason = undefined;
 });
 
 test('a client that requires a leader is refused while there is none', async () => {
@@ -111,9 +111,9 @@ test('a starting gateway accepts gRPC connections only once it is ready', async 
   const starting = await EtcdHarness.start();
   const client = new EtcdClient(starting.url);
   try {
-    starting.harness.client.notReady = 'the session is not registered yet';
+    starting.harness.client.notReadyReason = 'the session is not registered yet';
     expect(await client.call('Alarm')).toMatchObject({ code: 14 });
-    starting.harness.client.notReady = undefined;
+    starting.harness.client.notReadyReason = undefined;
     await eventually('it answers', async () => 'header' in (await client.call('Alarm')));
   } finally {
     client.close();

@@ -26,7 +26,7 @@ beforeAll(async () => {
   await gateway.put('/api/v1/keys/gzip', gzipSync(VALUE), { 'content-encoding': 'gzip' });
 });
 afterEach(() =>
-  eventually('all memory is returned', () => budget.heldBytes === 0 && budget.waiting === 0),
+  eventually('all memory is returned', () => budget.heldBytes === 0 && budget.waiterCount === 0),
 );
 afterAll(() => {
   etcd.close();
@@ -35,7 +35,7 @@ afterAll(() => {
 
 function fillBudget(): AnswerMemory {
   const memory = new AnswerMemory(budget);
-  memory.forceReserve(budget.bytesMax);
+  memory.forceReserve(budget.bytesPerThread);
   return memory;
 }
 
@@ -63,7 +63,7 @@ test.each([
 ])('%s waits for memory, while a small request is answered', async (_, ask) => {
   const others = fillBudget();
   const answer = ask();
-  await eventually('the read waits', () => budget.waiting === 1);
+  await eventually('the read waits', () => budget.waiterCount === 1);
   expect((await get('keys/small?')).text).toBe('v');
   others.close();
   expect((await answer).text.includes(VALUE)).toBe(true);

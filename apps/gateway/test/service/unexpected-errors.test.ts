@@ -37,7 +37,7 @@ test('only a violated invariant in a request becomes an unhandled rejection', ()
   const reject = jest.spyOn(Promise, 'reject').mockResolvedValue(undefined);
   const violation = new InvariantError('wrong');
   for (const error of [new RangeError('too long'), violation]) {
-    harness.gateway.service.calls.failureOf(error, 'id');
+    harness.gateway.service.calls.handleException(error, 'id');
   }
   expect(reject.mock.calls).toEqual([[violation]]);
 });

@@ -1,5 +1,5 @@
 /** The command line of `kvstore restore`. */
-import { checkWords, type Options, readArguments, UsageError } from '@kvstore/config';
+import { checkPositionals, type Options, readArguments, UsageError } from '@kvstore/config';
 import { BACKUP_ID, type RestoreRequest } from '@kvstore/contract';
 
 export const HELP = `Usage: kvstore restore [--data-dir DIR] [--time TIME | --revision N | --backup ID]
@@ -51,7 +51,7 @@ export function parseOptions(
 ): { readonly point: RestorePoint; readonly nodeFlags: readonly string[] } | 'help' {
   const given = readArguments(line, OPTIONS);
   // The empty usage rejects all positional arguments.
-  checkWords('', given.words);
+  checkPositionals('', given.words);
   if (given.has('help')) return 'help';
   const [time, backup] = [given.text('time'), given.text('backup')];
   if (time !== undefined && !isTime(time)) {

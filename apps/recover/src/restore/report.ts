@@ -41,7 +41,7 @@ export function progressReporter(
     shown = text;
   };
   return {
-    begin: (name, phaseTotal = 0) => {
+    beginPhase: (name, phaseTotal = 0) => {
       phase = name;
       total = phaseTotal;
     },

@@ -17,14 +17,14 @@ import {
   restoreFiles,
   type RestoreFilesOptions,
 } from '@kvstore/backup';
-import { RECOVERED, RESTORING, STANDALONE } from '@kvstore/config';
+import { RECOVERED_FOLDER, RESTORING_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import type { Keyring } from '@kvstore/encryption';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import { acquireDirectoryLock } from '@kvstore/sqlite';
 import type { NodeId } from '@kvstore/std';
-import { foundCluster } from '../new-cluster.ts';
+import { createSingleNodeCluster } from '../new-cluster.ts';
 import { copyOwnership } from '../private-copy.ts';
 import { foldersWithData } from '../survivor.ts';
 
@@ -43,13 +43,13 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   const created = mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
-  const workFolder = join(dataDir, RESTORING);
-  // No node starts while `restore.new` (`RESTORING`) exists. A failed restore usually removes that
+  const workFolder = join(dataDir, RESTORING_FOLDER);
+  // No node starts while `restore.new` (`RESTORING_FOLDER`) exists. A failed restore usually removes that
   // folder. But if an earlier, interrupted restore left the folder behind, it must stay until a
   // restore succeeds. Otherwise a node could start with an empty store in place of the restored
   // data.
   let mayRemoveWorkFolder = !existsSync(workFolder);
-  const newNodeFolder = join(workFolder, STANDALONE);
+  const newNodeFolder = join(workFolder, STANDALONE_FOLDER);
   const lock = acquireDirectoryLock(workFolder);
   try {
     await sync(dataDir);
@@ -57,7 +57,7 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
     const restored = await build(newNodeFolder, options);
     // Check again, because a node may have started just before `restore.new` was created.
     expectEmpty(dataDir);
-    renameSync(newNodeFolder, join(dataDir, STANDALONE));
+    renameSync(newNodeFolder, join(dataDir, STANDALONE_FOLDER));
     await sync(dataDir);
     mayRemoveWorkFolder = true;
     return restored;
@@ -80,7 +80,12 @@ async function build(newNodeFolder: string, options: RestoreOptions): Promise<Re
   const restored = await restoreFiles({ ...options, store });
   // Create the new cluster's identity and Raft state. `epoch` numbers the log's archive streams,
   // and starts again at 0.
-  await foundCluster(newNodeFolder, { cluster, node }, { ...restored, epoch: 0 }, keyring);
+  await createSingleNodeCluster(
+    newNodeFolder,
+    { cluster, node },
+    { ...restored, epoch: 0 },
+    keyring,
+  );
   copyOwnership(dataDir, newNodeFolder);
   await sync(
     ...['storage/g0', 'storage', 'consensus', ''].map((folder) => join(newNodeFolder, folder)),
@@ -89,7 +94,9 @@ async function build(newNodeFolder: string, options: RestoreOptions): Promise<Re
 }
 
 function expectEmpty(dataDir: string): void {
-  const present = [STANDALONE, RECOVERED].filter((name) => existsSync(join(dataDir, name)));
+  const present = [STANDALONE_FOLDER, RECOVERED_FOLDER].filter((name) =>
+    existsSync(join(dataDir, name)),
+  );
   const [folder] = [...present, ...foldersWithData(dataDir)];
   if (folder === undefined) return;
   throw new BackupError(

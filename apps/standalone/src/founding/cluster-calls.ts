@@ -14,7 +14,7 @@ import { openNatsTls, type ServiceStart } from '@kvstore/process';
 import { isNodeId } from '@kvstore/std';
 import { ownEndpoint } from '../own-endpoint.ts';
 
-export interface Call {
+export interface ClusterCall {
   /** The member that calls, and its address. */
   readonly from: string;
   readonly address: string;
@@ -35,11 +35,11 @@ const LOOPBACK_CALL_WINDOW_MS = 300;
 const SECRET_BYTES = 32;
 const GROUP = 'g0';
 
-export class ClusterCalls {
+export class ClusterCallListener {
   /** Whether the node listens only on loopback, with the default link port. */
   readonly isLoopbackWithDefaultPort: boolean;
   readonly endpoint: LinkEndpoint;
-  onCall: (call: Call) => void = () => undefined;
+  onCall: (call: ClusterCall) => void = () => undefined;
   /**
    * Whether this node has a store of its own that is in use. Handshakes are refused either way. If
    * true, the refusal tells the caller that a different store runs at this address.
@@ -47,7 +47,7 @@ export class ClusterCalls {
   hasStore = false;
   #listener: LinkListener | undefined;
   #openedAtMs = 0;
-  #last: { readonly call: Call; readonly atMs: number } | undefined;
+  #last: { readonly call: ClusterCall; readonly atMs: number } | undefined;
 
   private constructor(config: Config, endpoint: LinkEndpoint) {
     this.isLoopbackWithDefaultPort = isLoopbackWithDefaultPort(config);
@@ -58,13 +58,13 @@ export class ClusterCalls {
    * Returns undefined if no cluster can expect this node, or if its port cannot be opened, which is
    * logged.
    */
-  static async open(start: ServiceStart): Promise<ClusterCalls | undefined> {
+  static async open(start: ServiceStart): Promise<ClusterCallListener | undefined> {
     const { config, log, shutdown } = start;
     // Port 0 lets the system choose a port, so this node cannot be at the address of a former
     // member.
     if ((config.linkPort ?? config.httpPort) === 0) return undefined;
     try {
-      const calls = new ClusterCalls(config, await ownEndpoint(config));
+      const calls = new ClusterCallListener(config, await ownEndpoint(config));
       await calls.#listen(start);
       shutdown.add('calls', () => calls.close());
       return calls;
@@ -78,13 +78,13 @@ export class ClusterCalls {
   }
 
   /** The last call, if it arrived within `CALL_WINDOW_MS`. */
-  get recent(): Call | undefined {
+  get recentCall(): ClusterCall | undefined {
     if (this.#last === undefined) return undefined;
     return performance.now() - this.#last.atMs < CALL_WINDOW_MS ? this.#last.call : undefined;
   }
 
   /** How much longer this node has to listen until every running member has called. */
-  get listenMs(): number {
+  get remainingListenMs(): number {
     const windowMs = this.isLoopbackWithDefaultPort ? LOOPBACK_CALL_WINDOW_MS : CALL_WINDOW_MS;
     return Math.max(0, this.#openedAtMs + windowMs - performance.now());
   }
@@ -122,7 +122,7 @@ export class ClusterCalls {
   }
 }
 
-export function describeCall({ from, address, to }: Call): string {
+export function describeCall({ from, address, to }: ClusterCall): string {
   return `a cluster expects ${to} at this address: its member ${from} calls from ${address}`;
 }
 

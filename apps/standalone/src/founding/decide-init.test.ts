@@ -4,12 +4,21 @@ import type { NodeSurvey } from './survey.ts';
 
 type State = 'down' | 'waiting' | 'founding' | 'store';
 
-const ALONE = { process: 'self', nodes: [], isCalled: false, isListening: false };
+const ALONE = {
+  processId: 'self',
+  nodes: [],
+  isExpectedByCluster: false,
+  isListeningForCluster: false,
+};
 
 test('a node without join founds a cluster after listening, unless an existing cluster contacts it', () => {
   expect(decideInit(ALONE)).toBe('found');
-  expect(decideInit({ ...ALONE, isListening: true })).toMatchObject({ code: 'UNAVAILABLE' });
-  expect(decideInit({ ...ALONE, isListening: true, isCalled: true })).toBe('exists');
+  expect(decideInit({ ...ALONE, isListeningForCluster: true })).toMatchObject({
+    code: 'UNAVAILABLE',
+  });
+  expect(decideInit({ ...ALONE, isListeningForCluster: true, isExpectedByCluster: true })).toBe(
+    'exists',
+  );
 });
 
 test('no node founds a cluster once data has appeared on it or on another node', () => {
@@ -51,7 +60,7 @@ function foundersOfRun(seed: number): number {
     } else if (node.state === 'founding' && next !== undefined) {
       node.answers.push(answerOf(next.state, next.address));
     } else if (node.state === 'founding') {
-      const decision = decideInit({ ...ALONE, process: node.address, nodes: node.answers });
+      const decision = decideInit({ ...ALONE, processId: node.address, nodes: node.answers });
       node.hasFounded = decision === 'found';
       node.state = node.hasFounded ? 'store' : 'waiting';
     }

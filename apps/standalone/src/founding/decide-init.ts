@@ -6,12 +6,12 @@
  * none has a store, data or that flag.
  */
 import { failure, type Failure } from '@kvstore/contract';
-import type { Reason } from './late-data.ts';
+import type { WaitReason } from './late-data.ts';
 import { holdersOfData, type NodeSurvey } from './survey.ts';
 
 export interface InitFacts {
   /** The random id of this process, by which it recognizes itself in `nodes`. */
-  readonly process: string;
+  readonly processId: string;
   /**
    * The state of each node in the `join` list: 'store' if it has a store, 'waiting' if it runs
    * without one, or 'silent' if it gave no usable answer.
@@ -21,14 +21,14 @@ export interface InitFacts {
    * Whether members of an existing cluster are dialing this address, which means that they expect
    * one of their nodes here.
    */
-  readonly isCalled: boolean;
+  readonly isExpectedByCluster: boolean;
   /**
    * True during the node's initial wait for members to dial it. Until that wait is over, a false
-   * `isCalled` does not rule out an existing cluster.
+   * `isExpectedByCluster` does not rule out an existing cluster.
    */
-  readonly isListening: boolean;
+  readonly isListeningForCluster: boolean;
   /** Set if a restore or a copy has put data into this node's directory since it started. */
-  readonly lateData?: Reason | undefined;
+  readonly lateData?: WaitReason | undefined;
 }
 
 /**
@@ -36,9 +36,9 @@ export interface InitFacts {
  * there already is one.
  */
 export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
-  const { process, nodes, isCalled, isListening, lateData } = facts;
-  if (isCalled || nodes.some(({ kind }) => kind === 'store')) return 'exists';
-  const existingDataReason = lateData ?? dataElsewhere(nodes);
+  const { processId, nodes, isExpectedByCluster, isListeningForCluster, lateData } = facts;
+  if (isExpectedByCluster || nodes.some(({ kind }) => kind === 'store')) return 'exists';
+  const existingDataReason = lateData ?? explainDataOnOtherNodes(nodes);
   if (existingDataReason !== undefined) {
     return failure(
       'CONDITION_FAILED',
@@ -54,12 +54,12 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
     );
   }
   const otherWaitingNodes = nodes.flatMap((each) =>
-    each.kind === 'waiting' && each.node.process !== process ? each.node : [],
+    each.kind === 'waiting' && each.node.process !== processId ? each.node : [],
   );
   if (otherWaitingNodes.some(({ founding }) => founding)) {
     return retryLater('Another node is running kvstore init. Try again.');
   }
-  if (isListening) {
+  if (isListeningForCluster) {
     return retryLater(
       'This node is still checking whether an existing cluster expects it. Try again.',
     );
@@ -68,7 +68,7 @@ export function decideInit(facts: InitFacts): 'found' | 'exists' | Failure {
 }
 
 /** Explains which waiting nodes already hold data. Returns undefined if none does. */
-export function dataElsewhere(nodes: readonly NodeSurvey[]): Reason | undefined {
+export function explainDataOnOtherNodes(nodes: readonly NodeSurvey[]): WaitReason | undefined {
   const holders = holdersOfData(nodes).join(', ');
   if (holders === '') return undefined;
   return {

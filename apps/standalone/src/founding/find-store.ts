@@ -14,12 +14,12 @@
  */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type Config, refuseClusterFlags, STANDALONE } from '@kvstore/config';
+import { type Config, refuseClusterFlags, STANDALONE_FOLDER } from '@kvstore/config';
 import type { ServiceStart } from '@kvstore/process';
 import { acceptInvitation, checkJoin } from '../accept-invitation.ts';
-import { ClusterCalls } from './cluster-calls.ts';
+import { ClusterCallListener } from './cluster-calls.ts';
 import { wasExpected } from './set-aside.ts';
-import { survey } from './survey.ts';
+import { surveyJoinNodes } from './survey.ts';
 import { type OnFounded, waitForStore } from './wait-for-store.ts';
 
 /** The result for a node that runs standalone: it opens its own store, or creates one. */
@@ -28,7 +28,7 @@ export interface StandaloneStart {
    * Listens for a cluster that dials this node. Undefined if no cluster can expect the node, or if
    * its port cannot be opened.
    */
-  readonly calls: ClusterCalls | undefined;
+  readonly calls: ClusterCallListener | undefined;
   /**
    * Set if the store is being created by `kvstore init`. Invoke this callback once the store
    * exists, to answer that command.
@@ -41,7 +41,7 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const { config } = start;
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';
-  const hasStore = existsSync(join(dataDir, STANDALONE, 'identity.json'));
+  const hasStore = existsSync(join(dataDir, STANDALONE_FOLDER, 'identity.json'));
   // `checkJoin` rejects the option `join` on a node that has its own store. But that combination is
   // normal for the founder, the node that received `kvstore init`: it has `join` set like all other
   // nodes, and runs its own store until they join it. So the founder skips the check. If a node
@@ -52,7 +52,7 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
     await acceptInvitation(start, config.join);
     return undefined;
   }
-  const calls = await ClusterCalls.open(start);
+  const calls = await ClusterCallListener.open(start);
   // `wasExpected` is true if a cluster called during an earlier run.
   const mustWait = !hasStore && (waitsForInit || wasExpected(dataDir));
   if (!mustWait) return { calls };
@@ -69,6 +69,6 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
 async function isStoreElsewhere(config: Config): Promise<boolean> {
   // Errors are ignored, so that another node's refusal to answer does not keep this node from
   // serving its data.
-  const nodes = await survey(config).catch(() => []);
+  const nodes = await surveyJoinNodes(config).catch(() => []);
   return nodes.some(({ kind }) => kind === 'store');
 }

@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { STANDALONE } from '@kvstore/config';
-import { LateData } from './late-data.ts';
+import { STANDALONE_FOLDER } from '@kvstore/config';
+import { LateDataDetector } from './late-data.ts';
 
 let dataDir: string;
 
@@ -18,13 +18,13 @@ function addNode(folder: string): void {
 
 test('a store that was set aside before the start does not count, and a new folder does', () => {
   addNode('unused-store-1');
-  const lateData = new LateData(dataDir);
+  const lateData = new LateDataDetector(dataDir);
   expect(lateData.check()).toBeUndefined();
   addNode('node-2');
   expect(lateData.check()?.cause).toContain('has received data');
 });
 
 test('a restore that ends just before the wait begins is noticed', () => {
-  addNode(STANDALONE);
-  expect(new LateData(dataDir).check()?.cause).toContain('has received data');
+  addNode(STANDALONE_FOLDER);
+  expect(new LateDataDetector(dataDir).check()?.cause).toContain('has received data');
 });

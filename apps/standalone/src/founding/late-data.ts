@@ -6,10 +6,10 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTORING, STANDALONE } from '@kvstore/config';
+import { RESTORING_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { unfinishedWorkIn } from '@kvstore/process';
 
-export interface Reason {
+export interface WaitReason {
   readonly cause: string;
   readonly remedy: string;
 }
@@ -17,7 +17,7 @@ export interface Reason {
 /** Any of these entries marks a folder as a node's data. */
 const NODE_FILES = ['identity.json', 'peers.json', 'consensus', 'storage'];
 
-export class LateData {
+export class LateDataDetector {
   readonly #dataDir: string;
   /** The files that existed at startup, when the node decided to wait despite them. */
   readonly #known: ReadonlySet<string>;
@@ -27,12 +27,12 @@ export class LateData {
     this.#dataDir = dataDir;
     // The node waits only if startup found no standalone store. So if one exists now, a restore has
     // just created it, and it counts as newly arrived.
-    const store = join(dataDir, STANDALONE, 'identity.json');
+    const store = join(dataDir, STANDALONE_FOLDER, 'identity.json');
     this.#known = new Set(nodeFilesIn(dataDir).filter((path) => path !== store));
   }
 
   /** Returns why the node may neither create nor join a store, or undefined if no data has arrived. */
-  check(): Reason | undefined {
+  check(): WaitReason | undefined {
     const dataDir = this.#dataDir;
     // Look for a running restore before listing the files. In the opposite order, a restore that
     // finished between the two checks would be missed.
@@ -55,7 +55,7 @@ export class LateData {
 function nodeFilesIn(dataDir: string): readonly string[] {
   try {
     return readdirSync(dataDir)
-      .filter((folder) => folder !== RESTORING)
+      .filter((folder) => folder !== RESTORING_FOLDER)
       .flatMap((folder) => NODE_FILES.map((name) => join(dataDir, folder, name)))
       .filter((path) => existsSync(path));
   } catch {

@@ -15,7 +15,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { OtherStoreAlarm, ServiceStart } from '@kvstore/process';
 import { crash } from '@kvstore/std';
 import { canRestart, restartAtExit } from '../replace-process.ts';
-import { type Call, type ClusterCalls, describeCall } from './cluster-calls.ts';
+import { type ClusterCall, type ClusterCallListener, describeCall } from './cluster-calls.ts';
 import { setStoreAside } from './set-aside.ts';
 
 /**
@@ -35,7 +35,7 @@ const LOOPBACK_LISTEN_MS = 10_000;
 
 export class NewStoreGuard {
   readonly #start: ServiceStart;
-  readonly #callListener: ClusterCalls;
+  readonly #callListener: ClusterCallListener;
   #storeUse: () => StoreUse = () => 'replaying';
   #isYielding = false;
   #shouldSetAside = false;
@@ -44,7 +44,7 @@ export class NewStoreGuard {
    * Create the guard before the store is opened. Shutdown steps run in reverse order of
    * registration, so the guard's step then runs after the store has closed.
    */
-  constructor(start: ServiceStart, callListener: ClusterCalls) {
+  constructor(start: ServiceStart, callListener: ClusterCallListener) {
     this.#start = start;
     this.#callListener = callListener;
     start.shutdown.add('unused store', async () => {
@@ -76,10 +76,11 @@ export class NewStoreGuard {
     const callListener = this.#callListener;
     // Wait for the log replay, but only while the listening period lasts. On a full disk the replay
     // may never finish, and the node must open its ports to report that.
-    while (this.#storeUse() === 'replaying' && callListener.listenMs > 0) await pause(POLL_MS);
+    while (this.#storeUse() === 'replaying' && callListener.remainingListenMs > 0)
+      await pause(POLL_MS);
     if (this.#storeUse() === 'used') return;
-    if (callListener.listenMs > NOTICEABLE_MS) {
-      const seconds = Math.ceil(callListener.listenMs / 1_000);
+    if (callListener.remainingListenMs > NOTICEABLE_MS) {
+      const seconds = Math.ceil(callListener.remainingListenMs / 1_000);
       this.#start.log.event(
         'info',
         `this store is empty: it serves in ${seconds} s, unless a cluster calls for a lost member at this address`,
@@ -87,9 +88,9 @@ export class NewStoreGuard {
       );
     }
     // Unless a call has already arrived, wait out the listening period.
-    if (callListener.recent === undefined) await pause(callListener.listenMs);
-    if (callListener.recent !== undefined && this.#storeUse() === 'unused')
-      this.#yieldToCluster(callListener.recent);
+    if (callListener.recentCall === undefined) await pause(callListener.remainingListenMs);
+    if (callListener.recentCall !== undefined && this.#storeUse() === 'unused')
+      this.#yieldToCluster(callListener.recentCall);
     if (this.#start.shutdown.hasBegun) await new Promise(() => undefined);
   }
 
@@ -97,7 +98,7 @@ export class NewStoreGuard {
    * Begins the shutdown, whose steps (registered above) set the store aside. The process then
    * restarts itself, or exits with code 1 on a system where it cannot.
    */
-  #yieldToCluster(call: Call): void {
+  #yieldToCluster(call: ClusterCall): void {
     const { shutdown } = this.#start;
     if (shutdown.hasBegun) return;
     this.#isYielding = true;

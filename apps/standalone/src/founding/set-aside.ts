@@ -7,13 +7,13 @@
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import { moveMember } from '@kvstore/disk';
 
 const PREFIX = 'unused-store-';
 
 export function setStoreAside(dataDir: string): Promise<void> {
-  return moveMember(join(dataDir, STANDALONE), join(dataDir, `${PREFIX}${Date.now()}`));
+  return moveMember(join(dataDir, STANDALONE_FOLDER), join(dataDir, `${PREFIX}${Date.now()}`));
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Asks the nodes listed in the `join` option whether they have a store. */
 import type { Config } from '@kvstore/config';
 import { askGateway } from '@kvstore/gateway';
-import { refusedWith } from '../accept-invitation.ts';
+import { joinErrorForStatus } from '../accept-invitation.ts';
 
 /**
  * A node without a store answers every request with a server error (5xx). The problem document has
@@ -34,7 +34,7 @@ const ROUTE = '/api/v1/admin/status';
 const SERVER_ERROR = 500;
 
 /** Throws `StartError` if a surveyed node rejects this node, for example because of its token. */
-export function survey(config: Config): Promise<readonly NodeSurvey[]> {
+export function surveyJoinNodes(config: Config): Promise<readonly NodeSurvey[]> {
   return Promise.all((config.join ?? []).map((address) => ask(config, address)));
 }
 
@@ -43,7 +43,7 @@ async function ask(config: Config, address: string): Promise<NodeSurvey> {
   const { cluster_id: clusterId, waiting_node: node } = fieldsOf(body);
   if (status === 200) return { address, kind: 'store', clusterId: clusterId || undefined };
   // Status 0 means that there was no answer.
-  if (status !== 0 && status < SERVER_ERROR) throw refusedWith(status, address, problem);
+  if (status !== 0 && status < SERVER_ERROR) throw joinErrorForStatus(status, address, problem);
   if (node === undefined) return { address, kind: 'silent', problem };
   return { address, kind: 'waiting', node };
 }

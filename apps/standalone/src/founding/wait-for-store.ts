@@ -16,10 +16,10 @@ import type { ServiceStart } from '@kvstore/process';
 import { hostPort } from '@kvstore/std';
 import { tryToJoin } from '../accept-invitation.ts';
 import { ownEndpoint } from '../own-endpoint.ts';
-import { type ClusterCalls, describeCall } from './cluster-calls.ts';
-import { dataElsewhere, decideInit } from './decide-init.ts';
-import { LateData, type Reason } from './late-data.ts';
-import { hasSeveralStores, survey, type NodeSurvey, type WaitingNode } from './survey.ts';
+import { type ClusterCallListener, describeCall } from './cluster-calls.ts';
+import { explainDataOnOtherNodes, decideInit } from './decide-init.ts';
+import { LateDataDetector, type WaitReason } from './late-data.ts';
+import { hasSeveralStores, surveyJoinNodes, type NodeSurvey, type WaitingNode } from './survey.ts';
 
 /** Answers `kvstore init`, and frees the HTTP port. To be called once the new store is durable. */
 export type OnFounded = () => Promise<void>;
@@ -33,7 +33,7 @@ const POLL_INTERVAL_MS = 500;
  */
 export function waitForStore(
   startContext: ServiceStart,
-  callDetector: ClusterCalls | undefined,
+  callDetector: ClusterCallListener | undefined,
 ): Promise<OnFounded | undefined> {
   return new StoreWait(startContext, callDetector).run();
 }
@@ -41,9 +41,9 @@ export function waitForStore(
 class StoreWait {
   readonly #startContext: ServiceStart;
   /** Detects "calls": connection attempts by a cluster that expects one of its members at this address. */
-  readonly #callDetector: ClusterCalls | undefined;
+  readonly #callDetector: ClusterCallListener | undefined;
   /** Detects data that a restore or a copy puts into the directory during the wait. */
-  readonly #lateDataDetector: LateData;
+  readonly #lateDataDetector: LateDataDetector;
   readonly #processId = randomUUID();
   /** Resolves when `kvstore init` has decided that this node creates the store, which ends the wait. */
   readonly #initApproved = Promise.withResolvers<true>();
@@ -63,10 +63,10 @@ class StoreWait {
    */
   #waitingNodeCount: number | undefined;
 
-  constructor(startContext: ServiceStart, callDetector: ClusterCalls | undefined) {
+  constructor(startContext: ServiceStart, callDetector: ClusterCallListener | undefined) {
     this.#startContext = startContext;
     this.#callDetector = callDetector;
-    this.#lateDataDetector = new LateData(resolve(startContext.config.dataDir));
+    this.#lateDataDetector = new LateDataDetector(resolve(startContext.config.dataDir));
   }
 
   async run(): Promise<OnFounded | undefined> {
@@ -118,7 +118,7 @@ class StoreWait {
   async #tryToJoinAnyStore(): Promise<boolean> {
     const { config } = this.#startContext;
     const linkEndpoint = async () => this.#callDetector?.endpoint ?? ownEndpoint(config);
-    this.#surveyedNodes = await survey(config);
+    this.#surveyedNodes = await surveyJoinNodes(config);
     if (hasSeveralStores(this.#surveyedNodes) || this.#lateDataDetector.check() !== undefined)
       return false;
     for (const { kind, address } of this.#surveyedNodes) {
@@ -143,7 +143,7 @@ class StoreWait {
 
   async #decideInit(): Promise<ReturnType<typeof decideInit>> {
     try {
-      const nodes = await survey(this.#startContext.config);
+      const nodes = await surveyJoinNodes(this.#startContext.config);
       const waitingProcessIds = nodes.flatMap((each) =>
         each.kind === 'waiting' ? each.node.process : [],
       );
@@ -151,10 +151,10 @@ class StoreWait {
       const { size } = new Set([this.#processId, ...waitingProcessIds]);
       this.#waitingNodeCount = size > 1 ? size : undefined;
       return decideInit({
-        process: this.#processId,
+        processId: this.#processId,
         nodes,
-        isCalled: this.#callDetector?.recent !== undefined,
-        isListening: (this.#callDetector?.listenMs ?? 0) > 0,
+        isExpectedByCluster: this.#callDetector?.recentCall !== undefined,
+        isListeningForCluster: (this.#callDetector?.remainingListenMs ?? 0) > 0,
         lateData: this.#lateDataDetector.check(),
       });
     } catch (error) {
@@ -185,7 +185,7 @@ class StoreWait {
    * Explains why the node is waiting, and what the operator can do. The first reason that applies
    * is returned.
    */
-  #waitingReason(lateData: Reason | undefined): Reason {
+  #waitingReason(lateData: WaitReason | undefined): WaitReason {
     const { join, waitForInit } = this.#startContext.config;
     const hasStore = this.#surveyedNodes.some(({ kind }) => kind === 'store');
     if (lateData !== undefined && hasStore) {
@@ -206,10 +206,10 @@ class StoreWait {
         'none while a majority of the members runs; otherwise start them, or run kvstore recover on a node with data if the disks of the majority are lost';
       return { cause, remedy };
     }
-    const call = this.#callDetector?.recent;
+    const call = this.#callDetector?.recentCall;
     if (call !== undefined)
       return { cause: describeCall(call), remedy: this.#howToRejoin(call.to) };
-    const elsewhere = dataElsewhere(this.#surveyedNodes);
+    const elsewhere = explainDataOnOtherNodes(this.#surveyedNodes);
     if (elsewhere !== undefined) return elsewhere;
     const silent = this.#surveyedNodes.filter(({ kind }) => kind === 'silent');
     if (silent.length > 0) {

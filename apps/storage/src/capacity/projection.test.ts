@@ -1,6 +1,6 @@
 import type { GrowthPlan } from '@kvstore/config';
 import { requestCapacity, storageCapacity } from './projection.ts';
-import { type Day, DAY_MS } from './usage-history.ts';
+import { type DailyUsage, DAY_MS } from './usage-history.ts';
 
 const GB = 1024 ** 3;
 const nowMs = 20_000.5 * DAY_MS;
@@ -14,7 +14,7 @@ const STORAGE: GrowthPlan = {
 const REQUESTS: GrowthPlan = { ...STORAGE, periods: 4, warning: 0.7, critical: 0.85 };
 
 /** `of` receives the day relative to today: 0 or a negative number. */
-function daysOf(count: number, of: (day: number) => Partial<Day>): readonly Day[] {
+function daysOf(count: number, of: (day: number) => Partial<DailyUsage>): readonly DailyUsage[] {
   return Array.from({ length: count }, (_, i) => {
     const day = i + 1 - count;
     return { atMs: nowMs + day * DAY_MS, diskBytes: 0, peakRate: 0, ...of(day) };

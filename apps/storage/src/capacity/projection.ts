@@ -6,7 +6,7 @@
  */
 import type { GrowthPlan } from '@kvstore/config';
 import type { Capacity } from '@kvstore/contract';
-import { type Day, DAY_MS } from './usage-history.ts';
+import { type DailyUsage, DAY_MS } from './usage-history.ts';
 
 const MONTH_DAYS = 365 / 12;
 const QUARTER_DAYS = 365 / 4;
@@ -22,7 +22,7 @@ const PEAK_DAYS = 7;
 export interface Usage {
   readonly used: number;
   readonly limit: number;
-  readonly days: readonly Day[];
+  readonly days: readonly DailyUsage[];
   readonly nowMs: number;
 }
 
@@ -124,16 +124,16 @@ function capacityOf(
   };
 }
 
-function recentDays({ days, nowMs }: Usage, count: number): readonly Day[] {
+function recentDays({ days, nowMs }: Usage, count: number): readonly DailyUsage[] {
   return days.filter(({ atMs }) => atMs > nowMs - count * DAY_MS && atMs <= nowMs);
 }
 
 /** The least-squares slope per day. */
-function slope(days: readonly Day[], valueOf: (day: Day) => number): number {
-  const mean = (select: (day: Day) => number): number =>
+function slope(days: readonly DailyUsage[], valueOf: (day: DailyUsage) => number): number {
+  const mean = (select: (day: DailyUsage) => number): number =>
     days.reduce((sum, day) => sum + select(day), 0) / days.length;
   const [meanMs, meanValue] = [mean(({ atMs }) => atMs), mean(valueOf)];
-  const daysFromMean = ({ atMs }: Day): number => (atMs - meanMs) / DAY_MS;
+  const daysFromMean = ({ atMs }: DailyUsage): number => (atMs - meanMs) / DAY_MS;
   const covariance = mean((day) => daysFromMean(day) * (valueOf(day) - meanValue));
   const variance = mean((day) => daysFromMean(day) ** 2);
   return covariance / variance;

@@ -15,7 +15,7 @@ export const DAY_MS = 86_400_000;
 const FORMAT = 1;
 const DAYS_MAX = 100;
 
-export interface Day {
+export interface DailyUsage {
   /** The time of the last measurement of that UTC day. */
   readonly atMs: number;
   readonly diskBytes: number;
@@ -25,9 +25,9 @@ export interface Day {
 
 export class UsageHistory {
   readonly #path: string;
-  #days: readonly Day[];
+  #days: readonly DailyUsage[];
 
-  private constructor(path: string, days: readonly Day[]) {
+  private constructor(path: string, days: readonly DailyUsage[]) {
     this.#path = path;
     this.#days = days;
   }
@@ -48,7 +48,7 @@ export class UsageHistory {
   }
 
   /** The oldest first. */
-  get days(): readonly Day[] {
+  get days(): readonly DailyUsage[] {
     return this.#days;
   }
 
@@ -56,8 +56,8 @@ export class UsageHistory {
    * Records a measurement for its day. If the clock was set back, the history may already have
    * later days. Those days are kept, but projections ignore them.
    */
-  record(measurement: Day): void {
-    const dayOf = ({ atMs }: Day): number => Math.floor(atMs / DAY_MS);
+  record(measurement: DailyUsage): void {
+    const dayOf = ({ atMs }: DailyUsage): number => Math.floor(atMs / DAY_MS);
     const sameDay = this.#days.find((each) => dayOf(each) === dayOf(measurement));
     const earlierDays = this.#days.filter((each) => dayOf(each) < dayOf(measurement));
     const laterDays = this.#days
@@ -78,7 +78,7 @@ export class UsageHistory {
   }
 }
 
-function parseDays(text: string): readonly Day[] {
+function parseDays(text: string): readonly DailyUsage[] {
   const { format, days } = JSON.parse(text) as Readonly<Record<string, unknown>>;
   if (format !== FORMAT || !Array.isArray(days)) throw new Error(`it is not in format ${FORMAT}`);
   let previousAtMs = -DAY_MS;

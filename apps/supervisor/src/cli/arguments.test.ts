@@ -24,7 +24,7 @@ test('the default is three nodes, one gateway and one nats-server on the standar
     gateways: undefined,
     nats: 1,
     restart: true,
-    isSecure: false,
+    hasClusterTls: false,
     host: '127.0.0.1',
     httpPort: 8080,
     grpcPort: 9090,
@@ -46,7 +46,7 @@ test('flags win over variables, and variables over defaults', () => {
     gateways: 2,
     nats: 3,
     restart: false,
-    isSecure: true,
+    hasClusterTls: true,
   });
 });
 

@@ -75,8 +75,8 @@ export interface ClusterOptions {
   /** The absolute path of the gateways' token file. */
   readonly authTokenFile?: string;
   /** Whether all processes speak TLS, with certificates that the command makes: `cluster-tls.ts`. */
-  readonly isSecure: boolean;
-  /** If absent, the gateways use TLS only if `isSecure` is set. */
+  readonly hasClusterTls: boolean;
+  /** If absent, the gateways use TLS only if `hasClusterTls` is set. */
   readonly tls?: GatewayTls;
 }
 
@@ -265,7 +265,7 @@ function clusterOptions(settings: Settings, given: Arguments): ClusterOptions {
     gateways: settings.gateways(),
     nats: settings.integer('nats', natsMin, natsMin, NATS_MAX),
     restart: !given.has('no-restart'),
-    isSecure: given.has('tls'),
+    hasClusterTls: given.has('tls'),
     host: settings.host(),
     httpPort: settings.integer('http-port', 8080, 0, PORT_MAX),
     grpcPort: settings.integer('grpc-port', 9090, 0, PORT_MAX),

@@ -87,12 +87,12 @@ describe('a cluster that speaks TLS', () => {
   const require = 'tls: {client_auth: require_and_verify_client_cert}';
 
   test('keeps using TLS when restarted without --tls', async () => {
-    expect((await outcomeOf('', secure)).options.isSecure).toBe(false);
-    expect((await outcomeOf('', `${secure} --tls`)).options.isSecure).toBe(true);
+    expect((await outcomeOf('', secure)).options.hasClusterTls).toBe(false);
+    expect((await outcomeOf('', `${secure} --tls`)).options.hasClusterTls).toBe(true);
     const { caFile } = Authority.open(join(folder.path, 'tls'), 'own');
-    expect((await outcomeOf('', secure)).options.isSecure).toBe(true);
+    expect((await outcomeOf('', secure)).options.hasClusterTls).toBe(true);
     rmSync(caFile);
-    expect((await outcomeOf('', secure)).options.isSecure).toBe(true);
+    expect((await outcomeOf('', secure)).options.hasClusterTls).toBe(true);
   });
 
   test("has a certificate for the command's own requests, unless the user supplies the CA", async () => {

@@ -60,7 +60,7 @@ export async function withConfigFile(
     if (outcome.kind !== 'config') return { options, notice: undefined };
     // A cluster that was once started with `--tls` has a certificate authority on disk, and keeps
     // using TLS.
-    const hasClusterTls = options.isSecure || hasAuthority(options.dataDir);
+    const hasClusterTls = options.hasClusterTls || hasAuthority(options.dataDir);
     const { host, dataDir, backupType, backupFolder, backupBucket, authTokenFile } = outcome.config;
     const { etcdPort, etcdClientUrls } = outcome.config;
     const hasDestination =
@@ -75,7 +75,7 @@ export async function withConfigFile(
         ...(etcdPort !== undefined && { etcdPort }),
         ...(etcdClientUrls !== undefined && { hasEtcdClientUrls: true }),
         ...options,
-        isSecure: hasClusterTls,
+        hasClusterTls,
         hasBackupDestination: hasDestination,
         // Whether to start a separate backup process. Without NATS, one of the nodes runs the
         // backup service itself.
@@ -94,7 +94,7 @@ export async function withConfigFile(
 
 /**
  * Returns the gateways' TLS settings, and the client certificate with which this command connects
- * to them. `isSecure` means that the cluster has its own certificate authority (`--tls`).
+ * to them. `hasClusterTls` means that the cluster has its own certificate authority (`--tls`).
  */
 function tlsOf(
   { tlsEnabled, tlsCertFile, tlsCaFile, tlsClientAuth }: Config,

@@ -57,7 +57,7 @@ export type ControlRequest =
   | { readonly kind: 'renew'; readonly names: readonly string[] }
   | { readonly kind: 'status' };
 
-export interface Outdated {
+export interface OutdatedProcesses {
   /** The processes that do not run the selected build yet. */
   readonly older: readonly string[];
   /**
@@ -77,7 +77,7 @@ export type ControlReply =
       readonly gateway?: string;
       /** Where a removed node's data is, as text. Earlier supervisors omit it. */
       readonly data?: string;
-      readonly outdated?: Outdated;
+      readonly outdated?: OutdatedProcesses;
     }
   | { readonly kind: 'refused'; readonly reason: string };
 

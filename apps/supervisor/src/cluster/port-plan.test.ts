@@ -2,7 +2,12 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { ANY_PORTS as bases, freeBase } from './free-ports.test-support.ts';
-import { allPorts, laterGatewayPorts, laterMetricsPorts, planPorts } from './port-plan.ts';
+import {
+  allPorts,
+  portsForAddedGateway,
+  metricsPortsForAddedProcesses,
+  planPorts,
+} from './port-plan.ts';
 
 test('processes get consecutive ports from the base port, gateways first', async () => {
   const base = await freeBase();
@@ -15,7 +20,7 @@ test('processes get consecutive ports from the base port, gateways first', async
 test('with an etcd port, each gateway has its own, also one that is added', async () => {
   const etcdPort = await freeBase();
   const plan = await planPorts({ ...bases, etcdPort });
-  const all = [...plan.gateways, await laterGatewayPorts(3, plan, { ...bases, etcdPort })];
+  const all = [...plan.gateways, await portsForAddedGateway(3, plan, { ...bases, etcdPort })];
   expect(all.map(({ etcd }) => etcd)).toEqual([etcdPort, etcdPort + 1, etcdPort + 2]);
 });
 
@@ -23,7 +28,7 @@ test('processes that are added later get the next unassigned ports', async () =>
   const base = await freeBase();
   const metricsPort = base;
   const plan = await planPorts({ ...bases, metricsPort, httpPort: base + 9 });
-  const later = await laterMetricsPorts(2, plan, { ...bases, metricsPort });
+  const later = await metricsPortsForAddedProcesses(2, plan, { ...bases, metricsPort });
   expect(Math.min(...later)).toBeGreaterThan(base + 7);
   expect(Math.max(...later)).toBeLessThan(base + 110);
   expect(new Set([...allPorts(plan), ...later]).size).toBe(20);

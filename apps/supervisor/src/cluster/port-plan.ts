@@ -13,7 +13,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { hostPort } from '@kvstore/std';
-import { listenError, reservableRange, reserveFreePorts } from '@kvstore/system/ports';
+import { probeListenError, reservableRange, reserveFreePorts } from '@kvstore/system/ports';
 import type { ClusterOptions } from '../cli/arguments.ts';
 import { CommandError } from '../command-error.ts';
 
@@ -116,14 +116,14 @@ export async function planPorts(
       offsets: consecutiveOffsets(nats > 1 ? nats : 0),
     },
   };
-  const freePortPool = await freePorts(Object.values(allSeries), random);
-  const http = portsOfSeries(allSeries.http, freePortPool);
-  const grpc = portsOfSeries(allSeries.grpc, freePortPool);
-  const etcd = portsOfSeries(allSeries.etcd, freePortPool);
-  const metrics = portsOfSeries(allSeries.metrics, freePortPool);
-  const natsClient = portsOfSeries(allSeries.client, freePortPool);
-  const link = portsOfSeries(allSeries.link, freePortPool);
-  const natsRoute = portsOfSeries(allSeries.route, freePortPool);
+  const freePortPool = await reservePortPool(Object.values(allSeries), random);
+  const http = takePortsOfSeries(allSeries.http, freePortPool);
+  const grpc = takePortsOfSeries(allSeries.grpc, freePortPool);
+  const etcd = takePortsOfSeries(allSeries.etcd, freePortPool);
+  const metrics = takePortsOfSeries(allSeries.metrics, freePortPool);
+  const natsClient = takePortsOfSeries(allSeries.client, freePortPool);
+  const link = takePortsOfSeries(allSeries.link, freePortPool);
+  const natsRoute = takePortsOfSeries(allSeries.route, freePortPool);
   const gatewayNames = gateways.map((number) => `gateway-${number}`);
   const metricsProcessNames = [
     ...gatewayNames,
@@ -167,7 +167,7 @@ export async function planPorts(
  * Returns metrics ports for processes that are added later. With a base port, they follow the ports
  * of the plan.
  */
-export async function laterMetricsPorts(
+export async function metricsPortsForAddedProcesses(
   count: number,
   plan: PortPlan,
   { host, metricsPort }: Pick<PortRequirements, 'host' | 'metricsPort'>,
@@ -180,7 +180,7 @@ export async function laterMetricsPorts(
     const last = Math.min(first + LATER_TRIES_MAX, PORT_MAX);
     for (let port = first; found.length < count && port <= last; port++) {
       if (plannedPorts.has(port)) continue;
-      if ((await listenError(host, port)) === undefined) found.push(port);
+      if ((await probeListenError(host, port)) === undefined) found.push(port);
     }
   }
   return found.length === count ? found : anyFreePorts(count);
@@ -188,14 +188,14 @@ export async function laterMetricsPorts(
 
 /** The ports stay reserved against other supervisors until this process exits. */
 export function anyFreePorts(count: number): Promise<readonly number[]> {
-  return freePorts([{ base: 0, offsets: consecutiveOffsets(count) }], randomInt);
+  return reservePortPool([{ base: 0, offsets: consecutiveOffsets(count) }], randomInt);
 }
 
 /**
  * The ports of a gateway added later: those that it would have had from the start, and the next
  * free one for its metrics. Throws `CommandError` when one is in use.
  */
-export async function laterGatewayPorts(
+export async function portsForAddedGateway(
   number: number,
   plan: PortPlan,
   requirements: Pick<
@@ -211,11 +211,11 @@ export async function laterGatewayPorts(
     link: { base: 0, offsets: hasLinks ? [0] : [] },
     etcd: etcdSeries(requirements, [number]),
   };
-  const freePortPool = await freePorts(Object.values(allSeries), randomInt);
-  const http = portsOfSeries(allSeries.http, freePortPool)[0] as number;
-  const grpc = portsOfSeries(allSeries.grpc, freePortPool)[0] as number;
-  const [link] = portsOfSeries(allSeries.link, freePortPool);
-  const [etcd] = portsOfSeries(allSeries.etcd, freePortPool);
+  const freePortPool = await reservePortPool(Object.values(allSeries), randomInt);
+  const http = takePortsOfSeries(allSeries.http, freePortPool)[0] as number;
+  const grpc = takePortsOfSeries(allSeries.grpc, freePortPool)[0] as number;
+  const [link] = takePortsOfSeries(allSeries.link, freePortPool);
+  const [etcd] = takePortsOfSeries(allSeries.etcd, freePortPool);
   const process = `gateway-${number}`;
   const taken = new Set(allPorts(plan));
   for (const [port, flag] of [
@@ -231,7 +231,7 @@ export async function laterGatewayPorts(
     );
   }
   const own = { number, http, grpc, etcd };
-  const [metrics] = await laterMetricsPorts(1, withGateway(plan, own), requirements);
+  const [metrics] = await metricsPortsForAddedProcesses(1, withGateway(plan, own), requirements);
   return { ...own, metrics: metrics as number, ...linkOf(link) };
 }
 
@@ -240,7 +240,7 @@ export async function laterGatewayPorts(
  * successor takes over the removed node's ports and position in the list. It keeps its own link
  * port, which the other nodes already know.
  */
-export function withoutNode(plan: PortPlan, number: number, successor?: number): PortPlan {
+export function withoutNodePorts(plan: PortPlan, number: number, successor?: number): PortPlan {
   const successorPorts = plan.gateways.find((each) => each.number === successor);
   const gateways = plan.gateways.flatMap((each) => {
     if (each.number === number) {
@@ -291,7 +291,10 @@ export function allPorts(plan: PortPlan): readonly number[] {
 }
 
 /** Returns the ports of a series. For a base of 0, takes them out of `freePortPool`. */
-function portsOfSeries({ base, offsets }: PortSeries, freePortPool: number[]): readonly number[] {
+function takePortsOfSeries(
+  { base, offsets }: PortSeries,
+  freePortPool: number[],
+): readonly number[] {
   return base === 0
     ? freePortPool.splice(0, offsets.length)
     : offsets.map((offset) => base + offset);
@@ -343,7 +346,7 @@ async function bindError({
   flag,
   host,
 }: PortAssignment): Promise<string | undefined> {
-  const code = await listenError(host, port);
+  const code = await probeListenError(host, port);
   if (code === undefined) return undefined;
   if (code === 'EADDRINUSE') {
     return `port ${port} of ${process} is in use: stop the other process or choose another ${flag}`;
@@ -352,7 +355,10 @@ async function bindError({
 }
 
 /** Finds free ports for every series with base 0, avoiding the fixed ports of the other series. */
-async function freePorts(allSeries: readonly PortSeries[], random: Random): Promise<number[]> {
+async function reservePortPool(
+  allSeries: readonly PortSeries[],
+  random: Random,
+): Promise<number[]> {
   const count = allSeries.reduce(
     (sum, series) => sum + (series.base === 0 ? series.offsets.length : 0),
     0,

@@ -35,7 +35,7 @@ export class Readiness {
   ): Promise<void> {
     const { name } = gateway;
     while (exists(name)) {
-      const why = await notReady(gateway);
+      const why = await fetchNotReadyReason(gateway);
       signal.throwIfAborted();
       if (why === undefined) break;
       this.#notReadyReasons.set(name, why);
@@ -46,7 +46,7 @@ export class Readiness {
 }
 
 /** Returns why the gateway is not ready, or undefined if it answers 200. */
-export async function notReady(gateway: GatewayTarget): Promise<string | undefined> {
+export async function fetchNotReadyReason(gateway: GatewayTarget): Promise<string | undefined> {
   const answer = await askGateway(gateway, {
     method: 'GET',
     path: '/readyz',

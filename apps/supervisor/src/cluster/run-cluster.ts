@@ -5,7 +5,7 @@
  */
 import { assertNever, crash } from '@kvstore/std';
 import { relative } from 'node:path';
-import { oddFolderNotice, dataBeside } from '@kvstore/config';
+import { oddFolderNotice, unservedDataWarning } from '@kvstore/config';
 import type { ClusterOptions, Environment } from '../cli/arguments.ts';
 import { banner } from '../cli/banner.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
@@ -30,7 +30,7 @@ import { type Programs, Supervisor } from '../processes/supervisor.ts';
 import { planCluster, type ClusterPlan } from './topology.ts';
 
 export interface Terminal {
-  readonly out: (text: string) => void;
+  readonly print: (text: string) => void;
   /** Prints a warning or a progress line. */
   readonly notice: (line: string) => void;
 }
@@ -60,7 +60,7 @@ export async function runCluster(
   const folderWarning = oddFolderNotice(relative(process.cwd(), options.dataDir));
   // Warn if the directory also holds a standalone node's data. The empty string says that the
   // supervisor serves no data folder of its own.
-  const otherDataWarning = dataBeside(options.dataDir, '');
+  const otherDataWarning = unservedDataWarning(options.dataDir, '');
   for (const each of [folderWarning, otherDataWarning])
     if (each !== undefined) terminal.notice(each);
   const members = memberList(options, directory);
@@ -247,7 +247,7 @@ async function announceReadiness({
       supervisor.state.gateways.some((each) => each.name === name);
     await readiness.untilReady(plan.gateways, gatewayExists, signal);
     const gateways = plan.gateways.filter(({ name }) => gatewayExists(name));
-    terminal.out(banner({ ...plan, gateways }, options, (performance.now() - beganAt) / 1000));
+    terminal.print(banner({ ...plan, gateways }, options, (performance.now() - beganAt) / 1000));
   } catch (error) {
     if (!signal.aborted)
       terminal.notice(`cannot determine whether the cluster is ready: ${String(error)}`);

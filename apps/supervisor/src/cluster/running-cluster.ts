@@ -10,7 +10,7 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { REMOVED } from '@kvstore/config';
+import { REMOVED_NODES_FOLDER } from '@kvstore/config';
 import { logSize } from '@kvstore/lifecycle';
 import { App } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
@@ -28,14 +28,19 @@ import {
   type MemberList,
   nodeName,
   nodeNumber,
-  withAdded,
+  withAdditionCompleted,
   withPendingNode,
   withMember,
   withoutMember,
   withPortsTransferred,
   writeMemberList,
 } from '../files/member-list.ts';
-import { laterGatewayPorts, laterMetricsPorts, type PortPlan, withoutNode } from './port-plan.ts';
+import {
+  portsForAddedGateway,
+  metricsPortsForAddedProcesses,
+  type PortPlan,
+  withoutNodePorts,
+} from './port-plan.ts';
 import { signal } from '../processes/signal.ts';
 import type { Supervisor } from '../processes/supervisor.ts';
 import { planCluster, type TopologyInput } from './topology.ts';
@@ -71,7 +76,7 @@ export class RunningCluster {
   /** Records that the node has become a voter, so that the next `add` without a name creates a new node. */
   markNodeAdded(name: string): Promise<void> {
     return this.#serialize(async () =>
-      this.#saveMembers(withAdded(this.#topology.members, requireNodeNumber(name))),
+      this.#saveMembers(withAdditionCompleted(this.#topology.members, requireNodeNumber(name))),
     );
   }
 
@@ -116,7 +121,7 @@ export class RunningCluster {
     const number =
       name === undefined ? (pendingGateway ?? nextGateway(numbers)) : gatewayNumber(name);
     if (!numbers.includes(number)) {
-      const newPorts = await laterGatewayPorts(number, ports, options);
+      const newPorts = await portsForAddedGateway(number, ports, options);
       const gateways = [...ports.gateways, newPorts].sort((a, b) => a.number - b.number);
       // Only an addition without a name is recorded as pending. One with a name is resumed by
       // giving the name again.
@@ -218,11 +223,11 @@ export class RunningCluster {
     }
     if (options.layout === 'nodes') {
       // In this layout a node is a single process, which uses the ports of a gateway.
-      const newPorts = await laterGatewayPorts(members.highest, ports, options);
+      const newPorts = await portsForAddedGateway(members.highest, ports, options);
       this.#applyPlan(members, { ...ports, gateways: [...ports.gateways, newPorts] });
       return;
     }
-    const [consensus, storage] = await laterMetricsPorts(2, ports, options);
+    const [consensus, storage] = await metricsPortsForAddedProcesses(2, ports, options);
     this.#applyPlan(members, {
       ...ports,
       consensus: [...ports.consensus, { metrics: consensus as number }],
@@ -241,7 +246,7 @@ export class RunningCluster {
         const successor = pendingNodeFor(members, number);
         const list =
           successor === undefined ? remaining : withPortsTransferred(remaining, number, successor);
-        this.#applyPlan(list, withoutNode(ports, number, successor));
+        this.#applyPlan(list, withoutNodePorts(ports, number, successor));
         if (successor !== undefined) await this.#restart(nodeName(successor));
       } else {
         await this.supervisor.stopNode(name);
@@ -302,7 +307,7 @@ export class RunningCluster {
    */
   async #reloadNats(): Promise<void> {
     const servers = this.supervisor
-      .running(App.nats)
+      .runningProcessesOf(App.nats)
       .map(({ pid, log: logPath }) => ({ pid, log: logPath, offset: logSize(logPath) }));
     for (const { pid } of servers) signal(pid, 'SIGHUP');
     const deadline = performance.now() + RELOAD_WAIT_MS;
@@ -327,7 +332,7 @@ export class RunningCluster {
     log: string;
     offset: number;
   }): boolean {
-    if (!this.supervisor.running(App.nats).some((each) => each.pid === pid)) return true;
+    if (!this.supervisor.runningProcessesOf(App.nats).some((each) => each.pid === pid)) return true;
     return writtenSince(logPath, offset)?.includes(NATS_RELOADED_LOG_TEXT) ?? true;
   }
 
@@ -352,7 +357,7 @@ function requireNodeNumber(name: string): number {
 function setAside(dataDir: string, node: string): string {
   const from = join(dataDir, node);
   if (!existsSync(from)) return 'it had no data directory any more';
-  const removedDirectory = join(dataDir, REMOVED);
+  const removedDirectory = join(dataDir, REMOVED_NODES_FOLDER);
   const time = new Date().toISOString().replaceAll(/[:.]/g, '-');
   try {
     mkdirSync(removedDirectory, { recursive: true, mode: 0o700 });

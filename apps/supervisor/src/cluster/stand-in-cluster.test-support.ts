@@ -22,7 +22,7 @@ const programs = async () => ({
 });
 try {
   const terminal = {
-    out: (text: string) => process.stdout.write(text),
+    print: (text: string) => process.stdout.write(text),
     notice: (line: string) => process.stderr.write(`${line}\n`),
   };
   process.exit(await runCluster(command.options, process.env, programs, terminal));

@@ -7,7 +7,7 @@ import { loadConfig } from '@kvstore/config';
 import { FEATURE_OPTIONS } from '@kvstore/features/options';
 import { type Environment, parseCommand } from '../cli/arguments.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
-import { decideFounding, type Founding } from '@kvstore/sequencer';
+import { decideFounding, type FoundingDecision } from '@kvstore/sequencer';
 import type { NodeId } from '@kvstore/std';
 import { foundingMemberList, nodeName, withMember, withoutMember } from '../files/member-list.ts';
 import { type ClusterPlan, planCluster } from './topology.ts';
@@ -148,7 +148,7 @@ describe('the initial cluster of a consensus process', () => {
 
   test('a node that is added before the cluster is founded does not become a founder', () => {
     const members = withMember(foundingMemberList(3), 4);
-    const decisions = members.numbers.map((number): Founding => {
+    const decisions = members.numbers.map((number): FoundingDecision => {
       const asked = initial(members, number)!.filter((node) => node !== nodeName(number));
       const empty = (node: string) => ({ disk: node, clusterId: undefined, founders: undefined });
       const answers = new Map(asked.map((node) => [node as NodeId, empty(node)]));

@@ -61,7 +61,7 @@ export interface TopologyInput {
 
 interface PlanContext extends TopologyInput {
   /** Generates the cluster's own certificates. Undefined if the processes do not use TLS with each other. */
-  readonly tls: ClusterTls | undefined;
+  readonly clusterTls: ClusterTls | undefined;
 }
 
 /**
@@ -71,9 +71,12 @@ interface PlanContext extends TopologyInput {
 export function planCluster(topology: TopologyInput): ClusterPlan {
   const { options, ports } = topology;
   const isNodesLayout = options.layout === 'nodes';
-  const context = { ...topology, tls: options.isSecure ? new ClusterTls(options) : undefined };
+  const context = {
+    ...topology,
+    clusterTls: options.hasClusterTls ? new ClusterTls(options) : undefined,
+  };
   // Create the client certificate for the user, even if no process needs it.
-  context.tls?.client();
+  context.clusterTls?.clientCertificate();
   if (ports.nats.length > 0) writeNatsConfigs(context);
   const host = reachableHost(options.host);
   return {
@@ -101,23 +104,23 @@ export function planCluster(topology: TopologyInput): ClusterPlan {
   };
 }
 
-function publicUrl(port: number, { host, tls, isSecure }: ClusterOptions): string {
-  return httpOrigin(reachableHost(host), port, tls !== undefined || isSecure);
+function publicUrl(port: number, { host, tls, hasClusterTls }: ClusterOptions): string {
+  return httpOrigin(reachableHost(host), port, tls !== undefined || hasClusterTls);
 }
 
-function certificatesOf(name: string, { options, tls }: PlanContext): Partial<GatewayEntry> {
+function certificatesOf(name: string, { options, clusterTls }: PlanContext): Partial<GatewayEntry> {
   const userSettings = options.tls;
   // Prefer the user's certificate to a generated one. With `isGateway`, the generated certificate
   // names the gateway's public hosts.
   const certFile =
-    userSettings?.certFile ?? tls?.serviceCertificate(name, /* isGateway */ true).certFile;
+    userSettings?.certFile ?? clusterTls?.serviceCertificate(name, /* isGateway */ true).certFile;
   if (certFile === undefined) return {};
   const client =
     userSettings?.client ??
-    (userSettings?.needsClientCertificate === true ? tls?.client() : undefined);
+    (userSettings?.needsClientCertificate === true ? clusterTls?.clientCertificate() : undefined);
   return {
     cert_file: certFile,
-    ...(tls && userSettings?.certFile === undefined && { ca_file: tls.caFile }),
+    ...(clusterTls && userSettings?.certFile === undefined && { ca_file: clusterTls.caFile }),
     ...(client && { client: { cert_file: client.certFile, key_file: client.keyFile } }),
   };
 }
@@ -242,16 +245,16 @@ function etcdClientUrlsVariable({ options, ports }: PlanContext): Readonly<Recor
 /** Fills in the TLS settings of the public ports that the user has not set. */
 function publicTlsVariables(
   name: string,
-  { options, tls }: PlanContext,
+  { options, clusterTls }: PlanContext,
 ): Readonly<Record<string, string>> {
-  if (tls === undefined) return {};
-  const { certFile, keyFile } = tls.serviceCertificate(name, /* isGateway */ true);
+  if (clusterTls === undefined) return {};
+  const { certFile, keyFile } = clusterTls.serviceCertificate(name, /* isGateway */ true);
   return {
     ...(options.tls?.certFile === undefined && {
       KVSTORE_TLS_CERT_FILE: certFile,
       KVSTORE_TLS_KEY_FILE: keyFile,
     }),
-    ...(options.tls?.caFile === undefined && { KVSTORE_TLS_CA_FILE: tls.caFile }),
+    ...(options.tls?.caFile === undefined && { KVSTORE_TLS_CA_FILE: clusterTls.caFile }),
   };
 }
 
@@ -277,7 +280,7 @@ interface Service {
  */
 function servicePlan(
   { name, app, node, metrics, user }: Service,
-  { options, members, ports, directory, environment, tls }: PlanContext,
+  { options, members, ports, directory, environment, clusterTls }: PlanContext,
   own: Readonly<Record<string, string>>,
 ): ProcessPlan {
   return {
@@ -309,7 +312,7 @@ function servicePlan(
       }),
       KVSTORE_METRICS_PORT: String(metrics),
       [OWN_LOG_VARIABLE]: directory.logPath(name),
-      ...(tls && busTlsVariables(tls, name, app)),
+      ...(clusterTls && busTlsVariables(clusterTls, name, app)),
       ...own,
     },
     arguments: [],
@@ -365,7 +368,7 @@ function inheritedVariables(environment: Environment): Record<string, string> {
 }
 
 function writeNatsConfigs(context: PlanContext): void {
-  const { options, members, ports, directory, environment, fileStoreBytes, tls } = context;
+  const { options, members, ports, directory, environment, fileStoreBytes, clusterTls } = context;
   const names = members.numbers.map(nodeName);
   const identities = [
     ...(options.layout === 'nodes'
@@ -390,7 +393,10 @@ function writeNatsConfigs(context: PlanContext): void {
       client,
       route,
       storeDir: join(options.dataDir, `nats-${i + 1}`),
-      tls: tls && { ...tls.natsServerCertificate(`nats-${i + 1}`), caFile: tls.caFile },
+      tls: clusterTls && {
+        ...clusterTls.natsServerCertificate(`nats-${i + 1}`),
+        caFile: clusterTls.caFile,
+      },
     })),
     users: identities.map((identity) => ({
       ...identity,

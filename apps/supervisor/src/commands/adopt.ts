@@ -12,7 +12,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { decodeText, DiskError, programLine, shellWord } from '@kvstore/std';
-import { STANDALONE } from '@kvstore/config';
+import { STANDALONE_FOLDER } from '@kvstore/config';
 import { clusterCommand } from '../cli/cluster-command.ts';
 import { ClusterDirectory } from '../files/cluster-directory.ts';
 import { lockCluster } from '../files/cluster-lock.ts';
@@ -37,7 +37,7 @@ interface Identity extends Adopted {
  * nothing.
  */
 export async function adoptNode(dataDir: string): Promise<string> {
-  const standaloneDir = join(dataDir, STANDALONE);
+  const standaloneDir = join(dataDir, STANDALONE_FOLDER);
   if (!existsSync(join(standaloneDir, IDENTITY_FILE))) {
     const remedy =
       clusterFilesIn(dataDir).length > 0
@@ -127,7 +127,7 @@ function nextSteps(dataDir: string, { cluster, node }: Adopted): string {
   // `dev` is the default cluster name, and needs no option.
   const name = cluster === 'dev' ? [] : ['--cluster', cluster];
   return [
-    `the data of ${join(dataDir, STANDALONE)} now belongs to ${node} of a cluster`,
+    `the data of ${join(dataDir, STANDALONE_FOLDER)} now belongs to ${node} of a cluster`,
     `  start it        ${clusterCommand(dataDir, ...name)}`,
     `  add two nodes   ${clusterCommand(dataDir, 'add')} (twice, from another terminal)`,
     '',

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterState } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import { notReady } from '../cluster/readiness.ts';
+import { fetchNotReadyReason } from '../cluster/readiness.ts';
 
 export interface GatewayCommands {
   /**
@@ -22,7 +22,7 @@ export interface GatewayCommands {
   gateways(): Promise<readonly string[]>;
   /** Asks the supervisor; resolves when the process has exited. */
   removeGateway(name: string): Promise<void>;
-  readonly progress: (line: string) => void;
+  readonly printProgress: (line: string) => void;
 }
 
 const POLL_MS = 100;
@@ -38,10 +38,10 @@ export async function addGateway(
   const gateway = state.gateways.find((each) => each.name === name);
   const gatewayProcess = state.processes.find((each) => each.name === name);
   if (gateway === undefined) throw new CommandError(`${name} was removed meanwhile`);
-  commands.progress(`${name} runs`);
+  commands.printProgress(`${name} runs`);
   const deadline = performance.now() + timeoutMs;
   for (;;) {
-    const whyNotReady = await notReady(gateway);
+    const whyNotReady = await fetchNotReadyReason(gateway);
     if (whyNotReady === undefined) break;
     if (performance.now() > deadline) {
       throw new CommandError(
@@ -52,7 +52,7 @@ export async function addGateway(
   }
   await commands.notifyGatewayAdded(name);
   const { http, grpc, etcd } = gateway;
-  commands.progress(
+  commands.printProgress(
     `${name} is ready  REST ${http}  gRPC ${grpc}${etcd ? `  etcd ${etcd}` : ''}  metrics ${gatewayProcess?.metrics}`,
   );
 }
@@ -61,8 +61,8 @@ export async function removeGateway(commands: GatewayCommands, name: string): Pr
   const names = await commands.gateways();
   // Announce the stop only if it will happen: the supervisor refuses to remove the only gateway.
   if (names.includes(name) && names.length > 1) {
-    commands.progress(`${name} answers 503 to /readyz, and stops in a few seconds`);
+    commands.printProgress(`${name} answers 503 to /readyz, and stops in a few seconds`);
   }
   await commands.removeGateway(name);
-  commands.progress(`${name} has ended`);
+  commands.printProgress(`${name} has ended`);
 }

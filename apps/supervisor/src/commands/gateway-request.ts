@@ -29,9 +29,11 @@ export async function askGateway(
   const { auth_token_file: tokenFile, cert_file: certFile } = gateway;
   const address = parseHttpOrigin(gateway.http);
   if (address === undefined) return undefined;
-  const headers = tokenFile === undefined ? authorizationOfUser() : authorizationIn(tokenFile);
+  const headers = tokenFile === undefined ? basicHeaderFromEnv() : bearerHeaderFromFile(tokenFile);
   const security =
-    certFile === undefined ? {} : tlsOptions(certFile, gateway.client ?? certificateOfUser());
+    certFile === undefined
+      ? {}
+      : tlsOptions(certFile, gateway.client ?? clientCertificateFromEnv());
   const target = { ...address, ...security, path, agent: false };
   return exchange(target, { method, headers, body, timeoutMs }, textAnswer()).then(
     ({ status, text }) => ({ status, body: text }),
@@ -70,13 +72,13 @@ function tlsOptions(certFile: string, client: GatewayEntry['client']): RequestOp
  * The client certificate from this command's environment. It is the fallback if none was configured
  * when the cluster started.
  */
-function certificateOfUser(env = process.env): GatewayEntry['client'] {
+function clientCertificateFromEnv(env = process.env): GatewayEntry['client'] {
   const { KVSTORE_CERT_FILE: certFile, KVSTORE_KEY_FILE: keyFile } = env;
   return certFile && keyFile ? { cert_file: certFile, key_file: keyFile } : undefined;
 }
 
 /** Reads user credentials from the same variables as `kvstore` does. */
-function authorizationOfUser(env = process.env): Readonly<Record<string, string>> {
+function basicHeaderFromEnv(env = process.env): Readonly<Record<string, string>> {
   const { KVSTORE_USER: user, KVSTORE_PASSWORD_FILE: file, KVSTORE_PASSWORD: text } = env;
   if (!user) return {};
   try {
@@ -89,7 +91,7 @@ function authorizationOfUser(env = process.env): Readonly<Record<string, string>
 }
 
 /** If the token cannot be read, sends none, and lets the gateway report what is missing. */
-function authorizationIn(tokenFile: string): Readonly<Record<string, string>> {
+function bearerHeaderFromFile(tokenFile: string): Readonly<Record<string, string>> {
   try {
     return { authorization: `Bearer ${tokensIn(readFileSync(tokenFile))[0]}` };
   } catch {

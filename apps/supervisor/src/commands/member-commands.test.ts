@@ -46,7 +46,7 @@ class Cluster {
     removeNode: (name: string) => this.#note(`end ${name}`, undefined),
     gateways: async () => [],
     untilReady: async () => undefined,
-    progress: () => undefined,
+    printProgress: () => undefined,
   };
 
   async #note<T>(what: string, value: T): Promise<T> {
@@ -111,7 +111,10 @@ test('the removal of a node with a gateway names the addresses that remain', asy
   const lines: string[] = [];
   const gateways = [1, 2, 3].map((n) => ({ node: `node-${n}`, http: `http://h:${n}` }));
   const progress = (line: string): void => void lines.push(line);
-  await removeMember({ ...cluster.commands, gateways: async () => gateways, progress }, 'node-1');
+  await removeMember(
+    { ...cluster.commands, gateways: async () => gateways, printProgress: progress },
+    'node-1',
+  );
   expect(lines.at(-1)).toBe(
     'http://h:1 no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: http://h:2,http://h:3',
   );
@@ -186,7 +189,7 @@ test('setting a priority, or moving leadership against one, prints when the prio
       setPriority: async () => answer,
       transfer: async () => answer,
     } as unknown as AdminClient,
-    progress: (line: string) => lines.push(line),
+    printProgress: (line: string) => lines.push(line),
   });
   const due = list({ ...voter('node-2'), priority: 5, leads_in_seconds: 30 });
   await setPriority(commandsOf(due), 'node-2', 5);

@@ -14,7 +14,7 @@
  * lost node's ports.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { faultsOf, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
+import { describeMemberFaults, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
 import {
   type AdminClient,
   type Member,
@@ -41,7 +41,7 @@ export interface MemberCommands {
   gateways(): Promise<readonly Pick<GatewayEntry, 'node' | 'http'>[]>;
   /** Resolves when the node serves. Rejects with `CommandError`. */
   untilReady(node: string): Promise<void>;
-  readonly progress: (line: string) => void;
+  readonly printProgress: (line: string) => void;
 }
 
 const POLL_MS = 100;
@@ -64,11 +64,11 @@ export async function addMember(
 }
 
 async function admit(commands: MemberCommands, node: string): Promise<void> {
-  commands.progress(`${node} is running; adding it to the members`);
+  commands.printProgress(`${node} is running; adding it to the members`);
   // Retry, because the node's processes may still be starting.
-  await retry(() => commands.admin.add(node));
+  await retryTransient(() => commands.admin.add(node));
   await untilVoter(commands, node);
-  commands.progress(`${node} is a voter`);
+  commands.printProgress(`${node} is a voter`);
 }
 
 /**
@@ -76,25 +76,27 @@ async function admit(commands: MemberCommands, node: string): Promise<void> {
  * its address: either a replacement node has taken it over, or clients must use the other gateways.
  */
 export async function removeMember(commands: MemberCommands, node: string): Promise<void> {
-  const { members } = await retry(() => commands.admin.list());
+  const { members } = await retryTransient(() => commands.admin.list());
   if (members.some((each) => each.node === node)) {
-    await retry(() => commands.admin.remove(node));
-    commands.progress(`${node} is no longer a member`);
+    await retryTransient(() => commands.admin.remove(node));
+    commands.printProgress(`${node} is no longer a member`);
   }
   const gatewaysBefore = await commands.gateways();
   const dataLocation = await commands.removeNode(node);
-  commands.progress(`${node} has ended; ${dataLocation ?? 'its data is kept below removed/'}`);
+  commands.printProgress(`${node} has ended; ${dataLocation ?? 'its data is kept below removed/'}`);
   const removedGateway = gatewaysBefore.find((each) => each.node === node);
   if (removedGateway === undefined) return;
   const remaining = (await commands.gateways()).filter((each) => each.node !== node);
   const successor = remaining.find(({ http }) => http === removedGateway.http)?.node;
   if (successor !== undefined) {
     await commands.untilReady(successor);
-    commands.progress(`${successor} has restarted on the ports of ${node}: ${removedGateway.http}`);
+    commands.printProgress(
+      `${successor} has restarted on the ports of ${node}: ${removedGateway.http}`,
+    );
     return;
   }
   const others = remaining.map(({ http }) => http);
-  commands.progress(
+  commands.printProgress(
     `${removedGateway.http} no longer answers; give clients and KVSTORE_ENDPOINTS these addresses: ${others.join(',')}`,
   );
 }
@@ -103,13 +105,13 @@ export async function replaceMember(commands: MemberCommands, node: string): Pro
   const replacement = await commands.addNode(undefined, node);
   await admit(commands, replacement);
   await removeMember(commands, node);
-  commands.progress(`${replacement} has replaced ${node}`);
+  commands.printProgress(`${replacement} has replaced ${node}`);
 }
 
 export async function transferLeadership(commands: MemberCommands, node: string): Promise<void> {
-  const members = await retry(() => commands.admin.transfer(node));
-  commands.progress(`${members.leader ?? node} leads`);
-  for (const line of leadershipForecast(members)) commands.progress(line);
+  const members = await retryTransient(() => commands.admin.transfer(node));
+  commands.printProgress(`${members.leader ?? node} leads`);
+  for (const line of leadershipForecast(members)) commands.printProgress(line);
 }
 
 export async function setPriority(
@@ -117,14 +119,16 @@ export async function setPriority(
   node: string,
   priority: number,
 ): Promise<void> {
-  const members = await retry(() => commands.admin.setPriority(node, priority));
-  commands.progress(`the priority of ${node} is ${priority}`);
+  const members = await retryTransient(() => commands.admin.setPriority(node, priority));
+  commands.printProgress(`the priority of ${node} is ${priority}`);
   const lines = leadershipForecast(members);
   if (lines.length === 0) {
     const { leader } = members;
-    commands.progress(leader ? `${leader} remains the leader` : 'the cluster has no leader now');
+    commands.printProgress(
+      leader ? `${leader} remains the leader` : 'the cluster has no leader now',
+    );
   }
-  for (const line of lines) commands.progress(line);
+  for (const line of lines) commands.printProgress(line);
 }
 
 /**
@@ -153,7 +157,7 @@ export async function listMembers(admin: AdminClient): Promise<string> {
   const [members, { groups }] = await Promise.all([admin.list(), admin.status()]);
   const faults = groups
     .flatMap((group) => group.members)
-    .map((each) => [each.node, faultsOf(each)]);
+    .map((each) => [each.node, describeMemberFaults(each)]);
   return membersTable(members, Object.fromEntries(faults));
 }
 
@@ -196,7 +200,7 @@ function healthOf({ healthy }: Member, faults: readonly string[]): string {
 }
 
 /** Retries while the error is transient. Every request is idempotent. */
-export async function retry<T>(request: () => Promise<T>): Promise<T> {
+export async function retryTransient<T>(request: () => Promise<T>): Promise<T> {
   const beganAt = performance.now();
   for (;;) {
     try {
@@ -222,10 +226,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'COMMIT_UNKNOWN',
 ]);
 
-async function untilVoter(
-  { admin, progress: printProgress }: MemberCommands,
-  node: string,
-): Promise<void> {
+async function untilVoter({ admin, printProgress }: MemberCommands, node: string): Promise<void> {
   let reachedIndex = -1;
   let logAdvancedAt = performance.now();
   for (;;) {

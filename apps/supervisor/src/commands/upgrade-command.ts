@@ -10,10 +10,10 @@
  * without these checks.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ClusterStatus, ownFaultIn, type StopVerdict } from '@kvstore/contract';
+import { type ClusterStatus, findOwnFaultWarning, type StopVerdict } from '@kvstore/contract';
 import { App, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import type { Outdated } from '../cluster/control-socket.ts';
+import type { OutdatedProcesses } from '../cluster/control-socket.ts';
 import type { WaitRequest } from './wait.ts';
 
 export interface UpgradeCommands {
@@ -27,7 +27,7 @@ export interface UpgradeCommands {
    * that the most recent `renew` restarted. If an earlier upgrade failed, it failed at the
    * processes in `last`.
    */
-  adoptBuild(): Promise<Outdated>;
+  adoptBuild(): Promise<OutdatedProcesses>;
   /**
    * Resolves with an empty list once the processes are ready, or with what is still missing at the
    * timeout.
@@ -48,7 +48,7 @@ const RETRY_MS = 1_000;
 export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
   const outdated = await commands.adoptBuild();
   const leftNotReady = await findNotReady(commands, outdated.last);
-  if (leftNotReady.length > 0) await renewAndWait(commands, leftNotReady);
+  if (leftNotReady.length > 0) await restartAndWait(commands, leftNotReady);
   else await requireReady(commands, 'nothing was changed');
   if (outdated.older.length === 0) {
     return commands.printProgress('every process already runs this version');
@@ -68,14 +68,14 @@ export async function upgradeCluster(commands: UpgradeCommands): Promise<void> {
     remainingNodes.delete(node);
     if (isRedundant) await requireStoppable(commands, node);
     // Reverse the list, so that the storage stops before the consensus that it depends on.
-    await renewAndWait(
+    await restartAndWait(
       commands,
       processesToUpgrade.flatMap((each) => (each.node === node ? each.name : [])).toReversed(),
     );
   }
   for (const app of [App.backup, App.gateway]) {
     for (const each of processesToUpgrade)
-      if (each.app === app) await renewAndWait(commands, [each.name]);
+      if (each.app === app) await restartAndWait(commands, [each.name]);
   }
   const { feature_level: level, upgrade_pending: pending }: Partial<ClusterStatus> =
     await commands.status();
@@ -106,7 +106,7 @@ async function nextNode(
   return leader as string;
 }
 
-async function renewAndWait(commands: UpgradeCommands, names: readonly string[]): Promise<void> {
+async function restartAndWait(commands: UpgradeCommands, names: readonly string[]): Promise<void> {
   await commands.renew(names);
   await requireReady(commands, `the upgrade stops after ${names.join(' and ')}`);
   commands.printProgress(`upgraded: ${names.join(', ')}`);
@@ -141,7 +141,7 @@ async function reasonNotToStop(
 ): Promise<string | undefined> {
   const verdict = await commands.canStop(node);
   if (verdict?.can_stop === false) return verdict.reasons.join(' ');
-  return verdict && ownFaultIn(verdict, node);
+  return verdict && findOwnFaultWarning(verdict, node);
 }
 
 /** The processes that have a readiness check. */

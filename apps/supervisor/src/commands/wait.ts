@@ -13,13 +13,13 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { faultsOf } from '@kvstore/contract';
+import { describeMemberFaults } from '@kvstore/contract';
 import type { ClusterStatus } from '@kvstore/contract';
 import { CREDENTIALS_HINT } from './admin-client.ts';
 import { App, type ClusterState, type ProcessEntry } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
 import { askGateway } from './gateway-request.ts';
-import { notReady } from '../cluster/readiness.ts';
+import { fetchNotReadyReason } from '../cluster/readiness.ts';
 
 export type WaitOutcome =
   | { readonly kind: 'ready' }
@@ -119,7 +119,7 @@ async function serverFault(
   if (app === App.backup) return undefined;
   if (app === App.gateway || app === App.node) {
     const gateway = gateways.find((each) => (each.node ?? each.name) === name);
-    return gateway === undefined ? 'does not exist' : notReady(gateway);
+    return gateway === undefined ? 'does not exist' : fetchNotReadyReason(gateway);
   }
   // The only remaining kind of process is a nats-server.
   const { hostname, port } = new URL(nats.find((each) => each.name === name)?.url ?? '');
@@ -179,7 +179,9 @@ function memberFault(
   if (member === undefined) return `${node} is not a member yet`;
   // Each fault begins with the name of its service, `consensus` or `storage`. An `App.node` process
   // runs both services, so every fault applies to it.
-  const fault = faultsOf(member).find((each) => app === App.node || each.startsWith(app));
+  const fault = describeMemberFaults(member).find(
+    (each) => app === App.node || each.startsWith(app),
+  );
   if (fault !== undefined) return fault;
   if (group.commit_index === null) return 'there is no leader';
   if (app === App.consensus) return undefined;

@@ -43,7 +43,7 @@ export class ClusterTls {
   }
 
   /** The client certificate for users, and for the command's own requests. */
-  client(): CertificateFiles {
+  clientCertificate(): CertificateFiles {
     return this.#authority.ensureCertificate('client', { name: 'admin', hosts: [] });
   }
 

@@ -8,7 +8,7 @@ import {
   foundingMemberList,
   nodeNumber,
   readMemberList,
-  withAdded,
+  withAdditionCompleted,
   withPendingNode,
   withMember,
   withoutMember,
@@ -73,7 +73,7 @@ test('a pending addition or replacement is remembered until it completes', () =>
   ]);
   writeMemberList(directory, begun);
   expect(readMemberList(directory)).toEqual(begun);
-  const added = withAdded(withAdded(begun, 4), 5);
+  const added = withAdditionCompleted(withAdditionCompleted(begun, 4), 5);
   expect([undefined, 2].map((replaces) => pendingNodeFor(added, replaces))).toEqual([undefined, 5]);
   for (const gone of [2, 5]) expect(withoutMember(added, gone).begun).toEqual([]);
 });

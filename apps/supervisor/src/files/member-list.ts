@@ -116,7 +116,7 @@ export function pendingNodeFor(
 }
 
 /** Completes a plain addition. A replacement is complete when the replaced node leaves. */
-export function withAdded(list: MemberList, number: number): MemberList {
+export function withAdditionCompleted(list: MemberList, number: number): MemberList {
   const staysPending = ({ node, replaces }: PendingNode): boolean =>
     node !== number || replaces !== undefined;
   return { ...list, begun: list.begun.filter(staysPending) };

@@ -44,7 +44,7 @@ export function unpackNatsServer(target: string, env: NodeJS.ProcessEnv): NatsBi
 }
 
 /** False for a cached server that is absent, damaged, or was copied from another kind of machine. */
-export function isUsable(server: string, env: NodeJS.ProcessEnv): boolean {
+export function isUsableNatsServer(server: string, env: NodeJS.ProcessEnv): boolean {
   try {
     checkVersion(run({ cwd: dirname(server), env }, server, '--version'));
     return true;

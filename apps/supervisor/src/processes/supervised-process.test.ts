@@ -74,7 +74,7 @@ test('a process that ignores SIGTERM is killed after the grace period', async ()
   const pid = one.pid as number;
   await one.stop(50);
   expect(isAlive(pid)).toBe(false);
-  expect(one.exit).toBe('SIGKILL');
+  expect(one.exitStatus).toBe('SIGKILL');
   expect(one.isRunningOrRestarting).toBe(false);
   expect(notices).toEqual([]);
 });
@@ -84,7 +84,7 @@ test('a process that exits on SIGTERM is not killed', async () => {
   one.start();
   await eventually('its trap is set', () => logOf(one) === 'orderly\n');
   await one.stop(10_000);
-  expect(one.exit).toBe(0);
+  expect(one.exitStatus).toBe(0);
 });
 
 test('a frozen process is killed after the grace period', async () => {
@@ -93,7 +93,7 @@ test('a frozen process is killed after the grace period', async () => {
   await eventually('its trap is set', () => logOf(one) === 'orderly\n');
   process.kill(one.pid as number, 'SIGSTOP');
   await one.stop(50);
-  expect(one.exit).toBe('SIGKILL');
+  expect(one.exitStatus).toBe('SIGKILL');
 });
 
 test('killing a process also kills the rest of its process group', async () => {
@@ -141,7 +141,7 @@ test('with restarts disabled, a process stays dead', async () => {
   const one = supervise(['sh', '-c', 'kill -9 $$'], false);
   one.start();
   await eventually('it is dead', () => one.pid === undefined);
-  expect(one.exit).toBe('SIGKILL');
+  expect(one.exitStatus).toBe('SIGKILL');
   expect(one.isRunningOrRestarting).toBe(false);
   expect(notices).toEqual([
     'storage-1 ended (SIGKILL); it will not be restarted: it was killed by a command, or by the system when memory ran out (see dmesg)',

@@ -87,7 +87,7 @@ export class SupervisedProcess {
   }
 
   /** The last exit code or signal; null if it runs or never ran. */
-  get exit(): number | string | null {
+  get exitStatus(): number | string | null {
     return this.#exitStatus;
   }
 

@@ -12,7 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { LOG_ROTATION, rotateByRename } from '@kvstore/lifecycle';
 import { App, type ClusterState, writeClusterFile } from '../files/cluster-file.ts';
 import { CommandError } from '../command-error.ts';
-import type { Outdated } from '../cluster/control-socket.ts';
+import type { OutdatedProcesses } from '../cluster/control-socket.ts';
 import { writeScrapeTargets } from '../files/scrape-targets.ts';
 import { Sentinel } from './sentinel.ts';
 import { signal } from './signal.ts';
@@ -133,7 +133,7 @@ export class Supervisor {
    * yet. `last` is the subset of `older` that the most recent `renew` restarted. If an earlier
    * upgrade failed, it failed at these processes.
    */
-  selectPrograms(programs: Programs): Outdated {
+  selectPrograms(programs: Programs): OutdatedProcesses {
     this.#programs = programs;
     const older = this.#processes
       .filter(({ plan, program }) => program.join() !== programs[plan.app].join())
@@ -172,7 +172,7 @@ export class Supervisor {
   }
 
   /** The running processes of an app. */
-  running(app: App): readonly { readonly pid: number; readonly log: string }[] {
+  runningProcessesOf(app: App): readonly { readonly pid: number; readonly log: string }[] {
     return this.#processes.flatMap(({ plan, pid }) =>
       plan.app === app && pid !== undefined ? [{ pid, log: plan.log }] : [],
     );
@@ -206,13 +206,13 @@ export class Supervisor {
     const logOf = new Map(this.#processes.map(({ plan }) => [plan.name, plan.log]));
     return {
       supervisor_pid: process.pid,
-      processes: this.#processes.map(({ plan, pid, lastPid, exit }) => ({
+      processes: this.#processes.map(({ plan, pid, lastPid, exitStatus }) => ({
         name: plan.name,
         app: plan.app,
         node: plan.node,
         pid: lastPid ?? null,
         state: pid === undefined ? 'exited' : 'running',
-        exit,
+        exit: exitStatus,
         metrics: plan.metrics,
         log: plan.log,
       })),
@@ -254,7 +254,7 @@ export class Supervisor {
 
   /** Our services rotate their own logs. A nats-server writes to the renamed file until SIGUSR1 makes it reopen its log. */
   #rotateNatsLogs(): void {
-    for (const { pid, log } of this.running(App.nats))
+    for (const { pid, log } of this.runningProcessesOf(App.nats))
       if (rotateByRename(log)) signal(pid, 'SIGUSR1');
   }
 

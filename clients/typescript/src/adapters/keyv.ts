@@ -6,7 +6,7 @@
  * apart because only keyv 5 reads `opts`, and does so before it calls any method.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
-import { checkOptions, checkText, invalid, shown } from '../checks.ts';
+import { checkOptions, checkText, invalid, describeValue } from '../checks.ts';
 import { KvClient } from '../kv-client.ts';
 import { callOptionsOf } from '../options.ts';
 
@@ -75,7 +75,7 @@ export class KeyvKvStore {
     const next = namespace === '' ? undefined : namespace;
     if (this.#hasSecondKeyv && next !== this.#keyvNamespace) {
       throw invalid(
-        `this KeyvKvStore is in use for the namespace ${shown(this.#keyvNamespace ?? '')}: create another one for ${shown(next ?? '')}`,
+        `this KeyvKvStore is in use for the namespace ${describeValue(this.#keyvNamespace ?? '')}: create another one for ${describeValue(next ?? '')}`,
       );
     }
     this.#hasFirstKeyv ||= this.#errorListeners.length > 0;
@@ -187,7 +187,9 @@ export class KeyvKvStore {
   #secondsUntil(expiry: number | undefined): number | undefined {
     if (expiry === undefined || expiry === null || expiry === Infinity) return undefined;
     if (typeof expiry !== 'number' || Number.isNaN(expiry)) {
-      throw invalid(`a time to live must be a number of milliseconds, not ${shown(expiry)}`);
+      throw invalid(
+        `a time to live must be a number of milliseconds, not ${describeValue(expiry)}`,
+      );
     }
     if (this.#isKeyv5) return expiry === 0 ? undefined : Math.ceil(expiry) / 1_000;
     const seconds = Math.ceil(expiry - Date.now()) / 1_000;

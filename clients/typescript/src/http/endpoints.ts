@@ -19,13 +19,13 @@ const AVOID_MS = 300_000;
 export interface Endpoint {
   /** The base URL, without a trailing slash. */
   readonly url: string;
-  delayMs: number;
+  latencyMs: number;
   /** The time of the last answer, or 0 if there was none. The average latency decays from then on. */
-  usedAt: number;
+  lastAnswerAt: number;
   inFlight: number;
   readonly backoff: Backoff;
   /** After a failure, the endpoint is skipped until this time. */
-  restsUntil: number;
+  cooldownUntil: number;
   /**
    * Set after a timeout. Until this time, the endpoint is chosen only if all others are in their
    * cooldown or are avoided too.
@@ -42,11 +42,11 @@ export class Endpoints {
     }
     this.all = [...new Set(addresses.map(urlOf))].map((url) => ({
       url,
-      delayMs: 0,
-      usedAt: 0,
+      latencyMs: 0,
+      lastAnswerAt: 0,
       inFlight: 0,
       backoff: new Backoff(COOLDOWN),
-      restsUntil: 0,
+      cooldownUntil: 0,
       avoidedUntil: 0,
     }));
   }
@@ -59,7 +59,7 @@ export class Endpoints {
     const now = nowMs();
     const costOf = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;
-      const decayedLatencyMs = each.delayMs * 2 ** ((each.usedAt - now) / HALF_LIFE_MS);
+      const decayedLatencyMs = each.latencyMs * 2 ** ((each.lastAnswerAt - now) / HALF_LIFE_MS);
       // Add 1 to each factor, so that a zero in one does not cancel out the other.
       return (decayedLatencyMs + 1) * (each.inFlight + 1);
     };
@@ -69,7 +69,7 @@ export class Endpoints {
     let bestCost = Infinity;
     for (const each of this.all) {
       const extraCooldownMs = each === lastFailed ? COOLDOWN.pauseMsMin : 0;
-      const cooldownMs = Math.max(each.restsUntil - now, 0) + extraCooldownMs;
+      const cooldownMs = Math.max(each.cooldownUntil - now, 0) + extraCooldownMs;
       const cost = costOf(each);
       if (cooldownMs > bestCooldownMs) continue;
       if (cooldownMs === bestCooldownMs && cost >= bestCost) continue;
@@ -80,20 +80,20 @@ export class Endpoints {
     return best as Endpoint;
   }
 
-  answered(endpoint: Endpoint, latencyMs: number): void {
-    const before = endpoint.usedAt === 0 ? latencyMs : endpoint.delayMs;
-    endpoint.delayMs = before + (latencyMs - before) * SAMPLE_WEIGHT;
-    endpoint.usedAt = nowMs();
+  recordAnswer(endpoint: Endpoint, latencyMs: number): void {
+    const before = endpoint.lastAnswerAt === 0 ? latencyMs : endpoint.latencyMs;
+    endpoint.latencyMs = before + (latencyMs - before) * SAMPLE_WEIGHT;
+    endpoint.lastAnswerAt = nowMs();
     endpoint.backoff.reset();
-    endpoint.restsUntil = 0;
+    endpoint.cooldownUntil = 0;
     endpoint.avoidedUntil = 0;
   }
 
-  failed(endpoint: Endpoint): void {
-    endpoint.restsUntil = nowMs() + endpoint.backoff.nextMs();
+  recordFailure(endpoint: Endpoint): void {
+    endpoint.cooldownUntil = nowMs() + endpoint.backoff.nextMs();
   }
 
-  timedOut(endpoint: Endpoint): void {
+  recordTimeout(endpoint: Endpoint): void {
     endpoint.avoidedUntil = nowMs() + AVOID_MS;
   }
 
@@ -101,8 +101,8 @@ export class Endpoints {
    * Deprioritizes a gateway whose region is not the primary, or that serves another store. That
    * seldom changes, so the gateway gets the longest cooldown at once.
    */
-  setAside(endpoint: Endpoint): void {
-    endpoint.restsUntil = nowMs() + COOLDOWN.pauseMsMax;
+  deprioritize(endpoint: Endpoint): void {
+    endpoint.cooldownUntil = nowMs() + COOLDOWN.pauseMsMax;
   }
 }
 

@@ -37,7 +37,7 @@ export class ExpectedStore {
    * learned one. A gateway that knows its store id refuses `none`, and the refusal tells the client
    * that id.
    */
-  header = 'none';
+  headerValue = 'none';
   readonly #endpoints: Endpoints;
   readonly #options: SurveyOptions;
   #expectedIds: Ids = [];
@@ -63,7 +63,7 @@ export class ExpectedStore {
   }
 
   /** Records that a gateway has accepted a request, so the expected store still exists. */
-  served(): void {
+  recordSuccess(): void {
     if (this.#refusals.size > 0) this.#refusals.clear();
   }
 
@@ -72,7 +72,7 @@ export class ExpectedStore {
    * Returns the error to throw, or undefined if the request may be resent to the same endpoint
    * immediately.
    */
-  refused(endpoint: Endpoint, reported: unknown): KvError | undefined {
+  handleRefusal(endpoint: Endpoint, reported: unknown): KvError | undefined {
     const ids = String(reported).split(',');
     // The gateway's report shares an id with the expected store, so it counts as the same store.
     // Add its ids, and resend.
@@ -101,7 +101,7 @@ export class ExpectedStore {
     this.#warn(endpoint, message);
     // Prefer the other endpoints from now on. The error is retryable because one of them may serve
     // the expected store.
-    this.#endpoints.setAside(endpoint);
+    this.#endpoints.deprioritize(endpoint);
     return new KvError('WRONG_STORE', message, { retryable: true });
   }
 
@@ -136,7 +136,7 @@ export class ExpectedStore {
       await answer.text();
       return answer.headers.get(STORE_ID_HEADER)?.split(',');
     } catch {
-      this.#endpoints.failed(endpoint);
+      this.#endpoints.recordFailure(endpoint);
       return undefined;
     } finally {
       timer.stop();
@@ -145,7 +145,7 @@ export class ExpectedStore {
 
   #setExpectedIds(ids: Ids): void {
     this.#expectedIds = [...new Set(ids)].slice(0, IDS_MAX);
-    this.header = this.#expectedIds.join(',');
+    this.headerValue = this.#expectedIds.join(',');
     this.#refusals.clear();
   }
 

@@ -29,6 +29,6 @@ export function loginOf(token = ''): string {
 /** Returns a function that fingerprints the current token, or undefined if the token is fixed. */
 export function loginReader(transport: Transport, token?: Token): LoginReader | undefined {
   if (typeof token !== 'function') return undefined;
-  // `within` applies the client's timeout to the wait for the token.
-  return async () => loginOf(await transport.within(Promise.resolve(currentToken(token)), {}));
+  // `withTimeout` applies the client's timeout to the wait for the token.
+  return async () => loginOf(await transport.withTimeout(Promise.resolve(currentToken(token)), {}));
 }

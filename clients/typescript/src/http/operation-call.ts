@@ -10,7 +10,7 @@ import {
   invalid,
   rule,
   type Rules,
-  shown,
+  describeValue,
 } from '../checks.ts';
 import { checkDuration } from '../duration.ts';
 import { type Operations, routes } from '../gen/operations.ts';
@@ -67,7 +67,7 @@ interface CallDefaults {
   /** The default namespace, if the operation takes one and the request names none. */
   readonly namespace?: string;
   /** Whether a put keeps the key's existing expiry. */
-  readonly keeps?: boolean;
+  readonly keepsTtl?: boolean;
 }
 
 /**
@@ -75,12 +75,12 @@ interface CallDefaults {
  * body are taken out of `remainingFields` one by one. The rest becomes the JSON body if the route has
  * one, and otherwise the query string.
  */
-export function callOf<Name extends OperationName>(
+export function buildHttpCall<Name extends OperationName>(
   name: Name,
   request: RequestOf<Name>,
-  { namespace = '', keeps: keepsTtl = false }: CallDefaults = {},
+  { namespace = '', keepsTtl: keepsTtl = false }: CallDefaults = {},
 ): HttpCall {
-  if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${shown(name)}`);
+  if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${describeValue(name)}`);
   checkObject(request, 'the request');
   // `bodyField` names the field that becomes the body. With '*', all remaining fields are sent as a
   // JSON body. With '', there is no body.
@@ -113,7 +113,9 @@ export function callOf<Name extends OperationName>(
     // and its placeholder is left empty. Only a placeholder with a pattern, such as `{key=**}`, may
     // be empty.
     if (pattern === '')
-      throw invalid(`this operation has its ${field} in a URL, which cannot hold ${shown(text)}`);
+      throw invalid(
+        `this operation has its ${field} in a URL, which cannot hold ${describeValue(text)}`,
+      );
     query.set(field, text);
     return '';
   });
@@ -121,7 +123,7 @@ export function callOf<Name extends OperationName>(
   const key = takesIdempotencyKey ? takeField('idempotency_key') : '';
   if (key !== '') headers['idempotency-key'] = key;
   const isWrite = method !== 'GET' && !READS_WITH_A_BODY.has(name);
-  const retryTraits = { writes: isWrite, needsKey: takesIdempotencyKey && key === '' };
+  const retryTraits = { isWrite: isWrite, needsIdempotencyKey: takesIdempotencyKey && key === '' };
   if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {
@@ -177,7 +179,7 @@ function valueBytesIn(fields: Fields): Uint8Array {
   }
 }
 
-export function replyOf<Name extends OperationName>(
+export function parseReply<Name extends OperationName>(
   name: Name,
   { text, headers }: Answer,
 ): ReplyOf<Name> {
@@ -185,7 +187,7 @@ export function replyOf<Name extends OperationName>(
   const { answer: replyField } = routes[name];
   // `replyField` says what the response body holds:
   //   ''         the whole reply
-  //   'value'    also the whole reply, because `callOf` asks for it through the Accept header
+  //   'value'    also the whole reply, because `buildHttpCall` asks for it through the Accept header
   //   otherwise  only the reply's field of that name
   if (replyField !== '' && replyField !== 'value') return { [replyField]: document };
   const revision = Number(headers.get('kv-revision') ?? 0);

@@ -49,7 +49,7 @@ export function authorizationOf(token: string): Readonly<Record<string, string>>
 }
 
 /** Encodes the credentials as a WebSocket subprotocol, because browsers cannot set headers on a WebSocket. */
-export function protocolOf(token: string): string {
+export function credentialsSubprotocol(token: string): string {
   const isUser = token.startsWith(BASIC);
   const text = isUser ? token.slice(BASIC.length) : btoa(token);
   const value = text.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');

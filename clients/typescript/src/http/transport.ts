@@ -14,7 +14,7 @@
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
 import { type Duration, millisecondsOf } from '../duration.ts';
-import { errorOf, KvError, type Problem } from '../errors.ts';
+import { errorFromProblem, KvError, type Problem } from '../errors.ts';
 import { type Endpoint, Endpoints } from './endpoints.ts';
 import { ExpectedStore, STORE_ID_HEADER } from './expected-store.ts';
 import type { Fetch, FetchAnswer, FetchRequest } from './fetch.ts';
@@ -38,12 +38,12 @@ export interface HttpCall {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
   /** Whether the call is a write, which may have been applied even if no answer arrives. */
-  readonly writes: boolean;
+  readonly isWrite: boolean;
   /**
    * Whether to generate an idempotency key, because the call must be applied once and its caller
    * gave none.
    */
-  readonly needsKey: boolean;
+  readonly needsIdempotencyKey: boolean;
   /** The caller reads the body of the answer, part by part. */
   readonly isStreamed?: boolean;
 }
@@ -87,7 +87,7 @@ export class Transport {
    * Checks that all endpoints serve the same store. Undefined if there is only one endpoint, or the
    * program sends `KV-Store-Id` itself.
    */
-  readonly store: ExpectedStore | undefined;
+  readonly expectedStore: ExpectedStore | undefined;
   readonly #options: TransportOptions;
   #lastProgressAt = 0;
 
@@ -96,7 +96,7 @@ export class Transport {
     this.#options = options;
     const names = Object.keys(options.headers ?? {}).map((name) => name.toLowerCase());
     const checksStoreId = this.endpoints.all.length > 1 && !names.includes(STORE_ID_HEADER);
-    this.store = checksStoreId ? new ExpectedStore(this.endpoints, options) : undefined;
+    this.expectedStore = checksStoreId ? new ExpectedStore(this.endpoints, options) : undefined;
   }
 
   /** The default timeout of calls. */
@@ -110,7 +110,7 @@ export class Transport {
    * queue is moving. A large upload counts as progress until its expected end, so the time may be
    * in the future.
    */
-  get progressAt(): number {
+  get lastProgressAt(): number {
     return this.#lastProgressAt;
   }
 
@@ -131,7 +131,7 @@ export class Transport {
     // set is not.
     const timeoutMs =
       this.#timeoutOf(options) + (options.timeout === undefined ? uploadMs(original) : 0);
-    const call = original.needsKey ? withIdempotencyKey(original, timeoutMs) : original;
+    const call = original.needsIdempotencyKey ? withIdempotencyKey(original, timeoutMs) : original;
     const endsAt = nowMs() + timeoutMs;
     if (uploadMs(original) > 0) this.#recordProgress(uploadMs(original));
     const hasOtherEndpoints = this.endpoints.all.length > 1;
@@ -141,7 +141,8 @@ export class Transport {
     const backoff = new Backoff(RETRY);
     let endpoint: Endpoint | undefined;
     for (;;) {
-      if (this.store?.needsSurvey === true) await this.#surveyStoreIds(this.store, endsAt, signal);
+      if (this.expectedStore?.needsSurvey === true)
+        await this.#surveyStoreIds(this.expectedStore, endsAt, signal);
       const leftMs = Math.max(endsAt - nowMs(), 1);
       const attemptMs = retry && hasOtherEndpoints ? shareForOneAttempt(leftMs) : leftMs;
       // Pass the endpoint of the failed attempt, so that another one is preferred.
@@ -191,7 +192,7 @@ export class Transport {
   }
 
   /** Applies the call's timeout and abort signal to one step, such as reading a part of a streamed answer. */
-  within<Result>(step: Promise<Result>, options: CallOptions): Promise<Result> {
+  withTimeout<Result>(step: Promise<Result>, options: CallOptions): Promise<Result> {
     const { signal } = options;
     return new Promise((resolve, reject) => {
       const ms = this.#timeoutOf(options);
@@ -214,7 +215,7 @@ export class Transport {
     const tokenOrPromise = token === undefined ? undefined : currentToken(token);
     const text =
       typeof tokenOrPromise === 'object'
-        ? await this.within(tokenOrPromise, options)
+        ? await this.withTimeout(tokenOrPromise, options)
         : tokenOrPromise;
     return { ...headers, ...(text !== undefined && authorizationOf(text)), ...call.headers };
   }
@@ -233,7 +234,10 @@ export class Transport {
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const leftMs = Math.max(Math.ceil(endsAt - nowMs()), 1);
-    return this.within(store.survey(leftMs), { timeout: `${leftMs}ms`, ...(signal && { signal }) });
+    return this.withTimeout(store.survey(leftMs), {
+      timeout: `${leftMs}ms`,
+      ...(signal && { signal }),
+    });
   }
 
   /**
@@ -247,14 +251,14 @@ export class Transport {
     attemptMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
-    const { store } = this;
-    if (store === undefined) return this.#attempt(endpoint, call, attemptMs, signal);
+    const { expectedStore } = this;
+    if (expectedStore === undefined) return this.#attempt(endpoint, call, attemptMs, signal);
     const endsAt = nowMs() + attemptMs;
     for (let resends = 0; ; resends++) {
       try {
         const callWithStoreId = {
           ...call,
-          headers: { ...call.headers, [STORE_ID_HEADER]: store.header },
+          headers: { ...call.headers, [STORE_ID_HEADER]: expectedStore.headerValue },
         };
         const answer = await this.#attempt(
           endpoint,
@@ -263,16 +267,16 @@ export class Transport {
           signal,
         );
         // The expected store still exists, so earlier refusals can be forgotten.
-        store.served();
+        expectedStore.recordSuccess();
         return answer;
       } catch (thrown) {
         if (!KvError.is(thrown, 'WRONG_STORE') || resends === WRONG_STORE_RESENDS_MAX) throw thrown;
         // Record which stores the endpoint serves. The result is an error if resending the request
         // would not help.
-        const refusal = store.refused(endpoint, thrown.details['store_ids']);
+        const refusal = expectedStore.handleRefusal(endpoint, thrown.details['store_ids']);
         if (refusal !== undefined) throw refusal;
       }
-      if (store.needsSurvey) await this.#surveyStoreIds(store, endsAt, signal);
+      if (expectedStore.needsSurvey) await this.#surveyStoreIds(expectedStore, endsAt, signal);
     }
   }
 
@@ -287,7 +291,7 @@ export class Transport {
     attemptMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
-    const { method, path, headers, body, writes: isWrite, isStreamed = false } = call;
+    const { method, path, headers, body, isWrite, isStreamed = false } = call;
     const separator = path.includes('?') ? '&' : '?';
     // Give the store a slightly shorter timeout, because its error is more informative than a
     // client-side timeout. The store's maximum is 60 s.
@@ -311,16 +315,16 @@ export class Transport {
         ...(isBodyStreamed && { body: response.body ?? null }),
       };
       if (answer.status >= 400) throw errorFromAnswer(answer, endpoint, isWrite);
-      this.endpoints.answered(endpoint, nowMs() - startedAt);
+      this.endpoints.recordAnswer(endpoint, nowMs() - startedAt);
       return answer;
     } catch (thrown) {
       if (thrown instanceof KvError) {
-        if (thrown.code === 'NOT_PRIMARY') this.endpoints.setAside(endpoint);
-        else if (thrown.retryable) this.endpoints.failed(endpoint);
+        if (thrown.code === 'NOT_PRIMARY') this.endpoints.deprioritize(endpoint);
+        else if (thrown.retryable) this.endpoints.recordFailure(endpoint);
         throw thrown;
       }
-      this.endpoints.failed(endpoint);
-      if (timer.isOver) this.endpoints.timedOut(endpoint);
+      this.endpoints.recordFailure(endpoint);
+      if (timer.isOver) this.endpoints.recordTimeout(endpoint);
       throw networkError(thrown, endpoint, isWrite, timer.isOver);
     } finally {
       endpoint.inFlight--;
@@ -365,7 +369,7 @@ function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boolean): 
   if (headers.get('content-type')?.startsWith('application/problem+json') === true) {
     const problem = JSON.parse(text) as Problem;
     const seconds = Number(headers.get('retry-after') ?? 0);
-    return errorOf({ ...problem, ...(seconds > 0 && { retry_after_seconds: seconds }) });
+    return errorFromProblem({ ...problem, ...(seconds > 0 && { retry_after_seconds: seconds }) });
   }
   const message = describeForeignAnswer(answer, endpoint);
   // The error is from a proxy, which either lost the answer or never forwarded the request.

@@ -5,7 +5,7 @@
 import { checkBoolean, checkMembers, type Rules } from '../checks.ts';
 import type { Entry } from '../entry.ts';
 import { KvError } from '../errors.ts';
-import { textsOf } from '../find.ts';
+import { checkedFieldTexts } from '../find.ts';
 import type { LoginReader } from '../http/login.ts';
 import type { PutEvent } from '../watch/events.ts';
 import { LIVE_QUERY_RULES, type LiveQueryOptions } from '../watch/live-query.ts';
@@ -33,9 +33,9 @@ export function watchView<Value>(
   openWatch: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
   checkMembers(options, 'options', RULES);
-  // `textsOf` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
+  // `checkedFieldTexts` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
   // everyone's entries when `id` is missing.
-  const query = { ...options, ...('eq' in options && { eq: textsOf(options.eq, 'eq') }) };
+  const query = { ...options, ...('eq' in options && { eq: checkedFieldTexts(options.eq, 'eq') }) };
   const source: ViewSource<Entry<Value>> = async (publish, signal) => {
     const byKey = new Map<string, PutEvent<Value>>();
     let sorted: readonly PutEvent<Value>[] = [];

@@ -50,7 +50,7 @@ export function eventOf(json: JsonEvent, revision: number): WatchEvent {
 }
 
 /** Returns the event with its omitted large values filled in. */
-export async function completed<Value>(
+export async function withLoadedValues<Value>(
   event: WatchEvent<Value>,
   loadValue: (entry: Entry) => Promise<Entry>,
 ): Promise<WatchEvent<Value>> {
@@ -61,7 +61,7 @@ export async function completed<Value>(
   return putEvent(entry, event.revision, previousField, event.order);
 }
 
-export function isComplete(event: WatchEvent): boolean {
+export function hasAllValues(event: WatchEvent): boolean {
   return event.previous?.hasValue !== false && (event.type !== 'put' || event.entry.hasValue);
 }
 

@@ -6,7 +6,7 @@
 import { Entry } from '../entry.ts';
 import { type JsonEvent, putEvent, type WatchEvent } from './events.ts';
 
-type Listed = Omit<JsonEvent, 'type'>;
+type SnapshotEntry = Omit<JsonEvent, 'type'>;
 
 export class KnownKeys {
   /** The last seen state of each key: its revision, plus its position in the index if an index is watched. */
@@ -21,11 +21,11 @@ export class KnownKeys {
   }
 
   /** True before the end of the first snapshot, and during later ones. */
-  get isPartial(): boolean {
+  get isSnapshotPending(): boolean {
     return this.#unseen !== undefined;
   }
 
-  changed(event: JsonEvent, revision: number): void {
+  recordChange(event: JsonEvent, revision: number): void {
     if (event.type === 'put') this.#states.set(event.key, stateOf(event, revision));
     else this.#states.delete(event.key);
   }
@@ -35,7 +35,7 @@ export class KnownKeys {
   }
 
   /** Records one page of a snapshot. Returns a put event for each key that is new or has changed. */
-  takePage(entries: readonly Listed[]): WatchEvent[] {
+  recordSnapshotPage(entries: readonly SnapshotEntry[]): WatchEvent[] {
     return entries.flatMap((json) => {
       const { key, mod_revision: changedAt = 0 } = json;
       const state = stateOf(json, changedAt);
@@ -72,6 +72,6 @@ export class KnownKeys {
  * The state includes `order`, the key's position in the watched index, because rebuilding the index
  * can move an unchanged key.
  */
-function stateOf({ order }: Listed, revision: number): number | string {
+function stateOf({ order }: SnapshotEntry, revision: number): number | string {
   return order === undefined ? revision : `${revision} ${order}`;
 }

@@ -1,6 +1,6 @@
 /** The options that make a watch a live query of an index. */
 import { checkName, invalid, type Rules } from '../checks.ts';
-import { checkValue, type FieldRange, fieldsOf, textsOf } from '../find.ts';
+import { checkValue, type FieldRange, matchRequestFields, checkedFieldTexts } from '../find.ts';
 
 export interface LiveQueryOptions extends FieldRange {
   /**
@@ -12,7 +12,7 @@ export interface LiveQueryOptions extends FieldRange {
 
 export const LIVE_QUERY_RULES: Rules = {
   index: checkName,
-  eq: textsOf,
+  eq: checkedFieldTexts,
   from: checkValue,
   to: checkValue,
 };
@@ -27,5 +27,5 @@ export function liveQueryFields(options: LiveQueryOptions): object | undefined {
   }
   // The store would read an empty `to` as no bound.
   if (to === '') throw invalid('to is empty, so no key can ever match: leave it out for no bound');
-  return { index, ...fieldsOf(Object.fromEntries(given)) };
+  return { index, ...matchRequestFields(Object.fromEntries(given)) };
 }

@@ -5,7 +5,7 @@
 import { KvError } from '../errors.ts';
 import type { Transport } from '../http/transport.ts';
 
-const READY = { method: 'GET', path: '/readyz', writes: false, needsKey: false };
+const READY = { method: 'GET', path: '/readyz', isWrite: false, needsIdempotencyKey: false };
 /** Matches an error message that ends with a Node.js code for an untrusted certificate. */
 const UNTRUSTED = /\(\w*(CERT|LEAF_SIGNATURE)\w*\)$/;
 

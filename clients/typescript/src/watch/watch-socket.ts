@@ -14,14 +14,14 @@ import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from '../http/endpoints.ts';
 import { loginOf, type LoginReader, loginReader } from '../http/login.ts';
 import { unref } from '../http/timer.ts';
-import { currentToken, protocolOf, type Token } from '../http/token.ts';
+import { currentToken, credentialsSubprotocol, type Token } from '../http/token.ts';
 import type { Transport } from '../http/transport.ts';
 import type { JsonEvent } from './events.ts';
 import { socketRefusal } from './socket-refusal.ts';
 import { rethrow } from '../rethrow.ts';
 
 /** The position of a page within a snapshot, which delivers the current keys as PUT events. */
-export interface SnapshotMarks {
+export interface SnapshotPageFlags {
   readonly first?: boolean;
   readonly last?: boolean;
 }
@@ -31,22 +31,22 @@ export interface Subscription {
   readonly selector: object;
   readonly namespace: string;
   /** Whether events include the key's previous entry. */
-  readonly previous: boolean;
+  readonly includesPrevious: boolean;
   /** Changes after this revision are delivered. If undefined, the watch starts from now. */
-  from: number | undefined;
-  /** The id of the store that `from` belongs to. Older gateways do not report one. */
-  store: string | undefined;
+  fromRevision: number | undefined;
+  /** The id of the store that `fromRevision` belongs to. Older gateways do not report one. */
+  storeId: string | undefined;
   /** True once a gateway has accepted the watch. */
   hasBegun: boolean;
   /** Called when the watch has started or resumed. The changes after `revision` follow. */
-  subscribed(revision: number): void;
-  changed(revision: number, events: readonly JsonEvent[], snapshot?: SnapshotMarks): void;
+  onSubscribed(revision: number): void;
+  onChange(revision: number, events: readonly JsonEvent[], snapshot?: SnapshotPageFlags): void;
   /** Called when there are no further changes up to this revision. */
-  progressed(revision: number): void;
-  /** Called when delivery stops until the next `subscribed`. May be called repeatedly. */
-  interrupted?(): void;
+  onProgress(revision: number): void;
+  /** Called when delivery stops until the next `onSubscribed`. May be called repeatedly. */
+  onInterrupted?(): void;
   /** Called with a `KvError`, or with the error that the token function has thrown. */
-  failed(error: unknown): void;
+  onFailure(error: unknown): void;
 }
 
 interface Message {
@@ -54,7 +54,7 @@ interface Message {
   readonly id?: number;
   readonly revision?: number;
   readonly events?: readonly JsonEvent[];
-  readonly snapshot?: SnapshotMarks;
+  readonly snapshot?: SnapshotPageFlags;
   readonly oldest?: number;
   readonly code?: string;
   readonly detail?: string;
@@ -144,17 +144,17 @@ export class WatchSocket {
    * socket.
    */
   #prepareAndConnect(): void {
-    const { store, timeoutMs } = this.#transport;
+    const { expectedStore, timeoutMs } = this.#transport;
     // The socket sends the id of the expected store as a subprotocol. If that id is not known yet,
     // a survey first asks all endpoints for theirs.
-    const needsSurvey = store?.needsSurvey === true;
+    const needsSurvey = expectedStore?.needsSurvey === true;
     if (this.#tokenSource === undefined && !needsSurvey) return this.#connect();
     if (this.#isAwaitingTokenOrSurvey) return;
     this.#isAwaitingTokenOrSurvey = true;
     // The token is about to be read again, so the watches added so far need no separate login
     // check.
     this.#awaitingLoginCheck.clear();
-    Promise.all([this.#readToken(), needsSurvey ? store.survey(timeoutMs) : undefined])
+    Promise.all([this.#readToken(), needsSurvey ? expectedStore.survey(timeoutMs) : undefined])
       .then(([token]) => {
         this.#isAwaitingTokenOrSurvey = false;
         this.#socketToken = token;
@@ -183,7 +183,7 @@ export class WatchSocket {
     socket.addEventListener('open', () => {
       if (socket !== this.#socket) return;
       this.#hasEverOpened = true;
-      this.#endpoints.answered(endpoint, nowMs() - startedAt);
+      this.#endpoints.recordAnswer(endpoint, nowMs() - startedAt);
       this.#resetIdleTimer(socket);
       for (const [id, subscription] of this.#subscriptions)
         this.#sendSubscription(id, subscription);
@@ -193,13 +193,13 @@ export class WatchSocket {
       const message = JSON.parse(String(data)) as Message;
       if (message.code === 'NOT_PRIMARY') {
         // Prefer the other endpoints, one of which may be in the primary region.
-        this.#endpoints.setAside(endpoint);
+        this.#endpoints.deprioritize(endpoint);
         return this.#reconnectAfterPause();
       }
       if (message.code === 'WRONG_STORE') {
-        // Record the gateway's store ids. `refused` may return an error, but the socket reconnects
+        // Record the gateway's store ids. `handleRefusal` may return an error, but the socket reconnects
         // regardless.
-        this.#transport.store?.refused(endpoint, message.store_ids);
+        this.#transport.expectedStore?.handleRefusal(endpoint, message.store_ids);
         return this.#reconnectAfterPause();
       }
       // UNAUTHENTICATED does not reset the backoff. Otherwise a token function that returns one
@@ -221,10 +221,12 @@ export class WatchSocket {
    * and the expected store id.
    */
   #protocols(): string[] {
-    const { store } = this.#transport;
+    const { expectedStore } = this.#transport;
     const offered = [
-      ...(this.#socketToken === undefined ? [] : [protocolOf(this.#socketToken)]),
-      ...(store === undefined ? [] : [`kvstore.store.${store.header.replaceAll(',', '.')}`]),
+      ...(this.#socketToken === undefined ? [] : [credentialsSubprotocol(this.#socketToken)]),
+      ...(expectedStore === undefined
+        ? []
+        : [`kvstore.store.${expectedStore.headerValue.replaceAll(',', '.')}`]),
     ];
     return offered.length === 0 ? [] : ['kvstore', ...offered];
   }
@@ -255,13 +257,13 @@ export class WatchSocket {
    * after the idle timeout.
    */
   #onDisconnected(endpoint: Endpoint, needsLongPause: boolean): void {
-    this.#endpoints.failed(endpoint);
+    this.#endpoints.recordFailure(endpoint);
     this.#reconnectAfterPause(needsLongPause ? LONG_PAUSE_MS_MIN : 0);
   }
 
   #reconnectAfterPause(pauseMsMin = 0): void {
     this.#dropSocket();
-    for (const subscription of this.#subscriptions.values()) subscription.interrupted?.();
+    for (const subscription of this.#subscriptions.values()) subscription.onInterrupted?.();
     const pauseMs = withJitter(Math.max(this.#backoff.nextMs(), pauseMsMin));
     this.#idleOrReconnectTimer = setTimeout(() => {
       this.#idleOrReconnectTimer = undefined;
@@ -307,15 +309,15 @@ export class WatchSocket {
       );
       return;
     }
-    const { selector, namespace, previous, from } = subscription;
+    const { selector, namespace, includesPrevious, fromRevision } = subscription;
     this.#send({
       op: 'subscribe',
       id,
       ...selector,
       namespace,
-      previous,
+      previous: includesPrevious,
       progress_ms: PROGRESS_MS,
-      ...(from !== undefined && { from_revision: from }),
+      ...(fromRevision !== undefined && { from_revision: fromRevision }),
     });
   }
 
@@ -362,20 +364,20 @@ export class WatchSocket {
     if (subscription === undefined || id === undefined) return;
     if (store !== undefined) {
       // A watch adopts the first store id that it receives, and fails if the id changes later.
-      const { store: expected = store } = subscription;
+      const { storeId: expected = store } = subscription;
       if (store !== expected) return this.#failSubscription(id, otherStoreError(expected, store));
-      subscription.store = store;
+      subscription.storeId = store;
     }
     if (op === 'subscribed') {
-      subscription.from = revision;
+      subscription.fromRevision = revision;
       subscription.hasBegun = true;
-      subscription.subscribed(revision);
+      subscription.onSubscribed(revision);
     } else if (op === 'progress') {
-      subscription.from = revision;
-      subscription.progressed(revision);
+      subscription.fromRevision = revision;
+      subscription.onProgress(revision);
     } else if (op === 'change') {
-      subscription.from = revision;
-      subscription.changed(revision, events, snapshot);
+      subscription.fromRevision = revision;
+      subscription.onChange(revision, events, snapshot);
     } else if (op === 'compacted') {
       const message = `changes are missing: history begins at revision ${oldest}`;
       this.#failSubscription(
@@ -395,7 +397,7 @@ export class WatchSocket {
 
   #subscribeLater(id: number, subscription: Subscription, pauseMs: number): void {
     const socket = this.#socket;
-    subscription.interrupted?.();
+    subscription.onInterrupted?.();
     setTimeout(() => {
       // If the socket has changed, the new one has already resubscribed.
       if (this.#subscriptions.has(id) && socket === this.#socket)
@@ -406,7 +408,7 @@ export class WatchSocket {
   #failSubscription(id: number, error: unknown): void {
     const subscription = this.#subscriptions.get(id);
     this.remove(id);
-    subscription?.failed(error);
+    subscription?.onFailure(error);
   }
 }
 

@@ -22,16 +22,16 @@ import type { JsonPage } from '../page.ts';
 import { checkSignal } from '../options.ts';
 import type { Range } from '../range.ts';
 import {
-  completed,
+  withLoadedValues,
   eventOf,
-  isComplete,
+  hasAllValues,
   type JsonEvent,
   type WatchBatch,
   type WatchEvent,
 } from './events.ts';
 import { KnownKeys } from './known-keys.ts';
 import { LIVE_QUERY_RULES, liveQueryFields, type LiveQueryOptions } from './live-query.ts';
-import type { SnapshotMarks, Subscription, WatchSocket } from './watch-socket.ts';
+import type { SnapshotPageFlags, Subscription, WatchSocket } from './watch-socket.ts';
 import { rethrow } from '../rethrow.ts';
 
 export interface WatchOptions extends LiveQueryOptions {
@@ -55,7 +55,7 @@ export interface WatchOptions extends LiveQueryOptions {
 }
 
 /** The range to watch, and the parts of the client that a watch uses. */
-export interface WatchOf {
+export interface WatchSource {
   readonly socket: WatchSocket;
   /** Aborts when the client closes, which also ends the watch. */
   readonly closing: AbortSignal;
@@ -64,7 +64,7 @@ export interface WatchOf {
   /** Lists the range in pages, all at one revision. Each page's timeout is extended by `extraMs`. */
   readonly list: (extraMs: number) => AsyncIterable<JsonPage>;
   /** Reads the large value that an entry omits, and returns the entry with that value. */
-  readonly complete: (entry: Entry) => Promise<Entry>;
+  readonly loadLargeValue: (entry: Entry) => Promise<Entry>;
 }
 
 const RULES: Rules = {
@@ -90,11 +90,11 @@ export class Watch<Value = unknown>
 {
   /** Resolves with the current revision once the watch is established. Every later write is delivered. */
   readonly ready: Promise<number>;
-  readonly #source: WatchOf;
+  readonly #source: WatchSource;
   readonly #options: WatchOptions;
   readonly #readyDeferred = deferred<number>();
   /**
-   * Shared with the socket, which advances `from` to each revision that it receives. Subscribing
+   * Shared with the socket, which advances `fromRevision` to each revision that it receives. Subscribing
    * with this object again therefore resumes the watch.
    */
   readonly #subscription: Subscription;
@@ -130,7 +130,7 @@ export class Watch<Value = unknown>
   /** Set while a listing waits for room in the queue. */
   #onQueueSpace: (() => void) | undefined;
 
-  constructor(source: WatchOf, options: WatchOptions) {
+  constructor(source: WatchSource, options: WatchOptions) {
     checkOptions(options, RULES);
     this.#source = source;
     this.#options = options;
@@ -150,23 +150,23 @@ export class Watch<Value = unknown>
         ...(this.#isSnapshotOnSocket && { current: true }),
       },
       namespace: source.namespace,
-      previous: options.previous === true,
-      from: this.#isSnapshotOnSocket ? undefined : options.fromRevision,
+      includesPrevious: options.previous === true,
+      fromRevision: this.#isSnapshotOnSocket ? undefined : options.fromRevision,
       hasBegun: false,
-      store: undefined,
-      subscribed: (revision) => {
+      storeId: undefined,
+      onSubscribed: (revision) => {
         this.#wasAccepted = true;
         if (!this.#isSnapshotOnSocket) this.#readyDeferred.resolve(revision);
         // With a snapshot on the socket, `ready` resolves only after the last page. Revision 0
         // means that the store is not resuming the watch, and will send a snapshot.
         else if (revision === 0) this.#knownKeys?.beginSnapshot();
       },
-      changed: (revision, events, snapshot) =>
+      onChange: (revision, events, snapshot) =>
         snapshot
           ? this.#onSnapshotPage(revision, events, snapshot)
           : this.#onChanges(revision, events),
-      progressed: () => undefined,
-      failed: (error) => this.#onSubscriptionFailed(error),
+      onProgress: () => undefined,
+      onFailure: (error) => this.#onSubscriptionFailed(error),
     };
     const stopSignals = [source.closing, options.signal];
     for (const signal of stopSignals)
@@ -196,7 +196,7 @@ export class Watch<Value = unknown>
     if (this.#nextEventIndex < this.#snapshotEndIndex) return this.#revisionBeforeSnapshot;
     const nextEvent = this.#queue[this.#nextEventIndex];
     if (nextEvent !== undefined) return nextEvent.revision - 1;
-    return this.#subscription.from ?? 0;
+    return this.#subscription.fromRevision ?? 0;
   }
 
   async next(): Promise<IteratorResult<WatchEvent<Value>, undefined>> {
@@ -205,7 +205,7 @@ export class Watch<Value = unknown>
       if (event !== undefined) {
         this.#nextEventIndex++;
         if (this.#nextEventIndex === this.#queue.length) this.#resetQueueAndResume();
-        const needsNoPreparation = isComplete(event) && this.#convert === undefined;
+        const needsNoPreparation = hasAllValues(event) && this.#convert === undefined;
         return { value: needsNoPreparation ? event : await this.#prepareEvent(event), done: false };
       }
       if (this.#error !== undefined) throw this.#error;
@@ -227,7 +227,7 @@ export class Watch<Value = unknown>
         // Each pass moves the queued events to `events`, and yields them unless a snapshot is still
         // arriving. If there is nothing to move or yield, the pass waits for more events.
         const arrived = this.#queue.slice(this.#nextEventIndex);
-        const isSnapshotComplete = this.#knownKeys?.isPartial !== true;
+        const isSnapshotComplete = this.#knownKeys?.isSnapshotPending !== true;
         this.#resetQueueAndResume();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepareEvent(event));
@@ -248,7 +248,7 @@ export class Watch<Value = unknown>
 
   /** Fetches any large values that the event omits, then applies `#convert`. */
   async #prepareEvent(event: WatchEvent<Value>): Promise<WatchEvent<Value>> {
-    const withValues = isComplete(event) ? event : await this.#withLargeValues(event);
+    const withValues = hasAllValues(event) ? event : await this.#withLargeValues(event);
     return this.#convert ? this.#convert(withValues) : withValues;
   }
 
@@ -261,15 +261,16 @@ export class Watch<Value = unknown>
     const readLargeValue = async (entry: Entry): Promise<Entry> => {
       for (;;) {
         try {
-          return await this.#source.complete(entry);
+          return await this.#source.loadLargeValue(entry);
         } catch (thrown) {
           if (!KvError.is(thrown)) throw thrown;
-          if (!thrown.retryable || this.#isDone) return new Entry(entry.toJSON(), { why: thrown });
+          if (!thrown.retryable || this.#isDone)
+            return new Entry(entry.toJSON(), { readError: thrown });
           await sleep(RETRY_DELAY_MS, this.#source.closing);
         }
       }
     };
-    return completed(event, readLargeValue);
+    return withLoadedValues(event, readLargeValue);
   }
 
   /** Also called by `break` in `for await`. */
@@ -332,7 +333,7 @@ export class Watch<Value = unknown>
   #onChanges(revision: number, events: readonly JsonEvent[]): void {
     this.#lastSocketRevision = revision;
     this.#queuedRevision = revision;
-    for (const event of events) this.#knownKeys?.changed(event, revision);
+    for (const event of events) this.#knownKeys?.recordChange(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
     this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
   }
@@ -340,14 +341,14 @@ export class Watch<Value = unknown>
   #onSnapshotPage(
     revision: number,
     events: readonly JsonEvent[],
-    { first, last }: SnapshotMarks,
+    { first, last }: SnapshotPageFlags,
   ): void {
     const known = this.#knownKeys as KnownKeys;
     // A snapshot that is older than what was already received may come from a different or restored
     // store.
     if (last && revision < this.#lastSocketRevision) return this.#restartFromSnapshot();
     if (first) known.beginSnapshot();
-    this.#enqueueSnapshot(known.takePage(events));
+    this.#enqueueSnapshot(known.recordSnapshotPage(events));
     if (last) {
       this.#lastSocketRevision = revision;
       this.#enqueueSnapshot(known.endSnapshot(revision));
@@ -364,14 +365,14 @@ export class Watch<Value = unknown>
   #restartFromSnapshot(): void {
     this.#knownKeys?.forgetRevisions();
     this.#lastSocketRevision = 0;
-    this.#subscription.from = undefined;
-    this.#subscription.store = undefined;
+    this.#subscription.fromRevision = undefined;
+    this.#subscription.storeId = undefined;
     this.#subscribe();
   }
 
   #enqueueSnapshot(events: readonly WatchEvent[]): void {
     // Freeze the reported revision until the snapshot has been read. `#queuedRevision` caps it,
-    // because the socket may already have advanced `from` to the snapshot's revision.
+    // because the socket may already have advanced `fromRevision` to the snapshot's revision.
     this.#revisionBeforeSnapshot = Math.min(this.revision, this.#queuedRevision);
     this.#enqueue(events);
     this.#snapshotEndIndex = this.#queue.length;
@@ -425,23 +426,23 @@ export class Watch<Value = unknown>
     let isListing = false;
     const probe: Subscription = {
       ...this.#subscription,
-      previous: false,
-      from: undefined,
-      store: undefined,
-      subscribed: () => {
-        // The socket calls `subscribed` again after each reconnect, but the listing must start only
+      includesPrevious: false,
+      fromRevision: undefined,
+      storeId: undefined,
+      onSubscribed: () => {
+        // The socket calls `onSubscribed` again after each reconnect, but the listing must start only
         // once.
         if (isListing) return;
         isListing = true;
-        if (probe.store !== this.#subscription.store) this.#knownKeys?.forgetRevisions();
-        this.#subscription.store = probe.store;
+        if (probe.storeId !== this.#subscription.storeId) this.#knownKeys?.forgetRevisions();
+        this.#subscription.storeId = probe.storeId;
         // The real subscription replaces the accepted probe, so the socket must treat it as a
         // resumed watch.
         this.#subscription.hasBegun = true;
         this.#listThenSubscribe().catch(rethrow);
       },
-      changed: () => undefined,
-      failed: (error) => {
+      onChange: () => undefined,
+      onFailure: (error) => {
         // Ignore a failure of the probe during the listing. If the cause persists, the real
         // subscription fails in the same way afterwards.
         if (!isListing) this.#fail(error);
@@ -471,7 +472,7 @@ export class Watch<Value = unknown>
     try {
       for await (const { revision, entries } of this.#source.list(this.#extraTimeoutMs)) {
         snapshotRevision = revision;
-        this.#enqueueSnapshot(known.takePage(entries));
+        this.#enqueueSnapshot(known.recordSnapshotPage(entries));
         if (this.#queue.length >= QUEUED_EVENTS_MAX && !this.#isDone) {
           await new Promise<void>((resolve) => (this.#onQueueSpace = resolve));
         }
@@ -485,7 +486,7 @@ export class Watch<Value = unknown>
     this.#extraTimeoutMs = 0;
     this.#enqueueSnapshot(known.endSnapshot(snapshotRevision));
     this.#queuedRevision = snapshotRevision;
-    this.#subscription.from = snapshotRevision;
+    this.#subscription.fromRevision = snapshotRevision;
     this.#subscribe();
   }
 }

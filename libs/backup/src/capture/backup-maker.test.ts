@@ -41,7 +41,7 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     } as unknown as StoragePeers,
     // No transfer is opened, so this is not used.
     pulls: {} as ConsensusPulls,
-    marked: () => ({ commitIndex: 4 }) as Mark,
+    latestMark: () => ({ commitIndex: 4 }) as Mark,
     fetchCommitIndex: async () => 5,
     clock: time,
     timers: time,

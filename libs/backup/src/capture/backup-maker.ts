@@ -17,7 +17,7 @@ type ReceiverOptions = ConstructorParameters<typeof SnapshotReceiver>[0];
 
 export interface BackupMakerOptions extends Pick<
   ReceiverOptions,
-  'bus' | 'frames' | 'subjects' | 'pulls' | 'marked'
+  'bus' | 'frames' | 'subjects' | 'pulls' | 'latestMark'
 > {
   readonly storages: StoragePeers;
   /**
@@ -52,10 +52,12 @@ export class BackupMaker {
 
   /** Throws `BackupError`, in which case no backup was added. */
   async make(repository: Repository): Promise<MadeBackup> {
-    const { fetchCommitIndex, marked } = this.#options;
+    const { fetchCommitIndex, latestMark } = this.#options;
     // The snapshot must include this log index: the highest that is known to be committed.
-    // `marked()` returns the leader's latest mark.
-    const minIndex = logIndex(Math.max(1, await fetchCommitIndex(), marked()?.commitIndex ?? 0));
+    // `latestMark()` returns the leader's latest mark.
+    const minIndex = logIndex(
+      Math.max(1, await fetchCommitIndex(), latestMark()?.commitIndex ?? 0),
+    );
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
       outcomes.clear();
@@ -107,7 +109,7 @@ export class BackupMaker {
     repository: Repository,
   ): Promise<MadeBackup | ReceiveOutcome> {
     const { clock, cluster, clusterTag, version, keyring } = this.#options;
-    const { bus, frames, subjects, pulls, marked } = this.#options;
+    const { bus, frames, subjects, pulls, latestMark } = this.#options;
     const timeMs = this.#nextBackupTimeMs(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     // Reuse the class that storages use to fetch snapshots. The upload plays the part of an empty
@@ -118,7 +120,7 @@ export class BackupMaker {
       frames,
       subjects,
       pulls,
-      marked,
+      latestMark,
       store: upload,
       appliedIndex: () => NOTHING_APPLIED,
       reportNeededIndex: () => undefined,

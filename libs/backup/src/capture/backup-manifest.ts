@@ -24,14 +24,14 @@ import { BackupKeyring } from '../objects/backup-keyring.ts';
  * Converts a store's manifest for a backup. `keyring` holds the cluster's master key. Throws
  * `DecodeError`, or `BackupError` WRONG_KEY.
  */
-export async function backupManifest(
+export async function rewrapManifestForBackup(
   manifest: Uint8Array,
   keyring: Keyring | undefined,
   backupKeys: readonly BackupKey[],
 ): Promise<Uint8Array> {
   const state = decodeSnapshotManifest(manifest);
   if (state.segments.every(({ dataKey }) => dataKey === undefined)) return manifest;
-  const backupKeyring = BackupKeyring.of(backupKeys);
+  const backupKeyring = BackupKeyring.fromKeys(backupKeys);
   if (backupKeyring === undefined) {
     throw new BackupError(
       'WRONG_KEY',
@@ -39,7 +39,7 @@ export async function backupManifest(
       'Generate a key with `openssl rand -base64 32 > backup.key`, and set KVSTORE_BACKUP_KEY_FILE=backup.key.',
     );
   }
-  return rewrapped(state, async (key) => {
+  return rewrapDataKeys(state, async (key) => {
     try {
       if (keyring === undefined) throw missingKey(key);
       // Unwrap the data key with `keyring`, and wrap it with `backupKeyring`.
@@ -56,13 +56,13 @@ export async function backupManifest(
  * The inverse, for a store with the master key of `keyring`. Throws `DecodeError`, `KeyUnavailableError`, or
  * `BackupError` WRONG_KEY.
  */
-export async function storeManifest(
+export async function rewrapManifestForStore(
   manifest: Uint8Array,
   keyring: Keyring | undefined,
   backupKeys: readonly BackupKey[],
 ): Promise<Uint8Array> {
-  return rewrapped(decodeSnapshotManifest(manifest), (key) => {
-    if (keyring !== undefined) return keyring.rewrap(key, BackupKeyring.of(backupKeys));
+  return rewrapDataKeys(decodeSnapshotManifest(manifest), (key) => {
+    if (keyring !== undefined) return keyring.rewrap(key, BackupKeyring.fromKeys(backupKeys));
     throw new BackupError(
       'WRONG_KEY',
       'the backup has the files of an encrypted store, and no master key is set for the new one',
@@ -72,7 +72,7 @@ export async function storeManifest(
 }
 
 /** Calls `rewrap` only once per distinct key, because each call may contact a key service. */
-async function rewrapped(
+async function rewrapDataKeys(
   state: SnapshotState,
   rewrap: (key: WrappedKey) => Promise<WrappedKey>,
 ): Promise<Uint8Array> {

@@ -18,7 +18,7 @@ test('an archive that misses now and then causes no gap, but an entry that it la
   const tail: LogTail = new LogTail(LOG_START, {
     pulls: truncated as unknown as ConsensusPulls,
     archive: { read },
-    marked: () => ({ epoch: 1, commitIndex: 100 }) as Mark,
+    latestMark: () => ({ epoch: 1, commitIndex: 100 }) as Mark,
     timers: { ...realTimers, after: (_ms, callback) => realTimers.after(0, callback) },
   });
   await expect(Array.fromAsync(tail.read())).rejects.toMatchObject({

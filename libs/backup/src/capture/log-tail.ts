@@ -30,7 +30,7 @@ export interface LogTailOptions {
   readonly pulls: ConsensusPulls;
   readonly archive: EntryArchive | undefined;
   /** The leader's latest mark (its periodic commit broadcast), or undefined if none has been received yet. */
-  readonly marked: () => Mark | undefined;
+  readonly latestMark: () => Mark | undefined;
   readonly timers: Timers;
 }
 
@@ -65,7 +65,7 @@ export class LogTail {
 
   /** Ends the stream after the entries committed so far, as far as they are available without waiting. */
   stop(): void {
-    this.#stopIndex ??= this.#options.marked()?.commitIndex ?? logIndex(0);
+    this.#stopIndex ??= this.#options.latestMark()?.commitIndex ?? logIndex(0);
   }
 
   /**
@@ -81,7 +81,7 @@ export class LogTail {
     let pullsLeft = PULLS_AFTER_STOP_MAX;
     while (!this.#hasFinished(pullsLeft)) {
       const from = logIndex(this.#position.index + 1);
-      const mark = this.#options.marked();
+      const mark = this.#options.latestMark();
       const isCommitted = mark !== undefined && mark.commitIndex >= from;
       const found = isCommitted ? await this.#pullFromMembers(from) : [];
       const foundNothing = found === 'gone' || found.length === 0;

@@ -12,12 +12,12 @@ import type { LogTailOptions } from './log-tail.ts';
  */
 export type Ancestry = 'own' | 'foreign' | 'unknown';
 
-export interface OwnLogOptions extends Pick<LogTailOptions, 'pulls' | 'marked' | 'timers'> {
+export interface OwnLogOptions extends Pick<LogTailOptions, 'pulls' | 'latestMark' | 'timers'> {
   /**
    * Returns a commit index that covers every entry committed before the call, or undefined if no
    * leader confirms one.
    */
-  readonly confirmedCommit: () => Promise<number | undefined>;
+  readonly fetchConfirmedCommitIndex: () => Promise<number | undefined>;
 }
 
 /** `chain` is undefined if the entry cannot be read. */
@@ -38,7 +38,7 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
     if (found !== undefined) return found;
     // An entry beyond the commit index cannot be from this cluster. The index must be a confirmed
     // one: the index in a mark may be too low, if it comes from a deposed or newly elected leader.
-    const committed = await options.confirmedCommit();
+    const committed = await options.fetchConfirmedCommitIndex();
     if (committed !== undefined && committed < entry.index) return 'foreign';
     await new Promise<void>((resolve) => void options.timers.after(PAUSE_MS, resolve));
   }
@@ -55,7 +55,7 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
  */
 async function compare(
   { index, chain }: ArchivedEntry,
-  { pulls, marked: latestMark }: OwnLogOptions,
+  { pulls, latestMark }: OwnLogOptions,
 ): Promise<Ancestry | undefined> {
   const verdict = (isEqual: boolean): Ancestry => {
     if (chain === undefined) return 'unknown';

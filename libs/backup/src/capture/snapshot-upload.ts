@@ -15,7 +15,7 @@ import { onePart } from '../objects/parts.ts';
 import { type BackupFile, backupIdOf } from '../repository/backup-record.ts';
 import { forEachConcurrently } from '../repository/concurrent-requests.ts';
 import type { Repository } from '../repository/repository.ts';
-import { backupManifest } from './backup-manifest.ts';
+import { rewrapManifestForBackup } from './backup-manifest.ts';
 import { Handoff } from './handoff.ts';
 
 /** A snapshot that is completely uploaded to the repository. */
@@ -65,7 +65,8 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   /** Aborts the backup. Uploaded files are kept for the next backup to reuse. */
   async abandon(): Promise<void> {
     await this.#incoming?.abandon();
-    if (this.#backupId !== undefined) await this.#repository.backups.abandon(this.#backupId);
+    if (this.#backupId !== undefined)
+      await this.#repository.backups.removeInProgressMarker(this.#backupId);
   }
 
   /**
@@ -75,7 +76,7 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
   async receive(encodedManifest: Uint8Array): Promise<IncomingSnapshot> {
     // For an encrypted store, this wraps the manifest's data keys with the backup key instead of
     // the master key.
-    const manifest = await backupManifest(
+    const manifest = await rewrapManifestForBackup(
       encodedManifest,
       this.#keyring,
       this.#repository.folder.keys,
@@ -91,11 +92,15 @@ export class SnapshotUpload implements Pick<ReplicaStore, 'receive'> {
     const files = segments.map(({ sha256, bytes }) => ({ sha256, bytes }));
     const { backups, files: storedFiles } = this.#repository;
     this.#backupId = id;
-    await backups.begin(id, [manifestHash, ...files.map(({ sha256 }) => sha256)], this.#timeMs);
+    await backups.writeInProgressMarker(
+      id,
+      [manifestHash, ...files.map(({ sha256 }) => sha256)],
+      this.#timeMs,
+    );
     await storedFiles.put(manifestHash, onePart(manifest), manifest.length);
     const storedHashes = new Set<string>();
     await forEachConcurrently(files, async ({ sha256 }) => {
-      if (await storedFiles.has(sha256)) storedHashes.add(sha256);
+      if (await storedFiles.canReuse(sha256)) storedHashes.add(sha256);
     });
     const onComplete = (sentBytes: number): void => {
       this.#sentBytes += sentBytes;

@@ -4,7 +4,7 @@ import { amount } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from '../objects/backup-key.ts';
 import { joined } from '../objects/parts.test-support.ts';
-import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import { decodeEntries, encodeEntries } from '../repository/log-entries.ts';
 import { CLUSTER, recordOf, sha256Of, store } from '../repository/records.test-support.ts';
 import { Repository } from '../repository/repository.ts';
@@ -57,13 +57,13 @@ class Site {
           repository: this.source,
           claim: this.#claim,
           newest: this.#newest,
-          sharedTo: -1,
+          forkIndex: -1,
         },
       clock: { wallMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       timers: { after } as unknown as Timers,
       pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
-      marked: () => undefined,
-      confirmedCommit: async () => this.end,
+      latestMark: () => undefined,
+      fetchConfirmedCommitIndex: async () => this.end,
       onNotice: () => undefined,
       onFatal: (error) => {
         throw error;
@@ -116,7 +116,7 @@ class Site {
   async restorable(): Promise<{ ids: string[]; end: number }> {
     const { backups, files, log } = this.copy;
     const records = (await backups.list()).backups;
-    for (const sha256 of records.flatMap(filesOf)) await joined(files.get(sha256));
+    for (const sha256 of records.flatMap(fileHashesOf)) await joined(files.get(sha256));
     let end: number = records.at(-1)?.position.index ?? this.end;
     for await (const step of log.coveringPieces(logIndex(end + 1))) {
       for await (const { index } of decodeEntries(log.read(step, true), '')) end = index;
@@ -152,7 +152,7 @@ test.each(Array.from({ length: amount(1, 6) }, (_, n) => n + 1))(
       };
       await site.round();
       for (const record of (await site.copy.backups.list()).backups) {
-        expect(await site.copy.files.findMissing(filesOf(record))).toEqual([]);
+        expect(await site.copy.files.findMissing(fileHashesOf(record))).toEqual([]);
       }
       site.second.onChange = () => {};
       if (chance(5)) await site.start(daily);

@@ -26,9 +26,9 @@ import { type LogPiece, pieceName } from '../repository/log-archive.ts';
 import { Repository } from '../repository/repository.ts';
 import { readWriter, WriterClaim } from '../repository/writer-claim.ts';
 import type { RetentionRule } from '../retention/kept-backups.ts';
-import { prune, type Pruned, retainedBackups } from '../retention/prune.ts';
+import { prune, type PruneResult, retainedBackups } from '../retention/prune.ts';
 import type { RetentionClock } from '../retention/retention-clock.ts';
-import { unneededObjects } from '../retention/unneeded-objects.ts';
+import { unneededObjectPredicate } from '../retention/unneeded-objects.ts';
 import { lastEntryOf } from '../service/archive-end.ts';
 import { JOB_RETRY } from '../service/job-retry.ts';
 import type { BackupNotice } from '../service/backup-notice.ts';
@@ -65,9 +65,9 @@ export interface CopySource extends Pick<History, 'repository' | 'claim'> {
    * The last log index that this history may share with a history forked from it, or -1. Retention
    * keeps the backups and the log that such a fork needs: see `prune`.
    */
-  readonly sharedTo: number;
+  readonly forkIndex: number;
   /** Id of the backup that has passed verification. Undefined if the source is not restorable now. */
-  readonly proven?: string | undefined;
+  readonly verifiedBackupId?: string | undefined;
 }
 
 export interface CopyState {
@@ -92,18 +92,18 @@ interface FullRoundState {
   /** Whether the copy's retention rule keeps this piece. */
   readonly isWanted: (piece: LogPiece) => boolean;
   /** When the full round ended, on the monotonic clock. */
-  readonly sinceMs: number;
+  readonly endedAtMs: number;
   /** The error for an object that the full round had to skip, if any. */
-  readonly skipped: BackupError | undefined;
+  readonly skipError: BackupError | undefined;
   /** The log index from which the next round lists pieces. */
-  from: number;
+  listFromIndex: number;
 }
 
 const ROUND_INTERVAL_MS = 5_000;
 /** Poll interval while there is nothing to copy yet. */
 const IDLE_POLL_MS = 250;
 const FULL_ROUND_INTERVAL_MS = 3_600_000;
-const NOTHING_PRUNED: Pruned = { backups: [], objects: 0, unreadable: [] };
+const NOTHING_PRUNED: PruneResult = { backups: [], objects: 0, unreadable: [] };
 
 export class BackupCopier {
   readonly #options: BackupCopierOptions;
@@ -216,22 +216,22 @@ export class BackupCopier {
     const isLastFullRoundValid =
       last?.source.repository === source.repository &&
       last.source.newest === source.newest &&
-      last.source.proven === source.proven &&
-      this.#options.clock.monotonicMs() - last.sinceMs < FULL_ROUND_INTERVAL_MS;
+      last.source.verifiedBackupId === source.verifiedBackupId &&
+      this.#options.clock.monotonicMs() - last.endedAtMs < FULL_ROUND_INTERVAL_MS;
     if (!isLastFullRoundValid || isVerification) {
       this.#lastFullRound = await this.#runFullRound(source, isVerification);
-      return this.#lastFullRound.skipped;
+      return this.#lastFullRound.skipError;
     }
     await last.claim.check();
     const transfer = new Transfer(source.repository, last.copy);
-    last.from = await transfer.copyLog(last.from, last.isWanted);
+    last.listFromIndex = await transfer.copyLog(last.listFromIndex, last.isWanted);
     if (health?.isCheckDue) {
       const wasRestorable = health.state.isRestorable;
       await health.check(last.copy);
       // Force a full round to repair the new fault.
       if (wasRestorable && health.state.fault !== undefined) this.#lastFullRound = undefined;
     }
-    return last.skipped ?? transfer.skipped;
+    return last.skipError ?? transfer.firstSkipError;
   }
 
   /**
@@ -240,7 +240,7 @@ export class BackupCopier {
    */
   async #runFullRound(source: CopySource, isVerification: boolean): Promise<FullRoundState> {
     const { clock, health, onNotice } = this.#options;
-    const { repository, sharedTo: forkIndex } = source;
+    const { repository, forkIndex } = source;
     // Check first that this service is still the writer of the source. A service that has been
     // replaced must not take the copy's claim away from its successor.
     await source.claim.check();
@@ -260,12 +260,12 @@ export class BackupCopier {
     // round.
     const kept = retainedBackups([...backupsInCopy, ...missing], rule, nowMs, forkIndex);
     const [newest, ...olderMissing] = missing.filter((backup) => kept.has(backup));
-    // `kept` includes backups that only a forked history needs. This second call omits `sharedTo`,
+    // `kept` includes backups that only a forked history needs. This second call omits `forkIndex`,
     // and so returns just the backups that the retention rule itself keeps.
     const keptByRule = retainedBackups([...kept], rule, nowMs);
     // Copy only the log pieces that retention would keep. The empty set means that there are no
     // unfinished backups to consider.
-    const isUnneeded = unneededObjects([...kept], new Set(), forkIndex, keptByRule);
+    const isUnneeded = unneededObjectPredicate([...kept], new Set(), forkIndex, keptByRule);
     const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
     const transfer = new Transfer(repository, copy);
     if (newest !== undefined) await transfer.copyBackup(newest, clock.wallMs());
@@ -274,8 +274,8 @@ export class BackupCopier {
     await this.#checkAndRepair(copy, transfer, isVerification);
     // Prune only if one and the same backup has passed two checks. The check of the copy
     // (`health.state.point`) shows that it is readable there. The check of the source
-    // (`source.proven`) shows that it matches the cluster.
-    const isProven = health === undefined || source.proven === health.state.point?.backup;
+    // (`source.verifiedBackupId`) shows that it matches the cluster.
+    const isProven = health === undefined || source.verifiedBackupId === health.state.point?.backup;
     const pruned = isProven ? await this.#prune(copy, forkIndex) : NOTHING_PRUNED;
     const remaining = (await copy.backups.list()).backups;
     this.#newestInCopy = remaining[0];
@@ -283,15 +283,15 @@ export class BackupCopier {
       .map(({ id }) => id)
       .filter((id) => missing.some((each) => each.id === id));
     onNotice({ kind: 'copied', added, removed: pruned.backups });
-    const skipError = transfer.skipped ?? pruned.unreadable[0];
+    const skipError = transfer.firstSkipError ?? pruned.unreadable[0];
     return {
       source,
       copy,
       claim,
       isWanted,
-      from: listFromIndex,
-      skipped: skipError,
-      sinceMs: clock.monotonicMs(),
+      listFromIndex,
+      skipError,
+      endedAtMs: clock.monotonicMs(),
     };
   }
 
@@ -328,7 +328,7 @@ export class BackupCopier {
    * removed and the last verification is over an hour old, the newest backup and its log are
    * verified again first.
    */
-  async #prune(copy: Repository, forkIndex: number): Promise<Pruned> {
+  async #prune(copy: Repository, forkIndex: number): Promise<PruneResult> {
     const { clock, health } = this.#options;
     const { rule, nowMs } = await this.#retention();
     if (health !== undefined) {
@@ -357,8 +357,8 @@ export class BackupCopier {
     newest,
   }: CopySource): Promise<Pick<FullRoundState, 'copy' | 'claim'>> {
     const { target, location } = this.#options;
-    const { clusterId: history, keys } = repository.folder;
-    const unclaimedCopy = new Repository(target, history, keys);
+    const { historyId, keys } = repository.folder;
+    const unclaimedCopy = new Repository(target, historyId, keys);
     const writer = await readWriter(unclaimedCopy.folder);
     // Each claim has a random token. If the source and the copy hold the same token, they are the
     // same location. Comparing names would miss that, because links, mounts and endpoints give one
@@ -375,7 +375,7 @@ export class BackupCopier {
     if (last !== undefined && (await ancestryOf(last, this.#options)) === 'foreign') {
       throw new BackupError(
         'FOREIGN_LOG',
-        `the history ${history} in ${target.name} ends with entry ${last.index} of another log: the data directory was rolled back, or a copy of it is running`,
+        `the history ${historyId} in ${target.name} ends with entry ${last.index} of another log: the data directory was rolled back, or a copy of it is running`,
         'Move that folder to another path, or set backup.copy_to to another destination.',
       );
     }
@@ -386,7 +386,7 @@ export class BackupCopier {
       () => undefined,
     );
     await claim.take();
-    const copy = new Repository(target, history, keys, claim);
+    const copy = new Repository(target, historyId, keys, claim);
     await copy.writeAbout({ name: newest.cluster.name, version: newest.version });
     return { copy, claim };
   }

@@ -8,8 +8,8 @@
  *   3. A piece is removed from the destination only if another piece there has all its entries.
  */
 import { BackupError } from '../backup-error.ts';
-import { open } from '../objects/open.ts';
-import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { openSealedObject } from '../objects/open.ts';
+import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import { recordName } from '../repository/backup-records.ts';
 import { type LogPiece, pieceName } from '../repository/log-archive.ts';
 import type { Repository } from '../repository/repository.ts';
@@ -30,7 +30,7 @@ export class Transfer {
    * The error for the first object that was skipped because it is unreadable in the source. Other
    * objects are still copied.
    */
-  skipped: BackupError | undefined;
+  firstSkipError: BackupError | undefined;
 
   constructor(source: Repository, destination: Repository) {
     this.#source = source;
@@ -44,19 +44,20 @@ export class Transfer {
   async copyBackup(record: BackupRecord, nowMs: number): Promise<void> {
     const { backups, files, folder } = this.#destination;
     const sizes = new Map(record.files.map(({ sha256, bytes }) => [sha256, bytes]));
-    await backups.begin(record.id, filesOf(record), nowMs);
+    await backups.writeInProgressMarker(record.id, fileHashesOf(record), nowMs);
     try {
-      for (const sha256 of filesOf(record)) {
-        if (!(await files.has(sha256))) await this.#copyObject(fileName(sha256), sizes.get(sha256));
+      for (const sha256 of fileHashesOf(record)) {
+        if (!(await files.canReuse(sha256)))
+          await this.#copyObject(fileName(sha256), sizes.get(sha256));
       }
       const name = recordName(record.id);
       await folder.put(name, this.#source.folder.target.get(folder.pathOf(name)));
-      await folder.confirm(name);
+      await folder.undoWriteIfClaimLost(name);
     } catch (error) {
       // A backup that retention has removed meanwhile does not count as a failure.
       if (!isNotFound(error) || (await this.#isStillInSource(record))) this.#skipOrRethrow(error);
     }
-    await backups.abandon(record.id);
+    await backups.removeInProgressMarker(record.id);
   }
 
   /**
@@ -69,15 +70,16 @@ export class Transfer {
     let pieces = await this.#source.log.list(from);
     // List again, because a listing taken during a merge may miss both the merged piece and some of
     // its inputs.
-    if (hasGap(outermost([...copiedPieces, ...pieces]))) pieces = await this.#source.log.list(from);
-    // The set compares by identity. That is enough: if both repositories have a piece, `outermost`
+    if (hasGap(withoutContainedPieces([...copiedPieces, ...pieces])))
+      pieces = await this.#source.log.list(from);
+    // The set compares by identity. That is enough: if both repositories have a piece, `withoutContainedPieces`
     // keeps the first object, which is the one from `copiedPieces`.
     const inDestination = new Set(copiedPieces);
-    for (const piece of outermost([...copiedPieces, ...pieces.filter(isWanted)])) {
+    for (const piece of withoutContainedPieces([...copiedPieces, ...pieces.filter(isWanted)])) {
       if (inDestination.has(piece)) continue;
       try {
         await this.#copyObject(pieceName(piece));
-        await folder.confirm(pieceName(piece));
+        await folder.undoWriteIfClaimLost(pieceName(piece));
         copiedPieces.push(piece);
       } catch (error) {
         // The source has merged this piece into a larger one since the listing. Stop here, so that
@@ -86,7 +88,7 @@ export class Transfer {
         this.#skipOrRethrow(error);
       }
     }
-    const needed = new Set(outermost(copiedPieces));
+    const needed = new Set(withoutContainedPieces(copiedPieces));
     await log.remove(copiedPieces.filter((piece) => !needed.has(piece)));
     return pieces.at(-RECENT_PIECES)?.first ?? from;
   }
@@ -104,8 +106,8 @@ export class Transfer {
   }
 
   /**
-   * Copies the stored bytes unchanged. `open` decodes them only to verify their checksums, and its
-   * output is discarded. The raw parts wait in `pendingParts` until `open` has produced its next
+   * Copies the stored bytes unchanged. `openSealedObject` decodes them only to verify their checksums, and its
+   * output is discarded. The raw parts wait in `pendingParts` until `openSealedObject` has produced its next
    * output.
    */
   async #copyObject(name: string, bytes?: number): Promise<void> {
@@ -119,7 +121,8 @@ export class Transfer {
       }
     }
     async function* verifiedParts(): AsyncGenerator<Uint8Array> {
-      for await (const _ of open(readAndRemember(), { path, keys })) yield* pendingParts.splice(0);
+      for await (const _ of openSealedObject(readAndRemember(), { path, keys }))
+        yield* pendingParts.splice(0);
       yield* pendingParts;
     }
     await this.#destination.folder.put(name, verifiedParts(), bytes);
@@ -133,12 +136,12 @@ export class Transfer {
     const isObjectError =
       error instanceof BackupError && (isNotFound(error) || UNREADABLE_CODES.has(error.code));
     if (!isObjectError) throw error;
-    this.skipped ??= error;
+    this.firstSkipError ??= error;
   }
 }
 
 /** Returns the pieces that no other piece contains, in log order. Keeps the first of any duplicates. */
-function outermost(pieces: readonly LogPiece[]): readonly LogPiece[] {
+function withoutContainedPieces(pieces: readonly LogPiece[]): readonly LogPiece[] {
   const found: LogPiece[] = [];
   for (const piece of pieces.toSorted((a, b) => a.first - b.first || b.last - a.last)) {
     if (piece.last > (found.at(-1)?.last ?? 0)) found.push(piece);

@@ -98,7 +98,7 @@ export class DestinationHealth {
    */
   async #switchTo(repository: Repository): Promise<void> {
     if (repository === this.#repository) return;
-    const isSameCluster = repository.folder.clusterId === this.#repository?.folder.clusterId;
+    const isSameCluster = repository.folder.historyId === this.#repository?.folder.historyId;
     const hasUnsavedChanges = isSameCluster && !isDeepStrictEqual(this.#record, this.#savedRecord);
     this.#savedRecord = await readHealth(repository.folder);
     this.#adopt(repository, hasUnsavedChanges ? this.#record : this.#savedRecord);

@@ -84,7 +84,7 @@ export async function readHealth(folder: ClusterFolder): Promise<HealthRecord> {
 }
 
 export function writeHealth(folder: ClusterFolder, record: HealthRecord): Promise<void> {
-  return folder.writeJson(NAME, record, folder.key);
+  return folder.writeJson(NAME, record, folder.encryptionKey);
 }
 
 export function isFault(error: unknown): error is BackupError & Fault {
@@ -92,7 +92,7 @@ export function isFault(error: unknown): error is BackupError & Fault {
 }
 
 /** Rethrows `error` unless it concerns a single object. */
-export function faultOf(error: unknown): Fault {
+export function faultOrRethrow(error: unknown): Fault {
   if (!isFault(error)) throw error;
   return { code: error.code, message: error.message };
 }

@@ -9,17 +9,17 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { BackupError } from '../backup-error.ts';
-import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import type { Repository } from '../repository/repository.ts';
 import { fileName } from '../repository/stored-files.ts';
-import { type Fault, faultOf, type HealthRecord, isSetupFault } from './health-record.ts';
+import { type Fault, faultOrRethrow, type HealthRecord, isSetupFault } from './health-record.ts';
 import { type LogProof, proveLog } from './prove-log.ts';
 
 export interface CheckOptions {
   /** Reads the newest backup and its log again, including parts that an earlier check has verified. */
   readonly isFull?: boolean;
   /** The log index that the archived log must reach. A log that ends earlier is reported as a fault. */
-  readonly archived?: number | undefined;
+  readonly requiredLogIndex?: number | undefined;
   /** The result of a trial restore that has just ended. */
   readonly trial?: Trial;
 }
@@ -58,13 +58,13 @@ export class Inspection {
    * destination fails.
    */
   async run(
-    { isFull = false, archived: requiredLogIndex = 0, trial }: CheckOptions,
+    { isFull = false, requiredLogIndex: requiredLogIndex = 0, trial }: CheckOptions,
     nowMs: number,
   ): Promise<HealthRecord> {
     const { files, log } = this.#repository;
     const { backups } = await this.#repository.backups.list();
     const [newest] = backups;
-    this.#missingFiles = new Set(await files.findMissing(backups.flatMap(filesOf)));
+    this.#missingFiles = new Set(await files.findMissing(backups.flatMap(fileHashesOf)));
     if (trial !== undefined) await this.#applyTrial(trial);
     if (isFull && newest !== undefined) await this.#readFiles(newest);
     // Continue from the point up to which the previous check verified the log. But if the newest
@@ -111,7 +111,7 @@ export class Inspection {
   async #applyTrial({ backup, error }: Trial): Promise<void> {
     if (error === undefined) {
       for (const damageId of damageIdsOf(backup)) this.#damage.delete(damageId);
-      for (const sha256 of filesOf(backup)) this.#checkedFiles.add(sha256);
+      for (const sha256 of fileHashesOf(backup)) this.#checkedFiles.add(sha256);
       return;
     }
     // Read all files of the backup. The trial restore stopped at the first damaged file, but every
@@ -119,7 +119,7 @@ export class Inspection {
     await this.#readFiles(backup);
     // If no file explains the failure, record the damage under the backup's id.
     if (error.code === 'DAMAGED' && this.#faultOfBackup(backup) === undefined) {
-      this.#damage.set(backup.id, faultOf(error));
+      this.#damage.set(backup.id, faultOrRethrow(error));
     }
   }
 
@@ -140,19 +140,19 @@ export class Inspection {
   }
 
   async #readFiles(backup: BackupRecord): Promise<void> {
-    for (const sha256 of filesOf(backup)) {
+    for (const sha256 of fileHashesOf(backup)) {
       if (this.#checkedFiles.has(sha256)) continue;
       this.#checkedFiles.add(sha256);
       await this.#repository.files.verify(sha256).then(
         () => this.#damage.delete(sha256),
-        (error: unknown) => this.#damage.set(sha256, faultOf(error)),
+        (error: unknown) => this.#damage.set(sha256, faultOrRethrow(error)),
       );
     }
   }
 
   #hasReadAllFiles(backup: BackupRecord | undefined): boolean {
     return (
-      backup !== undefined && filesOf(backup).every((sha256) => this.#checkedFiles.has(sha256))
+      backup !== undefined && fileHashesOf(backup).every((sha256) => this.#checkedFiles.has(sha256))
     );
   }
 
@@ -171,7 +171,7 @@ export class Inspection {
  * SHA-256 of each of its files.
  */
 function damageIdsOf(backup: BackupRecord): readonly string[] {
-  return [backup.id, ...filesOf(backup)];
+  return [backup.id, ...fileHashesOf(backup)];
 }
 
 /** Drops the findings that depend on the encryption keys, if those keys have changed. */

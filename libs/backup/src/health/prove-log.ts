@@ -9,7 +9,7 @@ import { damaged } from '../objects/damage.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { type LogArchive, type LogPiece, pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
-import { type Fault, faultOf, type ProvenPoint } from './health-record.ts';
+import { type Fault, faultOrRethrow, type ProvenPoint } from './health-record.ts';
 
 export interface LogProof {
   readonly point: ProvenPoint;
@@ -50,10 +50,10 @@ export async function proveLog(
         /* last */ undefined,
         listFrom,
       )) {
-        // Each `step` is a piece that holds the entries `step.first` to `step.last`. `step.from` is
+        // Each `step` is a piece that holds the entries `step.first` to `step.last`. `step.firstNeeded` is
         // the first of them that is needed. Later proofs can start their listing at the piece that
         // holds the first entry after the backup.
-        if (step.from === firstAfterBackup) point = { ...point, listFrom: step.first };
+        if (step.firstNeeded === firstAfterBackup) point = { ...point, listFrom: step.first };
         if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
         listedUpTo = step.last;
       }
@@ -61,8 +61,8 @@ export async function proveLog(
       if (listedUpTo < requiredUpTo) throw log.gapError(listedUpTo + 1, requiredUpTo);
       return { point };
     } catch (error) {
-      // `faultOf` rethrows any error that does not concern a single file.
-      const fault = faultOf(error);
+      // `faultOrRethrow` rethrows any error that does not concern a single file.
+      const fault = faultOrRethrow(error);
       if (attempt < ATTEMPTS_MAX) continue;
       // If a piece that was proven earlier has disappeared, the known point is invalid: start over
       // without it.

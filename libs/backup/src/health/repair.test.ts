@@ -8,7 +8,7 @@ import { LOG_START, logIndex, logTimeMs, nextChain, term, type Timers } from '@k
 import { eventually, realTimers } from '@kvstore/testing';
 import { BackupError } from '../backup-error.ts';
 import { BackupKey } from '../objects/backup-key.ts';
-import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import { pieceName } from '../repository/log-archive.ts';
 import { CLUSTER, recordOf, sha256Of, store } from '../repository/records.test-support.ts';
 import { Repository } from '../repository/repository.ts';
@@ -71,7 +71,7 @@ async function start(key = KEY): Promise<void> {
   });
   service = new BackupService({
     target: targets.first,
-    copy: { target: targets.copy, retention },
+    copyMonitor: { target: targets.copy, retention },
     retention,
     timers,
     clock,
@@ -79,11 +79,11 @@ async function start(key = KEY): Promise<void> {
     archive: undefined,
     keys: [key],
     clusterId: CLUSTER,
-    notePath: join(folder, 'history.json'),
+    savedClaimPath: join(folder, 'history.json'),
     location: 'here',
-    confirmedCommit: async () => entries.length,
+    fetchConfirmedCommitIndex: async () => entries.length,
     pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
-    marked: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
+    latestMark: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
     maker: { make },
     schedule: undefined,
     verify,
@@ -117,7 +117,7 @@ async function make(repository: Repository) {
 
 async function verify(backup: BackupRecord, { files }: Repository) {
   if (!hasScratch) throw new BackupError('SCRATCH_FAILED', 'the disk is full', 'Make space.');
-  for (const sha256 of filesOf(backup)) await Array.fromAsync(files.get(sha256));
+  for (const sha256 of fileHashesOf(backup)) await Array.fromAsync(files.get(sha256));
   return { keys: 1, compared: 1, differing: 0, differences: [] };
 }
 

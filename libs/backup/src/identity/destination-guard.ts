@@ -8,7 +8,7 @@ import { backoffMs, type Clock } from '@kvstore/std';
 import { BackupError, ignoreBackupError } from '../backup-error.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 import type { DestinationRegistry, KnownDestination } from './destination-registry.ts';
-import { backupIdsIn, recognize } from './recognition.ts';
+import { backupIdsIn, recognizeDestination } from './recognition.ts';
 
 export interface GuardOptions {
   readonly registry: DestinationRegistry;
@@ -41,7 +41,7 @@ export class DestinationGuard {
 
   /**
    * Throws `BackupError` TARGET_INVALID if the destination is not the one that the registry has
-   * under its name. The error comes from `recognize`, which does the comparison.
+   * under its name. The error comes from `recognizeDestination`, which does the comparison.
    */
   async verifyDestination(): Promise<void> {
     const { registry, location } = this.#options;
@@ -51,7 +51,8 @@ export class DestinationGuard {
     // A record's `place` is the name of its destination.
     this.#registryRecord = (await registry.list()).find(({ place }) => place === name);
     const verdict =
-      this.#registryRecord && (await recognize(this.#target, this.#registryRecord, location));
+      this.#registryRecord &&
+      (await recognizeDestination(this.#target, this.#registryRecord, location));
     if (verdict === 'emptied') {
       // The destination was emptied, so backups may start over. Delete the old record now, in case
       // the next backup is interrupted. The folder would then be non-empty but lack the recorded

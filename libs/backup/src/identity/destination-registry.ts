@@ -38,7 +38,7 @@ export interface DestinationRegistry {
 
 export type RegistryClient = Pick<
   ClusterClient,
-  'write' | 'query' | 'definitionKinds' | 'featureLevel' | 'upgradePending' | 'notReady'
+  'write' | 'query' | 'definitionKinds' | 'featureLevel' | 'upgradePending' | 'notReadyReason'
 >;
 
 /**
@@ -77,10 +77,10 @@ export function clusterRegistry(client: RegistryClient, clusterId: string): Dest
  * upgrade from 0.1, and in a new cluster until each of its processes has started once.
  */
 function areDefinitionsUnsupported(client: RegistryClient): boolean {
-  const { definitionKinds, featureLevel, upgradePending, notReady } = client;
-  // Without a definition's body, `level` returns the lowest feature level that supports the kind.
-  const isLevelTooLow = featureLevel < definitionKinds.of(KIND).level(undefined);
-  return isLevelTooLow && upgradePending.length > 0 && notReady === undefined;
+  const { definitionKinds, featureLevel, upgradePending, notReadyReason } = client;
+  // Without a definition's body, `requiredLevel` returns the lowest feature level that supports the kind.
+  const isLevelTooLow = featureLevel < definitionKinds.byName(KIND).requiredLevel(undefined);
+  return isLevelTooLow && upgradePending.length > 0 && notReadyReason === undefined;
 }
 
 function idOf(place: string): DefinitionId {

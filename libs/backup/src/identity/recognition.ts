@@ -22,7 +22,7 @@ import type { KnownDestination } from './destination-registry.ts';
  *
  * Otherwise throws `BackupError` TARGET_INVALID.
  */
-export async function recognize(
+export async function recognizeDestination(
   target: BackupTarget,
   known: KnownDestination,
   writer?: string,

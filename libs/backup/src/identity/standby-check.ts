@@ -17,7 +17,7 @@ import {
   type KnownDestination,
   type RegistryClient,
 } from './destination-registry.ts';
-import { backupIdsIn, checkKeys, recognize } from './recognition.ts';
+import { backupIdsIn, checkKeys, recognizeDestination } from './recognition.ts';
 
 export interface StandbyCheckOptions {
   readonly config: Parameters<typeof destinationOf>[0] & Parameters<typeof copyTargetOf>[0];
@@ -27,7 +27,7 @@ export interface StandbyCheckOptions {
 }
 
 /** The cluster's record of its destinations. */
-export interface Expectation {
+export interface ExpectedDestinations {
   readonly known: readonly KnownDestination[];
   /** The primary destination of the active backup service. */
   readonly inUse: KnownDestination | undefined;
@@ -39,10 +39,10 @@ const REPLY_TIMEOUT_MS = 4_000;
  * Reads the recorded destinations from the cluster's registry, and asks the active backup service
  * which destination it uses. Returns undefined if the cluster does not respond.
  */
-export async function readExpectation({
+export async function readExpectedDestinations({
   client,
   clusterId,
-}: StandbyCheckOptions): Promise<Expectation | undefined> {
+}: StandbyCheckOptions): Promise<ExpectedDestinations | undefined> {
   const registry = clusterRegistry(client, clusterId);
   try {
     const known = await registry.list();
@@ -89,7 +89,7 @@ export class DestinationProbe {
    * also stores and removes an object. Has no timeout of its own.
    */
   async check(
-    expectation: Expectation,
+    expectation: ExpectedDestinations,
     shouldTestWrite: boolean,
   ): Promise<DestinationTrouble | undefined> {
     try {
@@ -122,13 +122,13 @@ export class DestinationProbe {
   }
 
   /**
-   * Throws `BackupError` if the target is unusable, or is not the cluster's. If `recognize` returns
+   * Throws `BackupError` if the target is unusable, or is not the cluster's. If `recognizeDestination` returns
    * 'emptied', the old backups are gone but new ones may be written. Such a target passes without
    * further tests.
    */
   async #probe(
     target: BackupTarget,
-    { known, inUse }: Expectation,
+    { known, inUse }: ExpectedDestinations,
     shouldTestWrite: boolean,
   ): Promise<void> {
     const { clusterId, config, isEncrypted } = this.#options;
@@ -139,7 +139,7 @@ export class DestinationProbe {
     if (expected === undefined) {
       // There is no record to compare with, so only test that the target can be listed.
       await backupIdsIn(target, clusterId);
-    } else if ((await recognize(target, expected)) === 'same') {
+    } else if ((await recognizeDestination(target, expected)) === 'same') {
       // The target has the backup that the cluster remembers, or a newer one, so it is the
       // cluster's. Check this node's encryption keys against the target.
       await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);

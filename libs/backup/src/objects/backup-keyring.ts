@@ -29,7 +29,7 @@ export class BackupKeyring implements Keyring {
   }
 
   /** The first key is used for wrapping, and any key for unwrapping. Returns undefined if `keys` is empty. */
-  static of(keys: readonly BackupKey[]): BackupKeyring | undefined {
+  static fromKeys(keys: readonly BackupKey[]): BackupKeyring | undefined {
     return keys[0] && new BackupKeyring(keys[0], keys);
   }
 
@@ -53,7 +53,7 @@ export class BackupKeyring implements Keyring {
     throw new KeyUnavailableError(masterKey, message, 'Set backup_key_also to that key.');
   }
 
-  isCurrentMaster({ masterKey }: WrappedKey): boolean {
+  isUnderCurrentMaster({ masterKey }: WrappedKey): boolean {
     return masterKey === nameOf(this.#wrappingKey);
   }
 

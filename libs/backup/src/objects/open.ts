@@ -38,7 +38,7 @@ export interface OpenOptions {
   readonly allocate?: (bytes: number) => Uint8Array;
 }
 
-export async function* open(
+export async function* openSealedObject(
   parts: AsyncIterable<Uint8Array>,
   options: OpenOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -66,7 +66,7 @@ export async function* open(
 }
 
 /** Returns the id of the key that an object is encrypted with. Reads only the header. */
-export async function keyIdOf(
+export async function readKeyId(
   parts: AsyncIterable<Uint8Array>,
   path: string,
 ): Promise<string | undefined> {

@@ -16,7 +16,7 @@ export interface SealOptions {
   readonly compression?: ObjectCompression | undefined;
 }
 
-export async function* seal(
+export async function* sealObject(
   parts: AsyncIterable<Uint8Array>,
   { path, key, compression = ObjectCompression.zstd }: SealOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {

@@ -5,9 +5,9 @@ import { BackupKey } from './backup-key.ts';
 import { compressFrame, FRAME_BYTES } from './frame-compression.ts';
 import { ChecksumGuard } from './frame-guard.ts';
 import { encodeObjectHeader, ObjectCompression, saltFor } from './object-header.ts';
-import { keyIdOf, open } from './open.ts';
+import { readKeyId, openSealedObject } from './open.ts';
 import { joined, partsOf } from './parts.test-support.ts';
-import { seal, type SealOptions } from './seal.ts';
+import { sealObject, type SealOptions } from './seal.ts';
 
 const path = 'cluster/log/0000000000000001-0000000000000009';
 const key = new BackupKey(new Uint8Array(32).fill(1));
@@ -15,11 +15,11 @@ const otherKey = new BackupKey(new Uint8Array(32).fill(2));
 const text = Buffer.from('what was written');
 
 const sealed = (content: Uint8Array, over: Partial<SealOptions> = {}) =>
-  joined(seal(partsOf(content), { path, key, ...over }));
+  joined(sealObject(partsOf(content), { path, key, ...over }));
 const plain = { key: undefined };
 const withAndWithoutKey = [{ key }, plain];
 const opened = (bytes: Uint8Array, keys: readonly BackupKey[] = [key], partBytes?: number) =>
-  joined(open(partsOf(bytes, partBytes), { path, keys }));
+  joined(openSealedObject(partsOf(bytes, partBytes), { path, keys }));
 
 /** Incompressible data. */
 const noise = (length: number): Buffer => randomBytes(length);
@@ -30,7 +30,7 @@ test.each([0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES 
     const content = noise(length);
     for (const over of withAndWithoutKey) {
       for (const compression of [ObjectCompression.none, ObjectCompression.zstd]) {
-        const parts = seal(partsOf(content, 300_007), { path, ...over, compression });
+        const parts = sealObject(partsOf(content, 300_007), { path, ...over, compression });
         const bytes = await joined(parts);
         expect((await opened(bytes, [key], 70_001)).equals(content)).toBe(true);
       }
@@ -45,7 +45,7 @@ test('parts of any size, and empty ones, make no difference', async () => {
       async function* parts() {
         for (const length of lengths) yield new Uint8Array(length).fill(length);
       }
-      const bytes = await joined(seal(parts(), { path, key }));
+      const bytes = await joined(sealObject(parts(), { path, key }));
       expect(await opened(bytes, [key], partBytes)).toEqual(await joined(parts()));
     }),
     { numRuns: 50 },
@@ -61,8 +61,8 @@ test('an encrypted object shows nothing of its content, and no two are alike', a
 test('the header alone selects the right key among several', async () => {
   const bytes = await sealed(text);
   expect(await opened(bytes, [otherKey, key])).toEqual(text);
-  expect(await keyIdOf(partsOf(bytes, 10), path)).toBe(key.id);
-  expect(await keyIdOf(partsOf(await sealed(text, plain)), path)).toBeUndefined();
+  expect(await readKeyId(partsOf(bytes, 10), path)).toBe(key.id);
+  expect(await readKeyId(partsOf(await sealed(text, plain)), path)).toBeUndefined();
 });
 
 describe('refused, each with its own message', () => {
@@ -108,7 +108,7 @@ describe('refused, each with its own message', () => {
 
   test('an unencrypted object where an encrypted one is expected', async () => {
     const parts = partsOf(await sealed(text, plain));
-    const reading = joined(open(parts, { path, keys: [key], mustBeEncrypted: true }));
+    const reading = joined(openSealedObject(parts, { path, keys: [key], mustBeEncrypted: true }));
     await expect(reading).rejects.toMatchObject({ code: 'WRONG_KEY' });
   });
 
@@ -126,7 +126,8 @@ describe('refused, each with its own message', () => {
 
   test('an object that is truncated between two frames', async () => {
     const parts: Uint8Array[] = [];
-    for await (const part of seal(partsOf(noise(FRAME_BYTES + 1)), { path, key })) parts.push(part);
+    for await (const part of sealObject(partsOf(noise(FRAME_BYTES + 1)), { path, key }))
+      parts.push(part);
     expect(parts).toHaveLength(3);
     expect(await refusal(Buffer.concat(parts.slice(0, 2)))).toBe(
       'DAMAGED: it is truncated: frame 1 is incomplete',
@@ -143,7 +144,7 @@ describe('refused, each with its own message', () => {
     for (const over of withAndWithoutKey) {
       const parts: Uint8Array[] = [];
       const content = noise(2 * FRAME_BYTES + 1);
-      for await (const part of seal(partsOf(content), { path, ...over })) parts.push(part);
+      for await (const part of sealObject(partsOf(content), { path, ...over })) parts.push(part);
       const [header, first, second, last] = parts as [Buffer, Buffer, Buffer, Buffer];
       expect(await refusal(Buffer.concat([header, second, first, last]))).toBe(
         'DAMAGED: it fails its checksum in frame 0',
@@ -192,7 +193,7 @@ test('if the source fails, the object is left without an end', async () => {
   }
   const parts: Uint8Array[] = [];
   const sealing = async () => {
-    for await (const part of seal(failing(), { path, key })) parts.push(part);
+    for await (const part of sealObject(failing(), { path, key })) parts.push(part);
   };
   await expect(sealing()).rejects.toThrow('gone');
   await expect(opened(Buffer.concat(parts))).rejects.toThrow('is truncated');
@@ -208,6 +209,6 @@ test('a reader that stops early closes the source', async () => {
       isReleased = true;
     }
   }
-  for await (const _ of open(source(), { path, keys: [key] })) break;
+  for await (const _ of openSealedObject(source(), { path, keys: [key] })) break;
   expect(isReleased).toBe(true);
 });

@@ -84,7 +84,7 @@ export function isBackupId(text: string): boolean {
 }
 
 /** SHA-256 of every file that a backup needs. */
-export function filesOf({
+export function fileHashesOf({
   manifest,
   files,
 }: Pick<BackupRecord, 'manifest' | 'files'>): readonly string[] {

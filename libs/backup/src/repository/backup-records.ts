@@ -12,7 +12,7 @@ import { BackupError } from '../backup-error.ts';
 import { keyOf } from '../objects/backup-key.ts';
 import {
   type BackupRecord,
-  filesOf,
+  fileHashesOf,
   isBackupId,
   newestFirst,
   recordSchema,
@@ -48,22 +48,26 @@ export class BackupRecords {
   }
 
   /** Must be called before any of the backup's files is uploaded or looked up. */
-  async begin(id: string, files: readonly string[], nowMs: number): Promise<void> {
+  async writeInProgressMarker(id: string, files: readonly string[], nowMs: number): Promise<void> {
     assert(isBackupId(id), 'the backup id must be valid');
-    await this.#folder.writeJson(unfinishedName(id), { sinceMs: nowMs, files }, this.#folder.key);
+    await this.#folder.writeJson(
+      unfinishedName(id),
+      { sinceMs: nowMs, files },
+      this.#folder.encryptionKey,
+    );
   }
 
   /**
    * If the backup has no record, its uploaded files are later reused by the next backup, or
    * removed.
    */
-  async abandon(id: string): Promise<void> {
+  async removeInProgressMarker(id: string): Promise<void> {
     await this.#folder.remove([unfinishedName(id)]);
   }
 
   /** Writes the record. Throws `BackupError` NOT_FOUND if a file of the backup is not in the target. */
   async finish(record: BackupRecord): Promise<void> {
-    const missing = await this.#files.findMissing(filesOf(record));
+    const missing = await this.#files.findMissing(fileHashesOf(record));
     if (missing.length > 0) {
       throw new BackupError(
         'NOT_FOUND',
@@ -71,11 +75,11 @@ export class BackupRecords {
         'Run the backup again. Check whether something else deletes objects there, such as a lifecycle rule.',
       );
     }
-    await this.#folder.writeJson(recordName(record.id), record, this.#folder.key);
-    // `confirm` removes the record again, and throws, if another writer has taken over the folder
+    await this.#folder.writeJson(recordName(record.id), record, this.#folder.encryptionKey);
+    // `undoWriteIfClaimLost` removes the record again, and throws, if another writer has taken over the folder
     // meanwhile.
-    await this.#folder.confirm(recordName(record.id));
-    await this.abandon(record.id);
+    await this.#folder.undoWriteIfClaimLost(recordName(record.id));
+    await this.removeInProgressMarker(record.id);
   }
 
   /** Records how a backup was verified. Needs the backup key if the backup is encrypted. */
@@ -134,7 +138,7 @@ export class BackupRecords {
         .readJson(unfinishedName(id), unfinishedSchema)
         .catch(ignoreNotFound);
       if (unfinished === undefined) return;
-      if (unfinished.sinceMs + UNFINISHED_MS_MAX < nowMs) await this.abandon(id);
+      if (unfinished.sinceMs + UNFINISHED_MS_MAX < nowMs) await this.removeInProgressMarker(id);
       else for (const each of unfinished.files) files.add(each);
     });
     return files;

@@ -35,7 +35,7 @@ export interface WriteGuard {
 export class ClusterFolder {
   readonly target: BackupTarget;
   /** The name of the folder. A cluster's first history has the cluster's own id. */
-  readonly clusterId: string;
+  readonly historyId: string;
   /** The first key encrypts, and any key can decrypt. If the list is empty, nothing is encrypted. */
   readonly keys: readonly BackupKey[];
   readonly #guard: WriteGuard | undefined;
@@ -46,19 +46,19 @@ export class ClusterFolder {
     keys: readonly BackupKey[],
     guard?: WriteGuard,
   ) {
-    assert(isClusterId(historyId), 'the folder name must be a cluster id or a history id');
+    assert(isHistoryId(historyId), 'the folder name must be a cluster id or a history id');
     this.#guard = guard;
     this.target = target;
-    this.clusterId = historyId;
+    this.historyId = historyId;
     this.keys = keys;
   }
 
-  get key(): BackupKey | undefined {
+  get encryptionKey(): BackupKey | undefined {
     return this.keys[0];
   }
 
   pathOf(name: string): string {
-    return `${this.clusterId}/${name}`;
+    return `${this.historyId}/${name}`;
   }
 
   /** Objects whose names begin with `prefix` and sort after `after`, in the order of their names. */
@@ -80,7 +80,7 @@ export class ClusterFolder {
    * Must be called after writing a backup record or a log file. Removes that object and throws if
    * another writer has taken over the folder meanwhile.
    */
-  async confirm(name: string): Promise<void> {
+  async undoWriteIfClaimLost(name: string): Promise<void> {
     await this.#guard?.confirm(name);
   }
 
@@ -103,7 +103,7 @@ export class ClusterFolder {
 }
 
 /** Whether the text has the form of a history id, which is also that of a cluster id. */
-export function isClusterId(text: string): boolean {
+export function isHistoryId(text: string): boolean {
   return /^[0-9a-f-]{32,36}$/.test(text);
 }
 

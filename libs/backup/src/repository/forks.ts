@@ -12,7 +12,7 @@ import type { BackupKey } from '../objects/backup-key.ts';
 import { onePart } from '../objects/parts.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 import { encodeCheckedJson } from './checked-json.ts';
-import { ClusterFolder, isClusterId, readJson } from './cluster-folder.ts';
+import { ClusterFolder, isHistoryId, readJson } from './cluster-folder.ts';
 import { readWriter } from './writer-claim.ts';
 
 export interface Fork {
@@ -54,7 +54,7 @@ export class Forks {
     const forks: Fork[] = [];
     for await (const { path } of this.#target.list(this.#prefix)) {
       const id = path.slice(this.#prefix.length).replace(/[.]json$/, '');
-      if (!isClusterId(id)) continue;
+      if (!isHistoryId(id)) continue;
       const writer = await readWriter(new ClusterFolder(this.#target, id, this.#keys));
       if (writer !== undefined) forks.push({ id, ...(await this.#read(path)) });
     }
@@ -74,7 +74,7 @@ export class Forks {
 }
 
 /** Returns the last log index that `history` may share with any of its forks, or -1 if it has no forks. */
-export function sharedEnd(forks: readonly Fork[], history: string): number {
+export function lastIndexSharedWithForks(forks: readonly Fork[], history: string): number {
   const children = forks.filter(({ parent }) => parent === history);
   return Math.max(-1, ...children.map(({ parentEnd }) => parentEnd));
 }

@@ -5,8 +5,8 @@
  */
 import { logIndex, type LogIndex } from '@kvstore/std';
 import { type BackupError, ArchiveGapError } from '../backup-error.ts';
-import { open } from '../objects/open.ts';
-import { seal } from '../objects/seal.ts';
+import { openSealedObject } from '../objects/open.ts';
+import { sealObject } from '../objects/seal.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
 
 export interface LogPiece {
@@ -15,8 +15,8 @@ export interface LogPiece {
 }
 
 /** A piece to read. Its leading entries may not be needed, because an earlier piece contained them. */
-export interface LogStep extends LogPiece {
-  readonly from: LogIndex;
+export interface CoveringPiece extends LogPiece {
+  readonly firstNeeded: LogIndex;
 }
 
 const DIGITS = 16;
@@ -45,17 +45,21 @@ export class LogArchive {
   async put(piece: LogPiece, parts: AsyncIterable<Uint8Array>, bytes?: number): Promise<void> {
     const name = pieceName(piece);
     const path = this.#folder.pathOf(name);
-    await this.#folder.put(name, seal(parts, { path, key: this.#folder.key }), bytes);
+    await this.#folder.put(
+      name,
+      sealObject(parts, { path, key: this.#folder.encryptionKey }),
+      bytes,
+    );
     // If another writer has taken over the folder meanwhile, this call removes the piece again and
     // throws.
-    await this.#folder.confirm(name);
+    await this.#folder.undoWriteIfClaimLost(name);
   }
 
   /** `mustBeEncrypted`: whether the backup that this log continues is encrypted. */
   read(piece: LogPiece, mustBeEncrypted: boolean): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(pieceName(piece));
     const { target, keys } = this.#folder;
-    return open(target.get(path), { path, keys, mustBeEncrypted });
+    return openSealedObject(target.get(path), { path, keys, mustBeEncrypted });
   }
 
   async remove(pieces: readonly LogPiece[]): Promise<void> {
@@ -107,7 +111,7 @@ export class LogArchive {
     first: LogIndex,
     last?: LogIndex,
     listFrom = 0,
-  ): AsyncGenerator<LogStep, void, undefined> {
+  ): AsyncGenerator<CoveringPiece, void, undefined> {
     let from = first;
     // The furthest-reaching piece that contains entry `from`.
     let best: LogPiece | undefined;
@@ -116,7 +120,7 @@ export class LogArchive {
       // Pieces arrive ordered by their first entry. Once a piece starts after `from`, no later
       // piece can contain `from`, so `best` is final.
       if (piece.first > from && best !== undefined) {
-        yield { ...best, from };
+        yield { ...best, firstNeeded: from };
         from = logIndex(best.last + 1);
         best = undefined;
         if (last !== undefined && from > last) return;
@@ -126,7 +130,7 @@ export class LogArchive {
       if (best === undefined || piece.last > best.last) best = piece;
     }
     if (best !== undefined) {
-      yield { ...best, from };
+      yield { ...best, firstNeeded: from };
       from = logIndex(best.last + 1);
     }
     if (last !== undefined && from <= last) throw this.gapError(from, last);

@@ -35,7 +35,11 @@ export async function store(
   record: BackupRecord,
   contents: readonly string[] = ['manifest'],
 ): Promise<readonly string[]> {
-  await repository.backups.begin(record.id, contents.map(sha256Of), Date.parse(record.time));
+  await repository.backups.writeInProgressMarker(
+    record.id,
+    contents.map(sha256Of),
+    Date.parse(record.time),
+  );
   const sent: string[] = [];
   for (const each of contents) {
     if (await repository.files.put(sha256Of(each), partsOf(Buffer.from(each)))) sent.push(each);

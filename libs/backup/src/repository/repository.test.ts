@@ -4,10 +4,10 @@ import { BackupError } from '../backup-error.ts';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { BackupKey } from '../objects/backup-key.ts';
 import { joined, partsOf } from '../objects/parts.test-support.ts';
-import { seal } from '../objects/seal.ts';
-import { type LogStep, pieceName } from './log-archive.ts';
+import { sealObject } from '../objects/seal.ts';
+import { type CoveringPiece, pieceName } from './log-archive.ts';
 import { CLUSTER, recordOf, sha256Of, store } from './records.test-support.ts';
-import { clustersIn, Repository } from './repository.ts';
+import { historyIdsIn, Repository } from './repository.ts';
 
 const key = new BackupKey(new Uint8Array(32).fill(1));
 const newKey = new BackupKey(new Uint8Array(32).fill(2));
@@ -54,7 +54,7 @@ describe('files', () => {
       refused('DAMAGED', 'holds another object'),
     );
     const path = `${CLUSTER}/files/${sha256}`;
-    const forged = seal(partsOf(Buffer.from('two')), { path, key: undefined });
+    const forged = sealObject(partsOf(Buffer.from('two')), { path, key: undefined });
     target.objects.set(path, await joined(forged));
     await expect(joined(plain.files.get(sha256))).rejects.toThrow(
       refused('DAMAGED', 'does not match the SHA-256 in its name'),
@@ -110,7 +110,7 @@ describe('backups', () => {
   test('a backup does not exist before its record is written, or if a file is missing', async () => {
     const contents = ['manifest', 'one'];
     const record = recordOf('2026-12-22T02:00:00Z', 9, contents);
-    await repository.backups.begin(record.id, contents.map(sha256Of), 0);
+    await repository.backups.writeInProgressMarker(record.id, contents.map(sha256Of), 0);
     await repository.files.put(sha256Of('manifest'), partsOf(Buffer.from('manifest')));
     await expect(repository.backups.finish(record)).rejects.toThrow(
       refused('NOT_FOUND', '1 files'),
@@ -159,8 +159,8 @@ describe('backups', () => {
 });
 
 describe('the log', () => {
-  const read = async (first: number, last?: number): Promise<readonly LogStep[]> => {
-    const steps: LogStep[] = [];
+  const read = async (first: number, last?: number): Promise<readonly CoveringPiece[]> => {
+    const steps: CoveringPiece[] = [];
     const end = last === undefined ? undefined : logIndex(last);
     for await (const step of repository.log.coveringPieces(logIndex(first), end)) steps.push(step);
     return steps;
@@ -180,8 +180,8 @@ describe('the log', () => {
       await put(first, last);
     }
     expect(await read(12, 100)).toEqual([
-      { first: 10, last: 99, from: 12 },
-      { first: 100, last: 1000, from: 100 },
+      { first: 10, last: 99, firstNeeded: 12 },
+      { first: 100, last: 1000, firstNeeded: 100 },
     ]);
     expect(await read(12, 99)).toHaveLength(1);
     expect(await read(1001)).toEqual([]);
@@ -220,8 +220,8 @@ describe('the log', () => {
         let isWhole = true;
         try {
           for await (const step of repository.log.coveringPieces(logIndex(first), logIndex(last))) {
-            expect(step.first).toBeLessThanOrEqual(step.from);
-            for (let index = step.from; index <= step.last; index++) entries.push(index);
+            expect(step.first).toBeLessThanOrEqual(step.firstNeeded);
+            for (let index = step.firstNeeded; index <= step.last; index++) entries.push(index);
           }
         } catch (error) {
           expect(error).toMatchObject({ code: 'OUT_OF_RANGE' });
@@ -242,6 +242,6 @@ describe('the log', () => {
 test('a target lists its clusters', async () => {
   await repository.writeAbout({ name: 'shop', version: '0.1.0' });
   target.objects.set('lost+found', Buffer.alloc(0));
-  expect(await clustersIn(target)).toEqual([CLUSTER]);
+  expect(await historyIdsIn(target)).toEqual([CLUSTER]);
   expect(await repository.readAbout()).toMatchObject({ name: 'shop' });
 });

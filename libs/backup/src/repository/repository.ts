@@ -55,7 +55,7 @@ export class Repository {
 
   /** Writes `about.json`. */
   async writeAbout(about: About): Promise<void> {
-    await this.folder.writeJson(ABOUT, about, this.folder.key);
+    await this.folder.writeJson(ABOUT, about, this.folder.encryptionKey);
   }
 
   /** Throws `BackupError`. The code is NOT_FOUND if the target has no `about.json` for this cluster. */
@@ -68,7 +68,7 @@ export class Repository {
  * Returns the ids of the histories that have a folder in the target. This lists every object in the
  * target.
  */
-export async function clustersIn(target: BackupTarget): Promise<readonly string[]> {
+export async function historyIdsIn(target: BackupTarget): Promise<readonly string[]> {
   const ids = new Set<string>();
   for await (const { path } of target.list('')) {
     const [id = '', name] = path.split('/', 2);

@@ -2,7 +2,7 @@
  * Stores snapshot segments and manifests as `files/<sha256>`, named by the SHA-256 of their plain
  * content. A file that several backups have in common is stored once.
  *
- * `seal` converts plain content to its stored form, which may be compressed and encrypted. `open`
+ * `sealObject` converts plain content to its stored form, which may be compressed and encrypted. `openSealedObject`
  * converts it back.
  */
 import { createHash } from 'node:crypto';
@@ -10,9 +10,9 @@ import { BackupError } from '../backup-error.ts';
 import { damaged } from '../objects/damage.ts';
 import { FRAME_BYTES } from '../objects/frame-compression.ts';
 import type { ObjectCompression } from '../objects/object-header.ts';
-import { keyIdOf, open } from '../objects/open.ts';
+import { readKeyId, openSealedObject } from '../objects/open.ts';
 import { readAhead } from '../objects/read-ahead.ts';
-import { seal } from '../objects/seal.ts';
+import { sealObject } from '../objects/seal.ts';
 import type { ClusterFolder } from './cluster-folder.ts';
 
 const FILE = /^files\/([0-9a-f]{64})$/;
@@ -51,11 +51,13 @@ export class StoredFiles {
    * no key), so that it need not be uploaded. After a key change, the next backup therefore uploads
    * everything again and depends only on the new key.
    */
-  async has(sha256: string): Promise<boolean> {
+  async canReuse(sha256: string): Promise<boolean> {
     if (this.#damagedFiles.has(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
     try {
-      return (await keyIdOf(this.#folder.target.get(path), path)) === this.#folder.key?.id;
+      return (
+        (await readKeyId(this.#folder.target.get(path), path)) === this.#folder.encryptionKey?.id
+      );
     } catch (error) {
       const code = error instanceof BackupError ? error.code : undefined;
       if (code === 'NOT_FOUND' || code === 'DAMAGED' || code === 'NEWER_FORMAT') return false;
@@ -74,11 +76,11 @@ export class StoredFiles {
     bytes?: number,
     compression?: ObjectCompression,
   ): Promise<boolean> {
-    if (await this.has(sha256)) return false;
+    if (await this.canReuse(sha256)) return false;
     const path = this.#folder.pathOf(fileName(sha256));
-    const sealed = seal(verifyHash(parts, sha256, path), {
+    const sealed = sealObject(verifyHash(parts, sha256, path), {
       path,
-      key: this.#folder.key,
+      key: this.#folder.encryptionKey,
       compression,
     });
     await this.#folder.put(fileName(sha256), readAhead(sealed), bytes);
@@ -88,7 +90,10 @@ export class StoredFiles {
   /** Throws `BackupError` at the end if the content does not have this SHA-256. */
   get(sha256: string): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
-    const opened = open(this.#folder.target.get(path), { path, keys: this.#folder.keys });
+    const opened = openSealedObject(this.#folder.target.get(path), {
+      path,
+      keys: this.#folder.keys,
+    });
     return verifyHash(opened, sha256, path);
   }
 
@@ -106,7 +111,7 @@ export class StoredFiles {
     // content.
     const parts = this.#folder.target.get(path, 0, Buffer.allocUnsafe(FRAME_BYTES));
     return skipBytes(
-      open(parts, { path, keys: this.#folder.keys, allocate: doubleBuffer() }),
+      openSealedObject(parts, { path, keys: this.#folder.keys, allocate: doubleBuffer() }),
       from,
     );
   }

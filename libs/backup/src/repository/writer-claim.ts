@@ -53,7 +53,7 @@ export class WriterClaim implements WriteGuard {
   }
 
   async take(): Promise<void> {
-    await this.#folder.writeJson(WRITER, this.#writer, this.#folder.key);
+    await this.#folder.writeJson(WRITER, this.#writer, this.#folder.encryptionKey);
   }
 
   async check(): Promise<void> {
@@ -77,7 +77,7 @@ export class WriterClaim implements WriteGuard {
       await this.#folder.writeJson(
         WRITER,
         { ...found, token: UNKNOWN_WRITER.token },
-        this.#folder.key,
+        this.#folder.encryptionKey,
       );
     }
     throw this.#recordLoss(found);
@@ -85,13 +85,13 @@ export class WriterClaim implements WriteGuard {
 
   #recordLoss(found: Writer | undefined): BackupError {
     if (this.#lossError !== undefined) return this.#lossError;
-    const { target, clusterId: history } = this.#folder;
+    const { target, historyId } = this.#folder;
     this.#lossError =
       found === undefined
-        ? archiveLost(target.name, history)
+        ? archiveLostError(target.name, historyId)
         : new BackupError(
             'SECOND_WRITER',
-            `another backup service, at ${found.location}, writes to the history ${history} in ${target.name}`,
+            `another backup service, at ${found.location}, writes to the history ${historyId} in ${target.name}`,
             'If that is a copy of this store, give it its own backup destination.',
           );
     this.#onLost(this.#lossError);
@@ -99,7 +99,7 @@ export class WriterClaim implements WriteGuard {
   }
 }
 
-export function archiveLost(targetName: string, history: string): BackupError {
+export function archiveLostError(targetName: string, history: string): BackupError {
   return new BackupError(
     'ARCHIVE_LOST',
     `the backups of ${history} are gone from ${targetName}`,

@@ -19,9 +19,9 @@ import {
   realTimers,
 } from '@kvstore/testing';
 import { differenceOf } from '../scratch/compare.ts';
-import type { KeptValue, LiveKey } from '../scratch/live-keys.ts';
+import type { RestorableValue, LiveKey } from '../scratch/live-keys.ts';
 import { ClusterTarget } from './cluster-target.ts';
-import { entryOf, ORIGIN, write } from './cluster-writes.ts';
+import { readEntry, RESTORE_ORIGIN, write } from './cluster-writes.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
 import { KeyRefusedError } from './restore-target.ts';
@@ -47,7 +47,7 @@ beforeAll(async () => {
   });
   await cluster.startAll();
   client = cluster.client();
-  await eventually('the cluster serves', () => client.notReady === undefined);
+  await eventually('the cluster serves', () => client.notReadyReason === undefined);
   expect(await client.raiseLevel(10_000)).toBeUndefined();
   const { signal } = stopping;
   const retrier = new Retrier({ clock: realClock, timers: realTimers, signal });
@@ -101,8 +101,8 @@ test('keys are restored with all their attributes, even if the leader is lost me
   const copied = await copyKeys(keys(), {
     target,
     nowMs,
-    held,
-    before: { restored: 0, expired: 0 },
+    blockedByLease: held,
+    earlierProgress: { restored: 0, expired: 0 },
     onCopied: async ({ restored }) => {
       if (restored < KEYS / 3 || stopped !== undefined) return;
       stopped = cluster.leader;
@@ -111,7 +111,12 @@ test('keys are restored with all their attributes, even if the leader is lost me
   });
   expect(stopped).toBeDefined();
   expect(copied).toEqual({ restored: KEYS, expired: 0 });
-  const compared = await compareKeys(keys(), { target, nowMs, held, onCompared: () => undefined });
+  const compared = await compareKeys(keys(), {
+    target,
+    nowMs,
+    blockedByLease: held,
+    onCompared: () => undefined,
+  });
   expect(compared).toEqual({ equal: KEYS, differing: 0, example: undefined });
 });
 
@@ -119,7 +124,7 @@ test('a key keeps its version and times, also if it is written a second time', a
   for (const key of [keyOf(2, 0), keyOf(50, 0)]) {
     const { version, createdAt, updatedAt } = key;
     await target.put(key);
-    expect(await entryOf(client, key)).toMatchObject({ version, createdAt, updatedAt });
+    expect(await readEntry(client, key)).toMatchObject({ version, createdAt, updatedAt });
   }
 });
 
@@ -146,7 +151,7 @@ test('ranges are counted and removed, and only an empty cluster skips revisions'
 
 test('keys of a live lease are neither removed nor replaced, and other keys are', async () => {
   const endMs = realClock.wallMs() + 10 * MINUTE;
-  const origin = { ...ORIGIN, namespace: 'b' };
+  const origin = { ...RESTORE_ORIGIN, namespace: 'b' };
   const grant = { kind: 'lease-grant', ...origin, ttlMs: 10 * MINUTE } as const;
   const { lease } = await write(client, grant, 'leased');
   // A small value, a large one, and one with a time to live.
@@ -158,7 +163,7 @@ test('keys of a live lease are neither removed nor replaced, and other keys are'
   const put = { kind: 'put', ...origin, ...content, conditions: [] } as const;
   for (const { key } of locks) await write(client, { ...put, key, lease }, 'put');
   for (const { key } of others) await write(client, { ...put, key }, 'put');
-  const heldNow = () => Promise.all(locks.map((lock) => entryOf(client, lock)));
+  const heldNow = () => Promise.all(locks.map((lock) => readEntry(client, lock)));
   const before = await heldNow();
 
   for (const key of locks) expect(await target.put(key)).toBe(false);
@@ -179,7 +184,7 @@ test('keys of a live lease are neither removed nor replaced, and other keys are'
   expect(await heldNow()).toEqual(before);
 });
 
-async function withoutEnd(key: LiveKey): Promise<KeptValue | undefined> {
+async function withoutEnd(key: LiveKey): Promise<RestorableValue | undefined> {
   const found = await target.read(key);
   return found && { ...found, expiresAt: undefined };
 }

@@ -30,25 +30,25 @@ import { type Clock, type Revision, revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { latestReader } from '../scratch/cluster-reader.ts';
 import { countQuery } from '../scratch/count-live.ts';
-import type { KeptValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
+import type { RestorableValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import {
-  advance,
-  ask,
+  tryAdvanceRevision,
+  queryCluster,
   type ClusterCalls,
-  entryOf,
-  ORIGIN,
+  readEntry,
+  RESTORE_ORIGIN,
   removeUnleased,
   retainedChanges,
   TIMEOUT_MS,
-  unavailable,
+  unavailableError,
   uploadValue,
   write,
   writeIf,
 } from './cluster-writes.ts';
 import {
   EXPIRY_TOLERANCE_MS,
-  type PresentKey,
-  type PresentVersion,
+  type ExistingKey,
+  type ExistingVersion,
   type RestoreTarget,
 } from './restore-target.ts';
 import type { Retrier } from './retry.ts';
@@ -62,7 +62,7 @@ export interface ClusterTargetOptions {
 
 const EMPTY = new Uint8Array(0);
 /** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
-const STORE_ORIGIN = { ...ORIGIN, namespace: 'default' } as const;
+const STORE_ORIGIN = { ...RESTORE_ORIGIN, namespace: 'default' } as const;
 /**
  * The highest revision at which a store may still count as new (see `isNew`). Even without user
  * writes, a store uses a few revisions: two for each gateway whose etcd port is used, and one for
@@ -94,7 +94,7 @@ export class ClusterTarget implements RestoreTarget {
     this.#client = client;
     this.#clock = clock;
     this.#retrier = retrier;
-    this.#definitions = new Definitions(client, ORIGIN.principal);
+    this.#definitions = new Definitions(client, RESTORE_ORIGIN.principal);
   }
 
   /** Throws unless the store is a primary. A cluster that is too old for mirrors counts as a primary. */
@@ -102,7 +102,7 @@ export class ClusterTarget implements RestoreTarget {
     const role = await this.#retrier.run(async () =>
       this.#isHeldBelowLevel(MIRRORS_LEVEL)
         ? 'primary'
-        : (await ask(this.#client, { kind: 'mirror' })).role,
+        : (await queryCluster(this.#client, { kind: 'mirror' })).role,
     );
     if (role === 'primary') return;
     throw new BackupError(
@@ -164,7 +164,7 @@ export class ClusterTarget implements RestoreTarget {
         // `countQuery` only supplies the range. `REMOVAL_PAGE` overrides its `give`, so the query
         // returns keys instead of a count.
         const query = { ...countQuery(name, prefix, { resumeAt }), ...REMOVAL_PAGE };
-        const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
+        const page: RangeResult = await this.#retrier.run(() => queryCluster(this.#client, query));
         const keys = page.entries.map(({ key }) => key);
         const removed = await this.#retrier.run(() => removeUnleased(this.#client, name, keys));
         keptCount += keys.length - removed;
@@ -202,14 +202,15 @@ export class ClusterTarget implements RestoreTarget {
     // Read first, because an attempt that timed out may have succeeded.
     return this.#retrier.run(
       async () =>
-        (await this.revision()) >= targetRevision || advance(this.#client, targetRevision),
+        (await this.revision()) >= targetRevision ||
+        tryAdvanceRevision(this.#client, targetRevision),
     );
   }
 
   settings(): Promise<Settings> {
     return this.#retrier.run(async () => ({
-      access: await ask(this.#client, { kind: 'access' }),
-      retention: await ask(this.#client, { kind: 'retention' }),
+      access: await queryCluster(this.#client, { kind: 'access' }),
+      retention: await queryCluster(this.#client, { kind: 'retention' }),
     }));
   }
 
@@ -228,7 +229,7 @@ export class ClusterTarget implements RestoreTarget {
       if (await writeIf(this.#client, request, 'access-set')) return true;
       // The condition also fails if an earlier attempt timed out but was applied. So check whether
       // the document is already stored.
-      const current = await ask(this.#client, { kind: 'access' });
+      const current = await queryCluster(this.#client, { kind: 'access' });
       return Buffer.compare(current.document, document) === 0;
     });
   }
@@ -243,15 +244,18 @@ export class ClusterTarget implements RestoreTarget {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
       // A cluster that is too old for this kind of definition has none.
-      if (this.#isHeldBelowLevel(this.#client.definitionKinds.of(kind).level(undefined))) return [];
-      throw unavailable(found);
+      if (
+        this.#isHeldBelowLevel(this.#client.definitionKinds.byName(kind).requiredLevel(undefined))
+      )
+        return [];
+      throw unavailableError(found);
     });
   }
 
   async *versions(
     namespace: string,
     prefix: Uint8Array,
-  ): AsyncGenerator<PresentVersion, undefined> {
+  ): AsyncGenerator<ExistingVersion, undefined> {
     // `attributes` leaves out the values, which are not needed here. An older cluster may not
     // support that option.
     const give = this.#client.featureLevel < RESTORED_METADATA_LEVEL ? 'entries' : 'attributes';
@@ -264,12 +268,12 @@ export class ClusterTarget implements RestoreTarget {
     namespace: string,
     prefix: Uint8Array,
     give: 'entries' | 'attributes' = 'entries',
-  ): AsyncGenerator<PresentKey> {
+  ): AsyncGenerator<ExistingKey> {
     let resumeAt: Uint8Array | undefined;
     do {
       // As in `remove`, `countQuery` only supplies the range.
       const query = { ...countQuery(namespace, prefix, { resumeAt }), ...ENTRIES_PAGE, give };
-      const page: RangeResult = await this.#retrier.run(() => ask(this.#client, query));
+      const page: RangeResult = await this.#retrier.run(() => queryCluster(this.#client, query));
       for (const { key, record } of page.entries) if (record !== undefined) yield { key, record };
       ({ resumeAt } = page);
     } while (resumeAt !== undefined);
@@ -285,9 +289,9 @@ export class ClusterTarget implements RestoreTarget {
       const result = await this.#definitions.set(id, body, 0, TIMEOUT_MS);
       if (!isFailure(result) || result.code === 'CONDITION_FAILED') return undefined;
       const isPermanent = result.code === 'QUOTA_EXCEEDED' || result.code === 'INVALID_ARGUMENT';
-      const kind = this.#client.definitionKinds.of(id.kind);
-      if (isPermanent || this.#isHeldBelowLevel(kind.level(body))) return result.detail;
-      throw unavailable(result);
+      const kind = this.#client.definitionKinds.byName(id.kind);
+      if (isPermanent || this.#isHeldBelowLevel(kind.requiredLevel(body))) return result.detail;
+      throw unavailableError(result);
     });
   }
 
@@ -301,7 +305,7 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.run(() => this.#restoreKey(key));
   }
 
-  read(key: LiveKey): Promise<KeptValue | undefined> {
+  read(key: LiveKey): Promise<RestorableValue | undefined> {
     return this.#retrier.run(() => latestReader(this.#client)(key));
   }
 
@@ -326,10 +330,10 @@ export class ClusterTarget implements RestoreTarget {
     return this.#retrier.run(async () => {
       const found = await this.#definitions.get(id, TIMEOUT_MS);
       if (found === undefined) return 0;
-      if (isFailure(found)) throw unavailable(found);
+      if (isFailure(found)) throw unavailableError(found);
       const body = pause.pausedBody(found.body);
       const result = await this.#definitions.set(id, body, found.version, TIMEOUT_MS);
-      if (isFailure(result)) throw unavailable(result);
+      if (isFailure(result)) throw unavailableError(result);
       return found.claim?.expiresAt ?? 0;
     });
   }
@@ -359,7 +363,7 @@ export class ClusterTarget implements RestoreTarget {
       const sentMs = this.#clock.wallMs();
       const ttlMs = expiresAt && Math.max(1, Math.round(expiresAt - sentMs - this.#clockSkewMs));
       const request = {
-        ...ORIGIN,
+        ...RESTORE_ORIGIN,
         namespace,
         key,
         conditions: [conditionOf(expectedRevision)],
@@ -374,7 +378,7 @@ export class ClusterTarget implements RestoreTarget {
           ? await writeIf(this.#client, { kind: 'put', ...request, value }, 'put')
           : await this.#putChunks(request, value, bytes);
       if (result === undefined) {
-        const current = await entryOf(this.#client, backupKey);
+        const current = await readEntry(this.#client, backupKey);
         if (current?.lease !== undefined) return false;
         if (current !== undefined && isAlreadyWritten(current, backupKey)) return true;
         expectedRevision = current?.modRevision;
@@ -413,7 +417,7 @@ export class ClusterTarget implements RestoreTarget {
     let page: Partial<RangeResult> = {};
     do {
       const query = countQuery(namespace, prefix, page);
-      page = await this.#retrier.run(() => ask(this.#client, query));
+      page = await this.#retrier.run(() => queryCluster(this.#client, query));
       keys += page.count ?? 0;
     } while (page.resumeAt !== undefined);
     return { keys, revision: page.at?.revision ?? revision(0) };
@@ -424,7 +428,7 @@ export class ClusterTarget implements RestoreTarget {
     let page: Partial<NamespacesResult> = {};
     do {
       const query = { kind: 'namespaces', at: page.at, resumeAt: page.resumeAt } as const;
-      page = await this.#retrier.run(() => ask(this.#client, query));
+      page = await this.#retrier.run(() => queryCluster(this.#client, query));
       counts.push(...(page.namespaces ?? []));
     } while (page.resumeAt !== undefined);
     return counts;

@@ -54,7 +54,7 @@ const REMEDIES: Partial<Record<RejectCode, string>> = {
   [RejectCode.invalidArgument]: VERSION_REMEDY,
 };
 
-export const ORIGIN = { principal: PRINCIPAL, idempotencyKey: undefined } as const;
+export const RESTORE_ORIGIN = { principal: PRINCIPAL, idempotencyKey: undefined } as const;
 
 export async function write<Kind extends OutcomeKind>(
   client: ClusterCalls,
@@ -77,7 +77,7 @@ export async function writeIf<Kind extends OutcomeKind>(
 
 async function submit(client: ClusterCalls, request: WriteRequest): Promise<Outcome> {
   const reply = await client.write(request, TIMEOUT_MS);
-  if (isFailure(reply)) throw unavailable(reply);
+  if (isFailure(reply)) throw unavailableError(reply);
   return reply.outcome;
 }
 
@@ -110,22 +110,22 @@ function remedyFor(code: RejectCode, kinds: DefinitionKinds): string | undefined
   return refusingKind?.restore.remedies[code] ?? REMEDIES[code];
 }
 
-export async function ask<Asked extends Query>(
+export async function queryCluster<Asked extends Query>(
   client: ClusterCalls,
   query: Asked,
 ): Promise<ResultOf<Asked>> {
   const answer = await client.query(query, LINEARIZABLE, TIMEOUT_MS);
-  if (isFailure(answer)) throw unavailable(answer);
+  if (isFailure(answer)) throw unavailableError(answer);
   return answer.result;
 }
 
-export async function entryOf(
+export async function readEntry(
   client: ClusterCalls,
   { namespace, key }: Pick<GetRequest, 'namespace' | 'key'>,
 ): Promise<KvEntry | undefined> {
   const request = { namespace, key, ...LINEARIZABLE, atRevision: undefined };
   const found = await client.get(request, TIMEOUT_MS);
-  if (isFailure(found)) throw unavailable(found);
+  if (isFailure(found)) throw unavailableError(found);
   return found.kind === 'found' ? found.entry : undefined;
 }
 
@@ -143,7 +143,7 @@ export async function removeUnleased(
   while (keys.length > 0) {
     const request: WriteRequest = {
       kind: 'transaction',
-      ...ORIGIN,
+      ...RESTORE_ORIGIN,
       namespace,
       failure: [],
       compares: keys.map((key) => ({ key, target: 'lease', relation: 'equal', operand: 0 })),
@@ -166,9 +166,9 @@ export async function removeUnleased(
 }
 
 /** Raises the cluster's revision to `to`. Returns false if that is refused because the cluster has keys. */
-export async function advance(client: ClusterCalls, to: Revision): Promise<boolean> {
+export async function tryAdvanceRevision(client: ClusterCalls, to: Revision): Promise<boolean> {
   const reply = await client.advanceRevision(to, TIMEOUT_MS);
-  if (isFailure(reply) && reply.code !== 'CONDITION_FAILED') throw unavailable(reply);
+  if (isFailure(reply) && reply.code !== 'CONDITION_FAILED') throw unavailableError(reply);
   return !isFailure(reply);
 }
 
@@ -179,13 +179,13 @@ export async function advance(client: ClusterCalls, to: Revision): Promise<boole
 export async function retainedChanges(
   client: ClusterCalls,
 ): Promise<readonly Change[] | undefined> {
-  const { oldest, revision: currentRevision } = await ask(client, { kind: 'retention' });
+  const { oldest, revision: currentRevision } = await queryCluster(client, { kind: 'retention' });
   if (oldest === currentRevision) return undefined;
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 64 * 1024 };
   // Start at the first change after revision `oldest`. `taken` is the number of changes to skip
   // within the starting revision.
   const at = { revision: revision(oldest + 1), taken: 0 };
-  const { changes, next } = await ask(client, { kind: 'changes', ...all, at });
+  const { changes, next } = await queryCluster(client, { kind: 'changes', ...all, at });
   return next.revision > currentRevision ? changes : undefined;
 }
 
@@ -203,7 +203,7 @@ export async function uploadValue(
   parts: AsyncIterable<Uint8Array>,
   bytes: number,
 ): Promise<(Chunks & { readonly checksum: number }) | undefined> {
-  const origin = { ...ORIGIN, namespace };
+  const origin = { ...RESTORE_ORIGIN, namespace };
   const begin = { kind: 'upload-begin', ...origin, key, conditions, bytes } as const;
   const begun = await writeIf(client, begin, 'upload');
   if (begun === undefined) return undefined;
@@ -246,7 +246,7 @@ export async function uploadValue(
   return { upload, count: chunkIndex, bytes, checksum };
 }
 
-export function unavailable({ code, detail }: Failure): BackupError {
+export function unavailableError({ code, detail }: Failure): BackupError {
   return new BackupError(
     'NO_SOURCE',
     `the cluster is not responding to the restore: ${detail} (${code})`,

@@ -1,7 +1,7 @@
 /** Compares every restored key with what the cluster has. */
 import { differenceOf } from '../scratch/compare.ts';
-import type { KeptValue, LiveKey } from '../scratch/live-keys.ts';
-import { hasEnded, idOf } from './copy-keys.ts';
+import type { RestorableValue, LiveKey } from '../scratch/live-keys.ts';
+import { hasExpired, namespacedKeyId } from './copy-keys.ts';
 import { inOrder } from './in-order.ts';
 import { EXPIRY_TOLERANCE_MS, type RestoreTarget } from './restore-target.ts';
 
@@ -15,29 +15,32 @@ export interface ComparisonResult {
 export interface CompareOptions {
   readonly target: Pick<RestoreTarget, 'read'>;
   /** The ids of the keys that were not restored, because the cluster has a leased key of the same name. */
-  readonly held: ReadonlySet<string>;
+  readonly blockedByLease: ReadonlySet<string>;
   readonly nowMs: () => number;
   readonly onCompared: (keys: number) => void;
 }
 
 /**
  * Counts the equal and the differing keys. These keys also count as equal:
- *   - a key that has expired meanwhile, or is in `held`;
+ *   - a key that has expired meanwhile, or is in `blockedByLease`;
  *   - a key that is missing but due to expire within `EXPIRY_TOLERANCE_MS`, because a restored key
  *     may expire that much early.
  */
 export async function compareKeys(
   keys: AsyncIterable<LiveKey>,
-  { target, held: blockedByLease, nowMs, onCompared }: CompareOptions,
+  { target, blockedByLease, nowMs, onCompared }: CompareOptions,
 ): Promise<ComparisonResult> {
   /** Returns the key if it differs from the cluster's. */
   const compare = async (key: LiveKey): Promise<LiveKey | undefined> => {
-    if (hasEnded(key, nowMs()) || (blockedByLease.size > 0 && blockedByLease.has(idOf(key))))
+    if (
+      hasExpired(key, nowMs()) ||
+      (blockedByLease.size > 0 && blockedByLease.has(namespacedKeyId(key)))
+    )
       return undefined;
     const found = await target.read(key);
     const difference = await differenceOf(key, found && withExpiryTolerance(key, found));
     if (difference === undefined) return undefined;
-    const hasExpiredEarly = found === undefined && hasEnded(key, nowMs() + EXPIRY_TOLERANCE_MS);
+    const hasExpiredEarly = found === undefined && hasExpired(key, nowMs() + EXPIRY_TOLERANCE_MS);
     return hasExpiredEarly ? undefined : key;
   };
   let [equal, differing] = [0, 0];
@@ -55,7 +58,7 @@ export async function compareKeys(
  * Returns `found` with the backup's expiry time if the two times are close enough, so that they
  * compare equal.
  */
-function withExpiryTolerance({ expiresAt }: LiveKey, found: KeptValue): KeptValue {
+function withExpiryTolerance({ expiresAt }: LiveKey, found: RestorableValue): RestorableValue {
   const isSame = Math.abs((found.expiresAt ?? 0) - (expiresAt ?? 0)) <= EXPIRY_TOLERANCE_MS;
   return isSame ? { ...found, expiresAt } : found;
 }

@@ -10,7 +10,7 @@ import type { LiveKey } from '../scratch/live-keys.ts';
 import { inOrder } from './in-order.ts';
 import { KeyRefusedError, type RestoreTarget } from './restore-target.ts';
 
-export interface Copied {
+export interface CopyProgress {
   /** Keys that were written and acknowledged. */
   readonly restored: number;
   /** Keys whose time to live has passed. They are left out. */
@@ -29,33 +29,36 @@ export interface RefusedKeys {
 export interface CopyOptions {
   readonly target: Pick<RestoreTarget, 'put'>;
   /** The progress of an earlier call with the same keys in the same order. */
-  readonly before: Copied;
+  readonly earlierProgress: CopyProgress;
   /**
-   * Ids (`idOf`) of the keys that were skipped, because the cluster has a key of the same name
+   * Ids (`namespacedKeyId`) of the keys that were skipped, because the cluster has a key of the same name
    * under a live lease. The copy adds to this set. When a copy resumes, the set must hold the ids
    * from the earlier call, because they count towards its progress.
    */
-  readonly held: Set<string>;
+  readonly blockedByLease: Set<string>;
   readonly nowMs: () => number;
   /** Called after each key. The copy awaits the callback. */
-  readonly onCopied: (copied: Copied) => Promise<void> | void;
+  readonly onCopied: (copied: CopyProgress) => Promise<void> | void;
 }
 
 export async function copyKeys(
   keys: AsyncIterable<LiveKey>,
-  { target, before, held: blockedByLease, nowMs, onCopied }: CopyOptions,
-): Promise<Copied> {
+  { target, earlierProgress, blockedByLease, nowMs, onCopied }: CopyOptions,
+): Promise<CopyProgress> {
   const copy = async (key: LiveKey): Promise<[LiveKey, Outcome]> => [
     key,
-    hasEnded(key, nowMs()) ? 'expired' : await put(target, key),
+    hasExpired(key, nowMs()) ? 'expired' : await put(target, key),
   ];
-  let copied = before;
+  let copied = earlierProgress;
   const processedCount =
-    before.restored + before.expired + (before.refused?.count ?? 0) + blockedByLease.size;
+    earlierProgress.restored +
+    earlierProgress.expired +
+    (earlierProgress.refused?.count ?? 0) +
+    blockedByLease.size;
   // `inOrder` copies many keys concurrently, but yields their outcomes in key order. So the number
   // of processed keys is also the position at which to resume.
   for await (const [key, outcome] of inOrder(skipFirst(keys, processedCount), copy)) {
-    if (outcome === 'held') blockedByLease.add(idOf(key));
+    if (outcome === 'held') blockedByLease.add(namespacedKeyId(key));
     else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
     else copied = { ...copied, refused: withRefusal(copied.refused, key, outcome) };
     await onCopied(copied);
@@ -84,11 +87,11 @@ function withRefusal(
   return { count: 1, first: { namespace, key: Buffer.from(key).toString() }, message, remedy };
 }
 
-export function idOf({ namespace, key }: Pick<LiveKey, 'namespace' | 'key'>): string {
+export function namespacedKeyId({ namespace, key }: Pick<LiveKey, 'namespace' | 'key'>): string {
   return `${namespace}/${Buffer.from(key).toString('latin1')}`;
 }
 
-export function hasEnded({ expiresAt }: Pick<LiveKey, 'expiresAt'>, nowMs: number): boolean {
+export function hasExpired({ expiresAt }: Pick<LiveKey, 'expiresAt'>, nowMs: number): boolean {
   return expiresAt !== undefined && expiresAt <= nowMs;
 }
 

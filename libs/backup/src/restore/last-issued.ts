@@ -32,7 +32,7 @@ const FAILURES_MAX = 16;
  * `machine` holds the restored state, which was built from `backup`. Rejects if the destination
  * does not answer.
  */
-export async function lastIssued(
+export async function findLastIssued(
   source: SourceCluster,
   backup: BackupRecord,
   machine: StateMachine,

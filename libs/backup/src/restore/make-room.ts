@@ -2,7 +2,7 @@
  * Prepares the cluster for the keys of a restore: removes the existing keys in the range, and skips
  * the revisions and ids that clients of the old cluster may remember.
  *
- * Invariant: all checks that can refuse a restore run before `makeRoom`, whose first step already
+ * Invariant: all checks that can refuse a restore run before `prepareClusterForKeys`, whose first step already
  * changes the cluster.
  */
 import { randomInt } from 'node:crypto';
@@ -35,7 +35,7 @@ const IDS_WARNING =
  * and id that the old cluster issued. `issuedByOldCluster` is undefined if the backup comes from the target
  * cluster's own history.
  */
-export async function makeRoom(
+export async function prepareClusterForKeys(
   options: PrepareOptions,
   range: KeySelection,
   issuedByOldCluster: LastIssued | undefined,
@@ -53,7 +53,8 @@ export async function makeRoom(
   // `base` is the revision to jump to, if any. `undo` identifies the cluster's state before this
   // restore, so that an operator can go back to it. A first attempt uses the defaults below. A
   // resumed restore finds both values in its checkpoint.
-  const { base = firstRevision, undo = { history: clusterId, revision: current } } = progress.note;
+  const { base = firstRevision, undo = { history: clusterId, revision: current } } =
+    progress.checkpoint;
   await progress.save({ isChanging: true, undo, base });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
   // none of the restored ones.
@@ -77,7 +78,7 @@ export async function makeRoom(
   }
   const reached = await cluster.revision();
   if (reached < oldClusterRevision) warnings.push(revisionWarning(reached, oldClusterRevision));
-  progress.update({ warnings: [...(progress.note.state.warnings ?? []), ...warnings] });
+  progress.update({ warnings: [...(progress.checkpoint.state.warnings ?? []), ...warnings] });
   await progress.save({ isEmptied: true });
 }
 
@@ -85,11 +86,11 @@ async function removeKeys(
   { cluster, progress }: PrepareOptions,
   range: KeySelection,
 ): Promise<void> {
-  if (!progress.note.request.replace) return;
-  progress.begin('removing', await cluster.count(range));
+  if (!progress.checkpoint.request.replace) return;
+  progress.beginPhase('removing', await cluster.count(range));
   // Keys that belong to live leases are not removed. `keptKeys` is their number.
   const keptKeys = await cluster.remove(range, (keys) =>
-    progress.update({ done: progress.note.state.done + keys }),
+    progress.update({ done: progress.checkpoint.state.done + keys }),
   );
   progress.update({ keptKeys });
 }

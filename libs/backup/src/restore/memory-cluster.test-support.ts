@@ -19,7 +19,7 @@ import {
   type TestHistory,
   wholeOf,
 } from '../scratch/history.test-support.ts';
-import type { KeptValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
+import type { RestorableValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import type { MemoryTarget } from '../target/memory-target.test-support.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
@@ -121,7 +121,7 @@ export class MemoryCluster implements RestoreTarget {
     return true;
   }
 
-  async read(key: LiveKey): Promise<KeptValue | undefined> {
+  async read(key: LiveKey): Promise<RestorableValue | undefined> {
     return this.keys.get(idOf(key));
   }
 

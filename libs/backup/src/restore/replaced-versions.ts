@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { ByteReader, ByteWriter, DiskError } from '@kvstore/std';
 import type { KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import { scratchFailure } from '../scratch/scratch-failure.ts';
-import type { PresentVersion, RestoreTarget } from './restore-target.ts';
+import type { ExistingVersion, RestoreTarget } from './restore-target.ts';
 
 const NAME = 'replaced-versions';
 const PAGE_BYTES = 64 * 1024;
@@ -80,7 +80,7 @@ async function* versionsInCluster(
   { prefix = new Uint8Array(0) }: KeySelection,
 ): AsyncGenerator<number> {
   let scan: { namespace: string; rest: ReturnType<Cluster['versions']> } | undefined;
-  let clusterEntry: PresentVersion | undefined;
+  let clusterEntry: ExistingVersion | undefined;
   for await (const { namespace, key } of keys) {
     if (scan?.namespace !== namespace) {
       scan = { namespace, rest: cluster.versions(namespace, prefix) };

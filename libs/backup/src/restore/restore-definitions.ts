@@ -13,7 +13,7 @@ import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
 import type { DefinitionId, DefinitionKinds, FoundDefinition } from '@kvstore/state-machine';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
-import { outcomeOf } from './settings-plan.ts';
+import { settingOutcomeOf } from './settings-plan.ts';
 
 export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'limits' | 'retention'>;
 
@@ -33,13 +33,13 @@ export async function planDefinitions(
   const kinds = scratch.definitionKinds;
   const outcomes: Record<string, SettingOutcome> = {};
   for (const { name: kind, restore } of kinds.all) {
-    // `setting` names the field that has this kind's outcome in the restore's report. Some kinds
+    // `reportField` names the field that has this kind's outcome in the restore's report. Some kinds
     // are not reported.
-    if (restore.setting === undefined) continue;
+    if (restore.reportField === undefined) continue;
     const existing = byId(await cluster.definitions(kind), kinds);
     const backedUp = [...pagesOf(scratch, [kind])].flat();
     const toAdd = backedUp.filter(({ id }) => !existing.has(kinds.describe(id)));
-    outcomes[restore.setting] = outcomeOf(toAdd.length, existing.size, isFullRestore);
+    outcomes[restore.reportField] = settingOutcomeOf(toAdd.length, existing.size, isFullRestore);
   }
   return outcomes;
 }
@@ -81,8 +81,8 @@ export async function copyDefinitions(
     // `planDefinitions` assumed that nothing is refused. Correct its outcome if, after refusals,
     // the cluster has none of the backup's definitions of this kind.
     const isNoneRestored = equivalentCount === 0 && refused.some(({ id }) => id.kind === kind);
-    if (isNoneRestored && restore.setting !== undefined) {
-      outcomes[restore.setting] = inCluster.size > 0 ? 'kept' : 'skipped';
+    if (isNoneRestored && restore.reportField !== undefined) {
+      outcomes[restore.reportField] = inCluster.size > 0 ? 'kept' : 'skipped';
     }
   }
   if (differing.length > 0) {
@@ -145,7 +145,7 @@ export async function pauseWarnings(
 }
 
 function asRestored(found: FoundDefinition, kinds: DefinitionKinds): FoundDefinition {
-  const { pause } = kinds.of(found.id.kind).restore;
+  const { pause } = kinds.byName(found.id.kind).restore;
   return pause === undefined ? found : { ...found, body: pause.pausedBody(found.body) };
 }
 
@@ -159,7 +159,7 @@ function* pagesOf(
 ): Generator<readonly FoundDefinition[]> {
   let resumeAt: Uint8Array | undefined;
   do {
-    const page = scratch.ask({ kind: 'definitions', prefix, resumeAt });
+    const page = scratch.query({ kind: 'definitions', prefix, resumeAt });
     yield page.definitions;
     ({ resumeAt } = page);
   } while (resumeAt !== undefined);

@@ -6,7 +6,7 @@ import { openLsmStore } from '@kvstore/sqlite';
 import { decodeResult, KEY_RULES, type RangeResult, StateMachine } from '@kvstore/state-machine';
 import { logIndex, SeededRandom } from '@kvstore/std';
 import { amount, filesMatching, longTest, MemoryKeyring, realTimers } from '@kvstore/testing';
-import { backupManifest } from '../capture/backup-manifest.ts';
+import { rewrapManifestForBackup } from '../capture/backup-manifest.ts';
 import { UNCHECKED, writeHealth } from '../health/health-record.ts';
 import { BackupKey } from '../objects/backup-key.ts';
 import { encodeEntries } from '../repository/log-entries.ts';
@@ -49,7 +49,7 @@ async function oldCluster(master?: Keyring): Promise<Old> {
   const history = await TestHistory.begin(11, master);
   await history.write(80);
   const made = await history.backup();
-  const backup = { ...made, manifest: await backupManifest(made.manifest, master, KEYS) };
+  const backup = { ...made, manifest: await rewrapManifestForBackup(made.manifest, master, KEYS) };
   await history.write(40);
   await history.close();
   const target = new MemoryTarget();
@@ -67,7 +67,7 @@ async function fromFiles(
   const folder = temporaryFolder();
   const storage = { directory: 'storage/g0', label: 'new/g0/node-1', keyring };
   const shared = { timers: realTimers, clock: { wallMs: () => nowMs }, thread };
-  const progress = { begin: () => undefined, update: () => undefined };
+  const progress = { beginPhase: () => undefined, update: () => undefined };
   const options = { target, keys: KEYS, request, progress };
   const restored = await restoreFiles({
     ...options,
@@ -86,16 +86,16 @@ async function fromFiles(
     const machine = new StateMachine(store, APPLY_FEATURES);
     expect(store.applied).toEqual(restored.position);
     expect(machine.appliedIndex).toBe(restored.position.index);
-    expect([machine.leases, machine.liveSessionIds(1)]).toEqual([0, []]);
+    expect([machine.leaseCount, machine.liveSessionIds(1)]).toEqual([0, []]);
     const first = { modRevision: restored.newRevision, createRevision: restored.newRevision };
-    const ask: ScratchStore['ask'] = (query) => {
+    const ask: ScratchStore['query'] = (query) => {
       const answer = machine.query(query, () => false);
       const result: object = decodeResult(query.kind, answer);
       const { entries = [] } = result as Partial<RangeResult>;
       for (const { record } of entries) expect(record).toMatchObject(first);
       return result as never;
     };
-    const keys = new LiveKeys({ machine, ask } as ScratchStore, restored.newRevision);
+    const keys = new LiveKeys({ machine, query: ask } as ScratchStore, restored.newRevision);
     return { restored, folder, lines: await linesOf(keys) };
   } finally {
     await store.close();
@@ -123,7 +123,7 @@ async function throughLog({ target }: Old, point: RestoreFilesOptions['request']
     },
     signal: new AbortController().signal,
   });
-  return { state: progress.note.state, lines: await cluster.lines() };
+  return { state: progress.checkpoint.state, lines: await cluster.lines() };
 }
 
 test('restoring from files matches a restore through the log at every point', async () => {

@@ -17,10 +17,10 @@ import {
   type ScratchStoreOptions,
 } from '../scratch/scratch-store.ts';
 import { firstRevisionAfter } from './first-revision.ts';
-import { lastIssued } from './last-issued.ts';
+import { findLastIssued } from './last-issued.ts';
 import { definitionsIn, pauseWarnings, planDefinitions } from './restore-definitions.ts';
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
-import { sourceCluster, type SourceOptions } from './restore-source.ts';
+import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
 import { planSettings, type Settings } from './settings-plan.ts';
 
@@ -51,7 +51,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
   const { target, keys, request, progress, store } = options;
   // The new cluster does not exist yet, so it has no id and no backups of its own.
   const newCluster = { clusterId: '', isNew: true, prefersOwn: false };
-  const source = await sourceCluster({ target, keys, from: request.from, ...newCluster });
+  const source = await findSourceCluster({ target, keys, from: request.from, ...newCluster });
   const lastRevision = request.revision;
   // The backup and its log are replayed into this store, whose files then become the new node's
   // storage.
@@ -80,7 +80,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     );
     // The new cluster's revisions and ids start above all those that the original cluster is known
     // to have issued.
-    const issued = await lastIssued(source, backup, scratch.machine, signal);
+    const issued = await findLastIssued(source, backup, scratch.machine, signal);
     const newRevision = revision(firstRevisionAfter(issued.revision));
     const logTime = logTimeMs(Math.floor(store.clock.wallMs()));
     const idBase = idBaseAfter(issued.lastId, randomInt);
@@ -91,7 +91,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       settings,
       newRevision,
       logTime,
-      position: scratch.applied,
+      position: scratch.appliedPosition,
       source: {
         clusterId: source.id,
         cluster: source.name,
@@ -127,7 +127,7 @@ function expectNoWriteAfter(scratch: ScratchStore, restoreRevision: Revision): v
   if (last === restoreRevision) return;
   // Read the first change of revision `last`. The empty namespace and bounds select all keys.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
-  const { changes } = scratch.ask({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
+  const { changes } = scratch.query({ kind: 'changes', ...all, at: { revision: last, taken: 0 } });
   const record = changes[0]?.record;
   // A revision without a change was used by an index build, and is harmless too.
   if (record === undefined || (record.kind === 'tombstone' && record.cause === 'expire')) return;

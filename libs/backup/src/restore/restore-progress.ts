@@ -19,12 +19,12 @@ export class RestoreProgress {
   }
 
   /** The current checkpoint, including changes that are not saved yet. */
-  get note(): RestoreCheckpoint {
+  get checkpoint(): RestoreCheckpoint {
     return this.#checkpoint;
   }
 
   /** Starts a phase. `of` is the total that `done` counts up to, if known. */
-  begin(phase: RestorePhase, total?: number): void {
+  beginPhase(phase: RestorePhase, total?: number): void {
     this.update({ phase, done: 0, of: total });
   }
 
@@ -41,12 +41,13 @@ export class RestoreProgress {
     const { code } = error;
     const remedy = `${error.remedy}${undoAdvice(this.#checkpoint)}`;
     this.#failure = error;
-    const message = `${this.refusal === undefined ? '' : 'Nothing was changed: '}${error.message}`;
+    const message = `${this.failureBeforeAnyChange === undefined ? '' : 'Nothing was changed: '}${error.message}`;
     this.update({ phase: 'failed', trouble: { code, message, remedy } });
-    if (this.refusal !== undefined) this.update({ settings: undefined, warnings: undefined });
+    if (this.failureBeforeAnyChange !== undefined)
+      this.update({ settings: undefined, warnings: undefined });
   }
 
-  get refusal(): BackupError | undefined {
+  get failureBeforeAnyChange(): BackupError | undefined {
     return this.#checkpoint.isChanging === true ? undefined : this.#failure;
   }
 

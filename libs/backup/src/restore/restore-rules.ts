@@ -12,14 +12,14 @@ import { BackupError } from '../backup-error.ts';
 import { countLive } from '../scratch/count-live.ts';
 import { type KeySelection, type LiveKey, LiveKeys } from '../scratch/live-keys.ts';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
-import { hasEnded } from './copy-keys.ts';
-import type { PresentKey, RestoreTarget } from './restore-target.ts';
+import { hasExpired } from './copy-keys.ts';
+import type { ExistingKey, RestoreTarget } from './restore-target.ts';
 
 export interface PlannedRestore {
   readonly cluster: Pick<RestoreTarget, 'definitions' | 'entries'>;
-  /** The temporary store that holds the backup. Its keys are read at revision `at`. */
+  /** The temporary store that holds the backup. Its keys are read at revision `revision`. */
   readonly scratch: ScratchStore;
-  readonly at: Revision;
+  readonly revision: Revision;
   readonly range: KeySelection;
   readonly nowMs: number;
 }
@@ -27,17 +27,17 @@ export interface PlannedRestore {
 const EMPTY = new Uint8Array(0);
 
 /** Throws `BackupError` REFUSED. */
-export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
+export async function expectAllowedByDefinitions(plan: PlannedRestore): Promise<void> {
   const { cluster, range } = plan;
   // A range without a namespace covers all namespaces.
   const isRestored = (namespace: string): boolean =>
     range.namespace === undefined || range.namespace === namespace;
   for (const { name, restore } of plan.scratch.definitionKinds.all) {
-    if (restore.check === undefined) continue;
+    if (restore.findObstacle === undefined) continue;
     for (const definition of await cluster.definitions(name)) {
       const { namespace } = definition.id;
       if (!isRestored(namespace)) continue;
-      const obstacle = await restore.check(definition, previewOf(plan, namespace));
+      const obstacle = await restore.findObstacle(definition, previewOf(plan, namespace));
       if (obstacle !== undefined) throw new BackupError('REFUSED', obstacle.cause, obstacle.remedy);
     }
   }
@@ -48,11 +48,11 @@ export async function expectWithinRules(plan: PlannedRestore): Promise<void> {
  * write, an upper bound on their number, and the keys that the cluster has now.
  */
 function previewOf(plan: PlannedRestore, namespace: string): RestorePreview {
-  const { cluster, scratch, at, range } = plan;
+  const { cluster, scratch, revision, range } = plan;
   return {
     prefix: range.prefix ?? EMPTY,
     writtenKeys: (prefix) => writtenKeys(plan, namespace, prefix),
-    writtenKeysMax: (prefix) => countLive(scratch, at, { namespace, prefix }),
+    writtenKeysMax: (prefix) => countLive(scratch, revision, { namespace, prefix }),
     async *presentKeys(prefix) {
       for await (const present of cluster.entries(namespace, prefix)) {
         yield { ...present, stays: survivesRestore(present, range) };
@@ -66,7 +66,7 @@ function previewOf(plan: PlannedRestore, namespace: string): RestorePreview {
  * live lease in the cluster.
  */
 async function* writtenKeys(
-  { cluster, scratch, at, nowMs }: PlannedRestore,
+  { cluster, scratch, revision, nowMs }: PlannedRestore,
   namespace: string,
   prefix: Uint8Array,
 ): AsyncGenerator<PreviewedKey> {
@@ -74,13 +74,13 @@ async function* writtenKeys(
   for await (const { key, record } of cluster.entries(namespace, prefix)) {
     if (record.lease !== undefined) leased.add(keyAsString(key));
   }
-  for await (const live of new LiveKeys(scratch, at, { namespace, prefix })) {
-    if (hasEnded(live, nowMs) || leased.has(keyAsString(live.key))) continue;
+  for await (const live of new LiveKeys(scratch, revision, { namespace, prefix })) {
+    if (hasExpired(live, nowMs) || leased.has(keyAsString(live.key))) continue;
     yield { key: live.key, record: asStored(live) };
   }
 }
 
-function survivesRestore({ key, record }: PresentKey, { prefix = EMPTY }: KeySelection): boolean {
+function survivesRestore({ key, record }: ExistingKey, { prefix = EMPTY }: KeySelection): boolean {
   return record.lease !== undefined || !startsWith(key, prefix);
 }
 

@@ -26,7 +26,7 @@ export async function restoreSettings(
 ): Promise<void> {
   // After an interruption, `before.settings` may already report what was restored. That report is
   // kept, because a new plan would mistake the restored settings for the cluster's own.
-  const { request, state: before } = progress.note;
+  const { request, state: before } = progress.checkpoint;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const clusterSettings = await cluster.settings();
     // A request without a namespace is a full restore. `document` (the access rules) and

@@ -7,7 +7,7 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { Forks } from '../repository/forks.ts';
-import { clustersIn, Repository } from '../repository/repository.ts';
+import { historyIdsIn, Repository } from '../repository/repository.ts';
 import { readWriter } from '../repository/writer-claim.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 
@@ -52,18 +52,18 @@ export interface SourceCluster {
 const LISTED_MAX = 10;
 
 /** Throws `BackupError` unless exactly one cluster matches. */
-export async function sourceCluster(options: SourceOptions): Promise<SourceCluster> {
+export async function findSourceCluster(options: SourceOptions): Promise<SourceCluster> {
   const { target, clusterId, isNew, prefersOwn, from } = options;
   if (prefersOwn && !isNew) {
-    const own = await clusterOf(options, clusterId);
+    const own = await readHistory(options, clusterId);
     if (own !== undefined) return own;
   }
   const found: SourceCluster[] = [];
   // Collect the histories that have backups. If the destination cluster is new, its own history is
   // skipped, unless the user has asked for it by id.
-  for (const id of await clustersIn(target)) {
+  for (const id of await historyIdsIn(target)) {
     if (id === clusterId && isNew && from !== id) continue;
-    const cluster = await clusterOf(options, id);
+    const cluster = await readHistory(options, id);
     if (cluster !== undefined) found.push(cluster);
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);
@@ -115,7 +115,7 @@ async function branchWarnings(
  * Reads the history `id`. Returns undefined if it has no backups, and throws if it has only
  * unreadable ones.
  */
-async function clusterOf(
+async function readHistory(
   { target, keys }: SourceOptions,
   id: string,
 ): Promise<SourceCluster | undefined> {

@@ -2,16 +2,16 @@
 import type { FoundDefinition, RetentionRule, ValueRecord } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import type { KeptValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
+import type { RestorableValue, KeySelection, LiveKey } from '../scratch/live-keys.ts';
 import type { Settings } from './settings-plan.ts';
 
 /** A key with its current record in the cluster. */
-export interface PresentKey {
+export interface ExistingKey {
   readonly key: Uint8Array;
   readonly record: ValueRecord;
 }
 
-export interface PresentVersion {
+export interface ExistingVersion {
   readonly key: Uint8Array;
   readonly version: number;
 }
@@ -55,9 +55,9 @@ export interface RestoreTarget {
   setAccess(document: Uint8Array, replaces: number): Promise<boolean>;
   setRetention(rule: RetentionRule): Promise<void>;
   definitions(kind: string): Promise<readonly FoundDefinition[]>;
-  entries(namespace: string, prefix: Uint8Array): AsyncIterable<PresentKey>;
+  entries(namespace: string, prefix: Uint8Array): AsyncIterable<ExistingKey>;
   /** The versions of the live keys, in the order of the keys. */
-  versions(namespace: string, prefix: Uint8Array): AsyncIterator<PresentVersion, undefined>;
+  versions(namespace: string, prefix: Uint8Array): AsyncIterator<ExistingVersion, undefined>;
   /** Adds a definition unless its id already exists. Returns the reason if the cluster refuses it. */
   addDefinition(definition: FoundDefinition): Promise<string | undefined>;
   /** Detaches the cluster's standbys and edges. They keep their data, but copy no later changes. */
@@ -79,7 +79,7 @@ export interface RestoreTarget {
    */
   readonly hasResetMetadata: boolean;
   /** Reads the key's current value. */
-  read(key: LiveKey): Promise<KeptValue | undefined>;
+  read(key: LiveKey): Promise<RestorableValue | undefined>;
 }
 
 /**

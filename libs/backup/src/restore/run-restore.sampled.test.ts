@@ -85,7 +85,7 @@ async function restore(
     },
     signal: new AbortController().signal,
   });
-  return progress.note;
+  return progress.checkpoint;
 }
 
 test.each(some([1, 2, 3, 4, 5, 6], 1))(
@@ -153,7 +153,7 @@ test('a key that is refused midway is left out, and named with the way back', as
   expect(missing).toEqual([expect.stringContaining(note.refused!.first.key)]);
   const progress = new RestoreProgress('', note, realClock);
   progress.fail(error as BackupError);
-  expect(progress.note.state.trouble).toEqual({
+  expect(progress.checkpoint.state.trouble).toEqual({
     code: 'REFUSED',
     message: expect.stringContaining(`except 1 of ${restored.length + 1} writes`),
     remedy: expect.stringContaining(`--from ${NEW} --revision 7 --replace`),

@@ -11,16 +11,16 @@ import { type KeySelection, LiveKeys } from '../scratch/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
-import { lastIssued } from './last-issued.ts';
-import { makeRoom } from './make-room.ts';
+import { findLastIssued } from './last-issued.ts';
+import { prepareClusterForKeys } from './make-room.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import { saveReplacedVersions, withReplacedVersions } from './replaced-versions.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
 import { copyDefinitions, pauseWarnings, planDefinitions } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
-import { expectWithinRules } from './restore-rules.ts';
+import { expectAllowedByDefinitions } from './restore-rules.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
-import { sourceCluster, type SourceOptions } from './restore-source.ts';
+import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
 
@@ -51,11 +51,11 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
   // `isChanging` means that an earlier attempt may have modified the cluster, and `isEmptied` that
   // it has already cleared the range.
-  const { request, isEmptied, state } = progress.note;
-  const isUntouched = progress.note.isChanging !== true && isEmptied !== true;
+  const { request, isEmptied, state } = progress.checkpoint;
+  const isUntouched = progress.checkpoint.isChanging !== true && isEmptied !== true;
   const range = rangeOf(request);
   const isFullRestore = range.namespace === undefined;
-  progress.begin('choosing');
+  progress.beginPhase('choosing');
   if (isEmptied !== true) await options.cluster.requirePrimary();
   if (isUntouched) await expectEmptyUnlessReplacing(options, range);
   // The source is the cluster whose backups are restored. `state.source` is set if an earlier
@@ -109,17 +109,17 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     const issuedBySource =
       isEmptied === true || id === options.clusterId
         ? undefined
-        : await lastIssued(source, backup, scratch.machine, options.signal);
+        : await findLastIssued(source, backup, scratch.machine, options.signal);
     // Check again that the range is empty, because clients may have written during the rebuild.
     // This whole block is skipped if an earlier attempt may have modified the cluster: keys may
     // already be removed, and a refusal would leave them missing.
     if (isUntouched) {
       await expectEmptyUnlessReplacing(options, range);
       const nowMs = scratchOptions.clock.wallMs();
-      await expectWithinRules({
+      await expectAllowedByDefinitions({
         cluster: options.cluster,
         scratch,
-        at: restoreRevision,
+        revision: restoreRevision,
         range,
         nowMs,
       });
@@ -134,15 +134,15 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       const plannedDefinitions = await planDefinitions(scratch, options.cluster, isFullRestore);
       await restoreSettings(settingsOf(scratch), options.cluster, progress, plannedDefinitions);
     }
-    // `makeRoom` removes the existing keys in the range, and skips the revisions and ids of
+    // `prepareClusterForKeys` removes the existing keys in the range, and skips the revisions and ids of
     // `issuedBySource`.
-    if (isEmptied !== true) await makeRoom(options, range, issuedBySource);
-    progress.begin('copying', keys);
+    if (isEmptied !== true) await prepareClusterForKeys(options, range, issuedBySource);
+    progress.beginPhase('copying', keys);
     await copyToCluster(options, scratch, restoreRevision, range);
     if (options.cluster.hasResetMetadata) warnings.push(METADATA_WARNING);
     if (isFullRestore) {
       const copied = await copyDefinitions(scratch, options.cluster);
-      const { settings } = progress.note.state;
+      const { settings } = progress.checkpoint.state;
       progress.update({ settings: settings && { ...settings, ...copied.outcomes } });
       warnings.push(
         ...copied.warnings,
@@ -155,8 +155,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     await scratch.close();
   }
   const newRevision = await options.cluster.revision();
-  progress.update({ newRevision, warnings: warningsOf(progress.note).concat(warnings) });
-  progress.begin('done');
+  progress.update({ newRevision, warnings: warningsOf(progress.checkpoint).concat(warnings) });
+  progress.beginPhase('done');
 }
 
 /**
@@ -202,8 +202,8 @@ async function chooseSource(
   { cluster, progress, ...options }: RestoreOptions,
   prefersOwn: boolean,
 ) {
-  const { request, state, isEmptied } = progress.note;
-  return sourceCluster({
+  const { request, state, isEmptied } = progress.checkpoint;
+  return findSourceCluster({
     ...options,
     isNew: isEmptied !== true && (await cluster.isNew()),
     prefersOwn,
@@ -215,7 +215,7 @@ async function expectEmptyUnlessReplacing(
   { cluster, progress }: RestoreOptions,
   range: KeySelection,
 ): Promise<void> {
-  const { namespace, prefix, replace } = progress.note.request;
+  const { namespace, prefix, replace } = progress.checkpoint.request;
   if (replace) return;
   const keys = await cluster.count(range);
   if (keys === 0) return;
@@ -230,7 +230,7 @@ async function expectEmptyUnlessReplacing(
 }
 
 export function settingsOf(scratch: ScratchStore): Settings {
-  return { access: scratch.ask({ kind: 'access' }), retention: scratch.machine.retained };
+  return { access: scratch.query({ kind: 'access' }), retention: scratch.machine.retained };
 }
 
 /**
@@ -245,35 +245,35 @@ async function copyToCluster(
   range: KeySelection,
 ): Promise<void> {
   const keys = new LiveKeys(scratch, restoreRevision, range);
-  const { keys: restored, expiredKeys: expired } = progress.note.state;
-  const blockedByLease = new Set(progress.note.held);
+  const { keys: restored, expiredKeys: expired } = progress.checkpoint.state;
+  const blockedByLease = new Set(progress.checkpoint.held);
   const { refused } = await copyKeys(withReplacedVersions(folder, keys), {
     target,
-    held: blockedByLease,
-    before: { restored, expired, refused: progress.note.refused },
+    blockedByLease,
+    earlierProgress: { restored, expired, refused: progress.checkpoint.refused },
     nowMs: () => clock.wallMs(),
     onCopied: async (copied) => {
       signal.throwIfAborted();
-      const done = copied.restored + copied.expired + blockedByLease.size + keys.leftOut.keys;
+      const done = copied.restored + copied.expired + blockedByLease.size + keys.leftOut.leasedKeys;
       progress.update({ keys: copied.restored, expiredKeys: copied.expired, done });
       if (progress.isSaveDue)
         await progress.save({ held: [...blockedByLease], refused: copied.refused });
     },
   });
   // `leftOut.keys` counts the keys that had a lease in the backup. Such keys are not restored.
-  progress.update({ leasedKeys: keys.leftOut.keys });
+  progress.update({ leasedKeys: keys.leftOut.leasedKeys });
   await progress.save({ held: [...blockedByLease], refused });
 }
 
 /** Fails the restore if the cluster has refused any of its writes. */
 function expectNoneRefused(progress: RestoreProgress, warnings: readonly string[]): void {
-  const { refused, state } = progress.note;
+  const { refused, state } = progress.checkpoint;
   if (refused === undefined) return;
   // The first refused key is stored separately, as `changedKey`. The gateway adds it to the error
   // message only for users who may see that key.
   progress.update({
     changedKey: refused.first,
-    warnings: warningsOf(progress.note).concat(warnings),
+    warnings: warningsOf(progress.checkpoint).concat(warnings),
   });
   throw new BackupError(
     'REFUSED',
@@ -288,12 +288,12 @@ async function compareWithCluster(
   restoreRevision: Revision,
   range: KeySelection,
 ): Promise<void> {
-  const { keys, expiredKeys } = progress.note.state;
-  const blockedByLease = new Set(progress.note.held);
-  progress.begin('comparing', keys + expiredKeys + blockedByLease.size);
+  const { keys, expiredKeys } = progress.checkpoint.state;
+  const blockedByLease = new Set(progress.checkpoint.held);
+  progress.beginPhase('comparing', keys + expiredKeys + blockedByLease.size);
   const { differing, example } = await compareKeys(new LiveKeys(scratch, restoreRevision, range), {
     target,
-    held: blockedByLease,
+    blockedByLease,
     nowMs: () => clock.wallMs(),
     onCompared: (done) => {
       signal.throwIfAborted();

@@ -75,14 +75,14 @@ export function planSettings(
   const { ageMs, revisions } = backup.retention;
   return {
     outcome: {
-      users: outcomeOf(fromBackup.users.length, fromCluster.users.length, restoresRules),
-      roles: outcomeOf(
+      users: settingOutcomeOf(fromBackup.users.length, fromCluster.users.length, restoresRules),
+      roles: settingOutcomeOf(
         fromBackup.roles.length,
         (restoresRules ? keptRoles : fromCluster.roles).length,
         restoresRules,
       ),
-      limits: outcomeOf(addedLimits.length, fromCluster.limits.length, restoresRules),
-      retention: outcomeOf(
+      limits: settingOutcomeOf(addedLimits.length, fromCluster.limits.length, restoresRules),
+      retention: settingOutcomeOf(
         Number(backupHasRetention),
         Number(clusterHasRetention),
         restoresRetention,
@@ -97,7 +97,7 @@ export function planSettings(
  * `fromBackup` is the number of items in the backup, and `isRestored` says whether they are restored. `fromCluster`
  * is the number of existing items that the cluster keeps.
  */
-export function outcomeOf(
+export function settingOutcomeOf(
   fromBackup: number,
   fromCluster: number,
   isRestored: boolean,

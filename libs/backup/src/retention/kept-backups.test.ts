@@ -3,7 +3,7 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { recordOf } from '../repository/records.test-support.ts';
 import { calendarOf } from './calendar.ts';
-import { keptBackups } from './kept-backups.ts';
+import { selectByCalendar } from './kept-backups.ts';
 
 const HOUR_MS = 3_600_000;
 const start = Date.parse('2026-01-01T00:00:00Z');
@@ -26,7 +26,7 @@ const histories = fc
 test('one backup can be the daily, weekly and monthly backup at once', () => {
   const daily = Array.from({ length: 60 }, (_, day) => at(day * 24 + 2, day));
   const rule = { daily: 3, weekly: 2, monthly: 3, timeZone: 'UTC' };
-  expect(timesOf(keptBackups(daily, rule))).toEqual([
+  expect(timesOf(selectByCalendar(daily, rule))).toEqual([
     '2026-03-01T02', // a Sunday: day, week and month
     '2026-02-28T02', // day and month
     '2026-02-27T02',
@@ -38,9 +38,9 @@ test('one backup can be the daily, weekly and monthly backup at once', () => {
 test('day boundaries follow the time zone', () => {
   const backups = [at(22.5, 0), at(23.5, 1)];
   const rule = { daily: 2, weekly: 0, monthly: 0 };
-  expect(keptBackups(backups, { ...rule, timeZone: 'UTC' })).toHaveLength(1);
-  expect(keptBackups(backups, { ...rule, timeZone: 'Europe/Berlin' })).toHaveLength(2);
-  expect(() => keptBackups(backups, { ...rule, timeZone: 'Berlin' })).toThrow(BackupError);
+  expect(selectByCalendar(backups, { ...rule, timeZone: 'UTC' })).toHaveLength(1);
+  expect(selectByCalendar(backups, { ...rule, timeZone: 'Europe/Berlin' })).toHaveLength(2);
+  expect(() => selectByCalendar(backups, { ...rule, timeZone: 'Berlin' })).toThrow(BackupError);
 });
 
 test('weeks begin on Monday, also across a year', () => {
@@ -56,7 +56,7 @@ test('weeks begin on Monday, also across a year', () => {
 test('the newest backup is always kept, and never more than the rule allows', () => {
   fc.assert(
     fc.property(histories, rules, (backups, rule) => {
-      const kept = keptBackups(backups, rule);
+      const kept = selectByCalendar(backups, rule);
       expect(kept[0]).toBe(backups.at(-1));
       const limit = rule.daily + rule.weekly + rule.monthly;
       expect(kept.length).toBeLessThanOrEqual(Math.max(1, limit));
@@ -74,8 +74,8 @@ test('applying the rule after every backup keeps the same backups as applying it
   fc.assert(
     fc.property(histories, rules, (backups, rule) => {
       let kept: readonly BackupRecord[] = [];
-      for (const backup of backups) kept = keptBackups([...kept, backup], rule);
-      expect(kept).toEqual(keptBackups(backups, rule));
+      for (const backup of backups) kept = selectByCalendar([...kept, backup], rule);
+      expect(kept).toEqual(selectByCalendar(backups, rule));
     }),
     { numRuns: 100 },
   );

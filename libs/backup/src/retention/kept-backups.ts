@@ -16,7 +16,7 @@ export interface RetentionRule {
   readonly timeZone: string;
   /**
    * The forward jumps of the clock, which make earlier backups look older than they are.
-   * `keptBackups` ignores this field. `prune` applies the rule twice, with and without a correction
+   * `selectByCalendar` ignores this field. `prune` applies the rule twice, with and without a correction
    * for these jumps, and keeps the backups of both results.
    */
   readonly jumps?: readonly ClockJump[];
@@ -34,7 +34,7 @@ export interface ClockJump {
 export type DatedBackup = Pick<BackupRecord, 'id' | 'position' | 'time'>;
 
 /** Returns the kept backups, newest first. The newest is always kept, whatever the rule says. */
-export function keptBackups<Backup extends DatedBackup>(
+export function selectByCalendar<Backup extends DatedBackup>(
   backups: readonly Backup[],
   { daily, weekly, monthly, timeZone }: RetentionRule,
   timeOf = (backup: Backup): number => Date.parse(backup.time),

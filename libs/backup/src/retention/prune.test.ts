@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { logIndex } from '@kvstore/std';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { partsOf } from '../objects/parts.test-support.ts';
-import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import { CLUSTER, recordOf, sha256Of, store } from '../repository/records.test-support.ts';
 import { Repository } from '../repository/repository.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
@@ -39,7 +39,8 @@ async function fill(days: number, other?: BackupTarget): Promise<void> {
  */
 async function checkWhole(end: number): Promise<readonly BackupRecord[]> {
   const { backups } = await repository.backups.list();
-  for (const each of backups) expect(await repository.files.findMissing(filesOf(each))).toEqual([]);
+  for (const each of backups)
+    expect(await repository.files.findMissing(fileHashesOf(each))).toEqual([]);
   const first = logIndex((backups.at(-1)?.position.index ?? 0) + 1);
   let last = 0;
   for await (const step of repository.log.coveringPieces(first, logIndex(end))) last = step.last;
@@ -95,7 +96,7 @@ test('files of a backup that is being written stay, until it has been abandoned 
   await fill(3);
   const contents = ['manifest 9', 'file 1'];
   const record = recordOf('2026-12-09T02:00:00Z', 35, contents);
-  await repository.backups.begin(record.id, contents.map(sha256Of), now);
+  await repository.backups.writeInProgressMarker(record.id, contents.map(sha256Of), now);
   await repository.files.put(sha256Of('manifest 9'), partsOf(Buffer.from('manifest 9')));
   await prune(repository, rule, nowMs);
   expect(await repository.files.findMissing(contents.map(sha256Of))).toEqual([]);

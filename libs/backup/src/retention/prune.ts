@@ -8,10 +8,10 @@
 import type { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Repository } from '../repository/repository.ts';
-import { keptBackups, type RetentionRule } from './kept-backups.ts';
-import { unneededObjects } from './unneeded-objects.ts';
+import { selectByCalendar, type RetentionRule } from './kept-backups.ts';
+import { unneededObjectPredicate } from './unneeded-objects.ts';
 
-export interface Pruned {
+export interface PruneResult {
   /** Ids of the removed backups. */
   readonly backups: readonly string[];
   /** Number of removed files and pieces of the log. */
@@ -46,7 +46,7 @@ export async function prune(
   rule: RetentionRule,
   nowMs: () => number,
   forkIndex = -1,
-): Promise<Pruned> {
+): Promise<PruneResult> {
   const { backups, unreadable } = await repository.backups.list();
   const kept = retainedBackups(backups, rule, nowMs(), forkIndex);
   const removedIds = backups.filter((backup) => !kept.has(backup)).map(({ id }) => id);
@@ -58,7 +58,7 @@ export async function prune(
 }
 
 /**
- * Returns the backups that `prune` does not remove: those that the rule selects (`keptBackups`),
+ * Returns the backups that `prune` does not remove: those that the rule selects (`selectByCalendar`),
  * the recent ones, and those that a fork needs. Without `forkIndex`, forks are ignored.
  */
 export function retainedBackups(
@@ -79,8 +79,8 @@ export function retainedBackups(
   const timeWithoutJumps = ({ time }: BackupRecord): number => withoutJumps(Date.parse(time));
   const recentFromMs = withoutJumps(nowMs) - RECENT_MS;
   return new Set([
-    ...keptBackups(backups, rule),
-    ...(jumps.length === 0 ? [] : keptBackups(backups, rule, timeWithoutJumps)),
+    ...selectByCalendar(backups, rule),
+    ...(jumps.length === 0 ? [] : selectByCalendar(backups, rule, timeWithoutJumps)),
     ...backups.filter(
       (each) => timeWithoutJumps(each) > recentFromMs || each.position.index <= forkIndex,
     ),
@@ -118,7 +118,12 @@ async function nextUnneeded(
   // Find the backups that would be kept even without a fork. A backup that is kept only for the
   // fork needs no log after `forkIndex`.
   const keptIgnoringFork = retainedBackups(backups, rule, nowMs);
-  const isUnneeded = unneededObjects(backups, filesOfUnfinished, forkIndex, keptIgnoringFork);
+  const isUnneeded = unneededObjectPredicate(
+    backups,
+    filesOfUnfinished,
+    forkIndex,
+    keptIgnoringFork,
+  );
   for (const prefix of ['files/', 'log/']) {
     for await (const name of repository.folder.list(prefix)) {
       if (isUnneeded(name)) names.push(name);

@@ -55,7 +55,7 @@ describe('the retention clock', () => {
   const start = ({ isSingleNode = true, isKnown = true } = {}) =>
     new RetentionClock({
       clock: { isKnown, wallMs: () => time.logMs, monotonicMs: () => time.monotonicMs },
-      notePath: join(folder, 'clock.json'),
+      stateFilePath: join(folder, 'clock.json'),
       isSingleNode: () => isSingleNode,
       backups: async () => [backupAt(START - HOUR_MS, 1)],
       onJump: () => undefined,

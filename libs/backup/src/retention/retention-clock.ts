@@ -25,11 +25,11 @@ export interface RetentionClockOptions {
   /** Once `isKnown` is true, the `wallMs` of this clock returns log time, not the time of this machine. */
   readonly clock: Pick<LogClock, 'isKnown' | 'wallMs' | 'monotonicMs'>;
   /** The file that keeps the last reading across restarts. */
-  readonly notePath: string;
+  readonly stateFilePath: string;
   readonly isSingleNode: () => boolean;
   /**
    * Lists the backups, newest first. Their times stand in for the last reading if the file at
-   * `notePath` does not exist. Throws `BackupError`.
+   * `stateFilePath` does not exist. Throws `BackupError`.
    */
   readonly backups: () => Promise<readonly DatedBackup[]>;
   readonly onJump: (ms: number) => void;
@@ -74,7 +74,7 @@ export class RetentionClock {
   }
 
   async #read(): Promise<RetentionTime> {
-    const { clock, notePath: stateFilePath, onJump } = this.#options;
+    const { clock, stateFilePath, onJump } = this.#options;
     if (!clock.isKnown) return UNKNOWN;
     const last = this.#lastReading ?? (await this.#readBaseline());
     if (last === undefined) return UNKNOWN;
@@ -97,7 +97,7 @@ export class RetentionClock {
    * the service started. Returns undefined if the backups are needed for this and cannot be listed.
    */
   async #readBaseline(): Promise<RetentionTime | undefined> {
-    const { clock, notePath: stateFilePath, isSingleNode, backups } = this.#options;
+    const { clock, stateFilePath, isSingleNode, backups } = this.#options;
     // The log time at which this service started.
     const startMs = clock.wallMs() - (clock.monotonicMs() - this.#lastReadMonotonicMs);
     const saved = await readStateFile(stateFilePath, stateSchema);

@@ -1,5 +1,5 @@
 /** Finds the objects that no backup needs any more. */
-import { type BackupRecord, filesOf } from '../repository/backup-record.ts';
+import { type BackupRecord, fileHashesOf } from '../repository/backup-record.ts';
 import { pieceOfName } from '../repository/log-archive.ts';
 import { sha256OfName } from '../repository/stored-files.ts';
 
@@ -18,13 +18,13 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
  * `keptByRule`, which has the backups that the retention rule keeps. A backup that is kept only for
  * the fork needs the log only up to `forkIndex`.
  */
-export function unneededObjects(
+export function unneededObjectPredicate(
   kept: readonly KeptBackup[],
   unfinished: ReadonlySet<string>,
   forkIndex: number,
   keptByRule: ReadonlySet<KeptBackup>,
 ): (name: string) => boolean {
-  const files = new Set(kept.flatMap(filesOf));
+  const files = new Set(kept.flatMap(fileHashesOf));
   const indexes = kept.map(({ position }) => position.index);
   const oldestIndex = Math.min(...indexes);
   // The log indexes of the backups, except those that are kept only for a fork.

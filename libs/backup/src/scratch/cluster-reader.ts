@@ -3,15 +3,15 @@ import type { GetRequest, KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { type KeptValue, keptValue, type LiveKey } from './live-keys.ts';
+import { type RestorableValue, restorableValueOf, type LiveKey } from './live-keys.ts';
 
 export type ClusterReads = Pick<KvClient, 'get' | 'query'>;
 
 const TIMEOUT_MS = 10_000;
 
-type ReadKey = (key: Pick<LiveKey, 'namespace' | 'key'>) => Promise<KeptValue | undefined>;
+type ReadKey = (key: Pick<LiveKey, 'namespace' | 'key'>) => Promise<RestorableValue | undefined>;
 
-export function clusterReader(client: ClusterReads, revision: Revision): ReadKey {
+export function readerAtRevision(client: ClusterReads, revision: Revision): ReadKey {
   const consistency = { kind: 'session', minRevision: revision } as const;
   return readerOf(client, { consistency, minRevision: revision, atRevision: revision });
 }
@@ -30,7 +30,7 @@ function readerOf(
     const found = await client.get({ namespace, key, ...readOptions }, TIMEOUT_MS);
     if (found.kind === 'not-found') return undefined;
     if (isFailure(found)) throw readError(found, readOptions.atRevision);
-    return keptValue(found.entry, (chunks) => chunksOf(client, chunks, readOptions));
+    return restorableValueOf(found.entry, (chunks) => chunksOf(client, chunks, readOptions));
   };
 }
 

@@ -9,7 +9,7 @@ import {
   TestHistory,
   wholeOf,
 } from './history.test-support.ts';
-import { type KeptValue, type LiveKey, LiveKeys } from './live-keys.ts';
+import { type RestorableValue, type LiveKey, LiveKeys } from './live-keys.ts';
 import type { ScratchStore } from './scratch-store.ts';
 
 let scratch: ScratchStore;
@@ -33,7 +33,7 @@ afterAll(async () => {
 });
 
 function compare(
-  read: (key: LiveKey, n: number) => KeptValue | undefined,
+  read: (key: LiveKey, n: number) => RestorableValue | undefined,
   more: Partial<ComparisonOptions> = {},
 ): ReturnType<typeof compareWith> {
   let n = 0;
@@ -71,7 +71,7 @@ test('all keys are still read if the other source no longer has the revision', a
 });
 
 test('each kind of difference is named with its key', async () => {
-  const changes: readonly ((key: LiveKey) => KeptValue | undefined)[] = [
+  const changes: readonly ((key: LiveKey) => RestorableValue | undefined)[] = [
     () => undefined,
     (key) => ({ ...key, contentType: 'another/one' }),
     (key) => ({ ...key, tags: [{ name: 'more', value: '' }] }),

@@ -6,13 +6,13 @@
 import { createHash } from 'node:crypto';
 import type { Random, Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { type KeptValue, type KeySelection, type LiveKey, LiveKeys } from './live-keys.ts';
+import { type RestorableValue, type KeySelection, type LiveKey, LiveKeys } from './live-keys.ts';
 import type { ScratchStore } from './scratch-store.ts';
 
 export interface ComparisonOptions {
   readonly revision: Revision;
   /** Restricts which keys are read from the scratch store. */
-  readonly choice?: KeySelection;
+  readonly selection?: KeySelection;
   /** Fraction of the keys that is compared, from 0 to 1. */
   readonly rate: number;
   readonly random: Random;
@@ -20,7 +20,7 @@ export interface ComparisonOptions {
    * Reads a key from the other source at the same revision, or returns undefined if the key is
    * missing. Rejects with `BackupError` OUT_OF_RANGE if the source no longer has the revision.
    */
-  readonly read: (key: LiveKey) => Promise<KeptValue | undefined>;
+  readonly read: (key: LiveKey) => Promise<RestorableValue | undefined>;
 }
 
 export interface Difference {
@@ -57,7 +57,7 @@ const RANDOM_RANGE = 2 ** 32;
 
 export async function compareWith(
   scratch: ScratchStore,
-  { revision, choice: selection, rate, random, read }: ComparisonOptions,
+  { revision, selection, rate, random, read }: ComparisonOptions,
 ): Promise<Comparison> {
   const differences: Difference[] = [];
   let [keys, compared, differing] = [0, 0, 0];
@@ -90,8 +90,8 @@ export async function compareWith(
 
 /** Returns undefined if the two values are equal. */
 export async function differenceOf(
-  ours: KeptValue,
-  other: KeptValue | undefined,
+  ours: RestorableValue,
+  other: RestorableValue | undefined,
 ): Promise<Difference['in'] | undefined> {
   if (other === undefined) return 'key';
   const attribute = ATTRIBUTES.find((name) => serialize(ours[name]) !== serialize(other[name]));
@@ -99,19 +99,22 @@ export async function differenceOf(
   return (await areEqual(ours.value, other.value)) ? undefined : 'value';
 }
 
-async function areEqual(ours: KeptValue['value'], other: KeptValue['value']): Promise<boolean> {
+async function areEqual(
+  ours: RestorableValue['value'],
+  other: RestorableValue['value'],
+): Promise<boolean> {
   if (ours instanceof Uint8Array && other instanceof Uint8Array) {
     return Buffer.compare(ours, other) === 0;
   }
   return (await hashOf(ours)) === (await hashOf(other));
 }
 
-function serialize(attribute: KeptValue[(typeof ATTRIBUTES)[number]]): string {
+function serialize(attribute: RestorableValue[(typeof ATTRIBUTES)[number]]): string {
   return JSON.stringify(attribute) ?? '';
 }
 
 /** Hashes the whole value, because the two sources may chunk it differently. */
-async function hashOf(value: KeptValue['value']): Promise<string> {
+async function hashOf(value: RestorableValue['value']): Promise<string> {
   const hash = createHash('sha256');
   if (value instanceof Uint8Array) hash.update(value);
   else for await (const chunk of value) hash.update(chunk);

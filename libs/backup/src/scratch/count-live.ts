@@ -41,7 +41,7 @@ export function countLive(
   if (namespace === undefined) {
     let resumeAt: NamespacesPosition | undefined;
     do {
-      const page = scratch.ask({ kind: 'namespaces', at, resumeAt });
+      const page = scratch.query({ kind: 'namespaces', at, resumeAt });
       for (const { keys } of page.namespaces) count += keys;
       ({ resumeAt } = page);
     } while (resumeAt !== undefined);
@@ -49,7 +49,7 @@ export function countLive(
   }
   let resumeAt: Uint8Array | undefined;
   do {
-    const page = scratch.ask(countQuery(namespace, prefix, { at, resumeAt }));
+    const page = scratch.query(countQuery(namespace, prefix, { at, resumeAt }));
     count += page.count;
     ({ resumeAt } = page);
   } while (resumeAt !== undefined);

@@ -14,7 +14,7 @@ import type { LsmConfig, LsmStore } from '@kvstore/lsm';
 import { Applier } from '@kvstore/replica';
 import { openLsmStore, SegmentThread } from '@kvstore/sqlite';
 import {
-  type Encodable,
+  type EncodableCommand,
   encodeCommand,
   FEATURE_LEVEL,
   HISTORY_AGE_MS_MIN,
@@ -254,7 +254,8 @@ export class TestHistory {
   async #several(): Promise<void> {
     const commands = Array.from({ length: 1 + this.#random.below(5) }, () => this.#command());
     const outcomes = await this.#apply(commands);
-    for (const [n, outcome] of outcomes.entries()) this.#note(commands[n] as Encodable, outcome);
+    for (const [n, outcome] of outcomes.entries())
+      this.#note(commands[n] as EncodableCommand, outcome);
     expect(this.#machine.revision).toBe(this.#revision);
   }
 
@@ -271,7 +272,7 @@ export class TestHistory {
     const cut = 400;
     const count = Math.max(1, Math.ceil(value.length / cut));
     const whole = value.length === 0 ? encodeUtf8('-') : value;
-    const chunks = Array.from({ length: count }, (_, n): Encodable => {
+    const chunks = Array.from({ length: count }, (_, n): EncodableCommand => {
       const bytes = whole.subarray(n * cut, (n + 1) * cut);
       return { kind: 'upload-chunk', ...more, upload, n, bytes };
     });
@@ -303,7 +304,7 @@ export class TestHistory {
     };
   }
 
-  #command(): Encodable {
+  #command(): EncodableCommand {
     const random = this.#random;
     const kind = random.below(20);
     const [namespace, key] = [this.#namespace(), this.#key()];
@@ -325,7 +326,7 @@ export class TestHistory {
   }
 
   /** Updates the model with the outcome of a command. */
-  #note(command: Encodable, outcome: Outcome, checksum?: number): void {
+  #note(command: EncodableCommand, outcome: Outcome, checksum?: number): void {
     if (outcome.kind === 'leased' && command.kind === 'lease-grant') {
       const { namespace } = command;
       this.#leases.set(outcome.lease, { namespace, endsAt: outcome.expiresAt });
@@ -370,7 +371,7 @@ export class TestHistory {
   }
 
   /** Applies one entry with one batch. If `commands` is undefined, applies the entry that opens the term. */
-  async #apply(commands: readonly Encodable[] | undefined): Promise<readonly Outcome[]> {
+  async #apply(commands: readonly EncodableCommand[] | undefined): Promise<readonly Outcome[]> {
     this.#expire();
     if (this.#store.stalled) await this.#store.whenWritable();
     const header = { stamp: logTimeMs(this.#now), epoch: 0 };
@@ -387,7 +388,7 @@ export class TestHistory {
     return outcome?.kind === 'applied' ? outcome.outcomes : [];
   }
 
-  #batch(commands: readonly Encodable[]): Uint8Array {
+  #batch(commands: readonly EncodableCommand[]): Uint8Array {
     const writer = new ByteWriter();
     const batchNo = ++this.#batchNo;
     const header = { session: this.#session, batchNo, doneBelow: batchNo };

@@ -13,7 +13,7 @@ import type { ScratchStore } from './scratch-store.ts';
 import { storedNamespaces } from './stored-namespaces.ts';
 
 /** A value, with the attributes that a restore keeps. */
-export interface KeptValue {
+export interface RestorableValue {
   /**
    * Large values come in chunks of at most 256 KiB. They can be read until the store is closed.
    * Chunks from a scratch store can be read repeatedly.
@@ -30,7 +30,7 @@ export interface KeptValue {
 }
 
 export interface LiveKey
-  extends KeptValue, Pick<ValueRecord, 'version' | 'createdAt' | 'updatedAt'> {
+  extends RestorableValue, Pick<ValueRecord, 'version' | 'createdAt' | 'updatedAt'> {
   readonly namespace: string;
   readonly key: Uint8Array;
 }
@@ -45,7 +45,7 @@ export interface KeySelection {
 /** State that belongs to clients of the old cluster, and is not restored. */
 export interface LeftOut {
   /** Number of selected keys that are attached to a lease. Final only once iteration has finished. */
-  keys: number;
+  leasedKeys: number;
   /** Numbers of leases and sessions as of the last applied entry. */
   readonly leases: number;
   readonly sessions: number;
@@ -77,7 +77,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
     this.#selection = selection;
     const { machine } = scratch;
     const sessions = machine.liveSessionIds(Infinity).length;
-    this.leftOut = { keys: 0, leases: machine.leases, sessions };
+    this.leftOut = { leasedKeys: 0, leases: machine.leaseCount, sessions };
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<LiveKey, void> {
@@ -90,11 +90,11 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
   async *#keysOf(namespace: string): AsyncGenerator<LiveKey, void> {
     let resumeAt: Uint8Array | undefined;
     do {
-      const page = this.#scratch.ask({ ...this.#query(namespace), resumeAt });
+      const page = this.#scratch.query({ ...this.#query(namespace), resumeAt });
       for (const { key, record } of page.entries) {
         assert(record !== undefined, 'a listed key must have its record');
         if (record.lease === undefined) yield this.#liveKey(namespace, key, record);
-        else this.leftOut.keys += 1;
+        else this.leftOut.leasedKeys += 1;
       }
       ({ resumeAt } = page);
       // Yields to the event loop.
@@ -121,7 +121,7 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
 
   #liveKey(namespace: string, key: Uint8Array, record: ValueRecord): LiveKey {
     const { version, createdAt, updatedAt } = record;
-    const kept = keptValue(record, (chunks) => ({
+    const kept = restorableValueOf(record, (chunks) => ({
       [Symbol.asyncIterator]: () => chunksOf(this.#scratch, chunks),
     }));
     return { namespace, key, version, createdAt, updatedAt, ...kept };
@@ -129,10 +129,10 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
 }
 
 /** `read` provides the content of a chunked value. */
-export function keptValue(
-  record: Pick<ValueRecord, 'chunks' | Exclude<keyof KeptValue, 'bytes'>>,
+export function restorableValueOf(
+  record: Pick<ValueRecord, 'chunks' | Exclude<keyof RestorableValue, 'bytes'>>,
   read: (chunks: NonNullable<ValueRecord['chunks']>) => AsyncIterable<Uint8Array>,
-): KeptValue {
+): RestorableValue {
   const { chunks, contentType, contentEncoding, tags, expiresAt, checksum } = record;
   const value = chunks === undefined ? record.value : read(chunks);
   const bytes = chunks?.bytes ?? record.value.length;
@@ -144,7 +144,7 @@ async function* chunksOf(
   { upload, count }: NonNullable<ValueRecord['chunks']>,
 ): AsyncGenerator<Uint8Array, void> {
   for (let n = 0; n < count; n++) {
-    const { chunk } = scratch.ask({ kind: 'chunk', upload, n });
+    const { chunk } = scratch.query({ kind: 'chunk', upload, n });
     assert(chunk !== undefined, 'a chunk of a value is missing');
     yield chunk;
     await setImmediate();

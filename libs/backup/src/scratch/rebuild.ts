@@ -10,7 +10,7 @@ import { type ProvenPoint, readHealth } from '../health/health-record.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { entriesSince } from './entries-since.ts';
 import { replay, type Replayed } from './replay.ts';
-import { expectNotBefore, type RestorePoint } from './restore-point.ts';
+import { expectPointNotBeforeBackup, type RestorePoint } from './restore-point.ts';
 import { installBackup } from './restored-backup.ts';
 import type { ScratchStore } from './scratch-store.ts';
 import type { RestoreProgress } from '../restore/restore-progress.ts';
@@ -30,7 +30,7 @@ interface Skipped {
 export interface RebuildOptions {
   readonly source: SourceCluster;
   readonly request: Pick<RestoreRequest, 'time' | 'revision' | 'backup'>;
-  readonly progress: Pick<RestoreProgress, 'begin' | 'update'>;
+  readonly progress: Pick<RestoreProgress, 'beginPhase' | 'update'>;
   readonly signal: AbortSignal;
 }
 
@@ -60,7 +60,7 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   for (const backup of backups) {
     try {
       await loadBackup(scratch, backup, options);
-      expectNotBefore(scratch, restorePoint);
+      expectPointNotBeforeBackup(scratch, restorePoint);
     } catch (error) {
       const isBackupSpecific =
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
@@ -172,7 +172,7 @@ async function loadBackup(
 ): Promise<void> {
   const sizes = new Map(backup.files.map(({ sha256, bytes }) => [sha256, bytes]));
   const totalBytes = backup.files.reduce((sum, { bytes }) => sum + bytes, 0);
-  progress.begin('reading', totalBytes);
+  progress.beginPhase('reading', totalBytes);
   let completedBytes = 0;
   // `installBackup` reads each file through this generator, starting at the byte offset `from`.
   await installBackup(scratch, repository.files, backup, async function* (sha256, from) {
@@ -195,7 +195,7 @@ async function entriesAfter(
   const { index } = backup.position;
   let last: number = index;
   for await (const piece of repository.log.pieces()) last = Math.max(last, piece.last);
-  progress.begin('replaying', last - index);
+  progress.beginPhase('replaying', last - index);
   return (async function* () {
     for await (const entry of entriesSince(repository, backup)) {
       signal.throwIfAborted();

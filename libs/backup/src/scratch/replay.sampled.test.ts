@@ -71,7 +71,7 @@ test('random revisions are restored from a backup and the log', async () => {
         expect(revision).toBe(each);
         const keys = new LiveKeys(scratch, revision);
         expect(await linesOf(keys)).toEqual(history.at(each));
-        expect(keys.leftOut.keys).toBe(history.leasedAt(each));
+        expect(keys.leftOut.leasedKeys).toBe(history.leasedAt(each));
         expect(keys.leftOut.sessions).toBe(1);
       }
     });
@@ -132,16 +132,16 @@ longTest()('a replay that was interrupted goes on, and applies nothing twice', a
       throw new Error('interrupted');
     };
     const attempt = (scratch: ScratchStore): Promise<unknown> => {
-      expect(scratch.applied.index).toBe(applied);
+      expect(scratch.appliedPosition.index).toBe(applied);
       return replay(scratch, interrupted(), end);
     };
     await expect(within(first(), attempt, folder)).rejects.toThrow('interrupted');
     applied = last;
   }
   const goOn = async (scratch: ScratchStore): Promise<void> => {
-    expect(scratch.applied.index).toBe(applied);
+    expect(scratch.appliedPosition.index).toBe(applied);
     await replay(scratch, history.log(), end);
-    expect(scratch.applied.index).toBe(history.entries.length);
+    expect(scratch.appliedPosition.index).toBe(history.entries.length);
     expect(await linesAt(scratch, history.revision)).toEqual(history.at(history.revision));
   };
   // The memtable is so small that the replay has to wait for flushes.
@@ -190,7 +190,7 @@ test('a gap and a foreign entry end the replay before them', async () => {
       await expect(replay(scratch, changed(entries), { kind: 'end' })).rejects.toMatchObject({
         code,
       });
-      expect(scratch.applied.index).toBe(index + 5);
+      expect(scratch.appliedPosition.index).toBe(index + 5);
       await replay(scratch, history.log(), { kind: 'end' });
       expect(await linesAt(scratch, history.revision)).toEqual(history.at(history.revision));
     });
@@ -231,7 +231,7 @@ longTest()('the log of another cluster is refused at the last entry of the backu
   await within(last(), async (scratch) => {
     const replayed = replay(scratch, other.log(), { kind: 'end' });
     await expect(replayed).rejects.toMatchObject({ code: 'FOREIGN_LOG' });
-    expect(scratch.applied.index).toBe(last().index);
+    expect(scratch.appliedPosition.index).toBe(last().index);
   });
   await other.close();
 });

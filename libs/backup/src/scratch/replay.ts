@@ -14,8 +14,8 @@ import { type LogIndex, type LogTimeMs, nextChain, type Revision } from '@kvstor
 import { BackupError, ArchiveGapError } from '../backup-error.ts';
 import {
   pastEndError,
-  expectNotBefore,
-  expectNotSkipped,
+  expectPointNotBeforeBackup,
+  expectRevisionNotSkipped,
   type RestorePoint,
   revisionAt,
 } from './restore-point.ts';
@@ -46,15 +46,15 @@ export async function replay(
   entries: AsyncIterable<LogEntry>,
   point: RestorePoint,
 ): Promise<Replayed> {
-  expectNotBefore(scratch, point);
-  let revision = alreadyReached(scratch, point);
+  expectPointNotBeforeBackup(scratch, point);
+  let revision = revisionIfAlreadyReached(scratch, point);
   revision ??= await applyUpTo(scratch, entries, point).catch((error: unknown) => {
     throw withLastIntactRevision(error, scratch);
   });
   // Flush now, so that the replay need not be repeated if the restore is interrupted during its
   // next step, the long copy of the keys.
   await scratch.flush();
-  return { revision, index: scratch.applied.index, logTime: scratch.machine.logTime };
+  return { revision, index: scratch.appliedPosition.index, logTime: scratch.machine.logTime };
 }
 
 /**
@@ -79,7 +79,7 @@ async function applyUpTo(
     await apply(scratch, entry);
     if (point.kind === 'revision' && machine.revision >= point.revision) {
       // Refuse a revision that never existed, because an earlier restore jumped over it.
-      expectNotSkipped(scratch, before, point.revision);
+      expectRevisionNotSkipped(scratch, before, point.revision);
       return point.revision;
     }
     appliedCount += 1;
@@ -102,7 +102,10 @@ function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unkn
  * an interrupted replay. A time counts as reached only once log time is past it, because further
  * entries may have the same stamp.
  */
-function alreadyReached(scratch: ScratchStore, point: RestorePoint): Revision | undefined {
+function revisionIfAlreadyReached(
+  scratch: ScratchStore,
+  point: RestorePoint,
+): Revision | undefined {
   const { revision, logTime } = scratch.machine;
   if (point.kind === 'revision' && point.revision <= revision) return point.revision;
   return point.kind === 'time' && point.time < logTime
@@ -114,11 +117,12 @@ function alreadyReached(scratch: ScratchStore, point: RestorePoint): Revision | 
  * Returns true if the entry is the next one to apply, and false if the store has it already. Throws
  * on a gap, or if the chain shows that the entry is from another log.
  */
-function isNext({ applied }: ScratchStore, { index, chain }: LogEntry): boolean {
-  if (index === applied.index && chain !== applied.chain) throw foreignLogError(index);
-  if (index <= applied.index) return false;
-  if (index === applied.index + 1) return true;
-  throw new ArchiveGapError('the archived log', applied.index + 1, index - 1);
+function isNext({ appliedPosition }: ScratchStore, { index, chain }: LogEntry): boolean {
+  if (index === appliedPosition.index && chain !== appliedPosition.chain)
+    throw foreignLogError(index);
+  if (index <= appliedPosition.index) return false;
+  if (index === appliedPosition.index + 1) return true;
+  throw new ArchiveGapError('the archived log', appliedPosition.index + 1, index - 1);
 }
 
 async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
@@ -133,9 +137,10 @@ async function apply(scratch: ScratchStore, entry: LogEntry): Promise<void> {
  * Checks that `entry` continues the chain. `apply` normally checks that, but the first entry past
  * the requested time ends the replay without being applied.
  */
-function expectChained({ applied }: ScratchStore, entry: LogEntry): void {
+function expectChained({ appliedPosition }: ScratchStore, entry: LogEntry): void {
   const { index, term, kind, body, chain } = entry;
-  if (nextChain(applied.chain, index, term, kind, body) !== chain) throw foreignLogError(index);
+  if (nextChain(appliedPosition.chain, index, term, kind, body) !== chain)
+    throw foreignLogError(index);
 }
 
 function foreignLogError(index: LogIndex, cause?: unknown): BackupError {

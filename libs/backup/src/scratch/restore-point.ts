@@ -16,7 +16,7 @@ export type RestorePoint =
   | { readonly kind: 'time'; readonly time: LogTimeMs };
 
 /** Throws `BackupError` OUT_OF_RANGE if the point is before the snapshot that the store has. */
-export function expectNotBefore({ origin }: ScratchStore, point: RestorePoint): void {
+export function expectPointNotBeforeBackup({ origin }: ScratchStore, point: RestorePoint): void {
   if (point.kind === 'revision' && point.revision < origin.revision) {
     throw outOfRange(
       `revision ${point.revision} is before this backup, which starts at ${origin.revision}`,
@@ -37,7 +37,7 @@ export function expectNotBefore({ origin }: ScratchStore, point: RestorePoint): 
  * retained revision, so a skipped revision is recognized by being older than that. `before` is the
  * revision before the entry that was just applied, here 100.
  */
-export function expectNotSkipped(
+export function expectRevisionNotSkipped(
   { machine }: ScratchStore,
   before: Revision,
   wanted: Revision,
@@ -105,7 +105,7 @@ function changeTime(scratch: ScratchStore, revision: Revision): number {
   // read.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
   for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {
-    const { changes, next } = scratch.ask({ kind: 'changes', ...all, at });
+    const { changes, next } = scratch.query({ kind: 'changes', ...all, at });
     const record = changes[0]?.record;
     if (record !== undefined) return writtenAt(record);
     at = next;

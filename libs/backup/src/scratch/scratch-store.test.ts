@@ -37,7 +37,7 @@ afterAll(async () => {
 });
 
 async function expectBackup(scratch: ScratchStore, { revision, index }: TestBackup): Promise<void> {
-  expect(scratch.applied.index).toBe(index);
+  expect(scratch.appliedPosition.index).toBe(index);
   expect(scratch.origin.revision).toBe(revision);
   const lines = await linesOf(new LiveKeys(scratch, revisionOf(revision)));
   expect(lines).toEqual(history.at(revision));
@@ -166,9 +166,9 @@ test('a file that is damaged during a replay aborts the replay, and the store is
   const failure = { code: 'SCRATCH_FAILED', remedy: 'Remove the folder, and restore again.' };
   const replayed = (): Promise<unknown> => replay(scratch, history.log(), { kind: 'end' });
   await expect(replayed()).rejects.toMatchObject(failure);
-  const { index } = scratch.applied;
+  const { index } = scratch.appliedPosition;
   await expect(replayed()).rejects.toMatchObject(failure);
-  expect(scratch.applied.index).toBe(index);
+  expect(scratch.appliedPosition.index).toBe(index);
   await scratch.close();
   await expect(openScratch(folder)).rejects.toMatchObject(failure);
 });

@@ -46,7 +46,7 @@ import {
   type Timers,
 } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
-import { storeManifest } from '../capture/backup-manifest.ts';
+import { rewrapManifestForStore } from '../capture/backup-manifest.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
 import { BackupKeyring } from '../objects/backup-keyring.ts';
 import { type Origin, readOrigin, removeOrigin, writeOrigin } from './origin.ts';
@@ -146,7 +146,7 @@ export class ScratchStore {
   }
 
   /** The last entry that was applied. */
-  get applied(): LogPosition {
+  get appliedPosition(): LogPosition {
     return this.#store.applied;
   }
 
@@ -187,7 +187,7 @@ export class ScratchStore {
     const { storage: nodeStorage, backupKeys = [] } = this.#options;
     try {
       const rewrapped =
-        nodeStorage && (await storeManifest(manifest, nodeStorage.keyring, backupKeys));
+        nodeStorage && (await rewrapManifestForStore(manifest, nodeStorage.keyring, backupKeys));
       return await this.#store.receive(rewrapped ?? manifest);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -265,7 +265,7 @@ export class ScratchStore {
    * Answers a query. `isTimeUp` ends a page early. Throws `BackupError` OUT_OF_RANGE if the revision
    * cannot be read.
    */
-  ask<Asked extends Query>(query: Asked, isTimeUp = (): boolean => false): ResultOf<Asked> {
+  query<Asked extends Query>(query: Asked, isTimeUp = (): boolean => false): ResultOf<Asked> {
     this.#throwIfFailed();
     const { machine } = this.#installedContent;
     try {
@@ -340,7 +340,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
   const nodeStorage = options.storage ?? {
     directory: DIRECTORY,
     label: LABEL,
-    keyring: BackupKeyring.of(backupKeys),
+    keyring: BackupKeyring.fromKeys(backupKeys),
   };
   const disk = new NodeDisk(folder);
   const health: Health = { failure: undefined };

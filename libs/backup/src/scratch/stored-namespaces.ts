@@ -17,7 +17,7 @@ export function* storedNamespaces(scratch: ScratchStore, revision: Revision): Ge
   let resumeAt: NamespacesPosition | undefined;
   do {
     // The callback says that time is up, which ends the page early.
-    const found = scratch.ask({ kind: 'namespaces', at, resumeAt }, () => true);
+    const found = scratch.query({ kind: 'namespaces', at, resumeAt }, () => true);
     // The namespace in which the query stopped may or may not be listed in `found.namespaces`.
     // Yield it exactly once, because the next query skips it.
     const stoppedIn = found.resumeAt?.namespace;

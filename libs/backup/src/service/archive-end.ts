@@ -1,26 +1,26 @@
 /**
  * Finds where the archived log ends. The log is stored in files called pieces, and may have gaps.
- * `resumePoint` finds the end of the gapless part after a backup. `lastEntryOf` finds the last
+ * `findResumePosition` finds the end of the gapless part after a backup. `lastEntryOf` finds the last
  * entry of all.
  */
 import { logIndex, type LogPosition } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { ArchivedEntry } from '../capture/own-log.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import { type LogPiece, type LogStep, pieceName } from '../repository/log-archive.ts';
+import { type LogPiece, type CoveringPiece, pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
 import type { Repository } from '../repository/repository.ts';
 
-type Base = Pick<BackupRecord, 'position'>;
+type BackupPosition = Pick<BackupRecord, 'position'>;
 
 /**
  * Returns the position after which archiving resumes. If the archive lags, this position may be
  * before the newest backup. `older` lists the other backups, newest first. Throws `BackupError`.
  */
-export async function resumePoint(
+export async function findResumePosition(
   repository: Repository,
-  newest: Base,
-  older: readonly Base[],
+  newest: BackupPosition,
+  older: readonly BackupPosition[],
 ): Promise<LogPosition> {
   const reached = await repository.log.lastArchivedIndex();
   // Start from the newest backup that the archived log has reached. If it has reached none, start
@@ -40,12 +40,12 @@ export async function resumePoint(
  * Returns the end of the contiguous log after `backup`. Damaged pieces at the end are removed, so
  * that their entries are archived again.
  */
-async function archiveEnd(repository: Repository, backup: Base): Promise<LogPosition> {
+async function archiveEnd(repository: Repository, backup: BackupPosition): Promise<LogPosition> {
   for (;;) {
     const last = await lastContiguousPiece(repository, backup);
     if (last === undefined) return backup.position;
     try {
-      return await endOf(repository, last);
+      return await readLastPosition(repository, last);
     } catch (error) {
       if (!(error instanceof BackupError && error.code === 'DAMAGED')) throw error;
       await repository.log.remove([last]);
@@ -65,7 +65,7 @@ export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry
   }
   for (const piece of pieces.sort((a, b) => b.last - a.last)) {
     try {
-      return await endOf(repository, piece);
+      return await readLastPosition(repository, piece);
     } catch (error) {
       const code = error instanceof BackupError ? error.code : undefined;
       // A piece that cannot be read here may still be intact, so trust the last index in its name.
@@ -81,9 +81,9 @@ export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry
 
 async function lastContiguousPiece(
   { log }: Repository,
-  { position }: Base,
-): Promise<LogStep | undefined> {
-  let last: LogStep | undefined;
+  { position }: BackupPosition,
+): Promise<CoveringPiece | undefined> {
+  let last: CoveringPiece | undefined;
   try {
     for await (const step of log.coveringPieces(logIndex(position.index + 1))) last = step;
   } catch (error) {
@@ -94,7 +94,7 @@ async function lastContiguousPiece(
 }
 
 /** Reads a piece to find its last entry. */
-async function endOf({ log }: Repository, piece: LogPiece): Promise<LogPosition> {
+async function readLastPosition({ log }: Repository, piece: LogPiece): Promise<LogPosition> {
   let end: LogPosition | undefined;
   const name = pieceName(piece);
   for await (const { index, term, chain } of decodeEntries(

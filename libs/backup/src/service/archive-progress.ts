@@ -7,7 +7,7 @@ import { ArchiveLag } from './archive-lag.ts';
 import type { BackupState } from './backup-state.ts';
 import type { JobRunner } from './job-runner.ts';
 
-interface ArchiveProgressOptions extends Pick<LogTailOptions, 'marked'> {
+interface ArchiveProgressOptions extends Pick<LogTailOptions, 'latestMark'> {
   readonly target: BackupTarget;
   readonly runner: JobRunner;
   readonly clock: Clock;
@@ -17,9 +17,9 @@ interface ArchiveProgressOptions extends Pick<LogTailOptions, 'marked'> {
 
 export class ArchiveProgress {
   /** The last entry that is archived in the backup target. Undefined until `recordArchived` reports one. */
-  end: LogIndex | undefined;
-  /** The highest `end` so far. `end` itself moves back when archiving restarts at a gap. */
-  endMax = 0;
+  lastArchivedIndex: LogIndex | undefined;
+  /** The highest `lastArchivedIndex` so far. `lastArchivedIndex` itself moves back when archiving restarts at a gap. */
+  highestArchivedIndex = 0;
   readonly #options: ArchiveProgressOptions;
   readonly #lag: ArchiveLag;
   #wasInterrupted = false;
@@ -51,7 +51,7 @@ export class ArchiveProgress {
    * rollback of the cluster's log.
    */
   reset(): void {
-    this.end = undefined;
+    this.lastArchivedIndex = undefined;
     this.#lag.recordArchived(logIndex(0), this.#options.clock.monotonicMs());
   }
 
@@ -62,12 +62,12 @@ export class ArchiveProgress {
    */
   recordArchived(last: LogIndex): boolean {
     this.#lag.recordArchived(last, this.#options.clock.monotonicMs());
-    // The first report has no earlier `end` to compare with, so it counts only if the archive has
+    // The first report has no earlier `lastArchivedIndex` to compare with, so it counts only if the archive has
     // caught up.
-    const hasAdvanced = this.end !== undefined && last > this.end;
+    const hasAdvanced = this.lastArchivedIndex !== undefined && last > this.lastArchivedIndex;
     const hasCaughtUp = this.#lag.lagEntries === 0;
-    this.end = last;
-    this.endMax = Math.max(this.endMax, last);
+    this.lastArchivedIndex = last;
+    this.highestArchivedIndex = Math.max(this.highestArchivedIndex, last);
     if (!hasAdvanced && !hasCaughtUp) return false;
     this.#options.runner.errors.recordSuccess('archive');
     if (this.error === undefined) this.#notifyIfResumed();
@@ -90,8 +90,8 @@ export class ArchiveProgress {
   }
 
   #recordLatestMark(): void {
-    const { marked, clock } = this.#options;
-    const mark = marked();
+    const { latestMark, clock } = this.#options;
+    const mark = latestMark();
     if (mark !== undefined) this.#lag.recordMark(mark, clock.monotonicMs());
   }
 

@@ -9,7 +9,7 @@ import { BackupError } from '../backup-error.ts';
 import type { BackupMaker } from '../capture/backup-maker.ts';
 import type { DestinationHealth } from '../health/destination-health.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import { sharedEnd } from '../repository/forks.ts';
+import { lastIndexSharedWithForks } from '../repository/forks.ts';
 import type { RetentionRule } from '../retention/kept-backups.ts';
 import { prune } from '../retention/prune.ts';
 import type { RetentionClock } from '../retention/retention-clock.ts';
@@ -68,15 +68,15 @@ const VERIFY_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
 
 export class BackupCycle {
   /** The last backup, whose time determines when the next is due. */
-  last: BackupRecord | undefined;
+  lastBackup: BackupRecord | undefined;
   /** Resolves when the verification and retention after the last backup have ended. */
-  followUp: Promise<void> = Promise.resolve();
+  verificationAndRetention: Promise<void> = Promise.resolve();
   /**
    * Whether the backup target was found missing or invalid. It may have lost data meanwhile, so the
    * service makes a backup once the target is back.
    */
   wasTargetInvalid = false;
-  made = 0;
+  madeCount = 0;
   sentBytes = 0;
   readonly #options: CycleOptions;
   /** A queued backup that has not started yet. */
@@ -94,7 +94,8 @@ export class BackupCycle {
   get nextAtMs(): number | undefined {
     const { schedule, clock, runner } = this.#options;
     if (schedule === undefined) return undefined;
-    const lastMs = this.last === undefined ? clock.wallMs() : Date.parse(this.last.time);
+    const lastMs =
+      this.lastBackup === undefined ? clock.wallMs() : Date.parse(this.lastBackup.time);
     // A backup dated in the future would postpone the next one, so back up now. Older versions
     // could write such a date if their clock was ahead.
     const isMisdated = lastMs > clock.wallMs() + FUTURE_DATE_TOLERANCE_MS;
@@ -118,15 +119,15 @@ export class BackupCycle {
    * backups with their archived log).
    */
   reset(): void {
-    this.last = undefined;
+    this.lastBackup = undefined;
     this.#verificationRetry = undefined;
   }
 
   tick(): void {
     const { clock, jobs } = this.#options;
-    // `last` is undefined until the target's backups have been listed. No backup is due before
+    // `lastBackup` is undefined until the target's backups have been listed. No backup is due before
     // then.
-    const isDue = this.last !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
+    const isDue = this.lastBackup !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
     // The job has already reported any error.
     if (isDue && jobs.isIdle) this.make().catch(() => undefined);
     const retry = this.#verificationRetry;
@@ -143,12 +144,12 @@ export class BackupCycle {
     await health?.load(repository);
     const { record, sentBytes } = await maker.make(repository);
     this.wasTargetInvalid = false;
-    this.made += 1;
+    this.madeCount += 1;
     this.sentBytes += sentBytes;
-    this.last = record;
+    this.lastBackup = record;
     this.#verificationRetry = undefined;
     onNotice({ kind: 'made', backup: record, sentBytes, ms: clock.monotonicMs() - beganMs });
-    this.followUp = this.#verifyAndPrune(record);
+    this.verificationAndRetention = this.#verifyAndPrune(record);
     return record;
   }
 
@@ -164,7 +165,7 @@ export class BackupCycle {
     if (this.#options.health !== undefined) {
       await this.#options.tryRestore(backup.id).catch((error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;
-        if (code !== 'TARGET_UNREACHABLE' || this.last !== backup) return;
+        if (code !== 'TARGET_UNREACHABLE' || this.lastBackup !== backup) return;
         const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_BACKOFF, failures);
         this.#verificationRetry = { backup, failures: failures + 1, atMs };
       });
@@ -181,7 +182,7 @@ export class BackupCycle {
     const { id, repository } = await histories.verifiedCurrent();
     // A copied or rolled-back cluster forks a new history. Such forks share this history's log up
     // to the index `forkIndex`, so that part must be kept.
-    const forkIndex = sharedEnd(await histories.readForks(), id);
+    const forkIndex = lastIndexSharedWithForks(await histories.readForks(), id);
     const { nowMs = clock.wallMs(), jumps = [] } = (await retentionClock?.read()) ?? {};
     const pruned = await prune(repository, { ...retention, jumps }, () => nowMs, forkIndex);
     onNotice({ kind: 'removed', pruned });

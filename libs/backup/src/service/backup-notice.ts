@@ -6,7 +6,7 @@ import type { RestoreState } from '@kvstore/contract';
 import type { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { Comparison } from '../scratch/compare.ts';
-import type { Pruned } from '../retention/prune.ts';
+import type { PruneResult } from '../retention/prune.ts';
 import type { JobKind } from './jobs.ts';
 
 export type BackupNotice =
@@ -20,7 +20,7 @@ export type BackupNotice =
   | { readonly kind: 'restored'; readonly state: RestoreState; readonly ms: number }
   /** A restore ended before it changed anything. */
   | { readonly kind: 'refused'; readonly error: BackupError }
-  | { readonly kind: 'removed'; readonly pruned: Pruned }
+  | { readonly kind: 'removed'; readonly pruned: PruneResult }
   /** `againInMs`: the delay until the job is retried automatically. */
   | {
       readonly kind: 'failed';

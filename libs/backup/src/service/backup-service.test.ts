@@ -64,11 +64,11 @@ function begin(options: Partial<BackupServiceOptions> = {}): void {
     archive: undefined,
     keys: [],
     clusterId: CLUSTER,
-    notePath: join(folder, 'history.json'),
+    savedClaimPath: join(folder, 'history.json'),
     location: 'here',
-    confirmedCommit: () => Promise.resolve(entries.length),
+    fetchConfirmedCommitIndex: () => Promise.resolve(entries.length),
     pulls: pulls as unknown as ConsensusPulls,
-    marked: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
+    latestMark: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
     maker: { make: () => Promise.reject(DENIED) },
     schedule: new Schedule('0 0 1 1 *', 'UTC'),
     retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' },
@@ -113,7 +113,10 @@ test('a copy that hangs delays neither the archive nor backups, and a stop does 
   second.put = () => (hanging.resolve(), new Promise(() => {}));
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   begin({
-    copy: { target: second, retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' } },
+    copyMonitor: {
+      target: second,
+      retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' },
+    },
     maker: { make: () => store(repository, record).then(() => ({ record, sentBytes: 1 })) },
   });
   await hanging.promise;
@@ -324,7 +327,7 @@ test('an unavailable destination is reported as a failure, and gets a backup whe
 test('a service without contact to the leader does not report an empty backlog', async () => {
   let nowMs = 0;
   const mark = { commitIndex: 0, restMs: 1_000 } as Mark;
-  begin({ marked: () => mark, clock: { wallMs: Date.now, monotonicMs: () => nowMs } });
+  begin({ latestMark: () => mark, clock: { wallMs: Date.now, monotonicMs: () => nowMs } });
   await eventually('the backups are known', () => service.state.archived === 0);
   nowMs = 5_000;
   expect(service.state.lag.ms).toBe(0);

@@ -23,7 +23,7 @@ import { Repairer } from '../health/repairer.ts';
 import type { DestinationRegistry } from '../identity/destination-registry.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import type { BackupList } from '../repository/backup-records.ts';
-import { sharedEnd } from '../repository/forks.ts';
+import { lastIndexSharedWithForks } from '../repository/forks.ts';
 import type { Comparison } from '../scratch/compare.ts';
 import { ArchiveProgress } from './archive-progress.ts';
 import { BackupCycle, type CycleSettings } from './backup-cycle.ts';
@@ -45,7 +45,7 @@ export interface BackupServiceOptions
   /** If absent, targets are trusted by name, without an identity check. */
   readonly registry?: DestinationRegistry;
   /** A second target. */
-  readonly copy?: CopySettings | undefined;
+  readonly copyMonitor?: CopySettings | undefined;
   /** Called on a bug. The process must stop. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -106,7 +106,7 @@ export class BackupService {
       ...options,
       // When a failed backup will be retried. Normally the schedule decides. The first backup is
       // retried as early as possible, because the archive cannot start without one.
-      nextTryAtMs: (earliestMs) => (this.#cycle.last ? this.#cycle.nextAtMs : earliestMs),
+      nextTryAtMs: (earliestMs) => (this.#cycle.lastBackup ? this.#cycle.nextAtMs : earliestMs),
     });
     this.#archiveProgress = new ArchiveProgress({
       ...options,
@@ -114,16 +114,20 @@ export class BackupService {
       onResumed: () => this.#onArchiveResumed(),
     });
     const historyId = async (): Promise<string> =>
-      (await this.#histories.lastUsed()).folder.clusterId;
-    const monitorOptions = { ...options, history: historyId };
+      (await this.#histories.openLastUsed()).folder.historyId;
+    const monitorOptions = { ...options, historyId };
     this.#primaryMonitor = new DestinationMonitor(
       options.target,
       monitorOptions,
       () => this.#primaryHealth?.state,
     );
     this.#copyMonitor =
-      options.copy &&
-      new DestinationMonitor(options.copy.target, monitorOptions, () => this.#copier?.state.health);
+      options.copyMonitor &&
+      new DestinationMonitor(
+        options.copyMonitor.target,
+        monitorOptions,
+        () => this.#copier?.state.health,
+      );
     const guardedOptions = { ...options, guard: this.#primaryMonitor.guard };
     this.#histories = new Histories(guardedOptions, {
       onChosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
@@ -139,7 +143,8 @@ export class BackupService {
       histories: this.#histories,
       ownId: () => this.#chosenHistory?.id,
     });
-    const list = async (): Promise<BackupList> => (await this.#histories.lastUsed()).backups.list();
+    const list = async (): Promise<BackupList> =>
+      (await this.#histories.openLastUsed()).backups.list();
     this.#cachedList = new CachedList(list, options.target.name, options.timers);
     this.#archive = new ContinuousArchive({
       ...options,
@@ -168,13 +173,13 @@ export class BackupService {
         timers: options.timers,
         check: () => this.#checkHealth(),
         rearchiveFromGap: () => this.#archive.restart(),
-        backUp: () => this.make().then(() => this.#cycle.followUp),
+        backUp: () => this.make().then(() => this.#cycle.verificationAndRetention),
       });
     this.#copier =
-      options.copy &&
+      options.copyMonitor &&
       new BackupCopier({
         ...options,
-        ...options.copy,
+        ...options.copyMonitor,
         guard: this.#copyMonitor?.guard,
         source: () => this.#copySource(),
         health: options.verify && new DestinationHealth(options),
@@ -188,10 +193,10 @@ export class BackupService {
     this.#verifier = new Verifier({
       ...options,
       copier: this.#copier,
-      copy: this.#copyMonitor,
+      copyMonitor: this.#copyMonitor,
       archive: {
         // While the archive's end is unknown, report -1, which is below every log index.
-        end: () => this.#archiveProgress.end ?? -1,
+        end: () => this.#archiveProgress.lastArchivedIndex ?? -1,
         error: () => this.#runner.errors.of('archive'),
         retryNow: () => this.#archive.retryNow(),
       },
@@ -231,12 +236,14 @@ export class BackupService {
       running: this.#jobs.running,
       nextAtMs: this.#cycle.nextAtMs,
       newest: this.#newestIntact,
-      archived: this.#archiveProgress.end,
+      archived: this.#archiveProgress.lastArchivedIndex,
       archiveError: this.#archiveProgress.error,
       lag: this.#archiveProgress.lag,
-      made: this.#cycle.made,
+      made: this.#cycle.madeCount,
       failed:
-        this.#runner.failed + this.#primaryMonitor.newGaps + (this.#copyMonitor?.newGaps ?? 0),
+        this.#runner.failureCount +
+        this.#primaryMonitor.newGapCount +
+        (this.#copyMonitor?.newGapCount ?? 0),
       ranges: this.#primaryMonitor.ranges,
       sentBytes: this.#cycle.sentBytes,
       error: this.#options.target.stall ?? this.#runner.errors.newest,
@@ -267,10 +274,10 @@ export class BackupService {
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistoryId(): Promise<string> {
-    // `current` chooses a history if it can, which `lastUsed` then returns. Errors of `current` are
+    // `current` chooses a history if it can, which `openLastUsed` then returns. Errors of `current` are
     // ignored, because the archive reports them and a restore does not need write access.
     await this.#histories.current().catch(ignoreBackupError);
-    return (await this.#histories.lastUsed()).folder.clusterId;
+    return (await this.#histories.openLastUsed()).folder.historyId;
   }
 
   /** Whether another backup service has served this cluster since this service last ran. */
@@ -296,7 +303,7 @@ export class BackupService {
       // `#verifier` tracks only trials of the newest backup, while the health check records trials
       // of any backup. An unreachable target says nothing about the backup, so that error skips the
       // health check.
-      const isNewest = [this.#cycle.last, this.#cachedList.last?.backups[0]].some(
+      const isNewest = [this.#cycle.lastBackup, this.#cachedList.last?.backups[0]].some(
         (each) => each?.id === id,
       );
       const comparison = await verifyBackup(backup, repository, this.#options).catch(
@@ -344,7 +351,10 @@ export class BackupService {
       if (error instanceof BackupError) health.recordOutage(error);
       throw error;
     });
-    await health.check(repository, { ...options, archived: this.#archiveProgress.endMax });
+    await health.check(repository, {
+      ...options,
+      requiredLogIndex: this.#archiveProgress.highestArchivedIndex,
+    });
     if (health.state.fault === undefined) return;
     this.#repairer?.run().catch(this.#options.onFatal);
     // Refresh the cached list, from which `#newestIntact` picks an undamaged backup.
@@ -359,9 +369,9 @@ export class BackupService {
 
   /** The newest backup that is not known to be damaged. */
   get #newestIntact(): BackupRecord | undefined {
-    if (this.#cycle.last === undefined) return undefined;
+    if (this.#cycle.lastBackup === undefined) return undefined;
     const damaged = this.#primaryHealth?.state.damagedBackups ?? [];
-    return [this.#cycle.last, ...(this.#cachedList.last?.backups ?? [])].find(
+    return [this.#cycle.lastBackup, ...(this.#cachedList.last?.backups ?? [])].find(
       ({ id }) => !damaged.includes(id),
     );
   }
@@ -374,16 +384,16 @@ export class BackupService {
   }
 
   #copySource(): CopySource | undefined {
-    if (this.#chosenHistory === undefined || this.#cycle.last === undefined) return undefined;
+    if (this.#chosenHistory === undefined || this.#cycle.lastBackup === undefined) return undefined;
     // The last log index that this history may share with a fork, or -1 if it has no forks.
-    const forkIndex = sharedEnd(this.#histories.forks, this.#chosenHistory.id);
+    const forkIndex = lastIndexSharedWithForks(this.#histories.forks, this.#chosenHistory.id);
     const health = this.#primaryHealth?.state;
     const verifiedBackupId = health?.isRestorable === true ? health.point?.backup : undefined;
     return {
       ...this.#chosenHistory,
-      newest: this.#cycle.last,
-      sharedTo: forkIndex,
-      proven: verifiedBackupId,
+      newest: this.#cycle.lastBackup,
+      forkIndex,
+      verifiedBackupId,
     };
   }
 
@@ -391,7 +401,7 @@ export class BackupService {
     const isNewHistory = isEmpty || history.id !== this.#chosenHistory?.id;
     this.#chosenHistory = history;
     // The highest archived index starts over even if the same history is chosen again.
-    this.#archiveProgress.endMax = 0;
+    this.#archiveProgress.highestArchivedIndex = 0;
     if (!isNewHistory) return;
     this.#verifier.resetRequiredIndex();
     this.#cycle.reset();
@@ -410,7 +420,7 @@ export class BackupService {
     this.#archiveProgress.recordFailure(error);
     if (error instanceof BackupError) {
       // Periodic health checks do not run until a backup is known, so record the outage here.
-      if (this.#cycle.last === undefined) this.#primaryHealth?.recordOutage(error);
+      if (this.#cycle.lastBackup === undefined) this.#primaryHealth?.recordOutage(error);
       // A missing or invalid target may have lost data. Setting `wasTargetInvalid` makes
       // `#onArchived` start a fresh backup once the target is back.
       if (error.code === 'TARGET_INVALID') this.#cycle.wasTargetInvalid = true;
@@ -426,7 +436,7 @@ export class BackupService {
 
   #tick(): void {
     this.#cycle.tick();
-    this.#primaryMonitor.tick(this.#cycle.last);
+    this.#primaryMonitor.tick(this.#cycle.lastBackup);
     this.#copyMonitor?.tick(this.#copier?.state.newest);
     this.#archiveProgress.tick();
     const mayRetryVerification =
@@ -434,7 +444,7 @@ export class BackupService {
     if (mayRetryVerification && this.#verifier.isRetryDue)
       this.#verifier.run().catch(this.#options.onFatal);
     const mayCheckHealth =
-      this.#cycle.last !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
+      this.#cycle.lastBackup !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
     // The periodic health check runs through the repairer, which checks first and repairs only on a
     // fault.
     if (mayCheckHealth && this.#primaryHealth?.isCheckDue)
@@ -444,7 +454,7 @@ export class BackupService {
   /** Lists the backups, newest first. If no backup was known yet, also records the newest one in `#cycle`. */
   async #loadBackups(): Promise<readonly BackupRecord[]> {
     const { backups } = await this.#cachedList.list();
-    this.#cycle.last ??= backups[0];
+    this.#cycle.lastBackup ??= backups[0];
     return backups;
   }
 }

@@ -14,7 +14,7 @@ import { LogArchiver } from '../capture/log-archiver.ts';
 import { LogHold } from '../capture/log-hold.ts';
 import { LogChainError, LogGapError, LogTail, type LogTailOptions } from '../capture/log-tail.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
-import { resumePoint } from './archive-end.ts';
+import { findResumePosition } from './archive-end.ts';
 import type { Histories, History } from './histories.ts';
 import { JOB_RETRY } from './job-retry.ts';
 
@@ -126,7 +126,7 @@ export class ContinuousArchive {
     // Ignore backups from before a lost entry, because archiving from there would run into the same
     // entry again.
     const usableOlderBackups = older.filter(({ position }) => position.index >= lostIndex);
-    const resumePosition = await resumePoint(repository, newest, usableOlderBackups);
+    const resumePosition = await findResumePosition(repository, newest, usableOlderBackups);
     if (this.#isStopped) return;
     this.#recordArchived(resumePosition.index, history);
     const tail = new LogTail(resumePosition, this.#options);
@@ -165,7 +165,7 @@ export class ContinuousArchive {
    * by itself.
    */
   #startMonitor(history: History, tail: LogTail): Monitor {
-    const { histories, timers, marked: latestMark } = this.#options;
+    const { histories, timers, latestMark } = this.#options;
     const monitor: Monitor = { failure: undefined };
     let isChecking = false;
     const check = async (): Promise<void> => {
@@ -204,7 +204,7 @@ export class ContinuousArchive {
    * committed during the backup are not compacted away before they are archived.
    */
   #makeBaseBackup(): Promise<BackupRecord> {
-    const mark = this.#options.marked();
+    const mark = this.#options.latestMark();
     if (mark !== undefined) this.#hold.holdFrom(logIndex(mark.commitIndex + 1));
     return this.#options.makeBackup();
   }

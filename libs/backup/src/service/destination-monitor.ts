@@ -25,7 +25,7 @@ export interface MonitorOptions extends Omit<GuardOptions, 'registry'> {
    * Returns the id of the history (a series of backups with their archived log) that the service
    * writes to. Throws `BackupError`.
    */
-  readonly history: () => Promise<string>;
+  readonly historyId: () => Promise<string>;
   readonly onNotice: (notice: BackupNotice) => void;
 }
 
@@ -34,21 +34,21 @@ export class DestinationMonitor {
   readonly guard: DestinationGuard | undefined;
   readonly survey: RangeSurvey;
   /** The number of gaps that have appeared in the archived log since the service started. */
-  newGaps = 0;
+  newGapCount = 0;
   readonly #onNotice: MonitorOptions['onNotice'];
   #wasStalled = false;
 
   constructor(target: BackupTarget, options: MonitorOptions, damage: SurveyOptions['damage']) {
-    const { registry, keys, history, clock } = options;
+    const { registry, keys, historyId, clock } = options;
     this.target = target;
     this.guard = registry && new DestinationGuard(target, { ...options, registry });
     this.#onNotice = options.onNotice;
     this.survey = new RangeSurvey({
       clock,
       damage,
-      repository: async () => new Repository(target, await history(), keys),
+      repository: async () => new Repository(target, await historyId(), keys),
       onGap: (fromMs, toMs, isNew) => {
-        if (isNew) this.newGaps += 1;
+        if (isNew) this.newGapCount += 1;
         this.#onNotice({ kind: 'gap', target: target.name, fromMs, toMs });
       },
     });

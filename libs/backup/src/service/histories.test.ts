@@ -20,9 +20,9 @@ import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { MemoryTarget } from '../target/memory-target.test-support.ts';
 import { encodeEntries } from '../repository/log-entries.ts';
 import { CLUSTER, recordOf, store } from '../repository/records.test-support.ts';
-import { clustersIn, Repository } from '../repository/repository.ts';
+import { historyIdsIn, Repository } from '../repository/repository.ts';
 import { entriesSince } from '../scratch/entries-since.ts';
-import { sourceCluster } from '../restore/restore-source.ts';
+import { findSourceCluster } from '../restore/restore-source.ts';
 import type { BackupNotice } from './backup-notice.ts';
 import { BackupService } from './backup-service.ts';
 import { Jobs } from './jobs.ts';
@@ -104,14 +104,14 @@ class Store {
       clusterId: this.clusterId,
       clock: realClock,
       archive: undefined,
-      notePath: join(folder, this.name),
+      savedClaimPath: join(folder, this.name),
       location: this.name,
       jobs: new Jobs(realClock),
       schedule: undefined,
       verify: undefined,
       pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
-      marked: () => ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as Mark,
-      confirmedCommit: () => Promise.resolve(this.hasLeader ? this.end.index : undefined),
+      latestMark: () => ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as Mark,
+      fetchConfirmedCommitIndex: () => Promise.resolve(this.hasLeader ? this.end.index : undefined),
       maker: {
         make: async (repository) => {
           const time = new Date((backupMs += DAY_MS)).toISOString();
@@ -181,7 +181,7 @@ const pathsOf = (history: string): string[] =>
 test('a restarted store continues its history', async () => {
   const again = await (await stopped()).write().start().archived();
   expect(again.state).toMatchObject({ history: CLUSTER, made: 0, failed: 0 });
-  expect(await clustersIn(target)).toEqual([CLUSTER]);
+  expect(await historyIdsIn(target)).toEqual([CLUSTER]);
 });
 
 test.each([
@@ -245,7 +245,7 @@ test.each([
 
   const clusterId = await service!.ownHistoryId();
   const options = { target, keys: [], clusterId, isNew: true, prefersOwn: false, from: undefined };
-  expect(await sourceCluster(options)).toMatchObject({ id: CLUSTER });
+  expect(await findSourceCluster(options)).toMatchObject({ id: CLUSTER });
 });
 
 test('a note of version 0.3 still names the history that a copy has begun', async () => {
@@ -265,13 +265,13 @@ test('a restore asks which history to use, and names the writer of each', async 
   await original.write().start().archived();
   await copy.write().start().archived();
   const options = { target, keys: [], clusterId: 'f'.repeat(32), isNew: true, prefersOwn: false };
-  const refusal = sourceCluster({ ...options, from: undefined });
+  const refusal = findSourceCluster({ ...options, from: undefined });
   await expect(refusal).rejects.toMatchObject({ code: 'SEVERAL_CLUSTERS' });
   for (const { name } of [original, copy]) await expect(refusal).rejects.toThrow(name);
   const from = copy.state.history;
-  expect((await sourceCluster({ ...options, from })).backups[0]?.position).toEqual(copy.end);
-  expect((await sourceCluster({ ...options, from })).warnings).toEqual([]);
-  expect((await sourceCluster({ ...options, from: CLUSTER })).warnings).toEqual([
+  expect((await findSourceCluster({ ...options, from })).backups[0]?.position).toEqual(copy.end);
+  expect((await findSourceCluster({ ...options, from })).warnings).toEqual([]);
+  expect((await findSourceCluster({ ...options, from: CLUSTER })).warnings).toEqual([
     expect.stringContaining(`branched from the restored one: ${from}`),
   ]);
   await eventually('the original notices', () =>
@@ -408,5 +408,6 @@ test.each(seeds)('seed %i: every store gets a history that restores to its state
   expect(new Set(running.map(({ state }) => state.history)).size).toBe(running.length);
   await Promise.all(stores.map((each) => each.stop()));
   const chains = stores.flatMap(({ entries }) => entries.map(({ chain }) => chain));
-  for (const history of await clustersIn(target)) expect(chains).toContain(await restored(history));
+  for (const history of await historyIdsIn(target))
+    expect(chains).toContain(await restored(history));
 });

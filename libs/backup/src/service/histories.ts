@@ -19,10 +19,15 @@ import { readStateFile, writeStateFile } from '../state-file.ts';
 import { type Ancestry, ancestryOf, type OwnLogOptions } from '../capture/own-log.ts';
 import type { DestinationGuard } from '../identity/destination-guard.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
-import { isClusterId } from '../repository/cluster-folder.ts';
+import { isHistoryId } from '../repository/cluster-folder.ts';
 import { type Fork, Forks } from '../repository/forks.ts';
 import { Repository } from '../repository/repository.ts';
-import { archiveLost, readWriter, type Writer, WriterClaim } from '../repository/writer-claim.ts';
+import {
+  archiveLostError,
+  readWriter,
+  type Writer,
+  WriterClaim,
+} from '../repository/writer-claim.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 import { lastEntryOf } from './archive-end.ts';
 
@@ -31,7 +36,7 @@ export interface HistoriesOptions extends OwnLogOptions {
   readonly keys: readonly BackupKey[];
   readonly clusterId: string;
   /** A file in the data directory, which remembers the last claim. */
-  readonly notePath: string;
+  readonly savedClaimPath: string;
   /** Host and data directory of this service. */
   readonly location: string;
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -68,7 +73,7 @@ const savedClaimSchema = z.object({
   place: z.string(),
   /** Absent in files written by version 0.3 or earlier. */
   clusterId: z.string().optional(),
-  history: z.string().refine(isClusterId),
+  history: z.string().refine(isHistoryId),
   token: z.string(),
 });
 type SavedClaim = z.infer<typeof savedClaimSchema>;
@@ -139,7 +144,7 @@ export class Histories {
    * Opens the history that was last in use, for reading only. Works without the cluster and without
    * write access.
    */
-  async lastUsed(): Promise<Repository> {
+  async openLastUsed(): Promise<Repository> {
     return this.#openRepository((await this.#readSavedClaim())?.history ?? this.#options.clusterId);
   }
 
@@ -155,12 +160,12 @@ export class Histories {
    * continued. Then saves the claim in the data directory.
    */
   async #choose(): Promise<History> {
-    const { clusterId, target, notePath: savedClaimPath } = this.#options;
+    const { clusterId, target, savedClaimPath } = this.#options;
     // After another service has taken the claim, choose again only if a leader confirms a commit
     // index. A node that is cut off from its cluster must not take the history back from its
     // successor.
     const lostToSecondWriter = this.#lostClaimError?.code === 'SECOND_WRITER';
-    if (lostToSecondWriter && (await this.#options.confirmedCommit()) === undefined)
+    if (lostToSecondWriter && (await this.#options.fetchConfirmedCommitIndex()) === undefined)
       throw this.#lostClaimError;
     await this.#options.guard?.verifyDestination();
     const saved = await this.#readSavedClaim();
@@ -173,7 +178,7 @@ export class Histories {
     // claim nor any of its entries.
     const hasVanished = lastWritten?.writer === undefined && lastWritten?.end === undefined;
     if (saved !== undefined && hasVanished) {
-      this.#lostClaimError ??= this.#reportLoss(archiveLost(target.name, saved.history));
+      this.#lostClaimError ??= this.#reportLoss(archiveLostError(target.name, saved.history));
     }
     this.wasTakenOver ??=
       lastWritten?.writer !== undefined && lastWritten.writer.token !== saved?.token;
@@ -299,7 +304,7 @@ export class Histories {
    * can outlive both.
    */
   async #readSavedClaim(): Promise<SavedClaim | undefined> {
-    const { notePath: savedClaimPath, target, clusterId } = this.#options;
+    const { savedClaimPath, target, clusterId } = this.#options;
     this.#savedClaim ??= readStateFile(savedClaimPath, savedClaimSchema);
     const saved = await this.#savedClaim;
     if (saved?.place !== target.name) return undefined;

@@ -24,7 +24,7 @@ interface JobRunnerOptions {
 export class JobRunner {
   readonly errors = new JobErrors();
   /** The number of distinct errors so far. */
-  failed = 0;
+  failureCount = 0;
   /** No backup is scheduled before this log time. */
   retryAtMs = 0;
   readonly #options: JobRunnerOptions;
@@ -64,7 +64,7 @@ export class JobRunner {
 
   /** Counts an error once, even if both a job and the archive fail with it. */
   countFailure(error: Error): void {
-    if (!this.#countedErrors.has(error)) this.failed += 1;
+    if (!this.#countedErrors.has(error)) this.failureCount += 1;
     this.#countedErrors.add(error);
   }
 

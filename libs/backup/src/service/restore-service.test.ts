@@ -34,7 +34,7 @@ function open(
     keys: [],
     isEncrypted: false,
     clusterId: 'first',
-    ownHistory: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
+    ownHistoryId: () => Promise.resolve('01234567-89ab-cdef-0123-456789abcdef'),
     wasTakenOver: () => Promise.resolve(false),
     client: {
       write: silent,
@@ -99,7 +99,7 @@ test('an interrupted restore does not resume in a new cluster', async () => {
 test('a request right after the end of a restore is not refused as busy', async () => {
   let next: Promise<unknown> | undefined;
   const service = open(new MemoryTarget(), {
-    ownHistory: () => Promise.reject(new BackupError('NOT_FOUND', 'no backup', 'Make one.')),
+    ownHistoryId: () => Promise.reject(new BackupError('NOT_FOUND', 'no backup', 'Make one.')),
     onNotice: () => {
       next ??= service.restore(REQUEST).catch((error: unknown) => error);
     },

@@ -14,7 +14,7 @@ import type { ApplyFeature } from '@kvstore/state-machine';
 import type { Clock, Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../objects/backup-key.ts';
-import { type ClusterCalls, unavailable } from '../restore/cluster-writes.ts';
+import { type ClusterCalls, unavailableError } from '../restore/cluster-writes.ts';
 import { ClusterTarget } from '../restore/cluster-target.ts';
 import { Retrier } from '../restore/retry.ts';
 import { hasEnded, readCheckpoint, type RestoreCheckpoint } from '../restore/restore-checkpoint.ts';
@@ -31,7 +31,7 @@ export interface RestoreServiceOptions {
   /** The cluster that is restored into. */
   readonly clusterId: string;
   /** Id of the history (a series of backups with their archived log) that this cluster writes to. */
-  readonly ownHistory: () => Promise<string>;
+  readonly ownHistoryId: () => Promise<string>;
   /** Whether another node's backup service has run for the cluster since this one last did. */
   readonly wasTakenOver: () => Promise<boolean>;
   readonly client: ClusterCalls;
@@ -118,7 +118,7 @@ export class RestoreService {
 
   /** The state of the running restore, or else of the last one. */
   get state(): RestoreState | undefined {
-    const savedCheckpoint = this.#progress?.note ?? this.#checkpointBeforeStart;
+    const savedCheckpoint = this.#progress?.checkpoint ?? this.#checkpointBeforeStart;
     if (savedCheckpoint === undefined) return undefined;
     const isTicketExpired =
       hasEnded(savedCheckpoint) &&
@@ -137,7 +137,7 @@ export class RestoreService {
     const { clock, clusterId } = this.#options;
     // The previous restore is reported as ended while it is still removing its files. Wait for that
     // cleanup, so that a request that follows at once is not refused as BUSY.
-    if (this.#progress !== undefined && hasEnded(this.#progress.note)) await this.#restoreJob;
+    if (this.#progress !== undefined && hasEnded(this.#progress.checkpoint)) await this.#restoreJob;
     // An interrupted restore that `start` has yet to resume also counts as running.
     const isInterrupted =
       this.#checkpointBeforeStart !== undefined && !hasEnded(this.#checkpointBeforeStart);
@@ -151,9 +151,9 @@ export class RestoreService {
     this.#progress = progress;
     this.#enqueue(progress, () => removeScratch(this.#scratchPath));
     const deadlineMs = clock.monotonicMs() + REFUSAL_WAIT_MS;
-    const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.note.state.phase);
+    const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.checkpoint.state.phase);
     while (isPreparing() && clock.monotonicMs() < deadlineMs) await this.#pause();
-    if (progress.refusal !== undefined) throw progress.refusal;
+    if (progress.failureBeforeAnyChange !== undefined) throw progress.failureBeforeAnyChange;
   }
 
   /** Returns undefined if there is no checkpoint, or if it belongs to a restore into another cluster. */
@@ -199,15 +199,15 @@ export class RestoreService {
       if (progress === this.#resumedProgress && (await this.#options.wasTakenOver()))
         throw supersededError();
       await progress.save();
-      progress.begin('choosing');
+      progress.beginPhase('choosing');
       await retrier.run(async () => {
         if (!(await logClock.sync()))
-          throw unavailable(failure('NO_LEADER', 'no leader is responding'));
+          throw unavailableError(failure('NO_LEADER', 'no leader is responding'));
       });
       await runRestore({
         ...this.#options,
         // `runRestore` expects the id of the cluster's current history in this field.
-        clusterId: await this.#options.ownHistory(),
+        clusterId: await this.#options.ownHistoryId(),
         cluster: new ClusterTarget({ client, clock: logClock, retrier }),
         progress,
         scratch: {
@@ -219,7 +219,11 @@ export class RestoreService {
         signal,
       });
       await this.#finishRestore(progress);
-      onNotice({ kind: 'restored', state: progress.note.state, ms: clock.monotonicMs() - beganMs });
+      onNotice({
+        kind: 'restored',
+        state: progress.checkpoint.state,
+        ms: clock.monotonicMs() - beganMs,
+      });
     } catch (error) {
       if (error instanceof Stopped) return;
       if (!(error instanceof BackupError)) throw error;
@@ -231,7 +235,7 @@ export class RestoreService {
     if (error !== undefined) {
       progress.fail(error);
       this.#options.onNotice(
-        progress.refusal === undefined
+        progress.failureBeforeAnyChange === undefined
           ? { kind: 'failed', job: 'restore', error, againInMs: undefined }
           : { kind: 'refused', error },
       );

@@ -26,7 +26,7 @@ export interface VerifierOptions {
    */
   readonly target: BackupTarget;
   /** The second destination, if any, to which `copier` copies the backups. */
-  readonly copy: DestinationMonitor | undefined;
+  readonly copyMonitor: DestinationMonitor | undefined;
   readonly copier: BackupCopier | undefined;
   readonly jobs: Jobs;
   readonly archive: {
@@ -39,7 +39,7 @@ export interface VerifierOptions {
    * Returns a commit index that covers every entry committed before the call, or undefined if no
    * leader confirms one.
    */
-  readonly confirmedCommit: () => Promise<number | undefined>;
+  readonly fetchConfirmedCommitIndex: () => Promise<number | undefined>;
   /** Restores the newest backup, reads the log after it, and repairs both. */
   readonly runTrialRestore: () => Promise<void>;
   readonly clock: Clock;
@@ -165,7 +165,7 @@ export class Verifier {
    * counts as failed.
    */
   async #verify(): Promise<void> {
-    const { target, copy: copyMonitor, copier, runTrialRestore } = this.#options;
+    const { target, copyMonitor, copier, runTrialRestore } = this.#options;
     // Recording the previous error again postpones the next retry. Otherwise a run that fails
     // before its trial restore would be repeated immediately.
     this.recordTrialResult(this.#blockingError);
@@ -189,7 +189,7 @@ export class Verifier {
 
   async #fetchCommitIndex(): Promise<number | undefined> {
     for (let tries = 1; ; tries++) {
-      const index = await this.#options.confirmedCommit();
+      const index = await this.#options.fetchConfirmedCommitIndex();
       if (index !== undefined || tries === COMMIT_TRIES || this.#isStopped) return index;
       await this.#pause();
     }

@@ -48,7 +48,7 @@ describe('a folder', () => {
     const place = join(folder.path, 'place');
     const clusterId = 'c'.repeat(32);
     const open = () =>
-      openTarget({ folder: place }, { notePath: join(folder.path, 'note'), clusterId });
+      openTarget({ folder: place }, { stateFilePath: join(folder.path, 'note'), clusterId });
     const bare = { code: 'TARGET_INVALID', message: expect.stringContaining('is not mounted') };
     const useMounted = async (): Promise<void> => {
       const { unmount } = mountTmpfs(place, 'size=1m');
@@ -69,7 +69,7 @@ describe('a folder', () => {
 
   test('an empty folder that replaces the one in use is refused, unless the old one was seen to be missing', async () => {
     const place = join(folder.path, 'place');
-    const mount = { notePath: join(folder.path, 'note'), clusterId: 'c'.repeat(32) };
+    const mount = { stateFilePath: join(folder.path, 'note'), clusterId: 'c'.repeat(32) };
     mkdirSync(place);
     target = await openTarget({ folder: place }, mount);
     await target.put('c/a', partsOf('a'));

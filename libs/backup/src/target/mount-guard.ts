@@ -12,11 +12,11 @@ import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
 import { readStateFile, writeStateFile } from '../state-file.ts';
-import { isClusterId } from '../repository/cluster-folder.ts';
+import { isHistoryId } from '../repository/cluster-folder.ts';
 
 export interface MountGuardOptions {
   /** The path of the state file, in the data directory. */
-  readonly notePath: string;
+  readonly stateFilePath: string;
   readonly clusterId: string;
 }
 
@@ -44,7 +44,7 @@ export class MountGuard {
   /** `found` is what is at the path now. Throws `BackupError` TARGET_INVALID, or an error of the file system. */
   async check(found: Stats): Promise<void> {
     if (found.dev === this.#inUse?.dev && found.ino === this.#inUse.ino) return;
-    const { notePath: stateFilePath, clusterId } = this.#options;
+    const { stateFilePath, clusterId } = this.#options;
     const saved = await readStateFile(stateFilePath, stateSchema);
     const wasMounted = saved?.folder === this.#root && saved.isMounted;
     // A mounted directory is on a different device than its parent.
@@ -55,7 +55,7 @@ export class MountGuard {
     const isSuspect = !isMounted && (wasMounted || isReplacement);
     // A suspect directory is still accepted if it has backups, which are kept in folders that are
     // named by a cluster id.
-    if (isSuspect && !(await readdir(this.#root)).some(isClusterId)) {
+    if (isSuspect && !(await readdir(this.#root)).some(isHistoryId)) {
       throw new BackupError(
         'TARGET_INVALID',
         `${this.#root} is not the folder that has the backups: its file system is not mounted, or it was replaced`,

@@ -34,9 +34,9 @@ export interface S3Credentials {
 export interface S3Limits {
   readonly connectMs: number;
   /** Idle timeout of a connection in use. */
-  readonly quietMs: number;
+  readonly idleMs: number;
   /** Timeout until the response begins, including the upload of a part. */
-  readonly answerMs: number;
+  readonly responseMs: number;
   /** Attempts per request, including the first. */
   readonly attempts: number;
 }
@@ -44,8 +44,8 @@ export interface S3Limits {
 export const S3_LIMITS: S3Limits = {
   connectMs: 10_000,
   // Long enough for a slow connection to drain the kernel's send buffer.
-  quietMs: 60_000,
-  answerMs: 5 * 60_000,
+  idleMs: 60_000,
+  responseMs: 5 * 60_000,
   attempts: 4,
 };
 
@@ -83,8 +83,8 @@ export async function s3Access(settings: S3Settings, limits: S3Limits): Promise<
     requestHandler: {
       ...requestHandler,
       connectionTimeout: limits.connectMs,
-      socketTimeout: limits.quietMs,
-      requestTimeout: limits.answerMs,
+      socketTimeout: limits.idleMs,
+      requestTimeout: limits.responseMs,
       throwOnRequestTimeout: true,
     },
   };

@@ -22,7 +22,7 @@ import {
 
 const MIB = 1024 * 1024;
 const BUCKET = 'backups';
-const IMPATIENT = { ...S3_LIMITS, attempts: 2, quietMs: 300 };
+const IMPATIENT = { ...S3_LIMITS, attempts: 2, idleMs: 300 };
 
 const withSwift = hasSwift ? describe : describe.skip;
 withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () => {
@@ -94,7 +94,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
   });
 
   test('a download resumes where its connection broke or stalled', async () => {
-    const { proxy, target } = await throughProxy({ ...S3_LIMITS, quietMs: 1000 });
+    const { proxy, target } = await throughProxy({ ...S3_LIMITS, idleMs: 1000 });
     const content = randomBytes(12 * MIB);
     await target.put('broken/a', partsOf(content));
     const parts: Uint8Array[] = [];

@@ -1,5 +1,5 @@
 /**
- * A queue of the appends that are not durable yet, in call order. `overlay` returns the tail that
+ * A queue of the appends that are not durable yet, in call order. `pendingTail` returns the tail that
  * the log will have once they are all written.
  *
  * The queue has no bound of its own: the Raft core bounds what is uncommitted and in flight.
@@ -17,7 +17,7 @@ interface Append {
   readonly entries: readonly Entry[];
   readonly acknowledged: LogIndex;
   /** How many of the entries are durable. */
-  durable: number;
+  durableCount: number;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -54,7 +54,7 @@ export class AppendQueue {
   add(entries: readonly Entry[], acknowledged: LogIndex): Promise<void> {
     for (const entry of entries) this.#bytes += this.bytesOf(entry);
     return new Promise((resolve, reject) => {
-      this.#appends.push({ entries, acknowledged, durable: 0, resolve, reject });
+      this.#appends.push({ entries, acknowledged, durableCount: 0, resolve, reject });
     });
   }
 
@@ -62,25 +62,25 @@ export class AppendQueue {
   *pendingEntries(): Generator<QueuedEntry> {
     for (const append of this.#appends) {
       const { entries } = append;
-      for (let i = append.durable; i < entries.length; i++) {
+      for (let i = append.durableCount; i < entries.length; i++) {
         yield { entry: entries[i] as Entry, acknowledged: append.acknowledged };
       }
     }
   }
 
   /** Marks the next `count` entries as durable, and resolves the completed appends in order. */
-  complete(count: number): void {
+  markDurable(count: number): void {
     let rest = count;
     let finished = 0;
     for (const append of this.#appends) {
       if (rest === 0) break;
-      const taken = Math.min(rest, append.entries.length - append.durable);
-      for (let i = append.durable; i < append.durable + taken; i++) {
+      const taken = Math.min(rest, append.entries.length - append.durableCount);
+      for (let i = append.durableCount; i < append.durableCount + taken; i++) {
         this.#bytes -= this.bytesOf(append.entries[i] as Entry);
       }
-      append.durable += taken;
+      append.durableCount += taken;
       rest -= taken;
-      if (append.durable < append.entries.length) break;
+      if (append.durableCount < append.entries.length) break;
       finished += 1;
     }
     assert(rest === 0, 'more entries became durable than were appended');
@@ -99,7 +99,7 @@ export class AppendQueue {
    * in Raft, an entry replaces any earlier entries at or above its index. For example, appending 5,
    * 6, 7 and then a new 6 gives 5 and the new 6.
    */
-  overlay(): readonly Entry[] {
+  pendingTail(): readonly Entry[] {
     let tail: Entry[] = [];
     for (const { entry } of this.pendingEntries()) {
       const first = tail[0]?.index ?? 0;

@@ -22,7 +22,7 @@ const PERIOD_MS = 20;
 
 export class DurableNote {
   /** The sequence number that the file held when it was opened, or 0 if it was missing or damaged. */
-  readonly found: number;
+  readonly recoveredSequence: number;
   readonly #file: DiskFile | undefined;
   readonly #timers: Timers;
   readonly #onError: (error: unknown) => void;
@@ -39,7 +39,7 @@ export class DurableNote {
     onError: (error: unknown) => void,
   ) {
     this.#file = file;
-    this.found = recoveredSequence;
+    this.recoveredSequence = recoveredSequence;
     this.#timers = timers;
     this.#onError = onError;
   }

@@ -1,7 +1,7 @@
 import { LOG_START, logIndex } from '@kvstore/std';
 import { makeBody, makeEntries } from '@kvstore/testing';
 import { EntryIndex } from './entry-index.ts';
-import { firstToKeep } from './log-segment.ts';
+import { firstSegmentToKeep } from './log-segment.ts';
 import type { LogSegment } from './log-segment.ts';
 
 const entries = makeEntries(
@@ -33,19 +33,19 @@ beforeEach(() => {
 
 test('the index records a position for every segment, and at regular byte intervals', () => {
   expect(index.locate(logIndex(1))).toEqual({
-    place: { index: 1, segment: first, offset: 4096 },
-    until: 4,
+    start: { index: 1, segment: first, offset: 4096 },
+    endIndex: 4,
     bytesMax: 300,
   });
-  expect(index.locate(logIndex(5)).place).toEqual({ index: 4, segment: first, offset: 4396 });
+  expect(index.locate(logIndex(5)).start).toEqual({ index: 4, segment: first, offset: 4396 });
   expect(index.locate(logIndex(8))).toEqual({
-    place: { index: 7, segment: first, offset: 4696 },
-    until: 9,
+    start: { index: 7, segment: first, offset: 4696 },
+    endIndex: 9,
     bytesMax: Infinity,
   });
   expect(index.locate(logIndex(10))).toEqual({
-    place: { index: 9, segment: second, offset: 4096 },
-    until: 11,
+    start: { index: 9, segment: second, offset: 4096 },
+    endIndex: 11,
     bytesMax: Infinity,
   });
 });
@@ -54,17 +54,17 @@ test('an entry at or below the last index truncates the log there and records a 
   index.add(replacement[0] as (typeof entries)[0], second, 4296, 100);
   index.add(replacement[1] as (typeof entries)[0], second, 4396, 100);
   expect(index.last.index).toBe(6);
-  expect(index.cutCount).toBe(1);
+  expect(index.removalCount).toBe(1);
   expect(index.spans).toEqual([
     { term: 1, firstIndex: 1 },
     { term: 2, firstIndex: 5 },
   ]);
   expect(index.locate(logIndex(4))).toEqual({
-    place: { index: 4, segment: first, offset: 4396 },
-    until: 5,
+    start: { index: 4, segment: first, offset: 4396 },
+    endIndex: 5,
     bytesMax: Infinity,
   });
-  expect(index.locate(logIndex(6)).place).toEqual({ index: 5, segment: second, offset: 4296 });
+  expect(index.locate(logIndex(6)).start).toEqual({ index: 5, segment: second, offset: 4296 });
   expect(() => index.locate(logIndex(7))).toThrow('the entry to locate must be in the log');
 });
 
@@ -79,17 +79,17 @@ test('a gap and a term that goes back are bugs', () => {
 test('after a cut nothing at or below the base is found, and all above it is', () => {
   const { previous } = second;
   index.cut(previous, second);
-  expect(index.cutCount).toBe(1);
+  expect(index.removalCount).toBe(1);
   expect(index.base).toEqual(previous);
   expect(() => index.locate(logIndex(8))).toThrow('the entry to locate must be in the log');
-  expect(index.locate(logIndex(10)).place).toEqual({ index: 9, segment: second, offset: 4096 });
+  expect(index.locate(logIndex(10)).start).toEqual({ index: 9, segment: second, offset: 4096 });
   expect(index.spans).toEqual([{ term: 1, firstIndex: 9 }]);
   expect(() => index.cut(previous, second)).toThrow('above the old base');
 });
 
 test('a log is cut only before a segment that overwrites no earlier entries', () => {
   const cut = (limit: number, keptBytes: number) =>
-    firstToKeep([first, second], 500, limit, keptBytes);
+    firstSegmentToKeep([first, second], 500, limit, keptBytes);
   expect(cut(8, 0)).toBe(second);
   expect(cut(7, 0)).toBeUndefined();
   expect(cut(10, 500)).toBe(second);

@@ -15,7 +15,7 @@ import { EntryKind, TermSpans } from '@kvstore/raft';
 import type { Entry, TermSpan } from '@kvstore/raft';
 import type { LogSegment } from './log-segment.ts';
 
-export interface Place {
+export interface SeekPoint {
   readonly index: LogIndex;
   readonly segment: LogSegment;
   readonly offset: number;
@@ -23,9 +23,9 @@ export interface Place {
 
 /** The records from one seek point up to the next. */
 export interface Run {
-  readonly place: Place;
+  readonly start: SeekPoint;
   /** The index after the run's last entry. */
-  readonly until: number;
+  readonly endIndex: number;
   /** Upper bound on the size of the run's records. Infinity at the end of a segment. */
   readonly bytesMax: number;
 }
@@ -33,7 +33,7 @@ export interface Run {
 export class EntryIndex {
   readonly #spacingBytes: number;
   readonly #spans: TermSpans;
-  #seekPoints: Place[] = [];
+  #seekPoints: SeekPoint[] = [];
   /**
    * The configuration entries are kept in memory whole, because there are only one or two for each
    * change of members.
@@ -75,7 +75,7 @@ export class EntryIndex {
    * Counts how often entries were removed, by compaction at the start of the log or by truncation
    * at its end. A read restarts if this count changes while the read runs.
    */
-  get cutCount(): number {
+  get removalCount(): number {
     return this.#removalCount;
   }
 
@@ -113,14 +113,14 @@ export class EntryIndex {
     let high = this.#seekPoints.length;
     while (high - low > 1) {
       const middle = (low + high) >>> 1;
-      if ((this.#seekPoints[middle] as Place).index <= index) low = middle;
+      if ((this.#seekPoints[middle] as SeekPoint).index <= index) low = middle;
       else high = middle;
     }
-    const seekPoint = this.#seekPoints[low] as Place;
+    const seekPoint = this.#seekPoints[low] as SeekPoint;
     const next = this.#seekPoints[low + 1];
     return {
-      place: seekPoint,
-      until: next?.index ?? this.#last.index + 1,
+      start: seekPoint,
+      endIndex: next?.index ?? this.#last.index + 1,
       bytesMax: next?.segment === seekPoint.segment ? next.offset - seekPoint.offset : Infinity,
     };
   }
@@ -135,7 +135,7 @@ export class EntryIndex {
       'the new base must be above the old base, and within the log',
     );
     this.#removalCount += 1;
-    if (base.index < this.#last.index) this.#spans.cut(base);
+    if (base.index < this.#last.index) this.#spans.compactTo(base);
     else this.#spans.reset(base);
     this.#base = base;
     const at = this.#seekPoints.findIndex(({ segment }) => segment === first);

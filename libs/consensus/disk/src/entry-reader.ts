@@ -12,14 +12,14 @@ import { RecordWindow } from './record-window.ts';
 
 /**
  * The bytes to read in addition to the wanted entries. A read starts at the nearest known file
- * offset, which may be about 64 KiB (`PLACE_SPACING_BYTES`) before the first of them.
+ * offset, which may be about 64 KiB (`SEEK_POINT_SPACING_BYTES`) before the first of them.
  */
 const CHUNK_BYTES_MIN = 72 << 10;
 const CHUNK_BYTES_MAX = 1 << 20;
 
 /**
  * Reads entries `from` to `to`, in order. The first entry is always returned, and `maxBytes` limits
- * the total body size of the others. `index.cutCount` counts truncations of the log: if it changes
+ * the total body size of the others. `index.removalCount` counts truncations of the log: if it changes
  * during the read, the caller must discard the result. The bodies belong to the caller.
  */
 export async function readEntries(
@@ -30,9 +30,9 @@ export async function readEntries(
   maxBytes: number,
 ): Promise<EntryCollector> {
   const collected = new EntryCollector(from, maxBytes);
-  const { cutCount } = index;
-  while (!collected.full && collected.next <= to && index.cutCount === cutCount) {
-    await readRun(disk, index.locate(collected.next), to, collected);
+  const { removalCount } = index;
+  while (!collected.isFull && collected.nextIndex <= to && index.removalCount === removalCount) {
+    await readRun(disk, index.locate(collected.nextIndex), to, collected);
   }
   return collected;
 }
@@ -40,12 +40,12 @@ export async function readEntries(
 /** Collects entries until their bodies reach a limit. The first entry always fits. */
 export class EntryCollector {
   readonly entries: Entry[] = [];
-  next: LogIndex;
-  full = false;
+  nextIndex: LogIndex;
+  isFull = false;
   #bytesLeft: number;
 
   constructor(from: LogIndex, maxBytes: number) {
-    this.next = from;
+    this.nextIndex = from;
     this.#bytesLeft = maxBytes;
   }
 
@@ -56,26 +56,26 @@ export class EntryCollector {
   add(entry: Entry): void {
     if (this.entries.length > 0) {
       if (entry.body.length > this.#bytesLeft) {
-        this.full = true;
+        this.isFull = true;
         return;
       }
       this.#bytesLeft -= entry.body.length;
     }
     this.entries.push(entry);
-    this.next = (entry.index + 1) as LogIndex;
+    this.nextIndex = (entry.index + 1) as LogIndex;
   }
 }
 
 /**
- * Reads a run: the consecutive records of one file from `place` up to, but not including, entry
- * `until`. Stops earlier after entry `to`, or when `collected` is full.
+ * Reads a run: the consecutive records of one file from `start` up to, but not including, entry
+ * `endIndex`. Stops earlier after entry `to`, or when `collected` is full.
  *
  * `EntryIndex` knows the file offsets of only some entries, so the run may start before the first
  * wanted entry. Those earlier records are skipped.
  */
 async function readRun(
   disk: Disk,
-  { place: start, until: endIndex, bytesMax }: Run,
+  { start, endIndex, bytesMax }: Run,
   to: LogIndex,
   collected: EntryCollector,
 ): Promise<void> {
@@ -86,15 +86,15 @@ async function readRun(
   try {
     const window = new RecordWindow(file, segment.fingerprint, chunkBytes);
     let { offset } = start;
-    for (let index: number = start.index; index <= last && !collected.full; index++) {
+    for (let index: number = start.index; index <= last && !collected.isFull; index++) {
       // `peek` returns the record if it lies within the chunk that was last read. Otherwise `load`
       // reads from the file.
       const decoded = window.peek(offset) ?? (await window.load(offset));
       if (decoded.kind !== 'record' || decoded.record.entry.index !== index) {
         throw damaged(index, segment, offset);
       }
-      if (index >= collected.next) {
-        const entry = entryOf(decoded.record, segment);
+      if (index >= collected.nextIndex) {
+        const entry = decryptedEntryOf(decoded.record, segment);
         if (entry === undefined) throw damaged(index, segment, offset);
         collected.add(entry);
       }
@@ -106,7 +106,10 @@ async function readRun(
 }
 
 /** The entry as it was appended. Undefined if the record cannot be decrypted. */
-export function entryOf({ entry, sequence }: LogRecord, { cipher }: LogSegment): Entry | undefined {
+export function decryptedEntryOf(
+  { entry, sequence }: LogRecord,
+  { cipher }: LogSegment,
+): Entry | undefined {
   return cipher === undefined ? entry : cipher.decrypt(entry, sequence);
 }
 

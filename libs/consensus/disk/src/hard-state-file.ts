@@ -62,7 +62,10 @@ export async function openHardState(options: HardStateOptions): Promise<HardStat
   const names = await disk.list(directory);
   if (!names.includes(HARD_STATE_FILE)) {
     if (options.mustExist === true) throw corrupt(path, 'the file is missing');
-    const initial: Stored = { state: { term: term(0), vote: undefined }, repairTerm: term(0) };
+    const initial: StoredHardState = {
+      state: { term: term(0), vote: undefined },
+      repairTerm: term(0),
+    };
     const created = await createSlotFile(
       disk,
       directory,
@@ -76,7 +79,7 @@ export async function openHardState(options: HardStateOptions): Promise<HardStat
     if (newest === undefined) throw corrupt(path, 'both copies are damaged');
     const { generation, slot, value } = newest;
     const file = new HardStateFile(slots, options, value, generation);
-    await file.repair(slot);
+    await file.rewriteBothSlots(slot);
     await disk.syncDirectory(directory);
     return file;
   });
@@ -89,7 +92,7 @@ export class HardStateFile implements HardStateStore {
    * The values with which the replica starts: those read from the file, as amended by `beginRepair`
    * and `recordTornTail`.
    */
-  #recovered: Stored;
+  #recovered: StoredHardState;
   /** The newest state, whose save may still be in progress. */
   #state: HardState;
   /**
@@ -105,7 +108,7 @@ export class HardStateFile implements HardStateStore {
   constructor(
     slots: SlotFile,
     { directory, timers }: HardStateOptions,
-    stored: Stored,
+    stored: StoredHardState,
     generation: number,
   ) {
     this.#slots = slots;
@@ -182,7 +185,7 @@ export class HardStateFile implements HardStateStore {
    * Writes the recovered state into both slots, beginning with the slot that it was read from
    * (invariant 3).
    */
-  repair(recoveredSlot: 0 | 1): Promise<void> {
+  rewriteBothSlots(recoveredSlot: 0 | 1): Promise<void> {
     const payload = this.#payloadOf(this.#state);
     const extension = encodeTornTail(this.tornTail);
     return this.#enqueue(() =>
@@ -231,7 +234,7 @@ function assertFollows(previous: HardState, next: HardState): void {
   assert(!revoted, 'the vote changed within a term');
 }
 
-export interface Stored {
+export interface StoredHardState {
   readonly state: HardState;
   readonly repairTerm: Term;
   readonly tornTail?: LogEnd;
@@ -241,7 +244,7 @@ export interface Stored {
  * Encodes, in this order: u64 term, u8 length of the vote, the vote (empty if there is none), u64
  * repair term.
  */
-export function encodeStored({ state, repairTerm }: Stored): Uint8Array {
+export function encodeStored({ state, repairTerm }: StoredHardState): Uint8Array {
   const vote = encodeUtf8(state.vote ?? '');
   return new ByteWriter(64).u64(state.term).bytes8(vote).u64(repairTerm).finish();
 }
@@ -256,7 +259,7 @@ function encodeTornTail(end: LogEnd | undefined): Uint8Array {
 }
 
 /** Throws `DecodeError`. */
-function decodeWithTornTail(payload: Uint8Array, extension: Uint8Array): Stored {
+function decodeWithTornTail(payload: Uint8Array, extension: Uint8Array): StoredHardState {
   const stored = decodeStored(payload);
   if (extension.length === 0) return stored;
   const reader = new ByteReader(extension);
@@ -264,7 +267,7 @@ function decodeWithTornTail(payload: Uint8Array, extension: Uint8Array): Stored 
 }
 
 /** Throws `DecodeError`. */
-export function decodeStored(payload: Uint8Array): Stored {
+export function decodeStored(payload: Uint8Array): StoredHardState {
   const reader = new ByteReader(payload);
   const storedTerm = term(reader.u64());
   const vote = decodeUtf8(reader.bytes8());

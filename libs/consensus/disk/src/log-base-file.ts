@@ -121,7 +121,7 @@ export async function openLogBase(
     const { generation, slot, value } = newest;
     const { base, seal } = value;
     // If the log is encrypted, restore the base's real chain hash from the seal.
-    const decrypted = base && seal && withChain(base, LogCipher.open(keys, seal, path).chain);
+    const decrypted = base && seal && withChain(base, LogCipher.open(keys, seal, path).startChain);
     // Rewrite both slots, beginning with `slot` (invariant 2).
     await slots.writeBoth(generation, encodeStored(value), slot);
     return new LogBaseFile(slots, generation, { ...value, base: decrypted ?? base });

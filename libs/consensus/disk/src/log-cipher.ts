@@ -58,7 +58,7 @@ export type OpenedKeys = ReadonlyMap<string, DataKey>;
 export class LogCipher {
   readonly seal: Seal;
   /** The chain hash before the segment's first record, or at the log's base. */
-  readonly chain: Chain;
+  readonly startChain: Chain;
   readonly #cipher: FileCipher;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
   /** A view of the last four bytes of `#nonce`, so incrementing the counter changes the nonce. */
@@ -67,7 +67,7 @@ export class LogCipher {
   private constructor(cipher: FileCipher, seal: Seal, fileChain: Chain) {
     this.#cipher = cipher;
     this.seal = seal;
-    this.chain = fileChain;
+    this.startChain = fileChain;
     this.#nonce.set(randomBytes(COUNTER_AT));
   }
 

@@ -277,11 +277,11 @@ describe('the tail of a log that crashed before its mark was written', () => {
     disk.damage(path, flip(bytes, end));
     const log = await open(disk);
     expect(log.recovered.last.index).toBe(base.entries.length - 1);
-    expect(log.recovered.cut).toMatchObject({ file: path, bytes: 104 });
+    expect(log.recovered.truncatedTail).toMatchObject({ file: path, bytes: 104 });
     // The log is cut only once.
     await log.close();
     const again = await open(disk);
-    expect(again.recovered.cut).toBeUndefined();
+    expect(again.recovered.truncatedTail).toBeUndefined();
     expect(again.recovered.last.index).toBe(base.entries.length - 1);
     await again.close();
   });

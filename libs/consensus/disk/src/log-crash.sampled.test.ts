@@ -345,7 +345,7 @@ test.each(SWEEPS)(
       const log = await opened(image);
       const after = image.disk.crashImage(random, { unsynced: 'lost' });
       const count = await verify(log, history.records, image);
-      if (log.recovered.cut !== undefined) cuts += 1;
+      if (log.recovered.truncatedTail !== undefined) cuts += 1;
       if (random.below(3) === 0 || image.what.includes('killed')) {
         await expectDurable(
           log,

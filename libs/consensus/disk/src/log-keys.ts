@@ -3,7 +3,7 @@
  * So a missing or wrong master key is reported before recovery could truncate or repair any file.
  * Files that cannot be read are skipped: recovery deals with them.
  */
-import { type Keyring, openKeys, type WrappedKey } from '@kvstore/encryption';
+import { type Keyring, unwrapDataKeys, type WrappedKey } from '@kvstore/encryption';
 import type { Disk } from '@kvstore/std';
 import { BASE_FILE_BYTES, LOG_BASE_FILE, peekLogBase } from './log-base-file.ts';
 import type { OpenedKeys } from './log-cipher.ts';
@@ -52,5 +52,5 @@ export async function openLogKeys(
       await file.close();
     }
   }
-  return openKeys(keyring, files);
+  return unwrapDataKeys(keyring, files);
 }

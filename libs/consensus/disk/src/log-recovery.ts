@@ -36,7 +36,7 @@ import type { Damage } from './damage.ts';
 import { basePosition } from './log-base-file.ts';
 import type { StoredBase } from './log-base-file.ts';
 import { EntryIndex } from './entry-index.ts';
-import { entryOf, readEntries } from './entry-reader.ts';
+import { decryptedEntryOf, readEntries } from './entry-reader.ts';
 import { LogCipher, type OpenedKeys } from './log-cipher.ts';
 import { RECORD_HEADER_BYTES } from './log-record.ts';
 import type { DecodedRecord, LogRecord, RecordHeader } from './log-record.ts';
@@ -53,16 +53,16 @@ import { joinPath } from './slot-file.ts';
 const SCAN_CHUNK_BYTES = 4 << 20;
 const REWRITE_CHUNK_BYTES = 1 << 20;
 /** `EntryIndex` remembers the file positions of only some records, about this many bytes apart. */
-export const PLACE_SPACING_BYTES = 64 << 10;
+export const SEEK_POINT_SPACING_BYTES = 64 << 10;
 
 export interface RecoveredSegments {
   readonly segments: LogSegment[];
-  readonly index: EntryIndex;
+  readonly entryIndex: EntryIndex;
   readonly nextSequence: number;
   /** Offset of the next record in the last segment. */
   readonly tailOffset: number;
   /** The torn tail that was truncated, if any. */
-  readonly cut: RecoveredLog['cut'];
+  readonly truncatedTail: RecoveredLog['truncatedTail'];
 }
 
 interface LogFiles {
@@ -124,7 +124,7 @@ class LogRecovery {
   #lastSynced = 0;
   #lastGroupOffset = 0;
   #offset = 0;
-  #tornTail: RecoveredLog['cut'];
+  #tornTail: RecoveredLog['truncatedTail'];
 
   constructor(
     { disk, directory, label, keys }: LogFiles,
@@ -138,7 +138,7 @@ class LogRecovery {
     this.#label = label;
     this.#keys = keys;
     this.#durableSequence = knownDurableSequence;
-    this.#entryIndex = new EntryIndex(PLACE_SPACING_BYTES, basePosition(storedBase));
+    this.#entryIndex = new EntryIndex(SEEK_POINT_SPACING_BYTES, basePosition(storedBase));
     this.#nextSequence = storedBase.firstSequence;
   }
 
@@ -202,10 +202,10 @@ class LogRecovery {
   result(): RecoveredSegments {
     return {
       segments: this.#segments,
-      index: this.#entryIndex,
+      entryIndex: this.#entryIndex,
       nextSequence: this.#nextSequence,
       tailOffset: this.#offset,
-      cut: this.#tornTail,
+      truncatedTail: this.#tornTail,
     };
   }
 
@@ -244,7 +244,7 @@ class LogRecovery {
     // Only an encrypted segment has a `seal`. The chain of `previous` is then stored in the seal,
     // not in the plain header.
     const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
-    const previous = { ...header.previous, ...(cipher && { chain: cipher.chain }) };
+    const previous = { ...header.previous, ...(cipher && { chain: cipher.startChain }) };
     if (!samePosition(previous, this.#entryIndex.last)) {
       throw this.#corruptionError(path, 'the segment does not continue the one before', 0);
     }
@@ -267,7 +267,7 @@ class LogRecovery {
       if (segment.bytes - this.#offset < RECORD_HEADER_BYTES) break;
       const decoded = window.peek(this.#offset) ?? (await window.load(this.#offset));
       if (decoded.kind !== 'record') return decoded;
-      const entry = entryOf(decoded.record, segment);
+      const entry = decryptedEntryOf(decoded.record, segment);
       // This must be damage: the key is right, because it has decrypted the segment's header, and a
       // torn record would have failed its checksum.
       if (entry === undefined)
@@ -345,7 +345,7 @@ class LogRecovery {
     let lastReadable = { index: this.#entryIndex.last.index, end: this.#offset };
     // Visit the intact headers in the rest of the file. Stop (by returning true) at one whose
     // `synced` proves that the rejected record (`#nextSequence`) was durable.
-    const usedEnd = await window.search(this.#offset, (header, at) => {
+    const usedEnd = await window.scanHeaders(this.#offset, (header, at) => {
       lastReadable = { index: header.index, end: at + header.bytes };
       if (header.synced < this.#nextSequence) return false;
       proof = header;

@@ -94,7 +94,7 @@ export async function beginSegment(
  *   - The entries before the boundary end at or below `maxDeletedIndex`.
  *   - The boundary is cuttable.
  */
-export function firstToKeep(
+export function firstSegmentToKeep(
   segments: readonly LogSegment[],
   activeBytes: number,
   maxDeletedIndex: number,
@@ -117,7 +117,7 @@ export function firstToKeep(
  * undefined if there is none. The segments before that boundary can be deleted once their entries
  * are committed.
  */
-export function firstCuttable(
+export function firstSegmentAtCuttableBoundary(
   segments: readonly LogSegment[],
   from: number,
 ): LogSegment | undefined {

@@ -71,7 +71,7 @@ async function recover(
   damage: Damage,
 ): Promise<SegmentedLog> {
   const { mark, note, base } = files;
-  const durable = Math.max(mark.sequence, note.found);
+  const durable = Math.max(mark.sequence, note.recoveredSequence);
   const recovered = await recoverSegments({ ...options, keys }, durable, base.stored, damage);
   if (damage.error !== undefined) {
     // The mark and the note say how far the log was durable. Lower them only now that the damaged

@@ -50,7 +50,7 @@ export class RecordWindow {
    * Calls `visit` for each until it returns true. Returns the offset after the last non-zero byte
    * seen.
    */
-  async search(
+  async scanHeaders(
     offset: number,
     visit: (header: RecordHeader, at: number) => boolean,
   ): Promise<number> {

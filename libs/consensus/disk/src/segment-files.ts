@@ -14,7 +14,7 @@ import type { LogBase } from '@kvstore/raft';
 import { BASE_FILE_BYTES, basePosition } from './log-base-file.ts';
 import type { LogBaseFile } from './log-base-file.ts';
 import type { Seal } from './log-cipher.ts';
-import { firstCuttable, firstToKeep } from './log-segment.ts';
+import { firstSegmentAtCuttableBoundary, firstSegmentToKeep } from './log-segment.ts';
 import type { LogSegment } from './log-segment.ts';
 import type { SpaceRetry } from './space-retry.ts';
 
@@ -57,7 +57,7 @@ export class SegmentFiles {
   }
 
   /** How many bytes of the files are plain text, and how many are encrypted under each master key. */
-  get usage(): Omit<SealedUsage, 'plainLeftovers'> {
+  get encryptionUsage(): Omit<SealedUsage, 'plainLeftovers'> {
     const { base, seal } = this.#baseFile.stored;
     const files = this.#segments.map(({ cipher, bytes }) => ({ seal: cipher?.seal, bytes }));
     if (base !== undefined) files.push({ seal, bytes: BASE_FILE_BYTES });
@@ -85,12 +85,14 @@ export class SegmentFiles {
    * Returns 'none' if no segment is stale. A cut is only possible at the start of a segment, so the
    * result is 'new-segment' if no suitable segment follows the stale ones yet.
    */
-  get staleUpTo(): LogIndex | 'none' | 'new-segment' {
+  get staleEncryptionUpTo(): LogIndex | 'none' | 'new-segment' {
     const lastStale = this.#segments.findLastIndex(({ cipher }) =>
       this.#hasStaleEncryption(cipher?.seal),
     );
     if (lastStale < 0) return 'none';
-    return firstCuttable(this.#segments, lastStale + 1)?.previous.index ?? 'new-segment';
+    return (
+      firstSegmentAtCuttableBoundary(this.#segments, lastStale + 1)?.previous.index ?? 'new-segment'
+    );
   }
 
   /** Saves the base again if it is not under the current master key. */
@@ -102,7 +104,9 @@ export class SegmentFiles {
 
   #hasStaleEncryption(seal: Seal | undefined): boolean {
     const { key, keyring } = this.#options;
-    return seal === undefined ? key() !== undefined : keyring?.isCurrentMaster(seal.key) !== true;
+    return seal === undefined
+      ? key() !== undefined
+      : keyring?.isUnderCurrentMaster(seal.key) !== true;
   }
 
   /**
@@ -131,7 +135,7 @@ export class SegmentFiles {
    * part of the newest segment.
    */
   findCutIndex(limit: LogIndex, keptBytes: number, activeBytes: number): LogIndex | undefined {
-    const firstKept = firstToKeep(this.#segments, activeBytes, limit, keptBytes);
+    const firstKept = firstSegmentToKeep(this.#segments, activeBytes, limit, keptBytes);
     return firstKept === undefined || firstKept.previous.index <= this.baseIndex
       ? undefined
       : firstKept.previous.index;

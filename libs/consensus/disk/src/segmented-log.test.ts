@@ -142,7 +142,7 @@ describe('a failed sync', () => {
     expect(reported).toBe(3);
     const afterPowerCut = await open(memory.crashImage(new SeededRandom(1), { unsynced: 'lost' }));
     expect(afterPowerCut.recovered.last.index).toBe(reported);
-    expect(afterPowerCut.recovered.cut).toBeUndefined();
+    expect(afterPowerCut.recovered.truncatedTail).toBeUndefined();
   });
 
   test('of the mark fails the log too', async () => {
@@ -348,7 +348,7 @@ describe('a full disk', () => {
         const image = memory.crashImage(new SeededRandom(1), { unsynced: 'lost' });
         const found = await open(image);
         expect(found.recovered.last).toMatchObject({ index: last?.index, chain: last?.chain });
-        expect(found.recovered.cut).toBeUndefined();
+        expect(found.recovered.truncatedTail).toBeUndefined();
         expect((await found.read(last?.index ?? none, 0))[0]?.body).toEqual(last?.body);
         return syncs;
       };

@@ -138,24 +138,24 @@ export class SegmentedLog implements LogStore {
     this.#options = options;
     this.#spaceRetry = new SpaceRetry(options.timers);
     this.#spare = new SpareSegment({ ...options, retry: this.#spaceRetry });
-    this.#entryTable = recovered.index;
+    this.#entryTable = recovered.entryIndex;
     this.#queue = new AppendQueue(options.keyring === undefined ? 0 : CIPHER_OVERHEAD_BYTES);
     const fileOptions = { ...options, retry: this.#spaceRetry, key: () => this.#currentDataKey() };
     this.#files = new SegmentFiles(fileOptions, base, recovered.segments);
     // Keep encrypting if any existing file is encrypted (invariant 7).
-    this.#isEncrypting = Object.keys(this.#files.usage.bytesByMasterKey).length > 0;
-    this.#terms = new TermSpans(recovered.index.base, recovered.index.spans);
-    this.#lastIndex = recovered.index.last.index;
+    this.#isEncrypting = Object.keys(this.#files.encryptionUsage.bytesByMasterKey).length > 0;
+    this.#terms = new TermSpans(recovered.entryIndex.base, recovered.entryIndex.spans);
+    this.#lastIndex = recovered.entryIndex.last.index;
     this.#nextSequence = recovered.nextSequence;
     this.#tailOffset = recovered.tailOffset;
     this.#durableMark = mark;
     this.#durableNote = note;
     this.recovered = {
       base: base.stored.base,
-      last: recovered.index.last,
-      spans: [...recovered.index.spans],
-      configurations: [...recovered.index.configurations],
-      cut: recovered.cut,
+      last: recovered.entryIndex.last,
+      spans: [...recovered.entryIndex.spans],
+      configurations: [...recovered.entryIndex.configurations],
+      truncatedTail: recovered.truncatedTail,
       damage,
     };
   }
@@ -214,7 +214,7 @@ export class SegmentedLog implements LogStore {
 
   /** The sizes of the segment files and the base file, by the master key that encrypts them. */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
-    return this.#files.usage;
+    return this.#files.encryptionUsage;
   }
 
   /** The data keys of the log's encrypted files. */
@@ -236,19 +236,19 @@ export class SegmentedLog implements LogStore {
     assert(this.#options.keyring !== undefined, 'encryption needs a keyring');
     this.#isEncrypting = true;
     // A new segment is made from the spare, so try to have the spare ready.
-    if (this.#files.staleUpTo === 'new-segment') await this.requestSpace();
+    if (this.#files.staleEncryptionUpTo === 'new-segment') await this.requestSpace();
     let segmentBegun: Promise<void> | undefined;
     // If a new segment is needed, ask the write loop to begin it. Ask from within
     // `#runExclusively`, because no segment may begin during an installation.
     await this.#runExclusively(async () => {
       await this.#files.encryptBase();
-      if (this.#files.staleUpTo !== 'new-segment') return;
+      if (this.#files.staleEncryptionUpTo !== 'new-segment') return;
       segmentBegun = new Promise((resolve) => this.#segmentWaiters.push(resolve));
       this.#writeLoop ??= this.#runWriteLoop();
     });
     await segmentBegun;
     this.#assertUsable();
-    return this.#files.staleUpTo;
+    return this.#files.staleEncryptionUpTo;
   }
 
   #currentDataKey(): DataKey | undefined {
@@ -283,17 +283,17 @@ export class SegmentedLog implements LogStore {
       // A concurrent cut may delete the files that are being read, so the read starts over if any
       // entries were removed meanwhile. Queued entries may replace a suffix of the stored ones, so
       // the files are read only up to the first queued index.
-      const { cutCount } = this.#entryTable;
-      const queued = this.#queue.overlay();
+      const { removalCount } = this.#entryTable;
+      const queued = this.#queue.pendingTail();
       const firstQueued = queued[0];
       const lastStoredIndex = firstQueued ? firstQueued.index - 1 : this.#entryTable.last.index;
       const collector =
         from <= lastStoredIndex
           ? await this.#readStored(from, lastStoredIndex, maxBytes)
           : new EntryCollector(from, maxBytes);
-      if (collector === undefined || this.#entryTable.cutCount !== cutCount) continue;
+      if (collector === undefined || this.#entryTable.removalCount !== removalCount) continue;
       for (const entry of queued) {
-        if (entry.index !== collector.next || collector.full) continue;
+        if (entry.index !== collector.nextIndex || collector.isFull) continue;
         collector.add({ ...entry, body: entry.body.slice() });
       }
       return collector.entries;
@@ -327,7 +327,7 @@ export class SegmentedLog implements LogStore {
       // the first segment that is kept.
       await this.#files.cut(base, (first) => {
         this.#entryTable.cut(position, first);
-        if (position.index < this.#lastIndex) this.#terms.cut(position);
+        if (position.index < this.#lastIndex) this.#terms.compactTo(position);
         else this.#terms.reset(position);
       });
       // Retry now, because an append may be waiting for the space that was just freed.
@@ -414,7 +414,7 @@ export class SegmentedLog implements LogStore {
     last: number,
     maxBytes: number,
   ): Promise<EntryCollector | undefined> {
-    const { cutCount } = this.#entryTable;
+    const { removalCount } = this.#entryTable;
     try {
       return await readEntries(
         this.#options.disk,
@@ -424,7 +424,8 @@ export class SegmentedLog implements LogStore {
         maxBytes,
       );
     } catch (error) {
-      if (error instanceof DiskError && this.#entryTable.cutCount !== cutCount) return undefined;
+      if (error instanceof DiskError && this.#entryTable.removalCount !== removalCount)
+        return undefined;
       throw error;
     }
   }
@@ -478,7 +479,7 @@ export class SegmentedLog implements LogStore {
   async #beginSegmentEarly(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const hasRoom = this.#spare.readyBytes >= SEGMENT_HEADER_BYTES + this.#queue.bytes;
-    if (hasRoom && this.#files.staleUpTo === 'new-segment') await this.#beginSegment();
+    if (hasRoom && this.#files.staleEncryptionUpTo === 'new-segment') await this.#beginSegment();
     for (const resolve of this.#segmentWaiters.splice(0)) resolve();
   }
 
@@ -500,7 +501,7 @@ export class SegmentedLog implements LogStore {
     }
     active.offset += group.length;
     this.#nextSequence += group.records.length;
-    this.#queue.complete(group.records.length);
+    this.#queue.markDurable(group.records.length);
     group.clear();
     this.#durableNote.write(this.#nextSequence - 1);
     this.#scheduleMarkSave();

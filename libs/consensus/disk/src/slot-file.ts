@@ -51,7 +51,7 @@ export interface SlotIdentity {
 }
 
 /** The content of an intact slot. */
-export interface Copy<Value> {
+export interface SlotContent<Value> {
   readonly value: Value;
   readonly generation: number;
   readonly slot: 0 | 1;
@@ -116,7 +116,7 @@ export async function openSlotFile<Value, Opened>(
   path: string,
   identity: SlotIdentity,
   decode: (payload: Uint8Array, extension: Uint8Array) => Value,
-  use: (slotFile: SlotFile, newest: Copy<Value> | undefined) => Promise<Opened>,
+  use: (slotFile: SlotFile, newest: SlotContent<Value> | undefined) => Promise<Opened>,
 ): Promise<Opened> {
   const slotFile = new SlotFile(await disk.open(path), identity);
   try {
@@ -142,7 +142,7 @@ function decodeCopy<Value>(
   slot: Slot,
   slotNumber: 0 | 1,
   decode: (payload: Uint8Array, extension: Uint8Array) => Value,
-): Copy<Value> | undefined {
+): SlotContent<Value> | undefined {
   if (slot.kind !== 'valid') return undefined;
   try {
     return {

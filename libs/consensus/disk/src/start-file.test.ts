@@ -42,9 +42,9 @@ test('a full disk does not prevent a start without the file', async () => {
   full.setSpace(0);
   const options = { directory: '', label: 'c/g0/n1', incarnation: 7, newToken: () => 'x' };
   const starts = await openStarts({ disk: full, ...options });
-  await starts.recordMark(n2, { at: 1, token: 'y' });
+  await starts.recordStartOf(n2, { at: 1, token: 'y' });
   await starts.recordParticipation();
-  expect([starts.ownStart.mark.at, starts.of(n2)?.at]).toEqual([7, 1]);
+  expect([starts.ownStart.mark.at, starts.lastStartOf(n2)?.at]).toEqual([7, 1]);
   await starts.close();
 });
 
@@ -55,38 +55,38 @@ test('a write to a full disk is not fatal, and the next write is durable', async
   faulty.setHook(({ kind }) => {
     if (kind === 'write') throw new DiskError('DISK_FULL', 'no space left');
   });
-  await starts.recordMark(n1, { at: 1, token: 'of n1' });
+  await starts.recordStartOf(n1, { at: 1, token: 'of n1' });
   faulty.setHook(undefined);
-  await starts.recordMark(n2, { at: 1, token: 'of n2' });
+  await starts.recordStartOf(n2, { at: 1, token: 'of n2' });
   const again = await start();
-  expect([again.of(n1)?.token, again.of(n2)?.token]).toEqual(['of n1', 'of n2']);
+  expect([again.lastStartOf(n1)?.token, again.lastStartOf(n2)?.token]).toEqual(['of n1', 'of n2']);
 });
 
 test('the start marks of peers and the doubt flag survive a restart, and taking part clears the flag', async () => {
   const first = await start();
-  await first.recordMark(n1, { at: 4, token: 'four' });
-  await first.recordMark(n2, { at: 1, token: 'one' });
-  await first.recordMark(n1, { at: 5, token: 'five' });
-  await first.markDoubted();
+  await first.recordStartOf(n1, { at: 4, token: 'four' });
+  await first.recordStartOf(n2, { at: 1, token: 'one' });
+  await first.recordStartOf(n1, { at: 5, token: 'five' });
+  await first.recordLostEntries();
   const second = await start();
-  expect([second.of(n1), second.of(n2)]).toEqual([
+  expect([second.lastStartOf(n1), second.lastStartOf(n2)]).toEqual([
     { at: 5, token: 'five' },
     { at: 1, token: 'one' },
   ]);
-  expect(second.isDoubted).toBe(true);
+  expect(second.hasLostEntries).toBe(true);
   await second.recordParticipation();
-  expect((await start()).isDoubted).toBe(false);
+  expect((await start()).hasLostEntries).toBe(false);
 });
 
 test('the file holds the maximum number of members with the longest names', async () => {
   const starts = await start();
   for (let i = 0; i < 70; i++) {
-    await starts.recordMark(nodeId(`${'n'.repeat(30)}${i}`), {
+    await starts.recordStartOf(nodeId(`${'n'.repeat(30)}${i}`), {
       at: 2 ** 53 - 1,
       token: 'f'.repeat(16),
     });
   }
   const again = await start();
-  expect(again.of(nodeId(`${'n'.repeat(30)}69`))).toBeDefined();
-  expect(again.of(nodeId(`${'n'.repeat(30)}1`))).toBeUndefined();
+  expect(again.lastStartOf(nodeId(`${'n'.repeat(30)}69`))).toBeDefined();
+  expect(again.lastStartOf(nodeId(`${'n'.repeat(30)}1`))).toBeUndefined();
 });

@@ -137,15 +137,15 @@ class StartFile implements StartStore {
     return { mark, after: earlierMark };
   }
 
-  get isDoubted(): boolean {
+  get hasLostEntries(): boolean {
     return this.#starts.isDoubted;
   }
 
-  of(node: NodeId): StartMark | undefined {
+  lastStartOf(node: NodeId): StartMark | undefined {
     return this.#starts.others.get(node);
   }
 
-  recordMark(node: NodeId, mark: StartMark): Promise<void> {
+  recordStartOf(node: NodeId, mark: StartMark): Promise<void> {
     const others = new Map(this.#starts.others);
     others.delete(node);
     // The map is in the order of the updates. Keep its last `NODES_MAX - 1` nodes, which leaves
@@ -178,7 +178,7 @@ class StartFile implements StartStore {
     return this.save({ mark: next, after: mark, tookPart: true });
   }
 
-  markDoubted(): Promise<void> {
+  recordLostEntries(): Promise<void> {
     return this.save({ isDoubted: true });
   }
 

@@ -139,13 +139,13 @@ export { JointQuorum } from './quorum/joint.ts';
 export type { RaftConfig, RestoredState } from './raft-config.ts';
 export { RaftNode } from './raft-node.ts';
 export type {
-  ChangeProposed,
+  MemberChangeResult,
   ChangeRefusal,
   DroppedMessages,
   MemberStatus,
-  Proposed,
+  ProposeResult,
   RaftStatus,
-  TransferStarted,
+  TransferResult,
 } from './raft-status.ts';
 export type { HeldLease } from './read-index/lease.ts';
 export { Role } from './ready.ts';

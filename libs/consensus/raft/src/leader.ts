@@ -21,10 +21,15 @@ import {
 import { ENTRY_OVERHEAD_BYTES, EntryKind, type Entry } from './entry.ts';
 import type { Change } from './membership/change.ts';
 import { replicasOf, votesIn } from './membership/configuration.ts';
-import { Preference } from './membership/preference.ts';
+import { LeaderPreference } from './membership/preference.ts';
 import { Steering } from './membership/steering.ts';
 import type { AppendResponse, HeartbeatResponse } from './message.ts';
-import type { ChangeProposed, MemberStatus, Proposed, TransferStarted } from './raft-status.ts';
+import type {
+  MemberChangeResult,
+  MemberStatus,
+  ProposeResult,
+  TransferResult,
+} from './raft-status.ts';
 import { type HeldLease, Lease } from './read-index/lease.ts';
 import { ReadRounds } from './read-index/read-rounds.ts';
 import { addressTo, type ReplicaState } from './replica-state.ts';
@@ -43,7 +48,7 @@ export class Leader {
   readonly #lease: Lease;
   readonly #membershipChanges: Steering;
   /** Chooses a voter that should lead instead of this replica. */
-  readonly #leaderPreference: Preference;
+  readonly #leaderPreference: LeaderPreference;
   #transfer: Transfer | undefined;
   #currentTick = 0;
   #tickedAtMs: number;
@@ -58,7 +63,7 @@ export class Leader {
     this.#replication = new Replication(state, this.#tracker);
     this.#lease = new Lease(config.electionTicks, config.tickMs);
     this.#membershipChanges = new Steering(state, this.#tracker);
-    this.#leaderPreference = new Preference(state, this.#tracker);
+    this.#leaderPreference = new LeaderPreference(state, this.#tracker);
     this.#tickedAtMs = tickedAtMs;
     membership.beginLeading(log.last.index);
     // Followers are probed from the end of the log. Tick 0, which is now, counts as their last
@@ -86,7 +91,7 @@ export class Leader {
     return true;
   }
 
-  propose(body: Uint8Array): Proposed {
+  propose(body: Uint8Array): ProposeResult {
     if (this.#transfer !== undefined) return { kind: 'transferring', to: this.#transfer.to };
     const { config, log } = this.#state;
     // An entry is unsettled until it is both committed and durable on this leader's disk. If no
@@ -102,12 +107,12 @@ export class Leader {
     return { kind: 'appended', index, term };
   }
 
-  changeMembers(changes: readonly Change[]): ChangeProposed {
+  changeMembers(changes: readonly Change[]): MemberChangeResult {
     if (this.#transfer !== undefined) return { kind: 'refused', reason: 'transferring' };
-    return this.#membershipChanges.change(changes);
+    return this.#membershipChanges.proposeChanges(changes);
   }
 
-  transferTo(to: NodeId): TransferStarted {
+  transferTo(to: NodeId): TransferResult {
     const { config, membership } = this.#state;
     if (this.#transfer !== undefined) return this.#transfer.to === to ? 'started' : 'transferring';
     if (to === config.id || !membership.configuration.voters.includes(to)) return 'not-a-voter';
@@ -190,7 +195,8 @@ export class Leader {
   }
 
   get lease(): HeldLease | undefined {
-    if (this.#transfer !== undefined || !this.#membershipChanges.hasCommitted) return undefined;
+    if (this.#transfer !== undefined || !this.#membershipChanges.hasCommittedInTerm)
+      return undefined;
     const { time } = this.#lease;
     return (
       time && {
@@ -216,7 +222,7 @@ export class Leader {
       // decrease along a log, so up to that index the follower has no term above `hintTerm`. So
       // this leader's entries with a higher term cannot match, and are all skipped at once.
       const lastPossibleMatch = log.lastIndexWithTermAtMost(result.hintIndex, result.hintTerm);
-      progress.rejected(result.rejectedIndex, lastPossibleMatch);
+      progress.recordRejection(result.rejectedIndex, lastPossibleMatch);
     } else if (result.matchIndex <= log.last.index) {
       const hasAdvanced = progress.recordAcknowledgement(result.matchIndex);
       if (hasAdvanced) {
@@ -247,7 +253,7 @@ export class Leader {
     this.#replication.onLoaded(to, previous, entries);
   }
 
-  onCut(): void {
+  onLogCompacted(): void {
     this.#replication.onLogCompacted();
   }
 
@@ -296,7 +302,7 @@ export class Leader {
     const preferred = this.#leaderPreference.tick(this.#currentTick);
     // `chooseHandoverTarget` names a successor if this leader is reluctant. This successor takes
     // precedence over `preferred`, a voter of higher priority.
-    const handoverTarget = this.#membershipChanges.hasCommitted
+    const handoverTarget = this.#membershipChanges.hasCommittedInTerm
       ? this.#leaderPreference.chooseHandoverTarget(this.#currentTick)
       : undefined;
     const to = handoverTarget ?? preferred;
@@ -355,7 +361,7 @@ export class Leader {
   }
 
   get #canStartReads(): boolean {
-    return this.#reads.canStart && this.#membershipChanges.hasCommitted;
+    return this.#reads.canStart && this.#membershipChanges.hasCommittedInTerm;
   }
 
   #recordContact(follower: NodeId): Progress | undefined {

@@ -39,7 +39,7 @@ export interface RaftConfig {
   readonly random: Random;
   /** Body of the entry that opens a term, asked for once at the moment of becoming leader. */
   readonly openingBody: (term: Term) => Uint8Array;
-  readonly configurations: ConfigurationCodec;
+  readonly configurationCodec: ConfigurationCodec;
   /** The maximum bytes of entries in one append message. One entry is always sent, however large. */
   readonly appendBytesMax: number;
   /**

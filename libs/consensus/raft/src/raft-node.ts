@@ -28,7 +28,12 @@ import {
   type RaftConfig,
   type RestoredState,
 } from './raft-config.ts';
-import type { ChangeProposed, Proposed, RaftStatus, TransferStarted } from './raft-status.ts';
+import type {
+  MemberChangeResult,
+  ProposeResult,
+  RaftStatus,
+  TransferResult,
+} from './raft-status.ts';
 import type { HeldLease } from './read-index/lease.ts';
 import type { HardState, Ready, SoftState } from './ready.ts';
 import type { ReplicaState } from './replica-state.ts';
@@ -45,10 +50,10 @@ export class RaftNode {
   constructor(config: RaftConfig, restored: RestoredState) {
     assertConfig(config);
     assertRestored(restored);
-    const { tailBytesMax, configurations } = config;
+    const { tailBytesMax, configurationCodec } = config;
     const log = new RaftLog(restored, {
       tailBytesMax,
-      decodeConfiguration: (body) => configurations.decode(body),
+      decodeConfiguration: (body) => configurationCodec.decode(body),
     });
     this.#state = {
       config,
@@ -79,7 +84,7 @@ export class RaftNode {
   }
 
   /** Appends an entry if this replica leads. The core owns `body` from here on. */
-  propose(body: Uint8Array): Proposed {
+  propose(body: Uint8Array): ProposeResult {
     return this.#roles.leaderRole?.propose(body) ?? this.#notLeader;
   }
 
@@ -87,7 +92,7 @@ export class RaftNode {
    * Proposes the next configuration. The core itself ends the joint consensus phase, and promotes
    * learners.
    */
-  changeMembers(changes: readonly Change[]): ChangeProposed {
+  changeMembers(changes: readonly Change[]): MemberChangeResult {
     return this.#roles.leaderRole?.changeMembers(changes) ?? this.#notLeader;
   }
 
@@ -96,7 +101,7 @@ export class RaftNode {
    * contact. If none does within an election timeout, this replica keeps leading and accepts
    * proposals again.
    */
-  transferLeadership(to: NodeId): TransferStarted {
+  transferLeadership(to: NodeId): TransferResult {
     return this.#roles.leaderRole?.transferTo(to) ?? 'not-leader';
   }
 
@@ -209,7 +214,7 @@ export class RaftNode {
    */
   cutLog(position: LogPosition, note: Uint8Array): LogBase {
     const base = this.#state.log.cut(position, note);
-    this.#roles.leaderRole?.onCut();
+    this.#roles.leaderRole?.onLogCompacted();
     return base;
   }
 
@@ -221,7 +226,7 @@ export class RaftNode {
       hardState.hasChange ||
       log.hasInstall ||
       log.hasAppend ||
-      log.hasCommitted ||
+      log.hasNewlyCommitted ||
       this.#roles.leaderRole?.hasWork === true ||
       this.#hasNewConfiguration ||
       this.#hasNewSoftState
@@ -251,7 +256,7 @@ export class RaftNode {
       install: log.takeInstall(),
       append: log.takeAppend(),
       messages,
-      commitIndex: log.hasCommitted ? log.commitIndex : undefined,
+      commitIndex: log.hasNewlyCommitted ? log.commitIndex : undefined,
       committed: log.takeCommitted(),
       reads,
       abandonedReads,
@@ -259,7 +264,7 @@ export class RaftNode {
       configuration,
       softState,
     };
-    log.trim();
+    log.evictSettledEntries();
     return ready;
   }
 
@@ -350,7 +355,7 @@ export class RaftNode {
       log.last.term <= hardState.term,
       'the term of the last entry must not exceed the current term',
     );
-    log.check();
+    log.checkInvariants();
     this.#roles.leaderRole?.checkInvariants();
   }
 }

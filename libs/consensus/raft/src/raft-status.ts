@@ -17,14 +17,14 @@ interface Appended {
   readonly term: Term;
 }
 
-export type Proposed =
+export type ProposeResult =
   | Appended
   | NotLeader
   | { readonly kind: 'overloaded' }
   /** Leadership is being handed over. Proposals are refused until that is over. */
   | { readonly kind: 'transferring'; readonly to: NodeId };
 
-export type ChangeProposed = Appended | NotLeader | ChangeRefused;
+export type MemberChangeResult = Appended | NotLeader | ChangeRefused;
 
 export interface ChangeRefused {
   readonly kind: 'refused';
@@ -51,7 +51,7 @@ export type ChangeRefusal =
   | 'storage-behind'
   | 'transferring';
 
-export type TransferStarted = 'started' | 'not-leader' | 'not-a-voter' | 'transferring';
+export type TransferResult = 'started' | 'not-leader' | 'not-a-voter' | 'transferring';
 
 /** What a leader knows about one member. */
 export interface MemberStatus {

@@ -71,7 +71,7 @@ export class Voter {
     const hasNoVoteOrLeader = hardState.vote === undefined && leader === undefined;
     const mayVoteInCurrentTerm = hardState.vote === from || hasNoVoteOrLeader;
     if (term === hardState.term && !mayVoteInCurrentTerm) return false;
-    if (!log.isUpToDate(lastIndex, lastTerm)) return false;
+    if (!log.isCandidateUpToDate(lastIndex, lastTerm)) return false;
     // A torn (partly written) tail that was truncated from this log may have held entries that this
     // replica had acknowledged. Such entries may be committed, so vote only if the candidate's log
     // is certain to contain every committed one.

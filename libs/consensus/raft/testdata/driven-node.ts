@@ -41,7 +41,7 @@ export function testConfig(id: NodeId): RaftConfig {
     yieldTicks: 0,
     random: { below: () => 0 },
     openingBody: () => new Uint8Array(0),
-    configurations: jsonConfigurations,
+    configurationCodec: jsonConfigurations,
     appendBytesMax: 4096,
     inflightBytesMax: 65_536,
     inflightAppendsMax: 1_000,

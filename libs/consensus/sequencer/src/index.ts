@@ -5,10 +5,10 @@
 export type { ArchiveSource, ArchiveState } from './log/archive-source.ts';
 export type { BackupHoldStore } from './log/backup-needs.ts';
 export { ClusterClock } from './clock/cluster-clock.ts';
-export { answerStart } from './start/disk-starts.ts';
+export { checkAndRecordStart } from './start/disk-starts.ts';
 export type { StartStore } from './start/disk-starts.ts';
 export { decideFounding, decideRejoin } from './start/founding.ts';
-export type { Founding, RejoinDecision } from './start/founding.ts';
+export type { FoundingDecision, RejoinDecision } from './start/founding.ts';
 export { GatewayBoard } from './members/gateway-board.ts';
 export {
   decodeBaseNote,

@@ -91,7 +91,7 @@ describe('the cut point of marks', () => {
   test('is not moved by a storage with the data of another cluster, which is counted', async () => {
     tell({ durable: logIndex(1), healthy: true }, FOREIGN_TAG);
     expect(await nextCutPoint()).toBe(0);
-    expect(sequencer.frames.refused.get(FrameRefusal.foreign)).toBe(1);
+    expect(sequencer.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(1);
   });
 
   test('is not moved by a mark of another cluster, which is counted', async () => {
@@ -105,7 +105,7 @@ describe('the cut point of marks', () => {
     bus.publish(subjects.mark, frames.seal(FrameKind.mark, term(1), encodeMark(foreign)));
     await nextCutPoint();
     expect(marks.at(-1)).toMatchObject({ cutPoint: 0, archiveFrom: 0 });
-    expect(sequencer.frames.refused.get(FrameRefusal.foreign)).toBe(2);
+    expect(sequencer.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(2);
   });
 
   test('is what the storages of a majority hold, and never above what is committed', async () => {

@@ -10,7 +10,7 @@
  *   - mark: the leader's periodic announcement of its commit index.
  *   - beacon: a storage's report of its state.
  *   - cut: to compact the log by removing its oldest entries.
- *   - 'near' and 'far': the storage of this process, and the storages of other processes.
+ *   - 'local' and 'remote': the storage of this process, and the storages of other processes.
  *
  * Invariants
  *   1. Nothing is published, answered or served above this replica's commit index. That index is
@@ -212,7 +212,7 @@ export class Sequencer {
     this.#storageFeed = new StorageFeed({
       raft: this.#raft,
       log: this.#committedLog,
-      deliver: (entry, routes) => this.#wire.publishLive('near', entry, routes),
+      deliver: (entry, routes) => this.#wire.publishLive('local', entry, routes),
       onError: (error) => this.#handleReadError(error),
     });
     this.#cutter = this.#newCutter();
@@ -420,7 +420,7 @@ export class Sequencer {
         this.#outgoing.flushTo(follower, notice.lastIndex);
         this.#wire.sendCommitNotice(follower, notice);
       },
-      broadcast: (entry, routes) => this.#wire.publishLive('far', entry, routes),
+      broadcast: (entry, routes) => this.#wire.publishLive('remote', entry, routes),
     });
   }
 
@@ -461,7 +461,7 @@ export class Sequencer {
       clock,
       clusterClock,
       raft: this.#raft,
-      wallsAheadMs: () =>
+      wallClockOffsetsMs: () =>
         this.#storages.wallClockOffsetsMs(node, clock.wallMs(), clock.monotonicMs()),
       hasClocksSince: (sinceMs) => this.#storages.hasClocksSince(node, sinceMs),
       confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
@@ -505,7 +505,7 @@ export class Sequencer {
       clock,
       timers,
       config: this.#config,
-      confirm: (timeoutMs) => this.#confirmLeadership(timeoutMs),
+      confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
       canStore: (member) => this.#canStore(member),
       requestHello: (other) => this.#wire.requestHello(other),
       advance: () => {
@@ -557,7 +557,7 @@ export class Sequencer {
     // A follower whose data lane is down does not tick the core, so that it starts no election.
     // Votes travel on the control lane, so the follower could win, but it could then commit
     // nothing.
-    if (this.#softState.role === Role.leader || !this.#leaderMonitor.isCutOff) {
+    if (this.#softState.role === Role.leader || !this.#leaderMonitor.isDataLaneDown) {
       const nowMs = this.#options.clock.monotonicMs();
       this.#leaseKeeper?.recordTick(nowMs);
       this.#raft.tick(nowMs);
@@ -599,7 +599,7 @@ export class Sequencer {
   get #isIdle(): boolean {
     return (
       this.#raft.isQuiescent &&
-      !this.#leaderMonitor.isCutOff &&
+      !this.#leaderMonitor.isDataLaneDown &&
       !this.#memberRequests.isAwaitingStorages &&
       this.#proposer.isIdleFor(REST_MS)
     );
@@ -645,7 +645,7 @@ export class Sequencer {
     for (const entry of ready.append) this.#headers.appended(entry);
     this.#logWriter.write(ready);
     for (const message of ready.messages) this.#outgoing.send(message);
-    this.#members.follow(ready.configuration, ready.commitIndex ?? this.#commitIndex);
+    this.#members.update(ready.configuration, ready.commitIndex ?? this.#commitIndex);
     this.#clusterMonitor.reportMemberChanges();
     if (ready.commitIndex !== undefined) this.#onCommitted(ready.commitIndex, ready.committed);
     for (const { context, index } of ready.reads) {
@@ -680,7 +680,7 @@ export class Sequencer {
       if (!isLeader) continue;
       // Without a local storage, publish straight to the other processes. With one, publish to it
       // here, and leave the others to the live lane.
-      this.#wire.publishLive(this.#liveLane === undefined ? 'far' : 'near', entry, routes);
+      this.#wire.publishLive(this.#liveLane === undefined ? 'remote' : 'local', entry, routes);
       this.#liveLane?.publish(entry, routes);
     }
     if (isFirstCommitOfTerm) this.#publishMark();
@@ -764,7 +764,7 @@ export class Sequencer {
     // Send the live lane's buffered entries first, or storages would pull the entries that the mark
     // announces.
     this.#liveLane?.flush();
-    this.#wire.mark({
+    this.#wire.publishMark({
       commitIndex: this.#commitIndex,
       chain,
       cutPoint,
@@ -836,14 +836,14 @@ export class Sequencer {
   #newWireListener(): WireListener {
     const { clock } = this.#options;
     return {
-      propose: (propose, reply) => {
+      onPropose: (propose, reply) => {
         // The gateway waits for the outcome from its home storage, so the next append to that node
         // must not be delayed.
         if (this.#liveLane !== undefined) this.#outgoing.expedite(propose.route.home);
         this.#proposer.enqueue(propose, reply);
       },
-      readIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
-      pull: (pull, { role, name }, reply) => {
+      onReadIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
+      onPull: (pull, { role, name }, reply) => {
         // A pull from index 0 asks for no entries: with it, a storage reports that it is serving
         // reads.
         if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.onReadersReported(name);
@@ -853,7 +853,7 @@ export class Sequencer {
         }
         this.#servePull(pull, reply).catch(crash);
       },
-      beacon: (node, beacon) => {
+      onBeacon: (node, beacon) => {
         this.#storages.recordBeacon(node, beacon, clock.monotonicMs());
         // The data of a storage that does not serve is damaged or being replaced, so it does not count.
         this.#raft.reportStorageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
@@ -863,8 +863,8 @@ export class Sequencer {
       // still safe. A cut point says that the storages of a majority hold everything up to it. That
       // stays true when the voters change, because the change waits until it is also true of the
       // new voters.
-      mark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
-      raft: (message, { wallMs, restMs, disk, feedsStorage }) => {
+      onMark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
+      onRaftMessage: (message, { wallMs, restMs, disk, feedsStorage }) => {
         // Record the sender's wall clock first. If the message is a vote, it may make this node
         // leader, and a new leader stamps its opening entry at once.
         this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());

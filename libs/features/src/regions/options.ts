@@ -1,7 +1,7 @@
 /** The options of standbys, edges and failover. */
 import {
   gatewayUrls,
-  interval,
+  durationUpToOneDay,
   keyPrefix,
   name,
   namespace,
@@ -10,7 +10,7 @@ import {
   type OptionType,
   path,
   text,
-  within,
+  inSection,
 } from '@kvstore/options';
 import { manualPage } from '@kvstore/std';
 
@@ -65,7 +65,7 @@ export const regionOptions = {
   failoverPromise: {
     ...failoverRow(
       'promise',
-      interval,
+      durationUpToOneDay,
       'Duration of the primary’s lease: how long it serves without contact with its standby or the witness, and how long it must be unreachable before a failover.',
     ),
     default: '30s',
@@ -73,7 +73,7 @@ export const regionOptions = {
   failoverWait: {
     ...failoverRow(
       'wait',
-      interval,
+      durationUpToOneDay,
       'Time that the standby waits after taking the witness lock before it serves: at least 1.25 times `failover.promise`.',
     ),
     default: '40s',
@@ -89,11 +89,11 @@ export const regionOptions = {
 } as const;
 
 function mirrorRow<T>(suffix: string, type: OptionType<T>, doc: string): OptionRow<T> {
-  return { ...optionalRow(`mirror_${suffix}`, type, doc), ...within('mirror', suffix) };
+  return { ...optionalRow(`mirror_${suffix}`, type, doc), ...inSection('mirror', suffix) };
 }
 
 function failoverRow<T>(suffix: string, type: OptionType<T>, doc: string): OptionRow<T> {
-  return { ...optionalRow(`failover_${suffix}`, type, doc), ...within('failover', suffix) };
+  return { ...optionalRow(`failover_${suffix}`, type, doc), ...inSection('failover', suffix) };
 }
 
 interface RegionConfig extends Readonly<Record<keyof typeof regionOptions, unknown>> {

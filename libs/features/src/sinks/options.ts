@@ -1,13 +1,13 @@
 /** The options of sinks: the destinations of change events. */
-import { documents, optionalRow, within } from '@kvstore/options';
+import { mappingList, optionalRow, inSection } from '@kvstore/options';
 
 export const sinkOptions = {
   sinkDestinations: {
     ...optionalRow(
       'sink_destinations',
-      documents,
+      mappingList,
       'Where sinks may deliver changes: a list of `{name, type, …}`. A sink picks one by its name.',
     ),
-    ...within('sinks', 'destinations'),
+    ...inSection('sinks', 'destinations'),
   },
 } as const;

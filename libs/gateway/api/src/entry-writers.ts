@@ -106,7 +106,7 @@ export function writeEntryJson(
   beginJson(writer, key).literal(jsonNamespaces.get(namespace));
   if (chunks !== undefined) writer.literal(OMITTED_BYTES).int(chunks.bytes);
   else {
-    const wasWrittenAsText = writer.literal(VALUE).utf8(value, 0, value.length);
+    const wasWrittenAsText = writer.literal(VALUE).tryUtf8(value, 0, value.length);
     if (wasWrittenAsText) writer.literal(AS_UTF8);
     else writer.base64(value).literal(AS_BASE64);
   }
@@ -152,8 +152,8 @@ export function writeKeyJson(writer: JsonWriter, key: EntryKey, entry: EntryVers
 function beginJson(writer: JsonWriter, key: EntryKey): JsonWriter {
   writer.literal(KEY);
   if (typeof key === 'string') return writer.text(key);
-  if (writer.utf8(key.bytes, key.from, key.to)) return writer;
-  // The key is not valid UTF-8, so `utf8` has written nothing.
+  if (writer.tryUtf8(key.bytes, key.from, key.to)) return writer;
+  // The key is not valid UTF-8, so `tryUtf8` has written nothing.
   return writer.text(textOfBytes(key.bytes.subarray(key.from, key.to), 'utf8'));
 }
 
@@ -220,7 +220,7 @@ export function writeKeyFields(writer: ProtoWriter, key: EntryKey, entry: EntryV
 function writeProtoKey(writer: ProtoWriter, key: EntryKey): ProtoWriter {
   return typeof key === 'string'
     ? writer.text(2, key)
-    : writer.shortText(2, key.bytes, key.from, key.to);
+    : writer.textFromBytes(2, key.bytes, key.from, key.to);
 }
 
 function checksumOf(record: EntryRecord, value: Uint8Array): number {

@@ -22,9 +22,14 @@ export { isoTime } from './json/iso-time.ts';
 export { literal } from './literal.ts';
 export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';
 export { JsonSource } from './json/json-source.ts';
-export { itemsIn } from './json/json-syntax.ts';
+export { itemCountUpperBound } from './json/json-syntax.ts';
 export { JsonWriter } from './json/json-writer.ts';
-export { levelsIn, NESTING_MAX, parseJson, repeatedName } from './json/parse-json.ts';
+export {
+  nestingDepthOf,
+  NESTING_MAX,
+  parseJson,
+  findDuplicateMemberName,
+} from './json/parse-json.ts';
 export type { ValueForm } from './json/value-form.ts';
 export { enumChoices, enumValue, numberRange } from './json/values.ts';
 export { decodeMessage, newMessage } from './protobuf/decode-message.ts';

@@ -10,9 +10,9 @@
  * Invariant: the store keeps the anchors of at most `GATEWAYS_MAX` gateways, and `CHAINS_MAX`
  * chains per gateway. Eviction never depends on a gateway's clock.
  */
-import type { ChainName, Head } from './record.ts';
+import type { ChainName, ChainHead } from './record.ts';
 
-export interface Anchor extends ChainName, Head {
+export interface Anchor extends ChainName, ChainHead {
   /** When the chain began, in milliseconds since 1970. */
   readonly started: number;
 }
@@ -57,10 +57,10 @@ export class Anchors {
     const all = await this.#store.list();
     const own = all.find(({ gateway }) => gateway === this.#gateway);
     const stored = own?.anchors ?? [];
-    this.#known = merged([...stored, ...this.#known], heads);
+    this.#known = mergeAnchors([...stored, ...this.#known], heads);
     if (JSON.stringify(this.#known) === JSON.stringify(stored)) return;
     const others = all.filter((each) => each !== own);
-    for (const { gateway, version } of surplusOf(others)) {
+    for (const { gateway, version } of gatewaysToEvict(others)) {
       await this.#store.set(gateway, version, undefined);
     }
     await this.#store.set(this.#gateway, own?.version ?? 0, this.#known);
@@ -72,7 +72,7 @@ export class Anchors {
  * of the chains being written now. They go last, because only the last `CHAINS_MAX` anchors are
  * kept.
  */
-function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
+function mergeAnchors(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
   const highestByChain = new Map<string, Anchor>();
   for (const anchor of earlier) {
     const other = highestByChain.get(anchor.chain) ?? anchor;
@@ -88,6 +88,6 @@ function merged(earlier: readonly Anchor[], running: readonly Anchor[]): readonl
  * Returns the other gateways to evict, so that this gateway fits within `GATEWAYS_MAX`. The
  * gateways that wrote least recently are evicted.
  */
-function surplusOf(others: readonly StoredAnchors[]): readonly StoredAnchors[] {
+function gatewaysToEvict(others: readonly StoredAnchors[]): readonly StoredAnchors[] {
   return others.toSorted((a, b) => b.changedAt - a.changedAt).slice(GATEWAYS_MAX - 1);
 }

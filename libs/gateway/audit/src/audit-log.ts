@@ -9,13 +9,13 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { crash } from '@kvstore/std';
 import { Anchors, type AnchorStore } from './anchors.ts';
 import { Delivery } from './delivery.ts';
-import type { Configured } from './destinations/configured.ts';
+import type { ConfiguredDestination } from './destinations/configured.ts';
 import { type AuditEntry, type AuditEvent, type AuditKey, encodeEntry } from './record.ts';
 
 export interface AuditLogOptions {
   readonly gateway: string;
   readonly events: readonly AuditEvent[];
-  readonly destinations: readonly Configured[];
+  readonly destinations: readonly ConfiguredDestination[];
   readonly key: AuditKey;
   readonly store: AnchorStore;
   readonly anchorEveryMs: number;
@@ -65,7 +65,10 @@ export class AuditLog {
 
   /** All current failures in one line, or undefined if there are none. */
   get failing(): string | undefined {
-    const failures = [...this.#deliveries.map(({ failing }) => failing), this.#anchorFailure];
+    const failures = [
+      ...this.#deliveries.map(({ failureReason }) => failureReason),
+      this.#anchorFailure,
+    ];
     return failures.filter(Boolean).join('; ') || undefined;
   }
 
@@ -90,11 +93,11 @@ export class AuditLog {
    * queue's reserve space.
    */
   record<Entry extends AuditEntry>(entry: Entry, isImportant = false): void {
-    this.add(encodeEntry(entry), isImportant);
+    this.recordEncoded(encodeEntry(entry), isImportant);
   }
 
   /** Like `record`, for an entry that is already encoded. */
-  add(encoded: string, isImportant: boolean): void {
+  recordEncoded(encoded: string, isImportant: boolean): void {
     for (const delivery of this.#deliveries) delivery.add(encoded, isImportant);
   }
 
@@ -105,11 +108,11 @@ export class AuditLog {
 
   /** Resolves with whether any destination has accepted the entry in time. */
   recordAndWait(entry: AuditEntry): Promise<boolean> {
-    return this.addAndWait(encodeEntry(entry));
+    return this.recordEncodedAndWait(encodeEntry(entry));
   }
 
   /** Like `recordAndWait`, for an entry that is already encoded. */
-  addAndWait(encoded: string): Promise<boolean> {
+  recordEncodedAndWait(encoded: string): Promise<boolean> {
     // Queue the entry as important for every destination, and keep the deliveries that had room for
     // it.
     const acceptingDeliveries: Delivery[] = [];
@@ -206,13 +209,13 @@ function registerMetrics(metrics: MetricRegistry, delivery: Delivery): void {
   metrics.observedCounter(
     'kvstore_audit_dropped_total',
     'Audit records that were dropped, because the queue of a destination was full.',
-    () => delivery.dropped,
+    () => delivery.droppedCount,
     labels,
   );
   metrics.gauge(
     'kvstore_audit_failing',
     '1 while a destination of the audit log accepts no records.',
-    () => Number(delivery.failing !== undefined),
+    () => Number(delivery.failureReason !== undefined),
     labels,
   );
 }

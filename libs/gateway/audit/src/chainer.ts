@@ -7,7 +7,13 @@
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import { type AuditKey, type Chained, type ChainName, chainRecords, type Head } from './record.ts';
+import {
+  type AuditKey,
+  type ChainedRecords,
+  type ChainName,
+  chainRecords,
+  type ChainHead,
+} from './record.ts';
 
 export interface ChainerData {
   readonly secret: string;
@@ -15,7 +21,7 @@ export interface ChainerData {
 }
 
 export interface ChainTask {
-  readonly after: Head;
+  readonly after: ChainHead;
   /** One entry per line, because one string is copied between threads much faster than a list. */
   readonly entries: string;
 }
@@ -37,7 +43,7 @@ export class Chainer {
    * Continues the chain whose last record is `after`. Rejects if the worker thread fails, and the
    * next large batch then starts a new thread.
    */
-  async chain(after: Head, entries: readonly string[]): Promise<Chained> {
+  async chain(after: ChainHead, entries: readonly string[]): Promise<ChainedRecords> {
     if (entries.length < THREAD_ENTRIES_MIN) {
       return chainRecords(this.#key, this.#name, after, entries);
     }
@@ -46,7 +52,7 @@ export class Chainer {
     worker.postMessage(task, []);
     // The next message answers this task. Calls cannot overlap, because each batch continues from
     // the result of the previous one.
-    const [chained] = (await once(worker, 'message')) as [Chained];
+    const [chained] = (await once(worker, 'message')) as [ChainedRecords];
     return chained;
   }
 

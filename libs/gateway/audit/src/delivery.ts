@@ -15,7 +15,7 @@ import { type Batch, BATCH_RETRY, BatchSender } from '@kvstore/outbound';
 import { crash } from '@kvstore/std';
 import type { Anchor } from './anchors.ts';
 import { Chainer } from './chainer.ts';
-import type { Configured } from './destinations/configured.ts';
+import type { ConfiguredDestination } from './destinations/configured.ts';
 import type { Destination } from './destinations/destination.ts';
 import { type AuditKey, type ChainName, encodeEntry, NO_RECORD } from './record.ts';
 
@@ -28,7 +28,7 @@ const RESERVE_BYTES = 256 * 1024;
 export class Delivery {
   readonly name: ChainName;
   /** The number of entries dropped since the start. */
-  dropped = 0;
+  droppedCount = 0;
   /** The error of the last write, or undefined if it succeeded. */
   #writeFailure: string | undefined;
   #isFailureLogged = false;
@@ -47,14 +47,14 @@ export class Delivery {
   readonly #flushWaiters = new Map<() => void, number>();
   /** The sequence number and HMAC of the last record that the destination has accepted. */
   #lastAcceptedRecord = NO_RECORD;
-  /** How many of the dropped entries are already counted in a `dropped` record (invariant 2). */
+  /** How many of the dropped entries are already counted in a `droppedCount` record (invariant 2). */
   #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
   readonly #batchSender = new BatchSender(BATCH_MAX.entries, systemTimers);
   #isSending = false;
   #isClosed = false;
 
-  constructor(configured: Configured, gateway: string, key: AuditKey, log: EventLog) {
+  constructor(configured: ConfiguredDestination, gateway: string, key: AuditKey, log: EventLog) {
     this.name = { gateway, destination: configured.name, chain: key.newChainId() };
     this.#destination = configured.destination;
     this.#queueBytesMax = configured.queueBytesMax;
@@ -69,7 +69,7 @@ export class Delivery {
   }
 
   /** The reason why delivery is failing, or undefined while it works. */
-  get failing(): string | undefined {
+  get failureReason(): string | undefined {
     const reason = this.#writeFailure ?? this.#destination.refusal;
     return reason && `audit records do not reach ${this.#displayAddress}: ${reason}`;
   }
@@ -95,7 +95,7 @@ export class Delivery {
   }
 
   countDropped(count: number): void {
-    this.dropped += count;
+    this.droppedCount += count;
     this.#logDropped();
   }
 
@@ -130,7 +130,7 @@ export class Delivery {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    const lost = this.#queue.length + this.dropped - this.#droppedReported;
+    const lost = this.#queue.length + this.droppedCount - this.#droppedReported;
     if (lost > 0)
       this.#log.event('error', `${lost} audit records did not reach ${this.#displayAddress}`);
     if (this.#destination.refusal !== undefined)
@@ -230,9 +230,9 @@ export class Delivery {
   }
 
   #enqueueDroppedCount(): void {
-    const count = this.dropped - this.#droppedReported;
+    const count = this.droppedCount - this.#droppedReported;
     if (count > 0) this.#enqueue(encodeEntry({ event: 'audit', operation: 'dropped', count }));
-    this.#droppedReported = this.dropped;
+    this.#droppedReported = this.droppedCount;
   }
 
   #logFileLoss(how: string): void {
@@ -247,13 +247,13 @@ export class Delivery {
 
   /** Logs the beginning and the end of a failure. */
   #logFailureChange(): void {
-    const { failing } = this;
-    const isFailing = failing !== undefined;
+    const { failureReason } = this;
+    const isFailing = failureReason !== undefined;
     if (this.#isClosed || this.#isFailureLogged === isFailing) return;
     this.#isFailureLogged = isFailing;
     const consequence = 'they are queued, and dropped when the queue is full';
-    if (failing === undefined)
+    if (failureReason === undefined)
       this.#log.event('info', `audit records reach ${this.#displayAddress} again`);
-    else this.#log.event('error', failing, { consequence });
+    else this.#log.event('error', failureReason, { consequence });
   }
 }

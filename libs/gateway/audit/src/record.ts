@@ -18,7 +18,7 @@ export interface AuditEntry {
 }
 
 /** The last record of a chain. */
-export interface Head {
+export interface ChainHead {
   readonly seq: number;
   readonly mac: string;
 }
@@ -31,13 +31,13 @@ export interface ChainName {
   readonly chain: string;
 }
 
-export interface Chained {
+export interface ChainedRecords {
   /** Each line ends with a line feed. */
   readonly lines: Uint8Array<ArrayBuffer>;
-  readonly head: Head;
+  readonly head: ChainHead;
 }
 
-export const NO_RECORD: Head = { seq: 0, mac: '' };
+export const NO_RECORD: ChainHead = { seq: 0, mac: '' };
 export const RECORD_START = '{"time":"';
 export const KEY_ID_LENGTH = 8;
 /** Hexadecimal digits: HMAC-SHA-256, truncated to 128 bits (RFC 2104, section 5). */
@@ -126,9 +126,9 @@ export function encodeEntry<Entry extends AuditEntry>(entry: Entry, nowMs = Date
 export function chainRecords(
   key: AuditKey,
   { gateway, destination, chain }: ChainName,
-  after: Head,
+  after: ChainHead,
   entries: readonly string[],
-): Chained {
+): ChainedRecords {
   const name = `,${JSON.stringify({ gateway, destination, chain }).slice(1, -1)},"seq":`;
   let { seq, mac } = after;
   const lines = entries.map((entry) => {

@@ -10,9 +10,9 @@ test('entries arrive in order, and a flood is counted without displacing an impo
   serveAuditRelays(main!, {
     events: new Set(),
     plainPlaces: [],
-    add,
+    recordEncoded: add,
     countDropped: (count) => (dropped += count),
-    addAndWait: async (line) => {
+    recordEncodedAndWait: async (line) => {
       add(line);
       return false;
     },

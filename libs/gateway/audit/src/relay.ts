@@ -39,13 +39,13 @@ const RESERVE_BYTES = 256 * 1024;
 /** Receives the entries of the worker threads. Must be called on the main thread. */
 export function serveAuditRelays(
   thread: GatewayThread,
-  log: Settings & Pick<AuditLog, 'add' | 'countDropped' | 'addAndWait'>,
+  log: Settings & Pick<AuditLog, 'recordEncoded' | 'countDropped' | 'recordEncodedAndWait'>,
 ): void {
   const { events, plainPlaces } = log;
   thread.channel<undefined, Settings>(SETTINGS_TOPIC, () => ({ events, plainPlaces }));
-  thread.channel<string, boolean>(AWAITED_ENTRY_TOPIC, (entry) => log.addAndWait(entry));
+  thread.channel<string, boolean>(AWAITED_ENTRY_TOPIC, (entry) => log.recordEncodedAndWait(entry));
   thread.channel<Batch>(BATCH_TOPIC, ({ lines, isImportant, dropped }) => {
-    if (lines !== '') for (const line of lines.split('\n')) log.add(line, isImportant);
+    if (lines !== '') for (const line of lines.split('\n')) log.recordEncoded(line, isImportant);
     if (dropped > 0) log.countDropped(dropped);
   });
 }

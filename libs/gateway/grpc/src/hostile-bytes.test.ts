@@ -105,8 +105,8 @@ hostileBytes('messages', {
     let refused: string | undefined;
     const sink = {
       mustBufferMessage: false,
-      message: (message: Buffer) => void seen.push(message.length),
-      refused: ({ message }: { readonly message: string }) => (refused = message),
+      onMessage: (message: Buffer) => void seen.push(message.length),
+      refuse: ({ message }: { readonly message: string }) => (refused = message),
     };
     const reader = new MessageReader(sink, 1 << 20, new BufferBudget(4 << 20));
     const half = bytes.length >>> 1;

@@ -29,7 +29,7 @@ export type RefusalCode = 'ERR_HTTP_REQUEST_TIMEOUT' | 'HPE_INVALID_EOF_STATE';
 export interface ConnectionOwner {
   readonly limits: Http1Limits;
   /** Parses request heads, and holds the fields of the head that it parsed last. */
-  readonly head: HeadParser;
+  readonly headParser: HeadParser;
   /**
    * Whether the fast path serves a request, judged by its head. If not, the connection is handed
    * over. `servesBody` makes a second check once the body has arrived.
@@ -45,7 +45,7 @@ export interface ConnectionOwner {
   handOver(connection: Http1Connection, socket: Socket): void;
   /** Sends an error response and closes the socket. */
   refuse(code: RefusalCode, socket: Socket): void;
-  closed(connection: Http1Connection): void;
+  forgetConnection(connection: Http1Connection): void;
 }
 
 type State = 'open' | 'leaving' | 'ending' | 'gone';
@@ -194,22 +194,22 @@ export class Http1Connection implements AnswerSink {
    *   - An unusual request starts the handover.
    */
   #parseRequests(bytes: Buffer): void {
-    const { head } = this.#owner;
+    const { headParser } = this.#owner;
     let at = 0;
     // Check the state each time: a synchronous response may have been the connection's last.
     while (at < bytes.length && this.#state === 'open') {
       if (this.#isAtLimit) return this.#pauseAndPutBack(bytes.subarray(at));
-      const verdict = head.parse(bytes, at);
+      const verdict = headParser.parse(bytes, at);
       if (verdict === 'partial') return this.#keepPartialHead(bytes.subarray(at));
-      if (verdict === 'unusual' || !this.#owner.serves(head.target, head)) {
+      if (verdict === 'unusual' || !this.#owner.serves(headParser.target, headParser)) {
         return this.#startHandover(bytes.subarray(at));
       }
-      const bodyAt = at + head.headBytes;
-      const end = bodyAt + head.bodyBytes;
+      const bodyAt = at + headParser.headBytes;
+      const end = bodyAt + headParser.bodyBytes;
       if (end > bytes.length) return this.#keepRequestChunk(bytes.subarray(at), end - at);
-      if (this.#mustWait(head.method)) return this.#pauseAndPutBack(bytes.subarray(at));
-      const body = head.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end);
-      if (!this.#owner.servesBody(head.target, head, body))
+      if (this.#mustWait(headParser.method)) return this.#pauseAndPutBack(bytes.subarray(at));
+      const body = headParser.bodyBytes === 0 ? NOTHING : bytes.subarray(bodyAt, end);
+      if (!this.#owner.servesBody(headParser.target, headParser, body))
         return this.#startHandover(bytes.subarray(at));
       this.#partialHeadReads = 0;
       this.#dispatch(body);
@@ -234,7 +234,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   #dispatch(body: Buffer): void {
-    const { method, target, fields } = this.#owner.head;
+    const { method, target, fields } = this.#owner.headParser;
     const request = new Http1Request(this, method, target, fields, body, this.#requestStartMs);
     if (this.#newestRequest === undefined) this.#oldestRequest = request;
     else this.#newestRequest.next = request;
@@ -282,7 +282,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   /** Called when the response to `request` is ready. */
-  answered(request: Http1Request): void {
+  onAnswered(request: Http1Request): void {
     if (this.#state === 'gone') return this.#abandonResponse(request);
     if (request === this.#oldestRequest && !this.#isStreaming) this.#writeReadyResponses();
   }
@@ -313,19 +313,20 @@ export class Http1Connection implements AnswerSink {
       this.#unwrittenResponses--;
       this.#oldestRequest = next;
       this.#writeResponse(oldest);
-      oldest.payload = '';
+      oldest.responseBody = '';
       oldest = next;
     }
     if (oldest === undefined) this.#newestRequest = undefined;
   }
 
-  #writeResponse({ head, payload }: Http1Request): void {
+  #writeResponse({ head, responseBody }: Http1Request): void {
     const isFinalResponse = this.#closesWhenIdle && this.#state === 'open' && this.#hasNoRequests;
     if (isFinalResponse) this.#state = 'ending';
     const text = this.#bufferedOutput + head + this.#owner.headEnding(isFinalResponse);
-    if (typeof payload === 'string') this.#bufferedOutput = text + payload;
-    else if (payload.length <= JOINED_BODY_BYTES_MAX) this.#bufferedOutput = text + latin1(payload);
-    else this.#writeSeparately(text, payload);
+    if (typeof responseBody === 'string') this.#bufferedOutput = text + responseBody;
+    else if (responseBody.length <= JOINED_BODY_BYTES_MAX)
+      this.#bufferedOutput = text + latin1(responseBody);
+    else this.#writeSeparately(text, responseBody);
     this.#scheduleFlush();
   }
 
@@ -497,7 +498,7 @@ export class Http1Connection implements AnswerSink {
     this.#oldestRequest = undefined;
     this.#newestRequest = undefined;
     this.#wakeStreamedResponse();
-    this.#owner.closed(this);
+    this.#owner.forgetConnection(this);
   };
 }
 

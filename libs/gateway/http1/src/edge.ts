@@ -36,7 +36,7 @@ export interface Http1Options extends Pick<HeadSyntax, 'methods' | 'prefix' | 'f
 
 export class Http1Edge implements ConnectionOwner {
   readonly limits: Http1Limits;
-  readonly head: HeadParser;
+  readonly headParser: HeadParser;
   readonly serves: (target: string, head: RequestHead) => boolean;
   readonly servesBody: ConnectionOwner['servesBody'];
   readonly handler: (request: Http1Request) => void;
@@ -51,7 +51,7 @@ export class Http1Edge implements ConnectionOwner {
 
   constructor(options: Http1Options) {
     this.limits = { ...HTTP1_LIMITS, ...options.limits };
-    this.head = new HeadParser({ ...options, ...this.limits });
+    this.headParser = new HeadParser({ ...options, ...this.limits });
     this.serves = options.serves;
     this.servesBody = options.servesBody ?? (() => true);
     this.handler = options.handler;
@@ -85,7 +85,7 @@ export class Http1Edge implements ConnectionOwner {
   }
 
   /** Ends all connections at once. */
-  cut(): void {
+  destroyConnections(): void {
     for (const connection of this.#connections) connection.destroy();
   }
 
@@ -107,12 +107,12 @@ export class Http1Edge implements ConnectionOwner {
   }
 
   handOver(connection: Http1Connection, socket: Socket): void {
-    this.closed(connection);
+    this.forgetConnection(connection);
     this.#passToNodeHttp(socket);
   }
 
   /** Forgets a connection that has closed or was handed over. */
-  closed(connection: Http1Connection): void {
+  forgetConnection(connection: Http1Connection): void {
     this.#connections.delete(connection);
     if (this.#connections.size > 0) return;
     clearInterval(this.#ticker);

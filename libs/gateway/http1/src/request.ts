@@ -11,7 +11,7 @@ export interface AnswerSink {
   readonly socket: Socket;
   isBackedUp(request: Http1Request): boolean;
   /** Called when `request` has been answered. Earlier requests may still be pending. */
-  answered(request: Http1Request): void;
+  onAnswered(request: Http1Request): void;
 }
 
 export interface AnswerParts {
@@ -31,15 +31,15 @@ export class Http1Request {
   /** The next request on the same connection. */
   next: Http1Request | undefined;
   /** Complete header lines to add to the response, besides those from the handler. */
-  moreFields = '';
+  extraHeaderLines = '';
   /**
    * The response's status line, handler fields and Content-Length, in Latin-1. Empty until the
    * request is answered.
    */
   head = '';
   /** The response body, as Latin-1 text or bytes. */
-  payload: AnswerBody = '';
-  /** A streamed response body, used instead of `payload`. */
+  responseBody: AnswerBody = '';
+  /** A streamed response body, used instead of `responseBody`. */
   parts: AnswerParts | undefined;
   readonly #requestFields: readonly string[];
   readonly #sink: AnswerSink;
@@ -91,9 +91,9 @@ export class Http1Request {
    */
   respond(status: number, fields: string, body: AnswerBody | undefined): void {
     assert(!this.answered, 'a request was answered twice');
-    this.head = responseHead(status, fields + this.moreFields, body?.length);
-    if (body !== undefined && this.method !== 'HEAD') this.payload = body;
-    this.#sink.answered(this);
+    this.head = responseHead(status, fields + this.extraHeaderLines, body?.length);
+    if (body !== undefined && this.method !== 'HEAD') this.responseBody = body;
+    this.#sink.onAnswered(this);
   }
 
   /**
@@ -109,14 +109,14 @@ export class Http1Request {
     parts: AsyncIterable<Uint8Array>,
   ): Promise<void> {
     assert(!this.answered, 'a request was answered twice');
-    this.head = responseHead(status, fields + this.moreFields, length);
+    this.head = responseHead(status, fields + this.extraHeaderLines, length);
     if (this.method === 'HEAD') {
-      this.#sink.answered(this);
+      this.#sink.onAnswered(this);
       return Promise.resolve();
     }
     return new Promise((resolve, reject) => {
       this.parts = { parts, onDone: resolve, onError: reject };
-      this.#sink.answered(this);
+      this.#sink.onAnswered(this);
     });
   }
 }

@@ -1,7 +1,7 @@
-import { GuardedChecks } from './guarded-checks.ts';
+import { PasswordCheckLimiter } from './guarded-checks.ts';
 
 test('wrong passwords from others do not lock out a password that was already verified', async () => {
-  const checks = new GuardedChecks({ atOnce: 1 });
+  const checks = new PasswordCheckLimiter({ concurrency: 1 });
   const ask = (password: string, wasRight?: boolean) =>
     checks.check('ann', [password], async () => password === 'right', wasRight);
   for (let n = 0; n < 5; n++) expect(await ask(`guess ${n}`)).toBe(false);

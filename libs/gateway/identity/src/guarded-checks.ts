@@ -8,9 +8,9 @@ import { type Failure, failure } from '@kvstore/contract';
 import { systemClock } from '@kvstore/lifecycle';
 import { type Clock, Semaphore } from '@kvstore/std';
 
-export interface GuardedChecksOptions {
+export interface PasswordCheckLimiterOptions {
   /** The maximum number of concurrent checks. */
-  readonly atOnce: number;
+  readonly concurrency: number;
   readonly clock?: Clock | undefined;
 }
 
@@ -20,7 +20,7 @@ const ATTEMPT_WINDOW_MS = 60_000;
 const NAMES_MAX = 10_000;
 const NAME_LENGTH_MAX = 255;
 
-export class GuardedChecks {
+export class PasswordCheckLimiter {
   readonly #running: Semaphore;
   readonly #clock: Clock;
   readonly #inFlight = new Map<string, Promise<unknown>>();
@@ -30,8 +30,8 @@ export class GuardedChecks {
    */
   readonly #attempts = new Map<string, readonly number[]>();
 
-  constructor({ atOnce, clock = systemClock }: GuardedChecksOptions) {
-    this.#running = new Semaphore(atOnce);
+  constructor({ concurrency, clock = systemClock }: PasswordCheckLimiterOptions) {
+    this.#running = new Semaphore(concurrency);
     this.#clock = clock;
   }
 

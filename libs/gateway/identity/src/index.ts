@@ -6,5 +6,5 @@ export { JwtVerifier } from './jwt-verifier.ts';
 export type { VerifiedIdentity } from './jwt-verifier.ts';
 export { LdapLogin } from './ldap-login.ts';
 export { PasswordChecks } from './password-checks.ts';
-export { hashPassword, invalidPassword } from './password-hash.ts';
+export { hashPassword, whyPasswordIsInvalid } from './password-hash.ts';
 export type { Claim, Claims } from './token-claims.ts';

@@ -46,11 +46,11 @@ export async function withConnection<Result>(
       connectTimeout: timeoutMs,
       createConnection: () => socket,
     });
-  // `isLocal` restricts an unencrypted connection to this machine.
+  // `isLoopbackOnly` restricts an unencrypted connection to this machine.
   const plain = connectPlain({
     host,
     port,
-    ...checkedDialOptions({ isLocal: security === 'none' }),
+    ...checkedDialOptions({ isLoopbackOnly: security === 'none' }),
   });
   // The empty listener keeps a socket error from crashing the process. The error still fails the
   // pending `once` or LDAP request.

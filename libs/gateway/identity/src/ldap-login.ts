@@ -9,7 +9,7 @@ import { errorCode, StartError } from '@kvstore/lifecycle';
 import { AddressRefused, type ReadTls, refusedAddress, targetOf } from '@kvstore/outbound';
 import { foldUsername, isLoopback, isUsername } from '@kvstore/std';
 import type { Client } from 'ldapts';
-import { GuardedChecks } from './guarded-checks.ts';
+import { PasswordCheckLimiter } from './guarded-checks.ts';
 import {
   type LdapServer,
   resultCodeOf,
@@ -46,7 +46,7 @@ interface Login {
   readonly username: string;
   readonly password: string;
   /** True for the recheck of a password that was correct before. */
-  readonly wasRight: boolean;
+  readonly isRevalidation: boolean;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -68,7 +68,7 @@ export class LdapLogin {
   readonly #server: LdapServer;
   readonly #bindNames: BindNames;
   /** Limits concurrent binds and failed attempts, and lets identical concurrent logins share one bind. */
-  readonly #checks = new GuardedChecks({ atOnce: CONCURRENCY });
+  readonly #checks = new PasswordCheckLimiter({ concurrency: CONCURRENCY });
 
   private constructor(options: LdapOptions) {
     this.#server = serverOf(options);
@@ -85,15 +85,11 @@ export class LdapLogin {
   /**
    * Returns whether the password is correct. A directory ignores case and spaces in names, so
    * success does not prove that `username` is spelled as in the directory. Callers must match their
-   * own users by the exact name. `wasRight` marks the recheck of a password that was correct
+   * own users by the exact name. `isRevalidation` marks the recheck of a password that was correct
    * before, which bypasses the limit on failed attempts.
    */
   check(username: string, password: string, isRevalidation = false): Promise<boolean | Failure> {
-    return this.#withBind(
-      { username, password, wasRight: isRevalidation },
-      'check',
-      async () => true,
-    );
+    return this.#withBind({ username, password, isRevalidation }, 'check', async () => true);
   }
 
   /** Like `check`, but for a correct password it returns the configured `groups` that the user belongs to. */
@@ -103,19 +99,15 @@ export class LdapLogin {
     isRevalidation = false,
   ): Promise<readonly string[] | false | Failure> {
     const { groups = [], userBase } = this.#options;
-    return this.#withBind(
-      { username, password, wasRight: isRevalidation },
-      'groups',
-      (client, bindName) => {
-        // Without `userBase`, the bind name is the DN of the user's entry, so only that entry is
-        // searched (`base`). Otherwise the whole subtree is searched (`sub`).
-        const where = {
-          base: userBase ?? bindName,
-          scope: userBase === undefined ? 'base' : 'sub',
-        } as const;
-        return groupsAmong(client, { ...where, ...this.#bindNames.attributeOf(username) }, groups);
-      },
-    );
+    return this.#withBind({ username, password, isRevalidation }, 'groups', (client, bindName) => {
+      // Without `userBase`, the bind name is the DN of the user's entry, so only that entry is
+      // searched (`base`). Otherwise the whole subtree is searched (`sub`).
+      const where = {
+        base: userBase ?? bindName,
+        scope: userBase === undefined ? 'base' : 'sub',
+      } as const;
+      return groupsAmong(client, { ...where, ...this.#bindNames.attributeOf(username) }, groups);
+    });
   }
 
   /**
@@ -123,14 +115,14 @@ export class LdapLogin {
    * one result.
    */
   async #withBind<Answer>(
-    { username, password, wasRight: isRevalidation }: Login,
+    { username, password, isRevalidation }: Login,
     purpose: string,
     afterBind: (client: Client, bindName: string) => Promise<Answer>,
   ): Promise<Answer | false | Failure> {
     // A bind with an empty password is anonymous, and succeeds (RFC 4513, section 5.1.2). NUL is
     // refused too, because some servers truncate a password there.
     if (password === '' || password.includes('\0') || !isUsername(username)) return false;
-    const bindName = this.#bindNames.of(username);
+    const bindName = this.#bindNames.bindNameFor(username);
     if (bindName === undefined) return false;
     const bindAndUse = (): Promise<Answer | false | Failure> =>
       withConnection(this.#server, async (client) => {

@@ -58,7 +58,7 @@ export class BindNames {
   }
 
   /** Returns the bind name, or undefined if no user of the directory can have this username. */
-  of(username: string): string | undefined {
+  bindNameFor(username: string): string | undefined {
     if (!this.isDn && NOT_IN_LOGON_NAMES.test(username)) return undefined;
     return this.#template.replaceAll(PLACEHOLDER, () =>
       this.isDn ? escapeDn(username) : username,

@@ -3,7 +3,7 @@ import { VirtualTime } from '@kvstore/testing';
 import { PasswordChecks } from './password-checks.ts';
 import {
   hashPassword,
-  invalidPassword,
+  whyPasswordIsInvalid,
   isPasswordHash,
   DUMMY_HASH,
   passwordMatches,
@@ -41,10 +41,10 @@ test.each([
 });
 
 test('passwords have 8 to 1,024 bytes', () => {
-  expect(invalidPassword('1234567')).toBe('has 7 bytes, and needs at least 8');
-  expect(invalidPassword('\u00e9\u00e9\u00e9\u00e9')).toBeUndefined();
-  expect(invalidPassword('x'.repeat(1_024))).toBeUndefined();
-  expect(invalidPassword('x'.repeat(1_025))).toBe('has 1025 bytes, and may have at most 1024');
+  expect(whyPasswordIsInvalid('1234567')).toBe('has 7 bytes, and needs at least 8');
+  expect(whyPasswordIsInvalid('\u00e9\u00e9\u00e9\u00e9')).toBeUndefined();
+  expect(whyPasswordIsInvalid('x'.repeat(1_024))).toBeUndefined();
+  expect(whyPasswordIsInvalid('x'.repeat(1_025))).toBe('has 1025 bytes, and may have at most 1024');
 });
 
 /** Fake hashes that stay pending until `finish` is called. "right" is the right password. */

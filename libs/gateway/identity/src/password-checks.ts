@@ -1,7 +1,7 @@
 /** Checks passwords against the hashes of a store, with limits on concurrency and rate. */
 import type { Failure } from '@kvstore/contract';
 import type { Clock } from '@kvstore/std';
-import { GuardedChecks } from './guarded-checks.ts';
+import { PasswordCheckLimiter } from './guarded-checks.ts';
 import { DUMMY_HASH, passwordMatches } from './password-hash.ts';
 
 /** Kept low, because hashing shares the four threads of Node's pool with file reads. */
@@ -20,11 +20,11 @@ export interface PasswordChecksOptions {
  * already logged in.
  */
 export class PasswordChecks {
-  readonly #checks: GuardedChecks;
+  readonly #checks: PasswordCheckLimiter;
   readonly #verify: (password: string, hash: string) => Promise<boolean>;
 
   constructor({ clock, fits = passwordMatches }: PasswordChecksOptions = {}) {
-    this.#checks = new GuardedChecks({ atOnce: CONCURRENCY, clock });
+    this.#checks = new PasswordCheckLimiter({ concurrency: CONCURRENCY, clock });
     this.#verify = fits;
   }
 

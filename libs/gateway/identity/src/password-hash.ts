@@ -33,7 +33,7 @@ const HASH_FORMAT = /^scrypt\$([1-9]\d{0,4})\$8\$([1-9]\d?)\$([\w-]{22})\$([\w-]
  * Returns why `password` is invalid, as a phrase that follows "the password", or undefined if it is
  * valid.
  */
-export function invalidPassword(password: string): string | undefined {
+export function whyPasswordIsInvalid(password: string): string | undefined {
   const bytes = Buffer.byteLength(password);
   if (bytes < PASSWORD_BYTES_MIN)
     return `has ${bytes} bytes, and needs at least ${PASSWORD_BYTES_MIN}`;

@@ -23,5 +23,5 @@ export { ControlServer } from './control/control-server.ts';
 export type { ControlServerOptions, ControlService } from './control/control-server.ts';
 export { Self } from './control/self.ts';
 export { ServiceApp } from './service-app.ts';
-export { BodyRoom } from './http/body-room.ts';
+export { BodyMemoryLimiter } from './http/body-room.ts';
 export { onClosed } from './http/on-closed.ts';

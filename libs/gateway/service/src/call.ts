@@ -20,7 +20,7 @@ import type { Trace, TraceFields } from '@kvstore/tracing';
 import type { RestoreAccess } from './access/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
 import { AnswerMemory } from './answers/answer-memory.ts';
-import { withCountedReply } from './answers/counted-reads.ts';
+import { withReplyReservation } from './answers/counted-reads.ts';
 import type { ApiFeature, ApiHooks } from './api-feature.ts';
 import type { OperationAudit, RequestAudit } from './audit/request-audit.ts';
 import type { Subject } from './audit/subject.ts';
@@ -134,8 +134,9 @@ export class Calls {
     for (const each of hooks) handler = each.wrapHandler?.(name, handler) ?? handler;
     const traits: OperationTraits = owningFeature.traits?.[name] ?? {};
     // Reserve memory for the reply of a read, unless its handler does so itself.
-    if (isDeclaredRead(name) && traits.reservesMemory !== true) handler = withCountedReply(handler);
-    const audit = this.#parts.audit?.operation(protocol, name, traits.audit);
+    if (isDeclaredRead(name) && traits.reservesMemory !== true)
+      handler = withReplyReservation(handler);
+    const audit = this.#parts.audit?.forOperation(protocol, name, traits.audit);
     const monitor = this.#parts.monitor.monitorFor(protocol, label, traits);
     return this.#endpointOf({ name, handler, codec, monitor, audit, traits });
   }
@@ -146,7 +147,7 @@ export class Calls {
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
     const monitor = this.#parts.monitor.monitorFor(protocol, name.toLowerCase(), { isLongRunning });
-    const audit = this.#parts.audit?.operation(protocol, name, {
+    const audit = this.#parts.audit?.forOperation(protocol, name, {
       isAdministrative: false,
       subjectOf,
     });
@@ -167,7 +168,7 @@ export class Calls {
   }
 
   /** Gives one trace to a request that consists of several calls. */
-  group<Answer extends { readonly code: RequestCode }>(
+  traceGroup<Answer extends { readonly code: RequestCode }>(
     name: string,
     request: TraceableCall,
     work: () => Promise<Answer>,
@@ -219,13 +220,13 @@ export class Calls {
   /** Runs a call that nothing awaits. If even its error cannot be sent, its connection is closed. */
   serve<C extends Call>(endpoint: (call: C) => Promise<unknown>, call: C): void {
     endpoint(call).catch((error: unknown) => {
-      this.failureOf(error, call.requestId);
+      this.handleException(error, call.requestId);
       call.socket?.destroy();
     });
   }
 
   /** Converts an exception for the client. Anything but a refusal is a bug, and is logged. */
-  failureOf(error: unknown, requestId: string, operation?: string): Failure {
+  handleException(error: unknown, requestId: string, operation?: string): Failure {
     if (error instanceof FailureException) return error.failure;
     if (error instanceof FieldError) return failure('INVALID_ARGUMENT', error.message);
     crashIfInvariant(error);
@@ -272,7 +273,7 @@ export class Calls {
       callAudit?.setInput(input, store.client);
       // An audited change is written to the audit log before it runs, and is refused if that fails.
       let refusal = checkTimeout(context.timeoutMs);
-      if (refusal === undefined && callAudit?.isChange === true) {
+      if (refusal === undefined && callAudit?.isAuditedAdminChange === true) {
         refusal = await callAudit.recordBeforeRun();
       }
       const output = refusal ?? (await handler(input, context));
@@ -284,7 +285,7 @@ export class Calls {
       const answer = codec.encode(call, output, input, context);
       return answer instanceof Promise ? await answer : answer;
     } catch (error) {
-      callFailure = this.failureOf(error, call.requestId, name);
+      callFailure = this.handleException(error, call.requestId, name);
       return codec.fail(call, callFailure);
     } finally {
       // If `call.memory` is set, this call is part of a larger answer, and the owner of that answer
@@ -307,7 +308,7 @@ export class Calls {
       timeoutMs: call.timeoutMs,
       identity,
       logins: authenticator.logins,
-      recent: monitor,
+      recentRequests: monitor,
       restoreAccess,
       features: this.#parts.features,
       featureState: this.#parts.featureState,

@@ -21,7 +21,7 @@ export type { WriteGate } from './access/write-gate.ts';
 export { AnswerBudget } from './answers/answer-budget.ts';
 export { AnswerLedger } from './answers/answer-ledger.ts';
 export { AnswerMemory } from './answers/answer-memory.ts';
-export { valueInOnePiece, valueInParts } from './answers/counted-reads.ts';
+export { readWholeChunkedValue, streamChunkedValue } from './answers/counted-reads.ts';
 export { ENTRY_BYTES, footprint } from './answers/footprint.ts';
 export type {
   ApiFeature,
@@ -34,7 +34,7 @@ export type {
 } from './api-feature.ts';
 export { anchorStore } from './audit/anchor-store.ts';
 export { RequestAudit, type Sender } from './audit/request-audit.ts';
-export { KEYS_MAX, objectOf, type Subject } from './audit/subject.ts';
+export { KEYS_MAX, objectUnlessEmpty, type Subject } from './audit/subject.ts';
 export {
   ANONYMOUS,
   type Authenticator,
@@ -44,10 +44,10 @@ export {
 } from './auth/authenticator.ts';
 export {
   certificateOf,
-  earlierLoginOf,
-  ldapLoginOf,
+  earlierLoginCredentials,
+  ldapSessionCredentials,
   type LdapSession,
-  readCredentials,
+  parseCredentials,
   withSenderAddress,
 } from './auth/credentials.ts';
 export { GatewayAuthenticator } from './auth/gateway-authenticator.ts';
@@ -71,10 +71,10 @@ export {
   checkValue,
   DEFAULT_CONTENT_TYPE,
   DEFAULT_NAMESPACE,
-  inOrder,
+  sortedTags,
   valueTooLarge,
 } from './kv/kv-input.ts';
-export { NOT_INDEXABLE, rejection } from './kv/rejection.ts';
+export { NOT_INDEXABLE, failureOfRejection } from './kv/rejection.ts';
 export {
   deleteInputOf,
   getInputOf,
@@ -95,12 +95,12 @@ export {
   decodeCursor,
   encodeCursor,
   unpinCursor,
-  type Listing,
+  type ListingIdentity,
 } from './operations/listings/cursor.ts';
 export { checksumOf, entryOf, storedChecksumOf, decodeKey } from './operations/entry.ts';
 export {
   bytesOf,
-  count,
+  checkedCount,
   validatedNamespace,
   namespaceOf,
   readOptionsOf,
@@ -129,10 +129,10 @@ export { QueryRun, rangePages } from './operations/query-run.ts';
 export {
   entriesQuery,
   limitOf,
-  pointOf,
-  readPoint,
+  requestedReadPoint,
+  decodeReadPoint,
   Scan,
-  writePoint,
+  encodeReadPoint,
 } from './operations/listings/scan.ts';
 export { Statistics } from './operations/listings/statistics.ts';
 export { timeOf } from './operations/time-field.ts';
@@ -143,14 +143,14 @@ export { Service, type ServiceParts } from './service.ts';
 export { type BackupDuties, clusterStatus, type GatewayIdentity } from './status/cluster-status.ts';
 export { monitorMasterKeys } from './status/key-monitor.ts';
 export {
-  clusterOf,
+  requireStoreId,
   isStoreId,
   STORE_ID_HEADER,
   type StoreIdentity,
 } from './status/store-identity.ts';
 export {
   type Pointer,
-  pointerOf,
+  parseJsonPointer,
   readStoredJson,
   type Unreadable,
   valueAt,
@@ -173,7 +173,13 @@ export { type Hold, MemoryPool } from './watch/memory/memory-pool.ts';
 export { WatchMemory } from './watch/memory/watch-memory.ts';
 export { isOutage } from './watch/outage.ts';
 export type { WatchExpiryLimit } from './watch/region-watch.ts';
-export { asJson, JSON_FORMS, asMessage, eventOf, eventsOf } from './watch/shown-revision.ts';
+export {
+  encodeRevisionJson,
+  JSON_FORMS,
+  encodeRevisionProtobuf,
+  eventOf,
+  eventsOf,
+} from './watch/shown-revision.ts';
 export type { WatchConnection, WatchOutput } from './watch/watch-output.ts';
 export { type LiveQueryResolver, watchBoundOf, type WatchCall } from './watch/watch-target.ts';
 export { Watches } from './watch/watches.ts';

@@ -2,7 +2,7 @@
 import type { OperationName, ReplyOf, RequestOf } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
 import { type Failure, orThrow } from '@kvstore/contract';
-import { valueInOnePiece } from './answers/counted-reads.ts';
+import { readWholeChunkedValue } from './answers/counted-reads.ts';
 import type { Calls, Codec } from './call.ts';
 import type { Protocol } from './monitoring/request-log.ts';
 import { entryOf, decodeKey } from './operations/entry.ts';
@@ -105,7 +105,7 @@ const CUSTOM_CODECS: { readonly [Name in OperationName]?: MessageCodec<Name> } =
       const { entry, revision } = found;
       const value =
         isChunked(entry) && needsValue
-          ? orThrow(await valueInOnePiece(found, context))
+          ? orThrow(await readWholeChunkedValue(found, context))
           : entry.value;
       const shown = entryOf(read.namespace, decodeKey(read.key), entry);
       // `entryOf` marks a large value as omitted. `Get` returns the value whenever it is wanted, so

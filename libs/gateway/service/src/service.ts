@@ -97,7 +97,7 @@ export class Service {
       audit: parts.audit,
       expiryLimit: soleHook(hooks, 'watchExpiryLimit'),
       resolveLiveQuery: soleHook(hooks, 'resolveLiveQuery'),
-      failureOf: (error, requestId) => this.calls.failureOf(error, requestId, 'Watch'),
+      failureOf: (error, requestId) => this.calls.handleException(error, requestId, 'Watch'),
     });
     const restoreAccess = new RestoreAccess(parts);
     const { stores } = this;

@@ -11,7 +11,7 @@ export type { LinkCall, LinkFault } from './links/link-error.ts';
 export { LinkListener } from './links/link-listener.ts';
 export type { LinkRefusal } from './links/link-listener.ts';
 export { LinkedBus } from './links/linked-bus.ts';
-export type { LinkEvent, Located } from './links/peer-link.ts';
+export type { LinkEvent, PeerLocation } from './links/peer-link.ts';
 export { MemoryBus } from './memory/memory-bus.ts';
 export type { Delivery } from './memory/memory-bus.ts';
 export { MeshBus } from './mesh/mesh-bus.ts';

@@ -40,7 +40,7 @@ export class PendingRequests<Answer = Uint8Array> {
    * Sends a request by calling `send` with a new request id, and waits for the answer. `send`
    * returns false if the bus did not accept the message.
    */
-  open(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Answer> {
+  sendAndWait(subject: string, timeoutMs: number, send: (id: number) => boolean): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#lastId = (this.#lastId % ID_MAX) + 1;
       const id = this.#lastId;

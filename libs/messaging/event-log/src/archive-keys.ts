@@ -72,10 +72,10 @@ export class ArchiveKeys {
     const newestEpoch = this.#options.source.state?.epoch ?? 0;
     // This node is not the leader, or the archive has no stream yet.
     if (newestEpoch === 0) return undefined;
-    const found = await this.#streams.epochs();
+    const found = await this.#streams.listEpochs();
     if (found.kind === 'unavailable') return found;
     const streams: Stream[] = [];
-    for (const epoch of found.epochs.filter((each) => each <= newestEpoch)) {
+    for (const epoch of found.listEpochs.filter((each) => each <= newestEpoch)) {
       const stream = await this.#inspect(epoch);
       if (stream === undefined) continue;
       const isUnavailable = 'kind' in stream;
@@ -98,7 +98,7 @@ export class ArchiveKeys {
     for (const { epoch, key } of this.#knownStreams) {
       const { state } = source;
       if (state === undefined) return undefined;
-      if (key !== undefined && keyring.isCurrentMaster(key)) continue;
+      if (key !== undefined && keyring.isUnderCurrentMaster(key)) continue;
       if (reasonToKeep !== undefined) return reasonToKeep;
       const name = this.#streams.nameOf(epoch);
       // The archiver may still write to this stream. Normally it starts a new stream by itself, and
@@ -125,7 +125,7 @@ export class ArchiveKeys {
       (each) => each.epoch === epoch && each.created === created,
     );
     if (known !== undefined) return { ...known, bytes };
-    const first = await this.#streams.message(epoch, metadata.firstSequence);
+    const first = await this.#streams.fetchMessage(epoch, metadata.firstSequence);
     if (first.kind === 'unavailable') return first;
     const body =
       first.kind === 'message' ? encryptedBodyOf(this.#options.frames, first.data) : undefined;

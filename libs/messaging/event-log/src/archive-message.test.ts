@@ -1,7 +1,7 @@
 import { encodeArchived, FrameKind, Limits, SenderRole } from '@kvstore/contract';
 import { logIndex, term } from '@kvstore/std';
 import { makeBody, makeEntries } from '@kvstore/testing';
-import { entriesForNextMessage, openMessage, sealMessage } from './archive-message.ts';
+import { entriesForNextMessage, openPlainMessage, sealMessage } from './archive-message.ts';
 import { framesOf } from './log-archive.test-support.ts';
 
 const archiver = framesOf(SenderRole.consensus, 'node-1');
@@ -15,10 +15,10 @@ test('the entries of a message round-trip', () => {
   const reader = framesOf(SenderRole.storage, 'node-2');
   const entries = entriesOf(5, 100);
   const message = sealMessage(archiver, term(3), entries);
-  expect(openMessage(reader, message)?.map(({ chain }) => chain)).toEqual(
+  expect(openPlainMessage(reader, message)?.map(({ chain }) => chain)).toEqual(
     entries.map(({ chain }) => chain),
   );
-  expect(reader.refused.size).toBe(0);
+  expect(reader.refusalCounts.size).toBe(0);
 });
 
 test.each([
@@ -56,8 +56,8 @@ test('a message that is not a frame, is from another sender, is empty or has a g
     seal([]),
     seal(entries.filter(({ index }) => index !== 2)),
   ];
-  for (const message of messages) expect(openMessage(reader, message)).toBeUndefined();
-  expect(Object.fromEntries(reader.refused)).toEqual({
+  for (const message of messages) expect(openPlainMessage(reader, message)).toBeUndefined();
+  expect(Object.fromEntries(reader.refusalCounts)).toEqual({
     malformed: 3,
     'archive-mac': 1,
     kind: 1,

@@ -79,7 +79,7 @@ export async function readMessage(
   message: Uint8Array,
 ): Promise<OpenedMessage | Unavailable> {
   if (claimedKind(message) !== FrameKind.encryptedArchive) {
-    return { kind: 'opened', entries: openMessage(frames, message), masterKey: undefined };
+    return { kind: 'opened', entries: openPlainMessage(frames, message), masterKey: undefined };
   }
   const body = encryptedBodyOf(frames, message);
   let entries: readonly LogEntry[] | undefined;
@@ -100,7 +100,7 @@ export async function readMessage(
  * Returns the entries of an unencrypted message, or undefined if the message is invalid or from
  * another cluster. `frames` counts the refused messages.
  */
-export function openMessage(
+export function openPlainMessage(
   frames: FrameCodec,
   message: Uint8Array,
 ): readonly LogEntry[] | undefined {

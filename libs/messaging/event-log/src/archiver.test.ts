@@ -6,7 +6,7 @@ import { eventually, NatsServer, Stopwatch, TcpProxy } from '@kvstore/testing';
 import { FrameKind, SenderRole } from '@kvstore/contract';
 import { logIndex, term } from '@kvstore/std';
 import { sealMessage } from './archive-message.ts';
-import { inspect } from './inspection.ts';
+import { inspectStream } from './inspection.ts';
 import { CLUSTER, framesOf, GROUP, Harness, TestLog } from './log-archive.test-support.ts';
 import { LogStreams } from './log-streams.ts';
 
@@ -180,7 +180,9 @@ describe('with JetStream', () => {
       callTimeoutMs: 2_000,
     });
     const frames = framesOf(SenderRole.consensus, 'node-1');
-    expect(await inspect(streams, { frames, source: leader }, before, undefined)).toMatchObject({
+    expect(
+      await inspectStream(streams, { frames, source: leader }, before, undefined),
+    ).toMatchObject({
       kind: 'whole',
       end: { next: log.lastIndex + 1 },
     });

@@ -45,7 +45,7 @@ import {
 } from './archiver-report.ts';
 import { EpochBudget } from './epoch-budget.ts';
 import { FormerStreams } from './former-streams.ts';
-import { inspect, Loss } from './inspection.ts';
+import { inspectStream, Loss } from './inspection.ts';
 import { type AppendResult, LogStreams, type StreamEnd, type Unavailable } from './log-streams.ts';
 import { StreamErrorKind } from './stream-error.ts';
 import {
@@ -114,9 +114,9 @@ export class Archiver {
   #phase: ArchiverPhase = ArchiverPhase.stopped;
   /**
    * The state of this node's current term as leader:
-   *   - `asked`: the epoch that this leader has requested.
-   *   - `begins`: the first log index of that epoch.
-   *   - `tidied`: the last epoch in which the former streams were deleted, or 0.
+   *   - `requestedEpoch`: the epoch that this leader has requested.
+   *   - `requestedStartIndex`: the first log index of that epoch.
+   *   - `cleanedUpEpoch`: the last epoch in which the former streams were deleted, or 0.
    *   - `stream.sequence`: the number of the stream's last message, or 0 if the stream is empty.
    *   - `stream.next`: the first log index that the stream lacks.
    */
@@ -209,7 +209,7 @@ export class Archiver {
     const { keyring, encrypts } = this.#options;
     if (keyring !== undefined && encrypts?.() === undefined) return this.#config.idlePauseMs;
     const tenure = this.#ensureTenure(state);
-    if (state.epoch < tenure.asked) {
+    if (state.epoch < tenure.requestedEpoch) {
       // The requested epoch has not begun yet. Request it again, because the leader may have
       // refused the earlier proposal.
       this.#options.source.beginEpoch();
@@ -263,8 +263,8 @@ export class Archiver {
   #beginNextEpochAt(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
     this.#markAvailable(ArchiverPhase.opening);
     this.counters.epochsBegun += 1;
-    tenure.asked = epoch + 1;
-    tenure.begins = startIndex;
+    tenure.requestedEpoch = epoch + 1;
+    tenure.requestedStartIndex = startIndex;
     tenure.suspectedAtMs = undefined;
     this.#options.source.beginEpoch();
     return NO_PAUSE;
@@ -280,10 +280,10 @@ export class Archiver {
     knownStream: OpenStream | undefined,
     state: ArchiveState,
   ): Promise<number> {
-    if (tenure.tidied < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
+    if (tenure.cleanedUpEpoch < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // The stream may be created, or created again, if this leader began its epoch and no append has
     // been acknowledged. No reader relies on such a stream.
-    const hasBegunEpoch = tenure.asked === state.epoch;
+    const hasBegunEpoch = tenure.requestedEpoch === state.epoch;
     const isUnwritten = knownStream === undefined || knownStream.sequence === 0;
     const mayCreate = hasBegunEpoch && isUnwritten;
     this.counters.inspections += 1;
@@ -291,7 +291,7 @@ export class Archiver {
     // The verdict is `whole` if the stream is intact, `new` if it has never had a message, `lost`
     // if it is missing or damaged, and `undecided` if it cannot be checked against our log at the
     // moment.
-    const verdict = await inspect(this.#streams, this.#options, state, acknowledgedEnd);
+    const verdict = await inspectStream(this.#streams, this.#options, state, acknowledgedEnd);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     switch (verdict.kind) {
       case 'unavailable':
@@ -302,7 +302,7 @@ export class Archiver {
         return this.#adoptStream(tenure, state, verdict.end);
       case 'new': {
         if (!mayCreate) return this.#handleLoss(tenure, state, Loss.emptied);
-        const next = logIndex(Math.max(state.firstIndex, tenure.begins));
+        const next = logIndex(Math.max(state.firstIndex, tenure.requestedStartIndex));
         return this.#adoptStream(tenure, state, {
           created: verdict.created,
           sequence: 0,
@@ -322,7 +322,7 @@ export class Archiver {
     const deletion = await this.#formerStreams.deleteBefore(epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (deletion !== 'done') return this.#backOff(deletion);
-    tenure.tidied = epoch;
+    tenure.cleanedUpEpoch = epoch;
     return NO_PAUSE;
   }
 
@@ -462,7 +462,8 @@ export class Archiver {
     errors.set(error, (errors.get(error) ?? 0) + 1);
     if (this.#stopped) return NO_PAUSE;
     // A refusal may mean that the server has no space, so try again to delete the former streams.
-    if (error === StreamErrorKind.refused && this.#tenure !== undefined) this.#tenure.tidied = 0;
+    if (error === StreamErrorKind.refused && this.#tenure !== undefined)
+      this.#tenure.cleanedUpEpoch = 0;
     if (this.#phase !== ArchiverPhase.unavailable) {
       this.#emit({ kind: 'unavailable', error, detail });
     }

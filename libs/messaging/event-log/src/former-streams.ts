@@ -51,9 +51,9 @@ export class FormerStreams {
 
   async #deleteObsoleteStreams(epoch: number): Promise<Unavailable | undefined> {
     const { streams, counters, emit } = this.#options;
-    const found = await streams.epochs();
+    const found = await streams.listEpochs();
     if (found.kind === 'unavailable') return found;
-    for (const former of found.epochs) {
+    for (const former of found.listEpochs) {
       if (former >= epoch) continue;
       const isPreviousEpoch = former === epoch - 1;
       if (isPreviousEpoch && (await this.#isWithinSizeLimit(former))) continue;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { encodeArchived, FrameKind, type LogEntry, SenderRole } from '@kvstore/contract';
 import { logIndex, term } from '@kvstore/std';
 import { hostileBytes, makeBody, makeEntries, MemoryKeyring } from '@kvstore/testing';
-import { areConsecutive, openMessage } from './archive-message.ts';
+import { areConsecutive, openPlainMessage } from './archive-message.ts';
 import { encryptBody, encryptedBodyOf } from './encrypted-message.ts';
 import { framesOf } from './log-archive.test-support.ts';
 
@@ -14,7 +14,7 @@ hostileBytes<readonly LogEntry[] | undefined>('archive message', {
   samples: [encodeArchived({ commitIndex: logIndex(2), entries })],
   decode: (body) => {
     const reader = framesOf(SenderRole.storage, 'node-2');
-    const opened = openMessage(reader, archiver.seal(FrameKind.archive, term(1), body));
+    const opened = openPlainMessage(reader, archiver.seal(FrameKind.archive, term(1), body));
     const [first] = opened ?? [];
     if (opened === undefined) return undefined;
     if (first === undefined || !areConsecutive(opened, first.index)) throw new Error('a gap');

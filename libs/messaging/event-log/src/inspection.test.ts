@@ -9,7 +9,7 @@ const whole: StreamMetadata = {
   lastSequence: 7,
   messages: 7,
   bytes: 7_000,
-  takesSubject: true,
+  storesEpochSubject: true,
 };
 const known: StreamEnd = { created: 'once', sequence: 7, next: logIndex(70), bytes: 7_000 };
 
@@ -23,7 +23,7 @@ test.each<[string, Partial<StreamMetadata>, StreamEnd | undefined, Loss | undefi
   ['purged', { firstSequence: 8, messages: 0 }, known, Loss.emptied],
   ['without its first message', { firstSequence: 2, messages: 6 }, known, Loss.holes],
   ['without a message in its midst', { messages: 6 }, undefined, Loss.holes],
-  ['on another subject', { takesSubject: false }, known, Loss.diverted],
+  ['on another subject', { storesEpochSubject: false }, known, Loss.diverted],
 ])('a stream %s', (_, facts, end, loss) => {
   expect(lossOf({ ...whole, ...facts }, end)).toBe(loss);
 });

@@ -61,7 +61,7 @@ interface Inspector {
 }
 
 /** `knownEnd` is the end that the stream acknowledged to this archiver, if any. */
-export async function inspect(
+export async function inspectStream(
   streams: LogStreams,
   { frames, source, keyring }: Inspector,
   state: ArchiveState,
@@ -75,7 +75,7 @@ export async function inspect(
   const { created, lastSequence, bytes } = metadata;
   if (lastSequence === 0) return { kind: 'new', created };
 
-  const message = await streams.message(state.epoch, lastSequence);
+  const message = await streams.fetchMessage(state.epoch, lastSequence);
   if (message.kind === 'unavailable') return message;
   if (message.kind === 'missing') return lost(Loss.holes);
   const decoded = await readMessage(frames, keyring, message.data);
@@ -112,7 +112,7 @@ export function lossOf(
   if (knownEnd !== undefined && lastSequence < knownEnd.sequence) return Loss.shrunk;
   if (messages === 0 && lastSequence > 0) return Loss.emptied;
   if (firstSequence > 1 || messages !== lastSequence) return Loss.holes;
-  if (!metadata.takesSubject) return Loss.diverted;
+  if (!metadata.storesEpochSubject) return Loss.diverted;
   return undefined;
 }
 

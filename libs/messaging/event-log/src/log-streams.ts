@@ -38,7 +38,7 @@ export interface StreamMetadata {
   /** Size in the server's storage. */
   readonly bytes: number;
   /** Whether the stream is configured to store the epoch's subject. */
-  readonly takesSubject: boolean;
+  readonly storesEpochSubject: boolean;
 }
 
 /** The position at which the next message is appended. */
@@ -62,7 +62,8 @@ export type CreateResult =
   | { readonly kind: 'occupied' }
   | Unavailable;
 
-export type Deleted = { readonly kind: 'deleted' } | { readonly kind: 'missing' } | Unavailable;
+export type DeleteResult =
+  { readonly kind: 'deleted' } | { readonly kind: 'missing' } | Unavailable;
 
 export type AppendResult =
   | { readonly kind: 'appended' }
@@ -154,8 +155,8 @@ export class LogStreams {
   }
 
   /** Lists the epochs for which this group has a stream, in ascending order. Returns at most a thousand. */
-  async epochs(): Promise<
-    { readonly kind: 'epochs'; readonly epochs: readonly number[] } | Unavailable
+  async listEpochs(): Promise<
+    { readonly kind: 'epochs'; readonly listEpochs: readonly number[] } | Unavailable
   > {
     return this.#call(async ({ manager }) => {
       const names = await manager.streams.names(this.#subjects.logs).next();
@@ -163,13 +164,13 @@ export class LogStreams {
       // A stream's name ends in `_<epoch>`. Ignore streams that match the subjects but are not
       // named like ours.
       const ownEpochs = epochs.filter((epoch, i) => this.nameOf(epoch) === names[i]);
-      return { kind: 'epochs', epochs: ownEpochs.toSorted((a, b) => a - b) };
+      return { kind: 'epochs', listEpochs: ownEpochs.toSorted((a, b) => a - b) };
     });
   }
 
   /** Deletes the stream with all its messages. */
-  async delete(epoch: number): Promise<Deleted> {
-    return this.#call<Deleted>(
+  async delete(epoch: number): Promise<DeleteResult> {
+    return this.#call<DeleteResult>(
       async ({ manager }) => {
         await manager.streams.delete(this.nameOf(epoch));
         return { kind: 'deleted' };
@@ -230,7 +231,7 @@ export class LogStreams {
     );
   }
 
-  async message(epoch: number, sequence: number): Promise<FetchResult> {
+  async fetchMessage(epoch: number, sequence: number): Promise<FetchResult> {
     return this.#call<FetchResult>(
       async ({ manager }) => {
         const stored = await manager.streams.getMessage(this.nameOf(epoch), { seq: sequence });
@@ -283,6 +284,6 @@ function toMetadata({ created, config, state }: StreamInfo, subject: string): St
     lastSequence: state.last_seq,
     messages: state.messages,
     bytes: state.bytes,
-    takesSubject: config.subjects.includes(subject),
+    storesEpochSubject: config.subjects.includes(subject),
   };
 }

@@ -123,7 +123,7 @@ test('a foreign message ends the read, and is counted', async () => {
   expect(numbers(entries)).toEqual(log.entries.slice(-6).map(({ index }) => index));
   expect(await archive.read(1, logIndex(log.entries.length + 1), 1_000)).toEqual([]);
   expect(archive.counters.refused).toBeGreaterThan(0);
-  expect(frames.refused.size).toBe(1);
+  expect(frames.refusalCounts.size).toBe(1);
 });
 
 test('without a stream, a server or an epoch, a read quickly returns nothing, and works again afterwards', async () => {

@@ -46,14 +46,14 @@ const CALL_TIMEOUT_MS = 1_000;
 const READ_MS_MAX = 2_000;
 
 /**
- * A decoded stream message. `sequence` is its number in the stream. `first` and `last` are the log
+ * A decoded stream message. `sequence` is its number in the stream. `firstIndex` and `lastIndex` are the log
  * indexes of its first and last entry.
  */
 interface Message {
   readonly epoch: number;
   readonly sequence: number;
-  readonly first: LogIndex;
-  readonly last: LogIndex;
+  readonly firstIndex: LogIndex;
+  readonly lastIndex: LogIndex;
   readonly entries: readonly LogEntry[];
 }
 
@@ -62,7 +62,7 @@ interface StreamStart {
   readonly epoch: number;
   readonly entry: LogEntry;
   /** Whether the stream of the epoch before leads up to this entry. Undefined: not known. */
-  continues?: boolean;
+  continuesPreviousEpoch?: boolean;
 }
 
 export class StreamArchive implements EntryArchive {
@@ -101,7 +101,7 @@ export class StreamArchive implements EntryArchive {
       this.#lastReadMessage = message;
       // Skip the message's entries before the next one that is needed.
       const nextIndex = fromIndex + found.length;
-      for (const entry of message.entries.slice(nextIndex - message.first)) {
+      for (const entry of message.entries.slice(nextIndex - message.firstIndex)) {
         bytes += entry.body.length;
         if (found.length > 0 && bytes > maxBytes) return found;
         found.push(entry);
@@ -142,14 +142,14 @@ export class StreamArchive implements EntryArchive {
    * entry, with a matching chain.
    */
   async #continuesPreviousEpoch(streamStart: StreamStart, deadlineMs: number): Promise<boolean> {
-    if (streamStart.continues === true) return true;
+    if (streamStart.continuesPreviousEpoch === true) return true;
     const { index, term, kind, body, chain } = streamStart.entry;
     const previousIndex = logIndex(index - 1);
     const message = await this.#search(streamStart.epoch - 1, previousIndex, deadlineMs, undefined);
-    const entry = message?.entries[previousIndex - message.first];
+    const entry = message?.entries[previousIndex - message.firstIndex];
     if (entry === undefined) return false;
-    streamStart.continues = nextChain(entry.chain, index, term, kind, body) === chain;
-    return streamStart.continues;
+    streamStart.continuesPreviousEpoch = nextChain(entry.chain, index, term, kind, body) === chain;
+    return streamStart.continuesPreviousEpoch;
   }
 
   /**
@@ -162,10 +162,14 @@ export class StreamArchive implements EntryArchive {
     deadlineMs: number,
   ): Promise<Message | undefined> {
     const lastRead = this.#lastReadMessage?.epoch === epoch ? this.#lastReadMessage : undefined;
-    if (lastRead === undefined || fromIndex < lastRead.first || fromIndex > lastRead.last + 1) {
+    if (
+      lastRead === undefined ||
+      fromIndex < lastRead.firstIndex ||
+      fromIndex > lastRead.lastIndex + 1
+    ) {
       return this.#search(epoch, fromIndex, deadlineMs, undefined);
     }
-    if (fromIndex <= lastRead.last) return lastRead;
+    if (fromIndex <= lastRead.lastIndex) return lastRead;
     const following = await this.#fetchNext(lastRead, deadlineMs);
     return following ?? this.#search(epoch, fromIndex, deadlineMs, lastRead.sequence);
   }
@@ -173,7 +177,7 @@ export class StreamArchive implements EntryArchive {
   /** The next message, if it exists and continues this one. */
   async #fetchNext(message: Message, deadlineMs: number): Promise<Message | undefined> {
     const following = await this.#fetch(message.epoch, message.sequence + 1, deadlineMs);
-    return following?.first === message.last + 1 ? following : undefined;
+    return following?.firstIndex === message.lastIndex + 1 ? following : undefined;
   }
 
   /**
@@ -198,8 +202,8 @@ export class StreamArchive implements EntryArchive {
       const middle = low + Math.floor((high - low) / 2);
       const message = await this.#fetch(epoch, middle, deadlineMs);
       if (message === undefined) return undefined;
-      if (fromIndex < message.first) high = middle - 1;
-      else if (fromIndex > message.last) low = middle + 1;
+      if (fromIndex < message.firstIndex) high = middle - 1;
+      else if (fromIndex > message.lastIndex) low = middle + 1;
       else return message;
     }
     return undefined;
@@ -208,7 +212,7 @@ export class StreamArchive implements EntryArchive {
   async #fetch(epoch: number, sequence: number, deadlineMs: number): Promise<Message | undefined> {
     if (performance.now() > deadlineMs) return undefined;
     this.counters.fetches += 1;
-    const fetched = await this.#streams.message(epoch, sequence);
+    const fetched = await this.#streams.fetchMessage(epoch, sequence);
     if (fetched.kind === 'unavailable') this.#countError(fetched);
     if (fetched.kind !== 'message') return undefined;
     const opened = await readMessage(this.#options.frames, this.#options.keyring, fetched.data);
@@ -225,7 +229,13 @@ export class StreamArchive implements EntryArchive {
     if (sequence === 1 && epoch > (this.#streamStart?.epoch ?? 0)) {
       this.#streamStart = { epoch, entry: entries[0] as LogEntry };
     }
-    return { epoch, sequence, first, last: logIndex(first + entries.length - 1), entries };
+    return {
+      epoch,
+      sequence,
+      firstIndex: first,
+      lastIndex: logIndex(first + entries.length - 1),
+      entries,
+    };
   }
 
   #countError({ error }: Unavailable): void {

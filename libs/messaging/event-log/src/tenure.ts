@@ -10,18 +10,18 @@ import type { StreamEnd } from './log-streams.ts';
 export interface Tenure {
   readonly term: Term;
   /** The epoch that this leader has requested. 0: none. */
-  asked: number;
+  requestedEpoch: number;
   /**
    * The first entry for the requested epoch's stream. If the log is compacted past this index, the
    * stream starts later.
    */
-  begins: LogIndex;
+  requestedStartIndex: LogIndex;
   stream: OpenStream | undefined;
   /**
    * An epoch: the streams of all earlier epochs have been deleted. 0 if that deletion is still to
    * be done.
    */
-  tidied: number;
+  cleanedUpEpoch: number;
   /**
    * When the stream was first seen to be damaged. The stream is treated as lost only if the damage
    * is seen again after a delay.
@@ -41,10 +41,10 @@ export interface OpenStream extends StreamEnd {
 export function newTenure(term: Term): Tenure {
   return {
     term,
-    asked: 0,
-    begins: logIndex(0),
+    requestedEpoch: 0,
+    requestedStartIndex: logIndex(0),
     stream: undefined,
-    tidied: 0,
+    cleanedUpEpoch: 0,
     suspectedAtMs: undefined,
   };
 }
@@ -59,9 +59,9 @@ export function currentStream(
 
 /** The last archived entry. 0: none, or not known. */
 export function archivedIndexOf(tenure: Tenure | undefined, state: ArchiveState): LogIndex {
-  // The requested epoch's stream may not be open yet. The entries before `begins` then count as
+  // The requested epoch's stream may not be open yet. The entries before `requestedStartIndex` then count as
   // archived: when a stream is full, the next stream begins right after the last archived entry.
-  const begins = tenure?.asked === state.epoch ? tenure.begins : 0;
+  const begins = tenure?.requestedEpoch === state.epoch ? tenure.requestedStartIndex : 0;
   const next = currentStream(tenure, state)?.next ?? begins;
   return logIndex(Math.max(0, next - 1));
 }

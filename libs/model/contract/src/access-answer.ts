@@ -13,23 +13,22 @@ import { decodeReadReply, encodeReadReply, type ReadReply } from './read.ts';
 
 export interface OpenedAnswer<Body = Uint8Array> {
   /** Revision of the access rules at the time of the read, or 0 if there were none. */
-  readonly access: number;
+  readonly accessRevision: number;
   readonly body: Body;
 }
 
 const READ_REPLY: BodyFormat<OpenedAnswer<ReadReply>> = {
   kind: FrameKind.readReply,
   encode: ({ body }) => encodeReadReply(body),
-  decode: (bytes) => ({ access: 0, body: decodeReadReply(bytes) }),
+  decode: (bytes) => ({ accessRevision: 0, body: decodeReadReply(bytes) }),
 };
 
 const READ_REPLY_UNDER_RULES: BodyFormat<OpenedAnswer<ReadReply>> = {
   kind: FrameKind.readReplyUnderRules,
-  encode: ({ access: accessRevision, body }) =>
-    encodeUnderRules(accessRevision, encodeReadReply(body)),
+  encode: ({ accessRevision, body }) => encodeUnderRules(accessRevision, encodeReadReply(body)),
   decode: (bytes) => {
-    const { access: accessRevision, body } = decodeUnderRules(bytes);
-    return { access: accessRevision, body: decodeReadReply(body) };
+    const { accessRevision, body } = decodeUnderRules(bytes);
+    return { accessRevision, body: decodeReadReply(body) };
   },
 };
 
@@ -43,7 +42,7 @@ export function wrapReadReply(
   body: ReadReply,
 ): Payload {
   return frames.wrap(accessRevision === 0 ? READ_REPLY : READ_REPLY_UNDER_RULES, term(0), {
-    access: accessRevision,
+    accessRevision,
     body,
   });
 }
@@ -79,7 +78,7 @@ export function openQueryReply(frames: FrameCodec, payload: Payload): OpenedAnsw
   const frame = frames.open(payload, FrameKind.queryReply, FrameKind.queryReplyUnderRules);
   if (frame === undefined) return undefined;
   const { kind, body } = frame;
-  return kind === FrameKind.queryReply ? { access: 0, body } : decodeUnderRules(body);
+  return kind === FrameKind.queryReply ? { accessRevision: 0, body } : decodeUnderRules(body);
 }
 
 function encodeUnderRules(accessRevision: number, body: Uint8Array): Uint8Array {
@@ -93,5 +92,5 @@ function decodeUnderRules(bytes: Uint8Array): OpenedAnswer {
   const reader = new ByteReader(bytes);
   const accessRevision = reader.u64();
   if (accessRevision === 0) throw new DecodeError('an answer under access rules that do not exist');
-  return { access: accessRevision, body: reader.raw(reader.remaining) };
+  return { accessRevision, body: reader.raw(reader.remaining) };
 }

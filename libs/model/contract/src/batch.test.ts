@@ -10,7 +10,7 @@ import {
 import {
   appendCommand,
   beginBatch,
-  cutEntry,
+  countBatchesThatFit,
   decodeBatch,
   decodeEntryBody,
   decodeEntryHeader,
@@ -227,7 +227,7 @@ describe('entries', () => {
           batch[26] = commands & 0xff;
           return batch;
         });
-        const count = cutEntry(batches);
+        const count = countBatchesThatFit(batches);
         const taken = wanted.slice(0, count);
         const commands = taken.reduce((sum, each) => sum + each.commands, 0);
         const body = encodeEntryBody(NO_HEADER, batches.slice(0, count));

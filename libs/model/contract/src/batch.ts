@@ -4,7 +4,7 @@
  *   batch: u8 format · u64 session · u64 batch number · u64 done-below · u16 commands × (u32+command)
  *   entry body: u8 format · u64 stamp ms · u32 epoch · u16 batches × (u32+batch) [· u16+configuration]
  *
- * The leader never decodes commands: it concatenates as many whole batches as `cutEntry` allows. An
+ * The leader never decodes commands: it concatenates as many whole batches as `countBatchesThatFit` allows. An
  * entry without batches carries only its timestamp and epoch (the number of the stream that
  * archives the log). Such an entry opens a term, advances the clock, or starts an epoch.
  *
@@ -168,7 +168,7 @@ function readEntryHeader(reader: ByteReader): EntryHeader {
  * Returns how many batches from the start of the list fit in one entry. At least one, unless the
  * list is empty.
  */
-export function cutEntry(batches: readonly Uint8Array[]): number {
+export function countBatchesThatFit(batches: readonly Uint8Array[]): number {
   let bytes = ENTRY_HEADER_BYTES;
   let commands = 0;
   let batchCount = 0;

@@ -73,9 +73,9 @@ export interface Lanes {
 /** The routes from a consensus service to storages, when one of the storages is in the same process. */
 export interface StorageLanes {
   /** The route to the storage of this process. */
-  readonly near: Pick<Bus, 'publish'>;
+  readonly local: Pick<Bus, 'publish'>;
   /** The route to the storages of other processes. */
-  readonly far: Pick<Bus, 'publish'>;
+  readonly remote: Pick<Bus, 'publish'>;
   /** The name of this process's gateway, whose reads the local storage answers. */
   readonly gateway: string;
 }

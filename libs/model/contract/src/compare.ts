@@ -46,7 +46,7 @@ export interface SumRequest extends SumPoint, SumLimits {
  * Announces that the slice at `from` differs between storages, so that each checks whether its own
  * copy is wrong.
  */
-export interface LookRequest {
+export interface SelfCheckRequest {
   readonly kind: 'look';
   readonly clusterTag: number;
   /** The revision at which the slice differed. */
@@ -54,7 +54,7 @@ export interface LookRequest {
   readonly from: Uint8Array;
 }
 
-export type CompareRequest = SumRequest | LookRequest;
+export type CompareRequest = SumRequest | SelfCheckRequest;
 
 export type CompareReply =
   | { readonly kind: 'sum'; readonly pairs: number; readonly hash: number }

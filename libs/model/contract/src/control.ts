@@ -1,7 +1,7 @@
 /**
  * The control plane: infrequent requests between processes. Requests and replies are JSON inside
  * frames, so that people can read them. They are served through Nest's message patterns, and sent
- * with `askControl`.
+ * with `tryRequestControl`.
  */
 import { createHash } from 'node:crypto';
 import { type NodeId, decodeUtf8, DecodeError, encodeUtf8, term } from '@kvstore/std';
@@ -50,7 +50,7 @@ function parse(text: string): unknown {
  * Like `requestControl`, but resolves to undefined for both 'not-sent' and 'no-answer'. The answer
  * is authenticated, but its fields are not validated, and depend on the sender's version.
  */
-export async function askControl<Answer>(
+export async function tryRequestControl<Answer>(
   bus: Bus,
   frames: FrameCodec,
   subject: string,

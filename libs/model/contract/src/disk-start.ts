@@ -6,7 +6,7 @@
 import { DecodeError, isNodeId, type NodeId } from '@kvstore/std';
 
 /** Identifies one start of a member's process; `token` is random. */
-export interface StartMark {
+export interface StartRecord {
   /** A number that increases with each start on the same disk. */
   readonly at: number;
   readonly token: string;
@@ -15,9 +15,9 @@ export interface StartMark {
 /** The starts that a disk has recorded about itself. */
 export interface OwnStart {
   /** The latest start. */
-  readonly mark: StartMark;
+  readonly mark: StartRecord;
   /** The last start that got as far as taking part in Raft with this disk, if the disk records one. */
-  readonly after: StartMark | undefined;
+  readonly after: StartRecord | undefined;
 }
 
 export interface DiskStart extends OwnStart {
@@ -48,14 +48,14 @@ export function decodeDiskStart(value: unknown): DiskStart {
 export function decodeOwnStart(value: unknown): OwnStart {
   const { mark, after } = (value ?? {}) as Partial<Record<keyof OwnStart, unknown>>;
   return {
-    mark: decodeStartMark(mark),
-    after: after === undefined ? undefined : decodeStartMark(after),
+    mark: decodeStartRecord(mark),
+    after: after === undefined ? undefined : decodeStartRecord(after),
   };
 }
 
 /** Throws `DecodeError`. */
-export function decodeStartMark(value: unknown): StartMark {
-  const { at, token } = (value ?? {}) as Partial<Record<keyof StartMark, unknown>>;
+export function decodeStartRecord(value: unknown): StartRecord {
+  const { at, token } = (value ?? {}) as Partial<Record<keyof StartRecord, unknown>>;
   const isValid = Number.isSafeInteger(at) && (at as number) >= 0 && typeof token === 'string';
   if (!isValid || token.length > TOKEN_LENGTH_MAX) throw new DecodeError('not a start mark');
   return { at: at as number, token };

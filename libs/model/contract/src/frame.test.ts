@@ -48,7 +48,7 @@ describe('frames', () => {
     expect(receiver.open(bytes, FrameKind.outcomes)).toBeDefined();
     receiver.open(bytes.with(bytes.length - 1, bytes.at(-1)! ^ 1), FrameKind.outcomes);
     receiver.open(bytes.with(1, FrameKind.live), FrameKind.live);
-    expect([...receiver.refused.keys()]).toEqual([FrameRefusal.mac, FrameRefusal.role]);
+    expect([...receiver.refusalCounts.keys()]).toEqual([FrameRefusal.mac, FrameRefusal.role]);
   });
 
   test('a role cannot seal a kind that is not its own', () => {
@@ -65,7 +65,7 @@ describe('frames', () => {
     const receiver = codec('gateway');
     const bytes = codec('consensus', over).seal(FrameKind.mark, term(1), new Uint8Array(0));
     expect(receiver.open(bytes, FrameKind.mark)).toBeUndefined();
-    expect(receiver.refused.get(reason)).toBe(1);
+    expect(receiver.refusalCounts.get(reason)).toBe(1);
   });
 
   test('under the second secret are accepted, counted by their sender, and never sent', () => {
@@ -76,7 +76,7 @@ describe('frames', () => {
       receiver.open(mark(codec('consensus', { secret: each })), FrameKind.mark),
     );
     expect(opened.map((frame) => frame?.sender.name)).toEqual(['node-1', 'node-1', undefined]);
-    expect([...receiver.refused]).toEqual([[FrameRefusal.mac, 1]]);
+    expect([...receiver.refusalCounts]).toEqual([[FrameRefusal.mac, 1]]);
     expect([...receiver.secondSecretCounts]).toEqual([['consensus/node-1', 1]]);
     const sealed = mark(codec('consensus', { secret: [newer, older] }));
     expect(codec('gateway', { secret: older }).open(sealed, FrameKind.mark)).toBeUndefined();
@@ -91,14 +91,14 @@ describe('frames', () => {
     expect(receiver.secondSecretCounts.size).toBe(0);
     const later = codec('storage');
     expect(later.open(archived, FrameKind.archive)).toBeUndefined();
-    expect([...later.refused]).toEqual([[FrameRefusal.archiveMac, 1]]);
+    expect([...later.refusalCounts]).toEqual([[FrameRefusal.archiveMac, 1]]);
   });
 
   test('of a kind that is not expected here are refused', () => {
     const receiver = codec('storage');
     const bytes = codec('consensus').seal(FrameKind.mark, term(1), new Uint8Array(0));
     expect(receiver.open(bytes, FrameKind.live)).toBeUndefined();
-    expect(receiver.refused.get(FrameRefusal.kind)).toBe(1);
+    expect(receiver.refusalCounts.get(FrameRefusal.kind)).toBe(1);
   });
 
   test('every flipped bit and every truncation is refused, and nothing throws', () => {
@@ -127,7 +127,7 @@ describe('frames', () => {
     expect(
       receiver.receive(bytes, FrameKind.mark, (body) => new ByteReader(body).u64()),
     ).toBeUndefined();
-    expect(receiver.refused.get(FrameRefusal.malformed)).toBe(1);
+    expect(receiver.refusalCounts.get(FrameRefusal.malformed)).toBe(1);
     expect(receiver.receive(bytes, FrameKind.mark, (body) => body.length)?.body).toBe(3);
   });
 
@@ -138,7 +138,7 @@ describe('frames', () => {
     expect(codec('storage', { localTag }).open(local, FrameKind.read)).toBeDefined();
     for (const other of [codec('storage'), codec('storage', { localTag: newLocalTag() })]) {
       expect(other.open(local, FrameKind.read)).toBeUndefined();
-      expect([...other.refused]).toEqual([[FrameRefusal.mac, 1]]);
+      expect([...other.refusalCounts]).toEqual([[FrameRefusal.mac, 1]]);
     }
     const signed = frameSigner([secret, Buffer.alloc(32)], localTag)(local);
     expect(signed).toEqual(codec('gateway').seal(FrameKind.read, term(1), body));
@@ -190,7 +190,7 @@ describe('a frame that is a value', () => {
     (over) => {
       const receiver = codec('consensus', over);
       expect(receiver.unwrap(wrapped, PROPOSE)).toBeUndefined();
-      expect([...receiver.refused]).toEqual([[FrameRefusal.cluster, 1]]);
+      expect([...receiver.refusalCounts]).toEqual([[FrameRefusal.cluster, 1]]);
     },
   );
 

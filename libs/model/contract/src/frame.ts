@@ -255,7 +255,7 @@ export class FrameCodec {
   }
 
   /** Frames refused so far, by reason. */
-  get refused(): ReadonlyMap<FrameRefusal, number> {
+  get refusalCounts(): ReadonlyMap<FrameRefusal, number> {
     return this.#refusalCounts;
   }
 

@@ -8,10 +8,10 @@ import type { Bus } from './bus.ts';
 import { decodeControl, requestControl } from './control.ts';
 import {
   decodeOwnStart,
-  decodeStartMark,
+  decodeStartRecord,
   type DiskStart,
   type OwnStart,
-  type StartMark,
+  type StartRecord,
 } from './disk-start.ts';
 import { type FrameCodec, SenderRole } from './frame.ts';
 
@@ -57,7 +57,7 @@ export interface MemberHello {
    * Set if this member remembers an earlier start of the asking process that the asker's own disk
    * has no record of. That disk must then be an outdated copy.
    */
-  readonly forgotten?: StartMark;
+  readonly forgotten?: StartRecord;
   /** The member's address for direct links, as `host:port`. Absent if it accepts none. */
   readonly link?: string;
   /** The member's current data key, wrapped by its master key, in base64. Absent without a master key. */
@@ -113,7 +113,7 @@ function decodeMemberHello(value: unknown): MemberHello {
     ...(removed === undefined ? {} : { removed: decodeNodeIds(removed) }),
     ...(fields.term === undefined ? {} : { term: decodeTerm(fields.term) }),
     ...(fields.start === undefined ? {} : { start: decodeOwnStart(fields.start) }),
-    ...(fields.forgotten === undefined ? {} : { forgotten: decodeStartMark(fields.forgotten) }),
+    ...(fields.forgotten === undefined ? {} : { forgotten: decodeStartRecord(fields.forgotten) }),
     ...(typeof fields.link === 'string' ? { link: fields.link } : {}),
     ...(typeof fields.dataKey === 'string' ? { dataKey: fields.dataKey } : {}),
     ...(fields.isStarting === true ? { isStarting: true } : {}),

@@ -675,7 +675,7 @@ hostileBytes('frame', {
     const mac = createHmac('sha256', secret).update(head).digest().subarray(0, MAC_BYTES);
     const receiver = codec();
     const frame = receiver.open(Buffer.concat([head, mac]), FrameKind.mark);
-    return frame ?? [...receiver.refused.keys()].join();
+    return frame ?? [...receiver.refusalCounts.keys()].join();
   },
   refusalOf: (frame) => (typeof frame === 'string' ? frame : undefined),
   corpus,

@@ -33,7 +33,7 @@ export type {
 export {
   appendCommand,
   beginBatch,
-  cutEntry,
+  countBatchesThatFit,
   decodeBatch,
   decodeConfigurationBody,
   decodeEntryBody,
@@ -62,9 +62,9 @@ export {
   encodeCompareReply,
   encodeCompareRequest,
 } from './compare.ts';
-export type { CompareReply, CompareRequest, LookRequest, SumRequest } from './compare.ts';
+export type { CompareReply, CompareRequest, SelfCheckRequest, SumRequest } from './compare.ts';
 export {
-  askControl,
+  tryRequestControl,
   clusterIdOf,
   clusterTagOf,
   decodeControl,
@@ -73,7 +73,7 @@ export {
 } from './control.ts';
 export { decompressParts, joinUpTo } from './decompress.ts';
 export { decodeDiskStart } from './disk-start.ts';
-export type { DiskStart, OwnStart, StartMark } from './disk-start.ts';
+export type { DiskStart, OwnStart, StartRecord } from './disk-start.ts';
 export {
   checkContentEncoding,
   checkKeyLength,
@@ -128,7 +128,7 @@ export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';
 export type { GrantedLease, Moment } from './lease-board.ts';
 export { Limits } from './limits.ts';
-export { faultLineOf, faultsOf, isDirectoryFault } from './member-faults.ts';
+export { faultLineOf, describeMemberFaults, isDirectoryFault } from './member-faults.ts';
 export type { DirectoryFault, DiskFault, MemberFault } from './member-faults.ts';
 export { checkMemberRequest, isStoragesBehind, STORAGES_BEHIND } from './members.ts';
 export type {
@@ -234,4 +234,4 @@ export type {
 } from './usage.ts';
 export type { EncryptionRequest, EncryptionState } from './encryption.ts';
 export { BACKUP_ID } from './backups.ts';
-export { checkStop, ownFaultIn, type StopVerdict } from './stop-check.ts';
+export { checkStop, findOwnFaultWarning, type StopVerdict } from './stop-check.ts';

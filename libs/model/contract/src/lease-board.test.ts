@@ -43,17 +43,17 @@ describe('a lease board', () => {
   }
 
   test('has no lease before one is given, nor after it is withdrawn', () => {
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
     give();
-    expect(read.read()).toBe(7);
+    expect(read.readLeasedIndex()).toBe(7);
     written.withdraw();
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
   });
 
   test('shows the newest commit index', () => {
     give();
     give({ commitIndex: logIndex(2 ** 40) });
-    expect(read.read()).toBe(2 ** 40);
+    expect(read.readLeasedIndex()).toBe(2 ** 40);
   });
 
   test('shows a lease until it expires, counted from when the heartbeats were sent', () => {
@@ -61,9 +61,9 @@ describe('a lease board', () => {
     clocks.pass(100);
     give({ sentAt });
     clocks.pass(78);
-    expect(read.read()).toBe(7);
+    expect(read.readLeasedIndex()).toBe(7);
     clocks.pass(1);
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
   });
 
   test('refuses a lease when the machine was suspended, though the monotonic clock stood still', () => {
@@ -71,26 +71,26 @@ describe('a lease board', () => {
     clocks.wall += 60_000;
     // Replies to heartbeats sent before the suspension arrive after it.
     give({ sentAt });
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
     give();
-    expect(read.read()).toBe(7);
+    expect(read.readLeasedIndex()).toBe(7);
     clocks.wall += 179;
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
   });
 
   test('refuses a lease when the wall clock was set back', () => {
     give();
     clocks.wall -= 1;
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
   });
 
   test('shows nothing of a lease that is being written, also when its writer has ended meanwhile', () => {
     give();
     const words = new BigInt64Array(written.memory);
     Atomics.add(words, 0, 1n);
-    expect(read.read()).toBeUndefined();
+    expect(read.readLeasedIndex()).toBeUndefined();
     give({ commitIndex: logIndex(8) });
-    expect(read.read()).toBe(8);
+    expect(read.readLeasedIndex()).toBe(8);
   });
 });
 
@@ -106,7 +106,7 @@ test('a thread reads one lease atomically while another thread writes', async ()
     const seen = new Map<number, number>();
     while ((seen.get(1) ?? 0) < 20_000) {
       for (let times = 0; times < 1_000; times++) {
-        const index = board.read();
+        const index = board.readLeasedIndex();
         if (index !== undefined) seen.set(index, (seen.get(index) ?? 0) + 1);
       }
       await Promise.race([failed, new Promise(setImmediate)]);

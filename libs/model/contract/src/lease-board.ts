@@ -5,7 +5,7 @@
  * thread can read it.
  *
  * Invariants
- *   1. The index that `read` returns covers every write that was acknowledged before the call. To
+ *   1. The index that `readLeasedIndex` returns covers every write that was acknowledged before the call. To
  *      ensure this, consensus publishes a new commit index here before any message reveals it. It
  *      also withdraws the lease before it asks another member to lead.
  *   2. A lease is invalid once it has expired on the monotonic clock or on the wall clock. Both are
@@ -79,7 +79,7 @@ export class LeaseBoard {
    * Returns the index that a linearizable read must wait for, if the read began before this call.
    * Returns undefined without a valid lease; the leader must then be asked.
    */
-  read(): LogIndex | undefined {
+  readLeasedIndex(): LogIndex | undefined {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const version = this.#get(VERSION);
       const commitIndex = this.#get(COMMIT_INDEX);

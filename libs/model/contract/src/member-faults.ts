@@ -38,7 +38,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
  * Describes each fault, starting with the affected service (`consensus` or `storage`). Empty for a
  * healthy member.
  */
-export function faultsOf(member: MemberHealth): readonly string[] {
+export function describeMemberFaults(member: MemberHealth): readonly string[] {
   const { raft_state: state, healthy, fault, storage } = member;
   const faults: string[] = [];
   if (!state) {
@@ -64,7 +64,7 @@ function descriptionOf(fault: PartHealth['fault']): string | undefined {
  * Undefined for a healthy member.
  */
 export function faultLineOf(member: MemberHealth): string | undefined {
-  const faults = faultsOf(member);
+  const faults = describeMemberFaults(member);
   // Compare the descriptions without their first word, the service's name.
   const [first, second] = faults.map((fault) => fault.slice(fault.indexOf(' ') + 1));
   return first === second ? first : faults.join('; ');

@@ -123,7 +123,7 @@ export function decodeProposeReply(body: Uint8Array): ProposeReply {
 function decodeReply(reader: ByteReader): ProposeReply {
   const kind = reader.u8();
   if (kind === 1) return { kind: 'committed', index: logIndex(reader.u64()) };
-  if (kind === 2) return { kind: 'not-leader', leader: optionalNode(reader) };
+  if (kind === 2) return { kind: 'not-leader', leader: readOptionalNodeId(reader) };
   if (kind === 3) return { kind: 'refused', reason: refusalReason(reader.u8()) };
   if (kind === 4) return { kind: 'unknown' };
   throw new DecodeError('unknown propose reply');
@@ -135,7 +135,7 @@ function refusalReason(value: number): RefusalReason {
 }
 
 /** A node id in a u8-length field; empty means none. */
-export function optionalNode(reader: ByteReader): NodeId | undefined {
+export function readOptionalNodeId(reader: ByteReader): NodeId | undefined {
   const name = reader.name8();
   if (name === '') return undefined;
   if (!isNodeId(name)) throw new DecodeError('bad node id');

@@ -8,7 +8,7 @@ import {
   type LogIndex,
   type NodeId,
 } from '@kvstore/std';
-import { optionalNode } from './propose.ts';
+import { readOptionalNodeId } from './propose.ts';
 
 export interface ReadIndexRequest {
   /**
@@ -60,7 +60,7 @@ export function decodeReadIndexReply(body: Uint8Array): ReadIndexReply {
 function decodeReply(reader: ByteReader): ReadIndexReply {
   const kind = reader.u8();
   if (kind === 1) return { kind: 'granted', index: logIndex(reader.u64()) };
-  if (kind === 2) return { kind: 'not-leader', leader: optionalNode(reader) };
+  if (kind === 2) return { kind: 'not-leader', leader: readOptionalNodeId(reader) };
   if (kind === 3) return { kind: 'overloaded' };
   throw new DecodeError('unknown read-index reply');
 }

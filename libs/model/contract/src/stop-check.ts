@@ -89,7 +89,7 @@ export async function checkStop(
 }
 
 /** Returns the verdict's warning that `node` itself is unfit, if there is one. */
-export function ownFaultIn({ warnings }: StopVerdict, node: string): string | undefined {
+export function findOwnFaultWarning({ warnings }: StopVerdict, node: string): string | undefined {
   return warnings.find((warning) => warning.startsWith(`${node}: `));
 }
 

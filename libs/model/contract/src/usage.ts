@@ -124,7 +124,7 @@ export class RecentTimes<Times extends { readonly index: number }> {
   }
 
   /** Returns the timings of the given entries that are still kept. */
-  of(indexes: readonly number[]): readonly Times[] {
+  getMany(indexes: readonly number[]): readonly Times[] {
     return indexes.slice(0, TIMES_ASKED_MAX).flatMap((index) => this.get(index) ?? []);
   }
 }

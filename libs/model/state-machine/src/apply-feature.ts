@@ -19,7 +19,7 @@ export interface ApplyFeature {
 }
 
 export interface OpenFeature extends Partial<ApplyHooks> {
-  /** `Keyspace.table` finds these tables by their class. */
+  /** `Keyspace.featureTable` finds these tables by their class. */
   readonly tables: readonly object[];
   /**
    * The handlers of the feature's commands, by kind. A command reaches its handler if the command's

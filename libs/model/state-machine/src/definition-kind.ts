@@ -17,7 +17,7 @@ export interface DefinitionKind {
    * The feature level from which this body can be stored. Without a body, returns the lowest level
    * of this kind.
    */
-  level(body: Uint8Array | undefined): number;
+  requiredLevel(body: Uint8Array | undefined): number;
   /** Why the definition is invalid. Undefined if it is valid. */
   invalidReason(id: DefinitionId, body: Uint8Array): string | undefined;
   /** Names a definition within its namespace for messages, such as "the index by-team". */
@@ -40,7 +40,7 @@ export interface DefinitionKind {
    * Encodes a definition's status: the data that the state machine maintains for it. Readers get
    * these bytes as `FoundDefinition.state`.
    */
-  readonly status: ((keyspace: Keyspace, id: DefinitionId) => Uint8Array) | undefined;
+  readonly encodeStatus: ((keyspace: Keyspace, id: DefinitionId) => Uint8Array) | undefined;
 }
 
 interface DefinitionEffects {
@@ -65,7 +65,7 @@ interface RestorePolicy {
    * The field of `RestoredSettings` in which a restore reports what it did with this kind, such as
    * "restored" or "kept". Undefined if this kind is not reported.
    */
-  readonly setting: string | undefined;
+  readonly reportField: string | undefined;
   /**
    * Whether the two bodies are equivalent. If not, the restore warns that the cluster has kept a
    * different definition. Undefined if users do not define this kind.
@@ -75,7 +75,7 @@ interface RestorePolicy {
    * Finds out whether a definition of the cluster would refuse a restored key. Undefined if this
    * kind never refuses keys.
    */
-  readonly check:
+  readonly findObstacle:
     | ((
         definition: FoundDefinition,
         restore: RestorePreview,
@@ -83,7 +83,7 @@ interface RestorePolicy {
     | undefined;
   /**
    * Advice for the operator, by rejection code. Shown if a definition refuses a restored key
-   * although `check` found no obstacle.
+   * although `findObstacle` found no obstacle.
    */
   readonly remedies: Readonly<Partial<Record<RejectCode, string>>>;
 }
@@ -113,7 +113,7 @@ interface MirrorPolicy {
    */
   readonly isWritableWhenDemoted: boolean;
   /**
-   * Derives a definition's phase from the result of `status`. A standby copies only definitions
+   * Derives a definition's phase from the result of `encodeStatus`. A standby copies only definitions
    * that are ready. Undefined if this kind is always ready.
    */
   readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;

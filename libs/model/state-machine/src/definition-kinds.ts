@@ -23,7 +23,7 @@ export class DefinitionKinds {
     assert(names.size === this.all.length, 'definition kinds must have unique names');
   }
 
-  of(name: string): DefinitionKind {
+  byName(name: string): DefinitionKind {
     const declared = this.all.find((kind) => kind.name === name);
     return declared ?? opaqueKind(name, { isCopied: !name.startsWith(REGIONAL_PREFIX) });
   }
@@ -31,7 +31,7 @@ export class DefinitionKinds {
   /** Names a definition for messages, such as "the quota of the namespace shop". No two ids have the same description. */
   describe(id: DefinitionId): string {
     const where = id.namespace === '' ? '' : ` of the namespace ${id.namespace}`;
-    return `${this.of(id.kind).describe(id)}${where}`;
+    return `${this.byName(id.kind).describe(id)}${where}`;
   }
 }
 
@@ -45,15 +45,15 @@ export function opaqueKind(
 ): DefinitionKind {
   return {
     name,
-    level: () => DEFINITIONS_LEVEL,
+    requiredLevel: () => DEFINITIONS_LEVEL,
     invalidReason: () => undefined,
     describe: (id) => `the ${name} ${id.name}`,
     effects: undefined,
     restore: {
       pause: undefined,
-      setting: undefined,
+      reportField: undefined,
       isEquivalent: undefined,
-      check: undefined,
+      findObstacle: undefined,
       remedies: {},
     },
     mirror: {
@@ -64,6 +64,6 @@ export function opaqueKind(
     },
     permissions: { read: 'read', change: 'write' },
     audit: { textFields: [] },
-    status: undefined,
+    encodeStatus: undefined,
   };
 }

@@ -55,7 +55,7 @@ export interface Definition {
 export interface FoundDefinition extends Definition {
   /**
    * The state that the feature maintains for this definition, as encoded by
-   * `DefinitionKind.status`. Empty for most kinds.
+   * `DefinitionKind.encodeStatus`. Empty for most kinds.
    */
   readonly state: Uint8Array;
 }

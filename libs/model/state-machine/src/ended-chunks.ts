@@ -15,7 +15,7 @@
  */
 import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from './fixed-fields.ts';
-import { chunkKey, ENDED_CHUNKS_END, endedChunksKey } from './ordered-keys.ts';
+import { chunkKey, RELEASED_CHUNKS_END, releasedChunksKey } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { SystemState } from './system-state.ts';
 
@@ -24,15 +24,15 @@ interface ReleasedEntry {
   readonly revision: Revision;
   readonly upload: number;
   /** Log time of the revision. */
-  readonly at: LogTimeMs;
+  readonly releasedAt: LogTimeMs;
   readonly chunks: number;
 }
 
-export class EndedChunks {
+export class ReleasedChunks {
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   /** Invariant: no entry sorts before this key. */
-  #scanFrom = endedChunksKey(0 as Revision, 0);
+  #scanFrom = releasedChunksKey(0 as Revision, 0);
   /** The cached first entry. Valid only if `#isFirstKnown`. */
   #first: ReleasedEntry | undefined;
   #isFirstKnown = false;
@@ -45,10 +45,10 @@ export class EndedChunks {
   add(revision: Revision, upload: number, chunks: number): void {
     const { logTime: releasedAt } = this.#state;
     const entry = {
-      key: endedChunksKey(revision, upload),
+      key: releasedChunksKey(revision, upload),
       revision,
       upload,
-      at: releasedAt,
+      releasedAt,
       chunks,
     };
     this.#write(entry);
@@ -65,8 +65,8 @@ export class EndedChunks {
   /** The chunks that were released earliest, or undefined if none are left. */
   get first(): ReleasedEntry | undefined {
     if (this.#isFirstKnown) return this.#first;
-    const [pair] = this.#store.scan({ from: this.#scanFrom, to: ENDED_CHUNKS_END });
-    this.#setFirst(pair && decodeEnded(pair.key.slice(), pair.value));
+    const [pair] = this.#store.scan({ from: this.#scanFrom, to: RELEASED_CHUNKS_END });
+    this.#setFirst(pair && decodeReleasedEntry(pair.key.slice(), pair.value));
     return this.#first;
   }
 
@@ -107,7 +107,7 @@ export class EndedChunks {
     return chunks - left;
   }
 
-  #write({ key, at: releasedAt, chunks }: ReleasedEntry): void {
+  #write({ key, releasedAt, chunks }: ReleasedEntry): void {
     const bytes = new Uint8Array(12);
     writeU64(bytes, 0, releasedAt);
     writeU32(bytes, 8, chunks);
@@ -122,12 +122,12 @@ export class EndedChunks {
 }
 
 /** Decodes a row of the table. The first two bytes of `key` identify the table. Throws `DecodeError`. */
-export function decodeEnded(key: Uint8Array, value: Uint8Array): ReleasedEntry {
+export function decodeReleasedEntry(key: Uint8Array, value: Uint8Array): ReleasedEntry {
   return {
     key,
     revision: readU64(key, 2) as Revision,
     upload: readU64(key, 10),
-    at: readU64(value, 0) as LogTimeMs,
+    releasedAt: readU64(value, 0) as LogTimeMs,
     chunks: readU32(value, 8),
   };
 }

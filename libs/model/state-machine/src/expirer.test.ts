@@ -16,13 +16,13 @@ test('from level 3 on an entry removes 32 keys before its commands, and a clock 
   const { machine, session } = withKeys(550, true);
   machine.entry([{ session, batchNo: 2, doneBelow: 1, commands: [] }], { stamp: 2_000 });
   expect(left(machine)).toBe(518);
-  expect(machine.machine.isBehind).toBe(true);
+  expect(machine.machine.hasBackgroundWork).toBe(true);
   machine.clock(2_000);
   expect(left(machine)).toBe(18);
-  expect(machine.machine.isBehind).toBe(true);
+  expect(machine.machine.hasBackgroundWork).toBe(true);
   machine.clock(2_000);
   expect(left(machine)).toBe(0);
-  expect(machine.machine.isBehind).toBe(false);
+  expect(machine.machine.hasBackgroundWork).toBe(false);
 });
 
 test('before level 3 every entry removes 1,000', () => {

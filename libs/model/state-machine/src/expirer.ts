@@ -11,7 +11,7 @@ import { endLease } from './leased-keys.ts';
 import { ExpiryKind, type ExpiryItem } from './expiry-keys.ts';
 import type { SessionTable } from './session-table.ts';
 import type { SystemState } from './system-state.ts';
-import { STEP_WORK } from './work/work-meter.ts';
+import { STEP_WORK_BUDGET } from './work/work-meter.ts';
 
 /** How many keys, idempotency keys and stored outcomes of sessions one entry removes. */
 const ItemsMax = {
@@ -44,11 +44,11 @@ export class Expirer {
     if (itemsLeft <= 0) return true;
     for (const item of expiry.dueItems(state.logTime, itemsLeft)) {
       itemsLeft -= this.#expire(item, itemsLeft);
-      if (itemsLeft === 0 || keyspace.work.isStepBudgetSpent) return true;
+      if (itemsLeft === 0 || keyspace.work.mustDeferFurtherWork) return true;
     }
     // Use the remaining item count to remove chunks of large values that no read can reach any
     // more. If the count is used up, more such chunks may be left.
-    const removedChunks = keyspace.uploads.removeEnded(itemsLeft);
+    const removedChunks = keyspace.uploads.removeReleasedChunks(itemsLeft);
     return removedChunks === itemsLeft;
   }
 
@@ -62,7 +62,7 @@ export class Expirer {
     let itemsLeft = itemsMax;
     while (itemsLeft > 0) {
       // 'extended' means that the lease was kept alive, and has only been rescheduled.
-      const lease = keyspace.leases.firstDue();
+      const lease = keyspace.leases.checkFirstDue();
       if (lease === undefined) return itemsLeft;
       if (lease === 'extended') {
         itemsLeft -= 1;
@@ -70,12 +70,12 @@ export class Expirer {
         // Removing a large lease may take all the work that one entry is allowed, and so may a
         // command. Together they could exceed that limit, so a large lease waits for an entry
         // without commands.
-        const isLarge = (lease.work ?? 0) > STEP_WORK;
+        const isLarge = (lease.work ?? 0) > STEP_WORK_BUDGET;
         if (isLarge && hasCommands) return 0;
         const removedKeys = endLease(keyspace, lease, 'expire');
         itemsLeft -= 1 + removedKeys;
       }
-      if (keyspace.work.isStepBudgetSpent) return 0;
+      if (keyspace.work.mustDeferFurtherWork) return 0;
     }
     return itemsLeft;
   }

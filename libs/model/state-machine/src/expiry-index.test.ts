@@ -29,19 +29,19 @@ test('nothing is looked up while nothing can be due', () => {
   const store = new MemoryStore();
   const index = new ExpiryIndex(store);
   index.insert(50, ExpiryKind.key, id(1));
-  expect(index.earliest).toBe(50);
+  expect(index.earliestDueAt).toBe(50);
   store.scan = () => {
     throw new Error('a scan although nothing is due');
   };
   expect(index.dueItems(49, 10)).toEqual([]);
-  expect(index.earliest).toBe(50);
+  expect(index.earliestDueAt).toBe(50);
 });
 
 test('a scan starts after the removed entries, even if everything expires at the same time', () => {
   const store = new MemoryStore();
   const index = new ExpiryIndex(store);
   for (const n of [1, 2, 3, 4]) index.insert(10, ExpiryKind.key, id(n));
-  expect(index.earliest).toBe(10);
+  expect(index.earliestDueAt).toBe(10);
   const starts: Uint8Array[] = [];
   const scan = store.scan.bind(store);
   store.scan = (bounds) => {
@@ -59,12 +59,12 @@ test('a scan starts after the removed entries, even if everything expires at the
 
 test('an empty index has no earliest entry, also after the last one is removed', () => {
   const index = new ExpiryIndex(new MemoryStore());
-  expect(index.earliest).toBeUndefined();
+  expect(index.earliestDueAt).toBeUndefined();
   index.insert(5, ExpiryKind.key, id(1));
   index.remove(5, ExpiryKind.key, id(1));
-  expect(index.earliest).toBeUndefined();
+  expect(index.earliestDueAt).toBeUndefined();
   index.insert(3, ExpiryKind.key, id(1));
-  expect(index.earliest).toBe(3);
+  expect(index.earliestDueAt).toBe(3);
 });
 
 test('the cached earliest time is always that of a new index over the same store', () => {
@@ -84,12 +84,12 @@ test('the cached earliest time is always that of a new index over the same store
         if (insert) present.add(dueAt);
         else present.delete(dueAt);
         if (ask) {
-          expect(index.earliest).toBe(new ExpiryIndex(store).earliest);
+          expect(index.earliestDueAt).toBe(new ExpiryIndex(store).earliestDueAt);
           expect(index.dueItems(6, 99)).toEqual(new ExpiryIndex(store).dueItems(6, 99));
         }
       }
       const first = present.size === 0 ? undefined : Math.min(...present);
-      expect(index.earliest).toBe(first);
+      expect(index.earliestDueAt).toBe(first);
     }),
   );
 });

@@ -63,7 +63,7 @@ export class ExpiryIndex {
   }
 
   /** When the first entry is due. Undefined if there is none. */
-  get earliest(): number | undefined {
+  get earliestDueAt(): number | undefined {
     if (!this.#isFirstExact) this.#findFirst();
     return this.#earliestDueAt === Infinity ? undefined : this.#earliestDueAt;
   }

@@ -44,7 +44,7 @@ export const LEASE_LIST_LEVEL = 17;
 export const COMPACTION_MARKS_LEVEL = 17;
 export const RANGE_OPTIONS_LEVEL = 17;
 /** From this level on, age-based retention keeps one more revision. */
-export const SPARED_REVISION_LEVEL = 17;
+export const EXTRA_REVISION_LEVEL = 17;
 export const PATCH_LEVEL = 20;
 export const REGION_CHECKS_LEVEL = 21;
 export const LEASE_IMPORT_LEVEL = 24;
@@ -52,7 +52,7 @@ export const WORK_LIMIT_LEVEL = 25;
 export const RESTORED_METADATA_LEVEL = 26;
 
 /** The level of the first release, which cannot open data of a higher level. */
-export const RELEASED_LEVEL = 1;
+export const FIRST_RELEASE_LEVEL = 1;
 
 /** Thrown for data that only a newer build can read. The replica stops and reports the error. */
 export class FeatureLevelError extends Error {

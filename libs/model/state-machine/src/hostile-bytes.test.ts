@@ -32,7 +32,7 @@ import {
   decodeRecord,
   encodeTombstone,
   encodeValueRecord,
-  readVersion,
+  readLiveVersion,
   type StoredRecord,
 } from './stored-record.ts';
 import { SystemState } from './system-state.ts';
@@ -206,7 +206,7 @@ hostileBytes('stored record', {
   samples: records.map(encodeRecord),
   decode: (bytes) => {
     const record = decodeRecord(bytes);
-    const version = readVersion(bytes);
+    const version = readLiveVersion(bytes);
     if (version?.modRevision !== (record.kind === 'value' ? record.modRevision : undefined)) {
       throw new Error('apply reads another record than clients do');
     }
@@ -217,7 +217,7 @@ hostileBytes('stored record', {
 });
 hostileBytes('version fields', {
   samples: records.map(encodeRecord),
-  decode: readVersion,
+  decode: readLiveVersion,
   isOpenEnded: true,
   corpus,
 });
@@ -277,8 +277,8 @@ const session = {
   ttlMs: 30_000,
   expiresAt: time,
   doneBelow: 2,
-  highest: 5,
-  pausedAt: 0,
+  highestBatchNo: 5,
+  pausedAtBatchNo: 0,
   changed: false,
 };
 hostileBytes('session', {

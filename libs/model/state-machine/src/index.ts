@@ -21,12 +21,12 @@ export {
   type CommandHeader,
   decodeCommand,
   encodeCommand,
-  levelOf,
+  requiredLevelOf,
 } from './commands/command-codec.ts';
 export type {
   Batch,
   Command,
-  Encodable,
+  EncodableCommand,
   MalformedCommand,
   WriteCommand,
   WriteRequest,
@@ -72,7 +72,7 @@ export {
   NESTED_TRANSACTIONS_LEVEL,
   PATCH_LEVEL,
   REGION_CHECKS_LEVEL,
-  RELEASED_LEVEL,
+  FIRST_RELEASE_LEVEL,
   TRANSACTION_UPLOADS_LEVEL,
   RESTORED_METADATA_LEVEL,
   WORK_LIMIT_LEVEL,
@@ -151,7 +151,7 @@ export {
   NestedLimits,
   type NestedOperation,
   type NestedPut,
-  partsOf,
+  flattenBranch,
   type Span,
   type SpanCompare,
 } from './nested/branch.ts';
@@ -165,7 +165,7 @@ export {
   namespaceKey,
   namespacePrefix,
   newestVersionKey,
-  RESERVED,
+  RESERVED_NAMESPACE_PREFIX,
   setRevision,
   Space,
   System,
@@ -184,7 +184,7 @@ export {
   type FailedCompare,
   type LeasedOutcome,
   type LeaseRevokedOutcome,
-  type MarkedOutcome,
+  type CompactionMarkedOutcome,
   type NestedOutcome,
   type OperationResult,
   type Outcome,
@@ -228,7 +228,7 @@ export {
   type QueryRun,
   revisionNeededBy,
 } from './queries/query.ts';
-export { RangeItems, type RangeResult } from './queries/range-result.ts';
+export { RangeItemCursor, type RangeResult } from './queries/range-result.ts';
 export {
   boundsOf,
   offsetAfterDelimiter,
@@ -237,7 +237,7 @@ export {
 } from './queries/range.ts';
 export {
   type ReadPoint,
-  type Source,
+  type QueryableState,
   type Unreadable,
   writeReadPoint,
 } from './queries/read-point.ts';
@@ -248,7 +248,7 @@ export { type NewStart, type StartedOver, startOver } from './restore/start-over
 export {
   DEFAULT_RETENTION,
   HISTORY_AGE_MS_MIN,
-  type Retained,
+  type RetentionStatus,
   type RetentionRule,
   REVISIONS_AHEAD,
 } from './retention.ts';
@@ -262,7 +262,7 @@ export {
   type Statistics,
 } from './state-machine.ts';
 export {
-  hasNoRevision,
+  needsSameAppliedIndex,
   STATE_START,
   StateSum,
   type SumLimits,
@@ -277,7 +277,7 @@ export {
   readExpiresAt,
   readModRevision,
   readValueLength,
-  readVersion,
+  readLiveVersion,
   type StoredRecord,
   type TombstoneCause,
   type TombstoneRecord,
@@ -293,10 +293,10 @@ export {
   type Upload,
   UPLOAD_CHUNKS_MAX,
 } from './upload-table.ts';
-export { JOINED_BYTES_MAX, type Uploaded, UPLOADED_BYTES } from './uploaded-values.ts';
+export { JOINED_BYTES_MAX, type UploadReference, UPLOADED_BYTES } from './uploaded-values.ts';
 export { wideLeaseId } from './wide-ids.ts';
-export { changeWork, leasedWork } from './work/change-work.ts';
+export { changeWork, leasedKeyRemovalWork } from './work/change-work.ts';
 export { pairWork, scanWork } from './work/prices.ts';
 export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './work/work-limit.ts';
-export { STEP_WORK, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
-export { limitText } from './work/work-refusals.ts';
+export { STEP_WORK_BUDGET, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
+export { workLimitText } from './work/work-refusals.ts';

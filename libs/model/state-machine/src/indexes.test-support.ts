@@ -77,6 +77,6 @@ export function counted(machine: TestMachine, first: IndexQuery): number {
 /** Applies entries without commands until nothing is left to do. Returns how many. */
 export function settle(machine: TestMachine): number {
   let steps = 0;
-  for (; machine.machine.isBehind; steps++) machine.entry([]);
+  for (; machine.machine.hasBackgroundWork; steps++) machine.entry([]);
   return steps;
 }

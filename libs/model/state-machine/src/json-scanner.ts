@@ -16,7 +16,7 @@ export const DEPTH_MAX = 64;
 interface Segment {
   readonly name: Uint8Array;
   /** The array index that this segment names, or -1. */
-  readonly position: number;
+  readonly arrayIndex: number;
 }
 
 const FAILED = -1;
@@ -150,7 +150,7 @@ export class JsonScanner {
   #matchIndex(arrayIndex: number, depth: number, pointerMask: number): number {
     let matchedPointers = 0;
     for (let n = 0; pointerMask >> n !== 0; n++) {
-      if (this.#pointerSegments[n]?.[depth]?.position === arrayIndex) matchedPointers |= 1 << n;
+      if (this.#pointerSegments[n]?.[depth]?.arrayIndex === arrayIndex) matchedPointers |= 1 << n;
     }
     return matchedPointers & pointerMask;
   }
@@ -165,7 +165,7 @@ export class JsonScanner {
       // The length of this character or escape in bytes, or 0 if it is invalid. Control characters
       // are invalid.
       let length = byte < 0x20 ? 0 : 1;
-      if (byte >= 0x80) length = sequenceLength(bytes, offset);
+      if (byte >= 0x80) length = utf8SequenceLength(bytes, offset);
       else if (byte === BACKSLASH) {
         length = escapeLength(bytes, offset);
         this.#hasEscape = true;
@@ -262,7 +262,7 @@ function continuationByte(bits: number): number {
 
 function segmentOf(text: string): Segment {
   const name = encodeUtf8(text.replaceAll('~1', '/').replaceAll('~0', '~'));
-  return { name, position: /^(0|[1-9]\d{0,8})$/.test(text) ? Number(text) : -1 };
+  return { name, arrayIndex: /^(0|[1-9]\d{0,8})$/.test(text) ? Number(text) : -1 };
 }
 
 function digitsEnd(bytes: Uint8Array, from: number): number {
@@ -295,7 +295,7 @@ function hexAt(bytes: Uint8Array, from: number): number {
  * Returns the length of the multi-byte UTF-8 sequence at `offset`, or 0 if it is malformed (Unicode,
  * table 3-7).
  */
-function sequenceLength(bytes: Uint8Array, offset: number): number {
+function utf8SequenceLength(bytes: Uint8Array, offset: number): number {
   const first = bytes[offset] as number;
   if (!isWithin(first, 0xc2, 0xf4)) return 0;
   const length = lengthFromFirstByte(first);

@@ -4,7 +4,7 @@
  * revision). From that history, only the values that were current at the watermark are certain to
  * be kept, because reads need nothing else.
  */
-import { isSameKey, META_KEY, changeOf, revisionOf, Space } from './ordered-keys.ts';
+import { isSameUserKey, META_KEY, decodeChangeKey, revisionOf, Space } from './ordered-keys.ts';
 import type { KeyValue, OrderedStore } from './ordered-store.ts';
 import { isValueRecord } from './stored-record.ts';
 import { SystemState } from './system-state.ts';
@@ -23,11 +23,11 @@ export function* keptPairs(store: OrderedStore): Iterable<KeyValue> {
   for (const pair of store.scan({ from: META_KEY })) {
     const { key, value } = pair;
     if (key[0] === Space.versions && revisionOf(key) <= watermark) {
-      const isSuperseded = lastOldKey !== undefined && isSameKey(lastOldKey, key);
+      const isSuperseded = lastOldKey !== undefined && isSameUserKey(lastOldKey, key);
       lastOldKey = key.slice();
       if (isSuperseded || !isValueRecord(value)) continue;
     }
-    if (key[0] === Space.changes && changeOf(key).revision <= watermark) continue;
+    if (key[0] === Space.changes && decodeChangeKey(key).revision <= watermark) continue;
     yield pair;
   }
 }

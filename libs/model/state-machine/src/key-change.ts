@@ -1,17 +1,17 @@
 /** A key that a command is about to write, its new value, and how much that adds to its namespace. */
 import type { Content } from './commands/content.ts';
 import type { UserKey } from './ordered-keys.ts';
-import type { Chunks, Version } from './stored-record.ts';
+import type { Chunks, LiveVersion } from './stored-record.ts';
 
 /** A key that was looked up and may be written next. */
 export interface LoadedKey extends UserKey {
   /** The newest version. Undefined if there is none or it is a tombstone. */
-  readonly live: Version | undefined;
+  readonly live: LiveVersion | undefined;
   /**
    * The encoded record of `live`, or undefined if it is large. The bytes are a view, valid until
    * the next write of any key.
    */
-  readonly stored: Uint8Array | undefined;
+  readonly smallRecord: Uint8Array | undefined;
   /** Size of the record of `live`, or 0. */
   readonly recordBytes: number;
   /** Data that a feature derives from the key and keeps up to date. Only that feature knows the type. */
@@ -29,7 +29,7 @@ export interface NewValue extends Content {
 
 export interface KeyChange {
   /** The key, with its state before the change. */
-  readonly at: LoadedKey;
+  readonly loadedKey: LoadedKey;
   /** Undefined if the key is deleted. In a `KeyWrite`, also undefined if `isRead` or `keepsValue` is set. */
   readonly content: NewValue | undefined;
 }
@@ -64,7 +64,7 @@ export function netGrowth(changes: KeyChanges): Growth {
   const net = { keys: 0, bytes: 0 };
   for (const change of changes) {
     if (change === undefined) continue;
-    const { at: loadedKey, content } = change;
+    const { loadedKey, content } = change;
     const { keys, bytes } = growthOf(loadedKey, content?.chunks?.bytes ?? content?.value.length);
     net.keys += keys;
     net.bytes += bytes;

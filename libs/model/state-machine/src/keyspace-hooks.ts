@@ -74,7 +74,7 @@ export interface KeyspaceHooks extends RetentionHooks {
     bytesDelta: number,
   ) => void;
   /**
-   * Unfinished uploads count towards a namespace's usage (`chargeOf`). Called when that charge has
+   * Unfinished uploads count towards a namespace's usage (`quotaChargeOf`). Called when that charge has
    * changed by `bytesDelta`.
    */
   readonly uploadCharged: (namespace: string, bytesDelta: number) => void;

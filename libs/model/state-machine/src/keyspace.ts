@@ -39,7 +39,7 @@ import {
   namespaceEnd,
   namespacePrefix,
   newestVersionKey,
-  RESERVED,
+  RESERVED_NAMESPACE_PREFIX,
   revisionOf,
   setRevision,
   type UserKey,
@@ -60,15 +60,15 @@ import {
   encodeValueRecord,
   isValueRecord,
   readExpiresAt,
-  readVersion,
+  readLiveVersion,
   type TombstoneCause,
   type ValueRecord,
-  type Version,
+  type LiveVersion,
   withExpiry,
 } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
 import { UploadTable } from './upload-table.ts';
-import { leasedWork } from './work/change-work.ts';
+import { leasedKeyRemovalWork } from './work/change-work.ts';
 import { PAIR_WORK, readWork } from './work/prices.ts';
 import { WorkMeter } from './work/work-meter.ts';
 
@@ -94,16 +94,16 @@ const HELD_RECORD_BYTES_MAX = 1_024;
  * The reserved key that `allocateRevision` writes. A revision that changes no user key would
  * otherwise have no record, and so no timestamp.
  */
-const PLACEHOLDER_KEY: UserKey = { namespace: RESERVED, key: Uint8Array.of(1) };
+const PLACEHOLDER_KEY: UserKey = { namespace: RESERVED_NAMESPACE_PREFIX, key: Uint8Array.of(1) };
 
 export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly access: AccessRules;
   /** Caches the number of keys in ranges. */
-  readonly counts: CountCache;
+  readonly countCache: CountCache;
   readonly definitions: DefinitionTable;
   readonly features: Features;
   /** The revision up to which etcd clients have compacted each namespace. */
-  readonly marks: CompactionMarks;
+  readonly compactionMarks: CompactionMarks;
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly work: WorkMeter;
@@ -117,7 +117,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly #recordScratch = new Scratch();
   readonly #changeKeyScratch = new Scratch();
   readonly #identityScratch = new Scratch();
-  /** Within `atOnce`, the number of changes made so far in the shared revision. Undefined outside of it. */
+  /** Within `inOneRevision`, the number of changes made so far in the shared revision. Undefined outside of it. */
   #changesInRevision: number | undefined;
 
   constructor(
@@ -132,9 +132,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.#expiryIndex = expiry;
     this.leases = leases;
     this.access = new AccessRules(store, state);
-    this.counts = new CountCache(store);
+    this.countCache = new CountCache(store);
     this.definitions = new DefinitionTable(store, state);
-    this.marks = new CompactionMarks(store, state);
+    this.compactionMarks = new CompactionMarks(store, state);
     this.retention = new Retention(store, state, () => this.features);
     this.uploads = new UploadTable(store, state, expiry, () => this.features);
     this.work = new WorkMeter(store, state);
@@ -142,7 +142,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** Finds the table of a feature. */
-  table<Table>(type: ClassOf<Table>): Table {
+  featureTable<Table>(type: ClassOf<Table>): Table {
     return this.features.tables.get(type);
   }
 
@@ -157,7 +157,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const { spent: spentBefore } = this.work;
     this.#remove(loadedKey, live, 'expire');
     // `recordExpiryWork` may throw, to defer a command that has spent too much work on expired
-    // keys. That must not happen within `atOnce`, where the command may be partly written.
+    // keys. That must not happen within `inOneRevision`, where the command may be partly written.
     if (this.#changesInRevision === undefined)
       this.work.recordExpiryWork(this.work.spent - spentBefore);
     // The key is now absent, so there is no record to pass.
@@ -175,22 +175,23 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   loadFromRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
     // `live` and `record` are both undefined if the key has no record, or the newest is a
     // tombstone.
-    const live = newest && readVersion(newest);
+    const live = newest && readLiveVersion(newest);
     const record = live === undefined ? undefined : newest;
     const recordBytes = record?.length ?? 0;
     const stored = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
     const derived = this.features.lookUpDerived(namespace, key, record);
-    return { namespace, key, live, stored, recordBytes, derived };
+    return { namespace, key, live, smallRecord: stored, recordBytes, derived };
   }
 
   /**
    * A copy of the live version as it is stored, if it exceeds neither `bytesMax` nor
    * `HELD_RECORD_BYTES_MAX`. Must be called right after `loadForWrite`, before any write.
    */
-  copyRecord({ live, stored }: LoadedKey, bytesMax: number): Uint8Array | undefined {
-    if (live === undefined || stored === undefined || stored.length > bytesMax) return undefined;
-    const copy = this.#slab.allocate(stored.length);
-    copy.set(stored);
+  copyRecord({ live, smallRecord }: LoadedKey, bytesMax: number): Uint8Array | undefined {
+    if (live === undefined || smallRecord === undefined || smallRecord.length > bytesMax)
+      return undefined;
+    const copy = this.#slab.allocate(smallRecord.length);
+    copy.set(smallRecord);
     return copy;
   }
 
@@ -207,7 +208,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /** Number of live keys, including those that are expired and not removed yet. */
-  get keys(): number {
+  get keyCount(): number {
     return this.#state.keys;
   }
 
@@ -220,7 +221,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
    * All changes that `write` makes share one revision. Every key that it writes must have been
    * looked up with `loadForWrite` before.
    */
-  atOnce<Result>(write: () => Result): Result {
+  inOneRevision<Result>(write: () => Result): Result {
     this.#changesInRevision = 0;
     const result = write();
     this.#changesInRevision = undefined;
@@ -494,11 +495,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     content?: NewValue,
   ): number | undefined {
     return lease !== undefined && this.work.isEnforced
-      ? leasedWork(this, loadedKey, content)
+      ? leasedKeyRemovalWork(this, loadedKey, content)
       : undefined;
   }
 
-  #remove(loadedKey: LoadedKey, live: Version, cause: TombstoneCause): void {
+  #remove(loadedKey: LoadedKey, live: LiveVersion, cause: TombstoneCause): void {
     const revision = this.#revisionForNextChange();
     const versionKey = this.#versionKeyOf(loadedKey, revision);
     const identity = this.#writeVersion(
@@ -522,7 +523,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   #updateUsage({ namespace }: UserKey, versionKey: Uint8Array, keys: number, bytes: number): void {
     this.#state.keys += keys;
     this.#state.bytes += bytes;
-    if (keys !== 0) this.counts.invalidate(versionKey);
+    if (keys !== 0) this.countCache.invalidate(versionKey);
     this.features.usageChanged(namespace, versionKey, keys, bytes);
   }
 
@@ -548,7 +549,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return identity;
   }
 
-  /** Within `atOnce`, only the first change takes a new revision, and the later changes share it. */
+  /** Within `inOneRevision`, only the first change takes a new revision, and the later changes share it. */
   #revisionForNextChange(): Revision {
     return this.#changesInRevision === undefined || this.#changesInRevision === 0
       ? this.#state.nextRevision()

@@ -36,12 +36,12 @@ import { after } from './log-time.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import {
   identityOf,
-  LEASE_ALIASES,
+  LEASE_ALIAS_BOUNDS,
   LEASE_COUNT_KEY,
   leaseAliasKey,
   leaseKey,
   leaseMemberKey,
-  memberOf,
+  identityOfLeaseMember,
   newestVersionKey,
   type UserKey,
 } from './ordered-keys.ts';
@@ -123,7 +123,7 @@ export class LeaseTable {
     if (stored === undefined) return;
     this.#count = readU64(stored, 0);
     this.#lastId = readU64(stored, 8);
-    const [first] = store.scan(LEASE_ALIASES);
+    const [first] = store.scan(LEASE_ALIAS_BOUNDS);
     this.#mayHaveAliases = first !== undefined;
   }
 
@@ -337,16 +337,16 @@ export class LeaseTable {
    * Yields the identities of the lease's keys in order, beginning with key `from` if given. Each
    * identity is a copy, which the caller may keep. The store must not be written meanwhile.
    */
-  *membersOf({ id, namespace }: Lease, from?: Uint8Array): Iterable<Uint8Array> {
+  *keyIdentitiesOf({ id, namespace }: Lease, from?: Uint8Array): Iterable<Uint8Array> {
     const first = from === undefined ? NOTHING : identityOf(newestVersionKey(namespace, from));
     const bounds = { from: leaseMemberKey(id, first), to: leaseMemberKey(id + 1, NOTHING) };
-    for (const { key } of this.#store.scan(bounds)) yield memberOf(key.slice());
+    for (const { key } of this.#store.scan(bounds)) yield identityOfLeaseMember(key.slice());
   }
 
   /** Removes the lease and returns the identities of its keys. The caller must remove the keys. */
   remove(lease: Lease): readonly Uint8Array[] {
     const { id, indexedAt, keys: keyCount } = lease;
-    const identities = [...this.membersOf(lease)];
+    const identities = [...this.keyIdentitiesOf(lease)];
     assert(identities.length === keyCount, "a lease's key count must match the keys that it lists");
     for (const identity of identities) this.#store.delete(leaseMemberKey(id, identity));
     this.#store.delete(leaseKey(id));
@@ -362,7 +362,7 @@ export class LeaseTable {
    * If it was extended, moves its index entry and returns 'extended'. Returns undefined if no lease
    * is due.
    */
-  firstDue(): Lease | 'extended' | undefined {
+  checkFirstDue(): Lease | 'extended' | undefined {
     const { logTime } = this.#state;
     const [item] = this.#expiry.dueItems(logTime, 1);
     if (item === undefined) return undefined;

@@ -79,7 +79,7 @@ test('a lease expires atomically, with all its keys in one revision', () => {
   ]);
   expect(machine.machine.revision).toBe(revision + 1);
   expect(machine.told(lease)).toBeUndefined();
-  expect(machine.machine.leases).toBe(0);
+  expect(machine.machine.leaseCount).toBe(0);
   checkStore(machine.store);
 });
 
@@ -210,11 +210,11 @@ test('many leases that expire together are spread over several entries, each ato
     machine.do(...Array.from({ length: 60 }, (_, n) => put(`${lease}/${n}`, '', { lease })));
   }
   machine.clock(11_000);
-  expect(machine.machine.leases).toBe(3);
+  expect(machine.machine.leaseCount).toBe(3);
   expect(machine.machine.statistics.keys).toBe(600 + 3 * 60);
   machine.clock(11_000);
-  expect(machine.machine.leases).toBe(0);
-  expect(machine.machine.isBehind).toBe(true);
+  expect(machine.machine.leaseCount).toBe(0);
+  expect(machine.machine.hasBackgroundWork).toBe(true);
   for (let entry = 0; entry < 2; entry++) machine.clock(11_000);
   expect(machine.machine.statistics.keys).toBe(0);
   checkStore(machine.store);

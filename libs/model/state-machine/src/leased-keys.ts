@@ -7,7 +7,7 @@ import type { TombstoneCause } from './stored-record.ts';
 
 interface LeasedWrite {
   /** The state of the key before the write. */
-  readonly at: LoadedKey;
+  readonly loadedKey: LoadedKey;
   /** The lease to attach the key to. */
   readonly lease: number | undefined;
 }
@@ -22,7 +22,7 @@ export function refusedByLease(
   writes: readonly LeasedWrite[],
 ): Rejected | undefined {
   let keyCountByLease: Map<number, number> | undefined;
-  for (const { at: loadedKey, lease: id } of writes) {
+  for (const { loadedKey, lease: id } of writes) {
     if (id === undefined || id === loadedKey.live?.lease) continue;
     const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
@@ -55,7 +55,7 @@ export function leaseNotFound({ revision }: Keyspace): Rejected {
 /** Removes a lease and all its keys in one revision. Returns the number of keys. */
 export function endLease(keyspace: Keyspace, lease: Lease, cause: TombstoneCause): number {
   const identities = keyspace.leases.remove(lease);
-  keyspace.atOnce(() => {
+  keyspace.inOneRevision(() => {
     for (const identity of identities) keyspace.removeWithLease(identity, lease.id, cause);
   });
   return identities.length;

@@ -164,7 +164,7 @@ export function revisionOf(versionKey: Uint8Array, length = versionKey.length): 
 }
 
 /** Whether two version keys belong to the same user key. If `length` is given, both keys have that length. */
-export function isSameKey(a: Uint8Array, b: Uint8Array, length?: number): boolean {
+export function isSameUserKey(a: Uint8Array, b: Uint8Array, length?: number): boolean {
   if (length === undefined && a.length !== b.length) return false;
   // Compare backwards, because adjacent keys share a prefix.
   for (let at = (length ?? a.length) - REVISION_BYTES - 1; at >= 0; at--) {
@@ -189,8 +189,11 @@ export function namespaceEnd(namespace: string): Uint8Array {
 }
 
 /** Namespaces with this prefix hold the rows of indexes. They sort after those of users. */
-export const RESERVED = '~';
-export const RESERVED_START: Uint8Array = Uint8Array.of(Space.versions, RESERVED.charCodeAt(0));
+export const RESERVED_NAMESPACE_PREFIX = '~';
+export const RESERVED_START: Uint8Array = Uint8Array.of(
+  Space.versions,
+  RESERVED_NAMESPACE_PREFIX.charCodeAt(0),
+);
 
 /** Bounds of the version keys of all namespaces. */
 export const VERSIONS_START: Uint8Array = Uint8Array.of(Space.versions);
@@ -283,7 +286,10 @@ export const CHANGES_END: Uint8Array = Uint8Array.of(Space.changes + 1);
  * Inverse of `changeKey`, whose `n` is returned as `taken`: the number of earlier changes in the
  * same revision.
  */
-export function changeOf(key: Uint8Array): { readonly revision: Revision; readonly taken: number } {
+export function decodeChangeKey(key: Uint8Array): {
+  readonly revision: Revision;
+  readonly taken: number;
+} {
   return { revision: readU64(key, 1) as Revision, taken: readU32(key, 9) };
 }
 
@@ -370,7 +376,7 @@ export function leaseAliasKey(namespace: string, alias: bigint): Uint8Array {
   return bytes;
 }
 
-export const LEASE_ALIASES = {
+export const LEASE_ALIAS_BOUNDS = {
   from: Uint8Array.of(Space.system, System.leaseAlias),
   to: Uint8Array.of(Space.system, System.leaseAlias + 1),
 } as const;
@@ -386,7 +392,7 @@ export function leaseMemberKey(lease: number, identity: Uint8Array): Uint8Array 
 }
 
 /** Returns the identity in a lease member key, as a view. */
-export function memberOf(leaseMember: Uint8Array): Uint8Array {
+export function identityOfLeaseMember(leaseMember: Uint8Array): Uint8Array {
   return leaseMember.subarray(10);
 }
 
@@ -405,14 +411,14 @@ export function chunkKey(upload: number, n: number): Uint8Array {
   return bytes;
 }
 
-export function endedChunksKey(at: Revision, upload: number): Uint8Array {
+export function releasedChunksKey(at: Revision, upload: number): Uint8Array {
   const bytes = systemKey(System.endedChunks, at, 8);
   writeU64(bytes, 10, upload);
   return bytes;
 }
 
 /** The first key after all records of released chunks. */
-export const ENDED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
+export const RELEASED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, System.endedChunks + 1);
 
 /** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `extraBytes` bytes. */
 export function systemKey(kind: number, number: number, extraBytes = 0): Uint8Array {

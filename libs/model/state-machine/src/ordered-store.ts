@@ -36,16 +36,16 @@ export interface PairView {
   /** A buffer that starts with the key. */
   readonly key: Uint8Array;
   readonly keyLength: number;
-  /** A buffer that holds the value at offset `valueAt`. Valid until the next write. */
+  /** A buffer that holds the value at offset `valueOffset`. Valid until the next write. */
   readonly bytes: Uint8Array;
-  readonly valueAt: number;
+  readonly valueOffset: number;
   readonly valueLength: number;
   /**
    * Whether the value is in a separate value file. If so, `bytes` holds only the value's first byte
-   * until `load` is called.
+   * until `loadSeparatedValue` is called.
    */
   readonly isSeparated: boolean;
-  load(): void;
+  loadSeparatedValue(): void;
 }
 
 /** A scan that allocates no object per pair. */

@@ -54,7 +54,7 @@ import {
   type Outcome,
   RejectCode,
   type TransactionOutcome,
-  type Written,
+  type WrittenAttributes,
 } from './outcome.ts';
 import { readRetained, writeRetained } from './retention.ts';
 import { readWideId, writeWideId } from './wide-ids.ts';
@@ -165,7 +165,7 @@ export function encodeOutcome(writer: ByteWriter, outcome: Outcome): void {
   }
 }
 
-function writeKeyAttributes(writer: ByteWriter, written: Written): void {
+function writeKeyAttributes(writer: ByteWriter, written: WrittenAttributes): void {
   writer.u64(written.version).u64(written.createRevision);
   writer
     .u64(written.createdAt)

@@ -6,7 +6,7 @@
  * command again.
  */
 import type { LogTimeMs, Revision } from '@kvstore/std';
-import type { Retained } from './retention.ts';
+import type { RetentionStatus } from './retention.ts';
 import type { WorkLimit } from './work/work-limit.ts';
 
 export const RejectCode = {
@@ -108,7 +108,7 @@ export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
 ]);
 
 /** Attributes of a key after a write. */
-export interface Written {
+export interface WrittenAttributes {
   /** 1 if this write created the key. */
   readonly version: number;
   readonly createRevision: Revision;
@@ -117,7 +117,7 @@ export interface Written {
   readonly expiresAt: LogTimeMs | undefined;
 }
 
-export interface PutOutcome extends Written {
+export interface PutOutcome extends WrittenAttributes {
   readonly kind: 'put';
   readonly revision: Revision;
 }
@@ -178,8 +178,8 @@ export interface FailedCompare {
 }
 
 export type OperationResult =
-  | ({ readonly kind: 'put' } & Written)
-  | ({ readonly kind: 'added'; readonly value: number } & Written)
+  | ({ readonly kind: 'put' } & WrittenAttributes)
+  | ({ readonly kind: 'added'; readonly value: number } & WrittenAttributes)
   | { readonly kind: 'deleted'; readonly existed: boolean }
   /**
    * The result of a get. `modRevision` identifies the version that was read, and is 0 if the key
@@ -235,7 +235,7 @@ export interface Rejected {
   readonly detail: string;
 }
 
-export interface RetainedOutcome extends Retained {
+export interface RetainedOutcome extends RetentionStatus {
   readonly kind: 'retained';
 }
 
@@ -245,7 +245,7 @@ export interface WorkLimitOutcome extends WorkLimit {
 }
 
 /** The compaction mark of a namespace, which is its oldest readable revision, has moved. */
-export interface MarkedOutcome {
+export interface CompactionMarkedOutcome {
   readonly kind: 'marked';
   /** The current revision of the store. */
   readonly revision: Revision;
@@ -273,7 +273,7 @@ export type Outcome =
   | NestedOutcome
   | RetainedOutcome
   | WorkLimitOutcome
-  | MarkedOutcome
+  | CompactionMarkedOutcome
   | { readonly kind: 'session-registered'; readonly session: number }
   | { readonly kind: 'kept-alive' }
   | { readonly kind: 'level-raised'; readonly level: number }

@@ -9,13 +9,13 @@
  *
  * Invariants
  *   1. The watermark never decreases. Every state that was current within the last two minutes of
- *      log time stays readable, except when the store starts over (`beginAt`).
+ *      log time stays readable, except when the store starts over (`jumpToRevision`).
  *   2. Only log entries raise the watermark: a command, or the first entry in each ten seconds of
  *      log time.
  *   3. Every revision above the watermark has a change.
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
  *      until a command sets a rule.
- *   5. The watermark does not pass a revision that a feature holds, except by `beginAt`.
+ *   5. The watermark does not pass a revision that a feature holds, except by `jumpToRevision`.
  *   6. From feature level 17 on, the age limit keeps one extra revision. Only changes above the
  *      watermark can be watched. Without the extra revision, the watermark of an idle store would
  *      reach its last change, which etcd clients expect to be able to watch.
@@ -23,7 +23,7 @@
  *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
-import { SPARED_REVISION_LEVEL } from './feature-level.ts';
+import { EXTRA_REVISION_LEVEL } from './feature-level.ts';
 import { after } from './log-time.ts';
 import {
   changeKey,
@@ -70,7 +70,7 @@ export interface RetentionRule {
   readonly revisions: number;
 }
 
-export interface Retained extends RetentionRule {
+export interface RetentionStatus extends RetentionRule {
   /** The present revision. */
   readonly revision: Revision;
   /** The oldest revision that can be read. */
@@ -112,7 +112,7 @@ export class Retention {
     reader.end();
   }
 
-  get retained(): Retained {
+  get retained(): RetentionStatus {
     const { revision, watermark: oldest, featureLevel } = this.#state;
     const rule = featureLevel < RETENTION_RULES_LEVEL ? KEEP_ALL : this.#rule;
     return { ...rule, revision, oldest, oldestAt: this.#oldestAt };
@@ -191,7 +191,7 @@ export class Retention {
    * Makes `revision` both the current and the oldest revision. Nothing was written at the revisions
    * that are skipped, so none of them can be read.
    */
-  beginAt(revision: Revision): void {
+  jumpToRevision(revision: Revision): void {
     const { revision: currentRevision, logTime } = this.#state;
     assert(revision > currentRevision, 'the new revision must be above the current one');
     this.#state.revision = revision;
@@ -203,7 +203,7 @@ export class Retention {
 
   /** The number of revisions kept beyond the age limit (invariant 6). */
   get #extraRevisions(): number {
-    return this.#state.featureLevel < SPARED_REVISION_LEVEL ? 0 : 1;
+    return this.#state.featureLevel < EXTRA_REVISION_LEVEL ? 0 : 1;
   }
 
   #applyRule(): void {
@@ -260,12 +260,12 @@ function periodOf(logTime: LogTimeMs): number {
   return Math.floor(logTime / CHECK_PERIOD_MS);
 }
 
-export function writeRetained(writer: ByteWriter, retained: Retained): void {
+export function writeRetained(writer: ByteWriter, retained: RetentionStatus): void {
   const { revision, oldest, oldestAt, ageMs, revisions } = retained;
   writer.u64(revision).u64(oldest).u64(oldestAt).u64(ageMs).u64(revisions);
 }
 
-export function readRetained(reader: ByteReader): Retained {
+export function readRetained(reader: ByteReader): RetentionStatus {
   const revision = reader.u64() as Revision;
   const oldest = reader.u64() as Revision;
   const oldestAt = reader.u64() as LogTimeMs;

@@ -3,7 +3,7 @@
  *
  * A session belongs to one start of a gateway. The gateway numbers its batches, and reports with
  * each one `doneBelow`: the number below which it needs no more outcomes. The session keeps the
- * outcomes from there up to `highest`, the highest applied number. A batch with a stored outcome is
+ * outcomes from there up to `highestBatchNo`, the highest applied number. A batch with a stored outcome is
  * not applied again, in whatever order batches arrive. Below `doneBelow` outcomes may be gone, so
  * such a batch is refused.
  *
@@ -47,7 +47,7 @@ const OUTSTANDING_MAX = 4096;
  * long, or for its time to live if that is shorter.
  */
 const OPENING_EXTENSION_MS_MAX = 5_000;
-/** The size of an encoded header, without the optional `pausedAt`. */
+/** The size of an encoded header, without the optional `pausedAtBatchNo`. */
 const HEADER_BYTES = 32;
 
 /**
@@ -60,12 +60,12 @@ export interface Session {
   expiresAt: LogTimeMs;
   doneBelow: number;
   /** The highest batch number that was applied, or 0 if there is none. */
-  highest: number;
+  highestBatchNo: number;
   /**
    * The number of the last batch that was deferred or used up its entry's work budget. 0 once the
    * gateway has that batch's outcome.
    */
-  pausedAt: number;
+  pausedAtBatchNo: number;
   /** Whether the session differs from the stored header. */
   changed: boolean;
 }
@@ -101,7 +101,15 @@ export class SessionTable {
 
   register(id: number, ttlMs: number): void {
     const expiresAt = after(this.#state.logTime, ttlMs);
-    const session = { id, ttlMs, expiresAt, doneBelow: 1, highest: 0, pausedAt: 0, changed: false };
+    const session = {
+      id,
+      ttlMs,
+      expiresAt,
+      doneBelow: 1,
+      highestBatchNo: 0,
+      pausedAtBatchNo: 0,
+      changed: false,
+    };
     this.#cache.set(id, session);
     this.#markChanged(session);
     this.#expiryIndex.insert(expiresAt, ExpiryKind.session, u64Bytes(id));
@@ -134,10 +142,10 @@ export class SessionTable {
    * batch is a duplicate, or else `STALE` or `WINDOW_EXCEEDED`. Returns undefined if the batch must
    * be applied.
    */
-  refusal(session: Session, batch: BatchNumbers): Uint8Array | undefined {
+  answerWithoutApplying(session: Session, batch: BatchNumbers): Uint8Array | undefined {
     const { batchNo } = batch;
     if (batchNo < session.doneBelow) return STALE;
-    if (batchNo <= session.highest) {
+    if (batchNo <= session.highestBatchNo) {
       const stored = this.#store.get(sessionBatchKey(session.id, batchNo));
       if (stored !== undefined) return stored.slice();
     }
@@ -147,15 +155,15 @@ export class SessionTable {
 
   /**
    * Whether the writes of this batch must be deferred. The pause lasts until `doneBelow` shows that
-   * the gateway has the outcome of batch `pausedAt` (invariant 4).
+   * the gateway has the outcome of batch `pausedAtBatchNo` (invariant 4).
    */
   isPaused(session: Session, batch: BatchNumbers): boolean {
-    return session.pausedAt >= doneBelowAfter(session, batch);
+    return session.pausedAtBatchNo >= doneBelowAfter(session, batch);
   }
 
   /**
    * Records an applied batch and stores its encoded outcomes. `defersLaterWrites` pauses the
-   * session at this batch (see `pausedAt`).
+   * session at this batch (see `pausedAtBatchNo`).
    */
   recordApplied(
     session: Session,
@@ -165,13 +173,14 @@ export class SessionTable {
   ): void {
     this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);
     this.#forgetBelow(session, doneBelowAfter(session, batch));
-    session.highest = Math.max(session.highest, batch.batchNo);
-    if (defersLaterWrites) session.pausedAt = Math.max(session.pausedAt, batch.batchNo);
-    else if (session.pausedAt < session.doneBelow) session.pausedAt = 0;
+    session.highestBatchNo = Math.max(session.highestBatchNo, batch.batchNo);
+    if (defersLaterWrites)
+      session.pausedAtBatchNo = Math.max(session.pausedAtBatchNo, batch.batchNo);
+    else if (session.pausedAtBatchNo < session.doneBelow) session.pausedAtBatchNo = 0;
     const extended = after(this.#state.logTime, session.ttlMs);
     if (extended > session.expiresAt) session.expiresAt = extended;
     this.#markChanged(session);
-    assert(session.highest < session.doneBelow + OUTSTANDING_MAX, 'session window exceeded');
+    assert(session.highestBatchNo < session.doneBelow + OUTSTANDING_MAX, 'session window exceeded');
   }
 
   /**
@@ -261,7 +270,7 @@ export class SessionTable {
    * loop, however far `doneBelow` moves.
    */
   #forgetBelow(session: Session, doneBelow: number): void {
-    const end = Math.min(doneBelow, session.highest + 1);
+    const end = Math.min(doneBelow, session.highestBatchNo + 1);
     for (let batchNo = session.doneBelow; batchNo < end; batchNo++) {
       this.#store.delete(sessionBatchKey(session.id, batchNo));
     }
@@ -301,8 +310,8 @@ export function encodeSession({
   ttlMs,
   expiresAt,
   doneBelow,
-  highest: highestBatchNo,
-  pausedAt: pausedAtBatchNo,
+  highestBatchNo,
+  pausedAtBatchNo,
 }: Session): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES).u64(ttlMs).u64(expiresAt);
   writer.u64(doneBelow).u64(highestBatchNo);
@@ -324,8 +333,8 @@ export function decodeSession(id: number, bytes: Uint8Array): Session {
     ttlMs,
     expiresAt,
     doneBelow,
-    highest: highestBatchNo,
-    pausedAt: pausedAtBatchNo ?? 0,
+    highestBatchNo,
+    pausedAtBatchNo: pausedAtBatchNo ?? 0,
     changed: false,
   };
 }

@@ -32,7 +32,7 @@ import {
 import type { ApplyFeature } from './apply-feature.ts';
 import { invalidSession } from './command-validity.ts';
 import { levelOfChange } from './commands/change-definition.ts';
-import { levelOf } from './commands/command-codec.ts';
+import { requiredLevelOf } from './commands/command-codec.ts';
 import type { Batch, Command, WriteCommand } from './commands/command.ts';
 import type { RaiseLevelCommand } from './commands/raise-level.ts';
 import type { RegisterSessionCommand } from './commands/session.ts';
@@ -67,7 +67,7 @@ import {
 } from './outcome.ts';
 import { type Query, runQuery } from './queries/query.ts';
 import { withRestoredRecords } from './restore/restored-records.ts';
-import type { Retained } from './retention.ts';
+import type { RetentionStatus } from './retention.ts';
 import { SessionTable } from './session-table.ts';
 import { SystemState } from './system-state.ts';
 import type { StagedTotals } from './upload-table.ts';
@@ -201,7 +201,7 @@ export class StateMachine {
   }
 
   /** Number of live leases. */
-  get leases(): number {
+  get leaseCount(): number {
     return this.#keyspace.leases.count;
   }
 
@@ -212,11 +212,11 @@ export class StateMachine {
 
   /** Finds the table of a feature. The caller must only read it. */
   table<Table>(type: ClassOf<Table>): Table {
-    return this.#keyspace.table(type);
+    return this.#keyspace.featureTable(type);
   }
 
   /** The retention rule, and the range of revisions that can still be read. */
-  get retained(): Retained {
+  get retained(): RetentionStatus {
     return this.#keyspace.retention.retained;
   }
 
@@ -237,8 +237,8 @@ export class StateMachine {
    */
   get nextDue(): LogTimeMs | undefined {
     if (this.#keyspace.features.hasWork()) return this.#state.logTime;
-    const { earliest: otherDue = Infinity } = this.#expiry;
-    const { earliest: leaseDue = Infinity } = this.#leaseExpiry;
+    const { earliestDueAt: otherDue = Infinity } = this.#expiry;
+    const { earliestDueAt: leaseDue = Infinity } = this.#leaseExpiry;
     const earliest = Math.min(otherDue, leaseDue, this.#chunkRemovalDue ?? Infinity);
     return earliest === Infinity ? undefined : (earliest as LogTimeMs);
   }
@@ -251,16 +251,16 @@ export class StateMachine {
     const { uploads, retention } = this.#keyspace;
     // The chunks that were released first can be removed once the watermark (the oldest readable
     // revision) reaches the revision that released them.
-    const { first, isDue } = uploads.ended;
+    const { first, isDue } = uploads.releasedChunks;
     if (isDue) return this.#state.logTime;
-    return first && retention.timeWatermarkReaches(first.revision, first.at);
+    return first && retention.timeWatermarkReaches(first.revision, first.releasedAt);
   }
 
   /**
    * Whether background work remains after the last entry: removing expired items, counting or
    * indexing. If so, another entry should follow soon.
    */
-  get isBehind(): boolean {
+  get hasBackgroundWork(): boolean {
     return this.#hasBackgroundWork;
   }
 
@@ -283,8 +283,8 @@ export class StateMachine {
       retention,
       uploads,
       access,
-      counts: this.#keyspace.counts,
-      marks: this.#keyspace.marks,
+      countCache: this.#keyspace.countCache,
+      compactionMarks: this.#keyspace.compactionMarks,
       features: this.#keyspace.features,
       keyspace: this.#keyspace,
     };
@@ -331,7 +331,7 @@ export class StateMachine {
     features.endEntry(hasCommands);
     // Check for removable chunks only now, because this entry may have dropped the history that
     // needed them.
-    this.#hasBackgroundWork ||= this.#keyspace.uploads.ended.isDue || features.hasWork();
+    this.#hasBackgroundWork ||= this.#keyspace.uploads.releasedChunks.isDue || features.hasWork();
     features.flush();
     this.#sessions.flush();
     state.save(this.#store);
@@ -371,7 +371,7 @@ export class StateMachine {
     state.appliedIndex = logIndex(state.appliedIndex + 1);
     this.#raiseLevel({ kind: 'raise-level', level: FEATURE_LEVEL, sessions: 'any' });
     this.#keyspace.skipIdsTo(idBase);
-    this.#keyspace.retention.beginAt(first);
+    this.#keyspace.retention.jumpToRevision(first);
     this.#keyspace.features.startedOver('recovery');
     state.save(this.#store);
   }
@@ -389,7 +389,7 @@ export class StateMachine {
     const session = this.#sessions.findLive(batch.session);
     if (session === undefined) return SESSION_EXPIRED;
     // A batch that must not be applied is answered at once. A duplicate gets its stored outcomes.
-    const refusal = this.#sessions.refusal(session, batch);
+    const refusal = this.#sessions.answerWithoutApplying(session, batch);
     if (refusal !== undefined) return refusal;
     this.#isSessionPaused = this.#sessions.isPaused(session, batch);
     this.#batchHasDeferred = false;
@@ -397,7 +397,7 @@ export class StateMachine {
     // Pause the session if this batch had a deferred command or used up the work budget. The
     // session's later writes are then deferred until the gateway has this batch's outcome, so they
     // cannot overtake the deferred ones.
-    const shouldPauseSession = this.#batchHasDeferred || this.#keyspace.work.isStepBudgetSpent;
+    const shouldPauseSession = this.#batchHasDeferred || this.#keyspace.work.mustDeferFurtherWork;
     this.#sessions.recordApplied(session, batch, outcomes, shouldPauseSession);
     return outcomes;
   }
@@ -454,7 +454,7 @@ export class StateMachine {
    */
   #mustDefer({ kind }: WriteCommand): boolean {
     return (
-      (this.#isSessionPaused || this.#keyspace.work.isStepBudgetSpent) &&
+      (this.#isSessionPaused || this.#keyspace.work.mustDeferFurtherWork) &&
       kind !== 'lease-keep-alive'
     );
   }
@@ -518,11 +518,11 @@ export class StateMachine {
     const { featureLevel } = this.#state;
     // `FEATURE_LEVEL` is the highest level that this build knows, so no command needs more.
     if (featureLevel >= FEATURE_LEVEL) return false;
-    if (command.kind !== 'change-definition') return levelOf(command) > featureLevel;
+    if (command.kind !== 'change-definition') return requiredLevelOf(command) > featureLevel;
     // The level that a definition needs depends on its kind and body, so it is looked up here and
-    // passed to `levelOf`.
+    // passed to `requiredLevelOf`.
     const level = levelOfChange(this.#definitionKinds, command);
-    return levelOf({ ...command, level }) > featureLevel;
+    return requiredLevelOf({ ...command, level }) > featureLevel;
   }
 
   #registerSession(command: RegisterSessionCommand, position: number): Outcome {

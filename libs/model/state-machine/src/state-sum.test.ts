@@ -20,7 +20,7 @@ function passOver(store: MemoryStore, at: SumPoint, limits = WHOLE, isTimeUp = n
     const sum: StateSum = new StateSum(store, from, at, limits);
     while (!sum.run(isTimeUp));
     sums.push(`${hex(from)}: ${sum.pairs} ${sum.hash}`);
-    from = sum.next;
+    from = sum.nextSliceStart;
   }
   return sums;
 }
@@ -114,8 +114,12 @@ test('a slice that ends inside the history of a key is followed by the rest of i
       sum.run(never);
       return sum;
     }) as [StateSum, StateSum];
-    expect([two.pairs, two.hash, two.next]).toEqual([one.pairs, one.hash, one.next]);
-    from = one.next;
+    expect([two.pairs, two.hash, two.nextSliceStart]).toEqual([
+      one.pairs,
+      one.hash,
+      one.nextSliceStart,
+    ]);
+    from = one.nextSliceStart;
   }
 });
 

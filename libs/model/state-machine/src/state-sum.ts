@@ -58,7 +58,7 @@ const SKIPPED_PAIRS_MAX = 16;
 const AFTER_ALL_VERSIONS = 0 as Revision;
 
 /** Whether a slice that begins at `from` can be compared only at the same applied index. */
-export function hasNoRevision(from: Uint8Array): boolean {
+export function needsSameAppliedIndex(from: Uint8Array): boolean {
   return from[0] === Space.system;
 }
 
@@ -92,7 +92,7 @@ export class StateSum {
   }
 
   /** Where the next slice begins. Undefined after the last slice. */
-  get next(): Uint8Array | undefined {
+  get nextSliceStart(): Uint8Array | undefined {
     return compareBytes(this.#nextKey, STATE_END) < 0 ? this.#nextKey : undefined;
   }
 

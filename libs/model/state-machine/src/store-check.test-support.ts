@@ -2,7 +2,7 @@
  * Checks a store for contradictions between data that is stored twice: indexes, counters, windows.
  */
 import { assert, equalBytes, type Revision } from '@kvstore/std';
-import { decodeEnded } from './ended-chunks.ts';
+import { decodeReleasedEntry } from './ended-chunks.ts';
 import { readU32, readU64 } from './fixed-fields.ts';
 import { decodeLease } from './lease-table.ts';
 import { hex, type MemoryStore } from './memory-store.test-support.ts';
@@ -13,9 +13,9 @@ import {
   identityOf,
   LEASE_COUNT_KEY,
   leaseAliasKey,
-  memberOf,
+  identityOfLeaseMember,
   newestVersionKeyOf,
-  RESERVED,
+  RESERVED_NAMESPACE_PREFIX,
   setRevision,
   System,
 } from './ordered-keys.ts';
@@ -48,10 +48,11 @@ export function checkStore(store: MemoryStore): void {
     setRevision(expectedKey, revision);
     assert(equalBytes(key, expectedKey), 'a record under the key of another revision');
     // Index rows have no change records. Index build steps have them, but do not count as keys.
-    if (namespace.startsWith(RESERVED) && namespace !== RESERVED) continue;
+    if (namespace.startsWith(RESERVED_NAMESPACE_PREFIX) && namespace !== RESERVED_NAMESPACE_PREFIX)
+      continue;
     versions += 1;
     assert(changes.has(`${revision} ${hex(identity)}`), 'a version without its change');
-    if (namespace === RESERVED) continue;
+    if (namespace === RESERVED_NAMESPACE_PREFIX) continue;
     const id = hex(identity);
     if (record.kind === 'value' && record.chunks !== undefined) {
       const { upload, count } = record.chunks;
@@ -108,7 +109,7 @@ function checkChunks(store: MemoryStore, chunked: ReadonlyMap<number, number>): 
       assert(readU32(key, 10) === (stored.get(upload) ?? 0) - 1, 'a chunk is missing');
       chunks += 1;
     } else if (kind === 12) {
-      const ended = decodeEnded(key, value);
+      const ended = decodeReleasedEntry(key, value);
       due.set(ended.upload, ended.chunks);
     }
   }
@@ -135,7 +136,7 @@ function checkLeases(store: MemoryStore, leased: ReadonlyMap<number, readonly st
       assert(keys === (leased.get(id)?.length ?? 0), 'keys of a lease are miscounted');
       places.push(`${indexedAt} ${id}`);
     }
-    if (key[1] === 7) listed.push(`${id} ${hex(memberOf(key))}`);
+    if (key[1] === 7) listed.push(`${id} ${hex(identityOfLeaseMember(key))}`);
     if (key[1] === System.leaseAlias) aliases.push(`${hex(key)} ${readU64(value, 0)}`);
     if (key[1] === 8) indexed.push(`${id} ${readU64(decodeExpiryKey(key).id, 0)}`);
   }

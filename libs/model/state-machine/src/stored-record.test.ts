@@ -6,7 +6,7 @@ import {
   encodeValueRecord,
   isValueRecord,
   readExpiresAt,
-  readVersion,
+  readLiveVersion,
   type ValueRecord,
 } from './stored-record.ts';
 
@@ -45,7 +45,7 @@ describe('value records', () => {
         const bytes = encodeValueRecord(record);
         expect(isValueRecord(bytes)).toBe(true);
         expect(readExpiresAt(bytes)).toBe(record.expiresAt);
-        expect(readVersion(bytes)).toEqual({
+        expect(readLiveVersion(bytes)).toEqual({
           modRevision: record.modRevision,
           createRevision: record.createRevision,
           version: record.version,
@@ -70,7 +70,7 @@ describe('tombstones', () => {
     const bytes = encodeTombstone(7 as Revision, cause, 9 as LogTimeMs);
     expect(decodeRecord(bytes)).toEqual({ kind: 'tombstone', modRevision: 7, cause, removedAt: 9 });
     expect(isValueRecord(bytes)).toBe(false);
-    expect(readVersion(bytes)).toBeUndefined();
+    expect(readLiveVersion(bytes)).toBeUndefined();
   });
 });
 

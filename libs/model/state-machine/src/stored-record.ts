@@ -5,7 +5,7 @@
  * Notation: `@n` is a byte offset, and `·` means "followed by". `u8+x` is a u8 length followed by
  * the bytes of x. `[flag n: x]` is present only if that flag is set.
  *
- * A live version has the kind `value`, or the kind `more` if it has optional attributes such as a
+ * A live version has the kind `value`, or the kind `extended` if it has optional attributes such as a
  * lease. Builds of feature level 1 do not know those attributes. A tombstone has the kind `deleted`
  * or `expired`.
  *
@@ -20,7 +20,7 @@
  *               · [flag 16: i64 alias of the lease] · [flag 32: u64 restored at]
  *               · u32+value (empty if stored in chunks) · content type and tags as in `value`
  *
- * The fields that the state machine reads from an earlier version (`readVersion`) have fixed
+ * The fields that the state machine reads from an earlier version (`readLiveVersion`) have fixed
  * offsets, except the lease and the chunks.
  */
 import {
@@ -40,7 +40,7 @@ import type { Scratch } from './scratch.ts';
 import type { Slab } from './slab.ts';
 import { nonZeroId, wideIdAt, writeWideId } from './wide-ids.ts';
 
-const RecordKind = { value: 1, deleted: 2, expired: 3, more: 4 } as const;
+const RecordKind = { value: 1, deleted: 2, expired: 3, extended: 4 } as const;
 const AttributeFlag = {
   contentEncoding: 1,
   lease: 2,
@@ -56,7 +56,7 @@ const NO_VIEW = new DataView(NOTHING.buffer);
 const NO_TAGS: readonly Tag[] = [];
 /**
  * The end of the fixed fields. A record of kind `value` has its value here, and a record of kind
- * `more` has its flags.
+ * `extended` has its flags.
  */
 const FIXED_FIELDS_END = 53;
 const TOMBSTONE_BYTES = 17;
@@ -126,7 +126,7 @@ export type StoredRecord = ValueRecord | TombstoneRecord;
  * The fields of a live version that are needed to apply commands and serve reads. They can be read
  * without decoding the whole record.
  */
-export interface Version {
+export interface LiveVersion {
   readonly modRevision: Revision;
   readonly createRevision: Revision;
   readonly version: number;
@@ -140,10 +140,10 @@ export interface Version {
 }
 
 /** Undefined for a tombstone. Throws `DecodeError`. */
-export function readVersion(record: Uint8Array): Version | undefined {
+export function readLiveVersion(record: Uint8Array): LiveVersion | undefined {
   if (!isValueRecord(record)) return undefined;
   const { lease, chunks } =
-    record[0] === RecordKind.more ? readLeaseAndChunks(record) : NO_LEASE_OR_CHUNKS;
+    record[0] === RecordKind.extended ? readLeaseAndChunks(record) : NO_LEASE_OR_CHUNKS;
   return {
     modRevision: readU64(record, MOD_REVISION_OFFSET) as Revision,
     createRevision: readU64(record, CREATE_REVISION_OFFSET) as Revision,
@@ -162,7 +162,7 @@ export function readVersion(record: Uint8Array): Version | undefined {
  */
 export function isValueRecord(record: Uint8Array, at = 0): boolean {
   const kind = record[at];
-  if (kind === RecordKind.value || kind === RecordKind.more) return true;
+  if (kind === RecordKind.value || kind === RecordKind.extended) return true;
   if (kind === RecordKind.deleted || kind === RecordKind.expired) return false;
   throw new DecodeError(`unknown record kind ${kind}`);
 }
@@ -183,7 +183,7 @@ export function readWrittenAt(record: Uint8Array): LogTimeMs {
 
 function isRestored(record: Uint8Array): boolean {
   return (
-    record[0] === RecordKind.more &&
+    record[0] === RecordKind.extended &&
     ((record[FIXED_FIELDS_END] ?? 0) & AttributeFlag.restoredAt) !== 0
   );
 }
@@ -227,13 +227,13 @@ export function readValueLength(record: Uint8Array, at = 0): number {
   return readU32(record, at + VALUE_LENGTH_OFFSET);
 }
 
-const NO_LEASE_OR_CHUNKS: Pick<Version, 'lease' | 'chunks'> = {
+const NO_LEASE_OR_CHUNKS: Pick<LiveVersion, 'lease' | 'chunks'> = {
   lease: undefined,
   chunks: undefined,
 };
 
-/** Reads the fields that have no fixed offset. The record must be of kind `more`. */
-function readLeaseAndChunks(record: Uint8Array): Pick<Version, 'lease' | 'chunks'> {
+/** Reads the fields that have no fixed offset. The record must be of kind `extended`. */
+function readLeaseAndChunks(record: Uint8Array): Pick<LiveVersion, 'lease' | 'chunks'> {
   const flags = record[FIXED_FIELDS_END] ?? 0;
   const has = (flag: number): boolean => (flags & flag) !== 0;
   let at = FIXED_FIELDS_END + 1;
@@ -260,7 +260,7 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   let length = valueOffset + value.length + 1 + type.length + 1;
   for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
   const bytes = scratch?.take(length) ?? new Uint8Array(length);
-  bytes[0] = attributeBytes.length === 0 ? RecordKind.value : RecordKind.more;
+  bytes[0] = attributeBytes.length === 0 ? RecordKind.value : RecordKind.extended;
   writeU64(bytes, MOD_REVISION_OFFSET, record.modRevision);
   writeU64(bytes, CREATE_REVISION_OFFSET, record.createRevision);
   writeU64(bytes, VERSION_OFFSET, record.version);
@@ -284,7 +284,7 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
 }
 
 /**
- * Whether the record needs the kind `more`. `leaseAlias` is not checked, because it never occurs
+ * Whether the record needs the kind `extended`. `leaseAlias` is not checked, because it never occurs
  * without `lease`.
  */
 function hasOptionalAttributes({
@@ -298,7 +298,7 @@ function hasOptionalAttributes({
 }
 
 /**
- * Encodes the fields that only the kind `more` has: the flags, the optional attributes, and the
+ * Encodes the fields that only the kind `extended` has: the flags, the optional attributes, and the
  * length of the stored value.
  */
 function encodeOptionalAttributes(record: RecordFields): Uint8Array {
@@ -330,7 +330,7 @@ export function withExpiry(
 ): Uint8Array {
   const { lease, leaseAlias } = successor;
   const previousLease =
-    record[0] === RecordKind.more ? readLeaseAndChunks(record).lease : undefined;
+    record[0] === RecordKind.extended ? readLeaseAndChunks(record).lease : undefined;
   // Changing the lease or dropping `restoredAt` affects the optional attributes, so the record must
   // be encoded again. Otherwise it is enough to overwrite the fixed fields in a copy.
   if (lease !== previousLease || isRestored(record)) {
@@ -482,7 +482,8 @@ export class RecordView {
     this.restoredAt = undefined;
     const wholeLength = this.#view.getUint32(from + VALUE_LENGTH_OFFSET);
     let storedLength = wholeLength;
-    if (bytes[from] === RecordKind.more) storedLength = this.#readOptionalAttributes(wholeLength);
+    if (bytes[from] === RecordKind.extended)
+      storedLength = this.#readOptionalAttributes(wholeLength);
     this.#valueStart = this.#advance(storedLength);
     this.#valueEnd = this.#offset;
     this.#readContentType();
@@ -520,7 +521,7 @@ export class RecordView {
   }
 
   /**
-   * Reads the optional attributes of a record of kind `more`. `wholeLength` is the length of the whole
+   * Reads the optional attributes of a record of kind `extended`. `wholeLength` is the length of the whole
    * value. Returns the number of value bytes in the record itself, which is 0 for a chunked value.
    */
   #readOptionalAttributes(wholeLength: number): number {

@@ -28,7 +28,7 @@ import {
   type LogTimeMs,
   type Revision,
 } from '@kvstore/std';
-import { EndedChunks } from './ended-chunks.ts';
+import { ReleasedChunks } from './ended-chunks.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import { readU64, u64Bytes } from './fixed-fields.ts';
@@ -69,7 +69,7 @@ export interface Upload {
  * The bytes that an upload adds to the quota usage of its namespace. The replaced value is
  * subtracted, so a full namespace can still replace a large value.
  */
-export function chargeOf({
+export function quotaChargeOf({
   bytes,
   replaces: replacedBytes = 0,
 }: Pick<Upload, 'bytes' | 'replaces'>): number {
@@ -91,7 +91,7 @@ type Hooks = () => Pick<KeyspaceHooks, 'isMetered' | 'uploadCharged'>;
 
 export class UploadTable {
   /** The chunks of replaced values and discarded uploads, which await removal. */
-  readonly ended: EndedChunks;
+  readonly releasedChunks: ReleasedChunks;
   readonly #store: OrderedStore;
   readonly #state: SystemState;
   readonly #expiry: ExpiryIndex;
@@ -106,7 +106,7 @@ export class UploadTable {
     this.#state = state;
     this.#expiry = expiry;
     this.#hooks = hooks;
-    this.ended = new EndedChunks(store, state);
+    this.releasedChunks = new ReleasedChunks(store, state);
     const stored = store.get(UPLOAD_TOTALS_KEY);
     if (stored === undefined) return;
     const reader = new ByteReader(stored);
@@ -125,14 +125,14 @@ export class UploadTable {
     return stagedUploads + uploads <= UPLOADS_MAX && stagedBytes + bytes <= STAGED_BYTES_MAX;
   }
 
-  /** The sum of `chargeOf` over the staged uploads of a namespace. Scans all staged uploads. */
+  /** The sum of `quotaChargeOf` over the staged uploads of a namespace. Scans all staged uploads. */
   chargeIn(namespace: string): number {
     if (this.#totals.uploads === 0) return 0;
     let bytes = 0;
     for (const { value } of this.#store.scan({ from: uploadKey(0), to: UPLOADS_END })) {
       // The charge does not depend on the upload's id, so 0 serves as a placeholder.
       const upload = decodeUpload(0, value);
-      if (upload.namespace === namespace) bytes += chargeOf(upload);
+      if (upload.namespace === namespace) bytes += quotaChargeOf(upload);
     }
     return bytes;
   }
@@ -158,7 +158,7 @@ export class UploadTable {
   }
 
   /** Adds the next chunk. */
-  add(upload: Upload, chunk: Uint8Array): Upload {
+  appendChunk(upload: Upload, chunk: Uint8Array): Upload {
     const { id, chunks, bytes, dueAt } = upload;
     assert(chunks < UPLOAD_CHUNKS_MAX, 'an upload must not exceed the chunk limit');
     // Copy the chunk, because a view would keep the whole entry in memory.
@@ -168,7 +168,7 @@ export class UploadTable {
     const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#nextDueAt };
     this.#write(grown);
     this.#addToTotals({ bytes: chunk.length, chunks: 1 });
-    this.#hooks().uploadCharged(upload.namespace, chargeOf(grown) - chargeOf(upload));
+    this.#hooks().uploadCharged(upload.namespace, quotaChargeOf(grown) - quotaChargeOf(upload));
     return grown;
   }
 
@@ -182,7 +182,7 @@ export class UploadTable {
   /** Drops an upload that will not be completed. */
   discard(upload: Upload): void {
     this.#unstage(upload);
-    if (upload.chunks > 0) this.ended.add(DISCARDED_REVISION, upload.id, upload.chunks);
+    if (upload.chunks > 0) this.releasedChunks.add(DISCARDED_REVISION, upload.id, upload.chunks);
   }
 
   /** Removes an abandoned upload that is due in the expiry index. The upload's id is encoded as a u64. */
@@ -197,7 +197,7 @@ export class UploadTable {
    * removed the last version with these chunks.
    */
   markReplaced(chunks: Chunks, revision: Revision): void {
-    this.ended.add(revision, chunks.upload, chunks.count);
+    this.releasedChunks.add(revision, chunks.upload, chunks.count);
   }
 
   /**
@@ -233,8 +233,8 @@ export class UploadTable {
   }
 
   /** Removes chunks that no read can reach. Returns their number, at most `chunksMax`. */
-  removeEnded(chunksMax: number): number {
-    const removed = this.ended.removeDue(chunksMax);
+  removeReleasedChunks(chunksMax: number): number {
+    const removed = this.releasedChunks.removeDue(chunksMax);
     if (removed > 0) this.#addToTotals({ chunks: -removed });
     return removed;
   }
@@ -255,7 +255,7 @@ export class UploadTable {
 
   #unstage(upload: Upload): void {
     const { id, bytes, dueAt } = upload;
-    this.#hooks().uploadCharged(upload.namespace, -chargeOf(upload));
+    this.#hooks().uploadCharged(upload.namespace, -quotaChargeOf(upload));
     this.#store.delete(uploadKey(id));
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
     this.#addToTotals({ uploads: -1, bytes: -bytes });

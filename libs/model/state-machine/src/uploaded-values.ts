@@ -19,7 +19,7 @@ import type { NewValue } from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { RejectCode, type Rejected, rejected } from './outcome.ts';
 import type { Chunks } from './stored-record.ts';
-import { chargeOf, type Upload } from './upload-table.ts';
+import { quotaChargeOf, type Upload } from './upload-table.ts';
 import { uploadNotFound } from './uploads.ts';
 
 const INLINE_BYTES_MAX = 320 * 1024;
@@ -29,19 +29,19 @@ export const JOINED_BYTES_MAX = 4 * 1024 * 1024;
 export const UPLOADED_BYTES = 24;
 
 /** A reference to an uploaded value. A put that has this reference has an empty `value`. */
-export interface Uploaded {
+export interface UploadReference {
   readonly chunks: Chunks;
   readonly checksum: number;
   /** The whole value. Set only in the gateway, which validates it against schemas. */
   readonly whole?: Uint8Array;
 }
 
-export function writeUploadIds(writer: ByteWriter, all: readonly Uploaded[]): void {
+export function writeUploadIds(writer: ByteWriter, all: readonly UploadReference[]): void {
   writer.u16(all.length);
   for (const { chunks } of all) writer.u64(chunks.upload);
 }
 
-export function writeUploaded(writer: ByteWriter, { chunks, checksum }: Uploaded): void {
+export function writeUploaded(writer: ByteWriter, { chunks, checksum }: UploadReference): void {
   writer.u64(chunks.bytes).u32(chunks.count).u32(checksum);
 }
 
@@ -56,7 +56,7 @@ export class UploadReader {
     this.#ids = reader.list(reader.u16(), () => reader.u64()).reverse();
   }
 
-  next(): Uploaded {
+  next(): UploadReference {
     const [reader, upload] = [this.#reader, this.#ids.pop()];
     if (upload === undefined) throw new DecodeError('a value without its upload');
     return { chunks: { upload, bytes: reader.u64(), count: reader.u32() }, checksum: reader.u32() };
@@ -68,7 +68,7 @@ export class UploadReader {
 }
 
 /** Returns the rule that the uploads violate, or undefined if they are valid. */
-export function invalidUploads(all: readonly Uploaded[]): string | undefined {
+export function invalidUploads(all: readonly UploadReference[]): string | undefined {
   if (new Set(all.map(({ chunks }) => chunks.upload)).size < all.length) {
     return 'an upload is the value of one operation';
   }
@@ -77,7 +77,7 @@ export function invalidUploads(all: readonly Uploaded[]): string | undefined {
   return `the values of up to 320 KiB in a transaction have at most ${JOINED_BYTES_MAX} bytes`;
 }
 
-function isJoined({ chunks }: Uploaded): boolean {
+function isJoined({ chunks }: UploadReference): boolean {
   return chunks.bytes <= INLINE_BYTES_MAX;
 }
 
@@ -90,7 +90,7 @@ export class UploadedValues {
   readonly #kept = new Set<number>();
 
   /** `all` includes the uploads of operations that do not run. */
-  constructor(keyspace: Keyspace, namespace: string, all: readonly Uploaded[]) {
+  constructor(keyspace: Keyspace, namespace: string, all: readonly UploadReference[]) {
     this.#keyspace = keyspace;
     for (const { chunks } of all) {
       const upload = keyspace.uploads.find(namespace, chunks.upload);
@@ -100,14 +100,14 @@ export class UploadedValues {
 
   /** The bytes that these uploads have already added to the quota usage. */
   get chargedBytes(): number {
-    return [...this.#staged.values()].reduce((sum, upload) => sum + chargeOf(upload), 0);
+    return [...this.#staged.values()].reduce((sum, upload) => sum + quotaChargeOf(upload), 0);
   }
 
   /**
    * Returns the value that the put will store, without writing to the store. If the value stays in
    * chunks, its upload is added to `#kept`.
    */
-  valueOf(content: NewValue, uploaded: Uploaded): NewValue | Rejected {
+  valueOf(content: NewValue, uploaded: UploadReference): NewValue | Rejected {
     const { uploads, revision } = this.#keyspace;
     const { chunks, checksum } = uploaded;
     const upload = this.#staged.get(chunks.upload);
@@ -127,7 +127,7 @@ export class UploadedValues {
    * Called when the transaction commits. Completes the uploads that stay in chunks. Discards the
    * others, which were either joined into a record or not used.
    */
-  end(): void {
+  completeOrDiscard(): void {
     const { uploads } = this.#keyspace;
     for (const upload of this.#staged.values()) {
       if (this.#kept.has(upload.id)) uploads.complete(upload);

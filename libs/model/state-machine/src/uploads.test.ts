@@ -28,7 +28,7 @@ let machine: TestMachine;
 const staged = (): object => machine.machine.stagedTotals;
 /** Applies clock entries while something is left to do. */
 const settle = (): void => {
-  while (machine.machine.isBehind) machine.entry([]);
+  while (machine.machine.hasBackgroundWork) machine.entry([]);
 };
 
 beforeEach(() => {
@@ -149,7 +149,7 @@ test('an upload is gone an hour after its last chunk, some chunks in each entry'
 test('an upload can be discarded, and its chunks are removed by the next entries', () => {
   const upload = machine.upload(Array.from({ length: 64 }, () => 'x'));
   machine.run([{ kind: 'upload-discard', ...write, upload }]);
-  expect(machine.machine.isBehind).toBe(true);
+  expect(machine.machine.hasBackgroundWork).toBe(true);
   expect(staged()).toEqual({ uploads: 0, bytes: 0, chunks: 64 });
   // An entry with commands removes 32 items.
   machine.run([put('k', 'v')]);
@@ -199,7 +199,7 @@ describe('the chunks of a value that is replaced', () => {
     const due = machine.machine.nextDue ?? 0;
     expect(due).toBeGreaterThanOrEqual(2 * HOUR + DAY);
     machine.clock(due);
-    expect(machine.machine.isBehind).toBe(true);
+    expect(machine.machine.hasBackgroundWork).toBe(true);
     settle();
     expect(machine.text('k', 1)).toBe('compacted');
     expect(machine.chunk(upload, 0)).toBeUndefined();

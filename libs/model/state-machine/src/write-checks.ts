@@ -73,7 +73,7 @@ function refusedByValues(
 }
 
 /** Whether the change stores a value from which a feature derives data, such as index rows. */
-export function changesDerivedData({ at: loadedKey, content }: KeyChange): boolean {
+export function changesDerivedData({ loadedKey, content }: KeyChange): boolean {
   return loadedKey.derived !== undefined && content !== undefined;
 }
 

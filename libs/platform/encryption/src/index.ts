@@ -5,7 +5,7 @@
  */
 export { FileCipher, NONCE_BYTES, TAG_BYTES } from './file-cipher.ts';
 export { KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
-export { openKeys } from './keyring.ts';
+export { unwrapDataKeys } from './keyring.ts';
 export type { DataKey, Keyring, SealedData, SealedUsage } from './keyring.ts';
 export {
   decodeWrappedKey,

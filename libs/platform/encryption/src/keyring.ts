@@ -23,7 +23,7 @@ export interface Keyring {
    * false once unwrapping `key` has failed, because a key service can reuse a name for a different
    * master key.
    */
-  isCurrentMaster(key: WrappedKey): boolean;
+  isUnderCurrentMaster(key: WrappedKey): boolean;
   /**
    * Wraps the same id and secret with the current master key. Pass `from` if the key belongs to
    * another keyring. Rejects with `KeyUnavailableError`.
@@ -59,7 +59,7 @@ export interface SealedData {
  * before changing anything on disk. Rejects with a `KeyUnavailableError` that says how many bytes
  * need the missing master key.
  */
-export async function openKeys(
+export async function unwrapDataKeys(
   keyring: Keyring | undefined,
   files: readonly { readonly key: WrappedKey; readonly bytes: number }[],
 ): Promise<Map<string, DataKey>> {

@@ -1,7 +1,7 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { VirtualTime } from '@kvstore/testing';
 import { KeyUnavailableError } from './key-unavailable-error.ts';
-import { openKeys } from './keyring.ts';
+import { unwrapDataKeys } from './keyring.ts';
 import type { MasterKey, Wrapping } from './master/master-key.ts';
 import { RotatingKeyring } from './rotating-keyring.ts';
 import type { WrappedKey } from './wrapped-key.ts';
@@ -108,11 +108,11 @@ test('a new version of the master key is used from the next check or rewrap on',
   const first = keyring.current();
   service.version = 2;
   await pass(1);
-  expect(keyring.isCurrentMaster(first.wrapped)).toBe(false);
+  expect(keyring.isUnderCurrentMaster(first.wrapped)).toBe(false);
   service.version = 3;
   const rewrapped = await keyring.rewrap(first.wrapped);
   expect(rewrapped).toMatchObject({ id: first.wrapped.id, masterKey: 'a:3' });
-  expect(keyring.isCurrentMaster(rewrapped)).toBe(true);
+  expect(keyring.isUnderCurrentMaster(rewrapped)).toBe(true);
 });
 
 test('an old data key needs the previous master key until it is rewrapped', async () => {
@@ -121,7 +121,7 @@ test('an old data key needs the previous master key until it is rewrapped', asyn
   const files = [1024, 2048].map((bytes) => ({ key, bytes }));
   const without = await open(next);
   for (const keyring of [undefined, without]) {
-    await expect(openKeys(keyring, files)).rejects.toThrow(/old:1.*; 3 KB still need/);
+    await expect(unwrapDataKeys(keyring, files)).rejects.toThrow(/old:1.*; 3 KB still need/);
   }
   const rewrapped = await (await open(next, old)).rewrap(key);
   expect((await without.open(rewrapped)).secret).toEqual(secret);
@@ -149,7 +149,7 @@ async function storeOf(service: Service, count: number) {
     keys: () => [...files],
     async reseal() {
       for (const [at, key] of files.entries()) {
-        if (!keyring.isCurrentMaster(key)) files[at] = await keyring.rewrap(key);
+        if (!keyring.isUnderCurrentMaster(key)) files[at] = await keyring.rewrap(key);
       }
     },
   };
@@ -232,5 +232,5 @@ test('an outage does not count as the loss of a stored key', async () => {
   service.refuses = 'unwrap';
   await pass(1);
   expect(failures).toEqual(['refused']);
-  expect(files.every((key) => keyring.isCurrentMaster(key))).toBe(true);
+  expect(files.every((key) => keyring.isUnderCurrentMaster(key))).toBe(true);
 });

@@ -27,7 +27,7 @@ import { KEY_BYTES } from './file-cipher.ts';
 import { KeyUnavailableError } from './key-unavailable-error.ts';
 import type { DataKey, Keyring, SealedData } from './keyring.ts';
 import type { MasterKey } from './master/master-key.ts';
-import { distinct, StoredKeys } from './stored-keys.ts';
+import { keysByWrapping, StoredKeys } from './stored-keys.ts';
 import { KEY_ID_BYTES, type WrappedKey, wrappingText } from './wrapped-key.ts';
 
 export interface KeyringOptions {
@@ -89,7 +89,7 @@ export class RotatingKeyring implements Keyring {
    * The name prefixes of this process's master keys. The keyring can open a data key whose
    * `masterKey` name begins with one of them.
    */
-  get prefixes(): readonly string[] {
+  get masterKeyPrefixes(): readonly string[] {
     return this.#masters.map(({ prefix }) => prefix);
   }
 
@@ -114,7 +114,7 @@ export class RotatingKeyring implements Keyring {
    * Whether `key` has the same master key as the current data key. An equal name is not enough,
    * because the master key may have been recreated under that name.
    */
-  isCurrentMaster(key: WrappedKey): boolean {
+  isUnderCurrentMaster(key: WrappedKey): boolean {
     return (
       key.masterKey === this.#currentDataKey.wrapped.masterKey && !this.#storedKeys.hasFailed(key)
     );
@@ -131,13 +131,13 @@ export class RotatingKeyring implements Keyring {
     this.#cacheDataKey(await verifyUnwrap(master, { wrapped, secret }));
     // If the master key's name has changed, the key service has a new version of it. Generate a
     // data key under that version.
-    if (!this.isCurrentMaster(wrapped)) await this.#rotate();
+    if (!this.isUnderCurrentMaster(wrapped)) await this.#rotate();
     return wrapped;
   }
 
   /** The periodic check covers the keys of `data` from now on. */
   monitor(data: Pick<SealedData, 'keys'>): void {
-    this.#storedKeys.add(data);
+    this.#storedKeys.addSource(data);
   }
 
   /**
@@ -149,7 +149,7 @@ export class RotatingKeyring implements Keyring {
     try {
       for (let round = 0; round < RESEAL_ROUNDS_MAX; round++) {
         await this.#rotate();
-        // This first check only records which data keys are refused. `isCurrentMaster` is then
+        // This first check only records which data keys are refused. `isUnderCurrentMaster` is then
         // false for those keys, so that `data.reseal` replaces them too.
         await this.#checkAllUnderCurrentMaster(data.keys());
         await data.reseal();
@@ -243,10 +243,10 @@ export class RotatingKeyring implements Keyring {
     const freshKey = await newDataKey(this.#options);
     const { wrapped: current } = this.#currentDataKey;
     const others = this.#storedKeys.inCheckOrder().filter((key) => key !== current);
-    this.#storedKeys.record(current, await this.#unwrapRefusalOf(current));
+    this.#storedKeys.recordCheck(current, await this.#unwrapRefusalOf(current));
     const isCurrentLost = this.#storedKeys.hasFailed(current);
     for (const key of others.slice(0, CHECKED_KEYS_MAX)) {
-      this.#storedKeys.record(key, await this.#unwrapRefusalOf(key));
+      this.#storedKeys.recordCheck(key, await this.#unwrapRefusalOf(key));
       // One refused key is enough to report a failure. `inCheckOrder` puts failed keys first, so
       // the next check tries that key again.
       if (this.#storedKeys.hasFailed(key)) break;
@@ -258,19 +258,19 @@ export class RotatingKeyring implements Keyring {
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue =
       Math.abs(freshKey.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
-    // `freshKey` fails `isCurrentMaster` if the master key has a new version, which changes the
+    // `freshKey` fails `isUnderCurrentMaster` if the master key has a new version, which changes the
     // `masterKey` name.
-    if (isCurrentLost || isDue || !this.isCurrentMaster(freshKey.wrapped))
+    if (isCurrentLost || isDue || !this.isUnderCurrentMaster(freshKey.wrapped))
       await this.#makeCurrent(freshKey);
   }
 
   /** Whether the current master key unwraps all of `keys`. Previous master keys are not asked: they may be gone. */
   async #checkAllUnderCurrentMaster(keys: readonly WrappedKey[]): Promise<boolean> {
-    for (const key of distinct(keys).values()) {
+    for (const key of keysByWrapping(keys).values()) {
       if (key.masterKey !== this.#currentDataKey.wrapped.masterKey) continue;
-      this.#storedKeys.record(key, await this.#unwrapRefusalOf(key));
+      this.#storedKeys.recordCheck(key, await this.#unwrapRefusalOf(key));
     }
-    return keys.every((key) => this.isCurrentMaster(key));
+    return keys.every((key) => this.isUnderCurrentMaster(key));
   }
 
   /**
@@ -280,7 +280,8 @@ export class RotatingKeyring implements Keyring {
   async #unwrapRefusalOf(key: WrappedKey): Promise<KeyUnavailableError | undefined> {
     // Skip a data key whose master key this process does not have. Another member may have written
     // that data key to the shared archive. The status reports the missing master key by name.
-    if (!this.prefixes.some((prefix) => key.masterKey.startsWith(prefix))) return undefined;
+    if (!this.masterKeyPrefixes.some((prefix) => key.masterKey.startsWith(prefix)))
+      return undefined;
     const master = this.#masterOf(key);
     if ((await failureOf(master.unwrap(key))) === undefined) return undefined;
     // To tell a refusal from an outage, test the service with a fresh key. The test throws in an

@@ -26,13 +26,13 @@ export class StoredKeys {
   }
 
   /** Registers a set of encrypted files whose data keys are to be tracked. */
-  add(data: Pick<SealedData, 'keys'>): void {
+  addSource(data: Pick<SealedData, 'keys'>): void {
     this.#sources.add(data);
   }
 
   /** All stored keys, indexed by `wrappingText`. */
   all(): ReadonlyMap<string, WrappedKey> {
-    return distinct([...this.#sources].flatMap((data) => [...data.keys(), this.#current()]));
+    return keysByWrapping([...this.#sources].flatMap((data) => [...data.keys(), this.#current()]));
   }
 
   /** The error of a stored key that cannot be unwrapped, if any. */
@@ -44,7 +44,7 @@ export class StoredKeys {
     return this.#results.get(wrappingText(key)) !== undefined;
   }
 
-  record(key: WrappedKey, failure: KeyUnavailableError | undefined): void {
+  recordCheck(key: WrappedKey, failure: KeyUnavailableError | undefined): void {
     const name = wrappingText(key);
     this.#results.delete(name);
     this.#results.set(name, failure);
@@ -67,6 +67,6 @@ export class StoredKeys {
 }
 
 /** Deduplicates keys by `wrappingText`. */
-export function distinct(keys: readonly WrappedKey[]): ReadonlyMap<string, WrappedKey> {
+export function keysByWrapping(keys: readonly WrappedKey[]): ReadonlyMap<string, WrappedKey> {
   return new Map(keys.map((key) => [wrappingText(key), key]));
 }

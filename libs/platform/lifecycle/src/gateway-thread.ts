@@ -50,7 +50,7 @@ interface Peer {
   readonly port: MessagePort;
   readonly outbox: Envelope[];
   /** The calls to this peer that await a reply, by id. */
-  readonly asked: Map<number, PromiseWithResolvers<unknown>>;
+  readonly pendingReplies: Map<number, PromiseWithResolvers<unknown>>;
 }
 
 class ThreadClosedError extends Error {
@@ -90,7 +90,7 @@ export class GatewayThread {
     this.count = ports.size;
     this.#memory = memory;
     for (const [peerIndex, port] of ports) {
-      this.#peers.set(peerIndex, { port, outbox: [], asked: new Map() });
+      this.#peers.set(peerIndex, { port, outbox: [], pendingReplies: new Map() });
       port.on('message', (envelopes: readonly Envelope[]) => {
         for (const envelope of envelopes) this.#receive(peerIndex, envelope);
       });
@@ -152,7 +152,7 @@ export class GatewayThread {
     if (peer === undefined) return Promise.reject(closedError(to));
     const id = ++this.#lastId;
     const reply = Promise.withResolvers<unknown>();
-    peer.asked.set(id, reply);
+    peer.pendingReplies.set(id, reply);
     this.#send(to, { kind: 'call', id, topic, body });
     return reply.promise;
   }
@@ -176,7 +176,7 @@ export class GatewayThread {
 
   #receive(from: number, envelope: Envelope): void {
     if (envelope.kind !== 'call') {
-      const pendingReplies = this.#peers.get(from)?.asked;
+      const pendingReplies = this.#peers.get(from)?.pendingReplies;
       const reply = pendingReplies?.get(envelope.id);
       if (envelope.kind === 'resolve') reply?.resolve(envelope.body);
       else reply?.reject(envelope.body);
@@ -204,7 +204,7 @@ export class GatewayThread {
   }
 
   #removePeer(peerIndex: number): void {
-    for (const { reject } of this.#peers.get(peerIndex)?.asked.values() ?? []) {
+    for (const { reject } of this.#peers.get(peerIndex)?.pendingReplies.values() ?? []) {
       reject(closedError(peerIndex));
     }
     this.#peers.delete(peerIndex);

@@ -115,7 +115,7 @@ export async function runMain(main: () => Promise<void>): Promise<void> {
   } catch (error) {
     const known = asStartError(error);
     process.stderr.write(
-      known === undefined ? `${unexpected(error)}\n` : `${startErrorLine(known)}\n`,
+      known === undefined ? `${bugReportText(error)}\n` : `${startErrorLine(known)}\n`,
     );
     process.exit(1);
   }
@@ -142,6 +142,6 @@ function fromMissingModule(error: unknown): StartError | undefined {
   );
 }
 
-function unexpected(error: unknown): string {
+function bugReportText(error: unknown): string {
   return `kvstore: cannot start, this is a bug: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`;
 }

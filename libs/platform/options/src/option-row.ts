@@ -58,6 +58,6 @@ export function badgerRow<T>(
 }
 
 /** Returns the fields to spread into a row to place its option in a section of `kvstore.yaml`. */
-export function within(section: string, nameInSection: string) {
+export function inSection(section: string, nameInSection: string) {
   return { section, nameInSection };
 }

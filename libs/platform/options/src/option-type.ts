@@ -72,7 +72,7 @@ export function texts(label: string): OptionType<readonly string[]> {
 }
 
 /** A list of mappings in YAML, or the same as JSON. */
-export const documents: OptionType<readonly Readonly<Record<string, unknown>>[]> = {
+export const mappingList: OptionType<readonly Readonly<Record<string, unknown>>[]> = {
   label: 'list',
   read: (given) => {
     const list = typeof given === 'string' ? parseJsonOrKeepText(given) : given;
@@ -106,7 +106,7 @@ export function integer(label: string, min: number, max: number): OptionType<num
   });
 }
 
-export const share = optionType('number', 'a number from 0 to 1, such as 0.1', (value) => {
+export const fraction = optionType('number', 'a number from 0 to 1, such as 0.1', (value) => {
   const number = /^(0|1|[01]?[.]\d{1,9})$/.test(value) ? Number(value) : NaN;
   return number <= 1 ? number : undefined;
 });
@@ -126,10 +126,14 @@ export function byteSize(min: number, max: number): OptionType<number> {
 export const duration = optionType('duration', 'a duration such as 250ms or 2s', parseDuration);
 
 /** A duration of at least one second, parsed to milliseconds. */
-export const period = optionType('duration', 'a duration of at least 1s, such as 12h', (value) => {
-  const ms = parseDuration(value);
-  return ms !== undefined && ms >= 1_000 ? ms : undefined;
-});
+export const durationFromOneSecond = optionType(
+  'duration',
+  'a duration of at least 1s, such as 12h',
+  (value) => {
+    const ms = parseDuration(value);
+    return ms !== undefined && ms >= 1_000 ? ms : undefined;
+  },
+);
 
 export const masterKeys = listType(
   'key,…',
@@ -310,7 +314,7 @@ export const auditEvents = listType(
 ) as OptionType<readonly (typeof AUDIT_EVENTS)[number][]>;
 
 /** A duration from one second to one day, parsed to milliseconds. */
-export const interval = optionType('duration', 'a duration from 1s to 1d', (value) => {
+export const durationUpToOneDay = optionType('duration', 'a duration from 1s to 1d', (value) => {
   const ms = parseDuration(value) ?? 0;
   return ms >= 1_000 && ms <= 86_400_000 ? ms : undefined;
 });

@@ -45,7 +45,7 @@ export async function exchange<Answer>(
   { method, headers = {}, body, signal, timeoutMs, silenceMs }: HttpRequest,
   read: Reader<Answer>,
 ): Promise<Answer> {
-  const request = moduleOf(target.protocol).request({
+  const request = httpModuleFor(target.protocol).request({
     ...dialOptions(),
     ...target,
     method,
@@ -95,7 +95,7 @@ export async function exchange<Answer>(
 }
 
 /** Loaded on demand, so that a CLI command loads only the module that it needs. */
-export function moduleOf(protocol: RequestOptions['protocol']) {
+export function httpModuleFor(protocol: RequestOptions['protocol']) {
   return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
 }
 

@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../../../../test/support/temporary-directory
 import { discardBody, textAnswer } from './exchange.ts';
 import { HttpClient } from './http-client.ts';
 import { AddressRefused } from './judged-lookup.ts';
-import { reloading, type ReloadLog, type TlsFiles } from './tls-files.ts';
+import { reloadingTlsFiles, type ReloadLog, type TlsFiles } from './tls-files.ts';
 
 const GET = { method: 'GET' };
 const folder = temporaryDirectory();
@@ -75,7 +75,11 @@ withOpenssl('a new connection uses replaced files, or else the last usable ones'
   writeFileSync(path, JSON.stringify(filesOf('old', authority)));
   const logged: string[] = [];
   const log: ReloadLog = { event: (level, _message, { cause }) => logged.push(cause ?? level) };
-  const tls = reloading((read) => JSON.parse(String(read(path))) as TlsFiles, 'the test', log);
+  const tls = reloadingTlsFiles(
+    (read) => JSON.parse(String(read(path))) as TlsFiles,
+    'the test',
+    log,
+  );
   const replace = async (files?: TlsFiles): Promise<void> => {
     const [before, lines] = [tls(), logged.length];
     writeFileSync(`${path}.next`, files ? JSON.stringify(files) : '{');

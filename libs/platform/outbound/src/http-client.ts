@@ -9,7 +9,7 @@
  */
 import type { Agent } from 'node:http';
 import { urlToHttpOptions } from 'node:url';
-import { exchange, type HttpRequest, moduleOf, type Reader } from './exchange.ts';
+import { exchange, type HttpRequest, httpModuleFor, type Reader } from './exchange.ts';
 import { AddressRefused, checkedDialOptions } from './judged-lookup.ts';
 import { currentProxy } from './proxy/proxy-settings.ts';
 import { ProxyError, routeThrough, type TunnelProgress } from './proxy/tunnel.ts';
@@ -59,7 +59,9 @@ export class HttpClient {
     } catch (cause) {
       // If the request failed while it was waiting for the proxy, blame the proxy instead of the
       // server.
-      throw tunnel.unanswered === undefined ? cause : new ProxyError(tunnel.unanswered, { cause });
+      throw tunnel.timeoutMessage === undefined
+        ? cause
+        : new ProxyError(tunnel.timeoutMessage, { cause });
     }
   }
 
@@ -87,9 +89,10 @@ export class HttpClient {
     const { tls, allow, keepAlive, connectionsMax: maxSockets } = this.#options;
     // By default, plain HTTP may reach only this machine, so it also bypasses the proxy.
     const isLoopbackOnly = protocol === 'http:' && allow === undefined;
-    const dial = allow === 'any' ? dialOptions() : checkedDialOptions({ isLocal: isLoopbackOnly });
+    const dial =
+      allow === 'any' ? dialOptions() : checkedDialOptions({ isLoopbackOnly: isLoopbackOnly });
     const options = { keepAlive, maxSockets, ...dial, maxCachedSessions: 0 };
-    const agent: Agent = new (moduleOf(protocol).Agent)(options);
+    const agent: Agent = new (httpModuleFor(protocol).Agent)(options);
     if (protocol === 'https:' && tls !== undefined) {
       // Read the TLS settings for each connection, so that replaced certificates take effect.
       const connect = agent.createConnection.bind(agent);

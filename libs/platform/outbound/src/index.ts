@@ -7,7 +7,7 @@ export { lostNames } from './certificates/lost-names.ts';
 export {
   type Certificates,
   refusedReplacement,
-  trustsItself,
+  isSignedByOwnAuthority,
   validitiesOf,
   whyInvalid,
 } from './certificates/validity.ts';
@@ -29,7 +29,7 @@ export { ProxyError } from './proxy/tunnel.ts';
 export { refusedAddress, refusedHost, refusedIp, targetOf } from './refused-address.ts';
 export { type DialOptions, dialOptions, setDialDefaults } from './resolve-name.ts';
 export type { NameEvent } from './shared-lookups.ts';
-export { connectTls, reloading, tlsOptions } from './tls-files.ts';
+export { connectTls, reloadingTlsFiles, tlsOptions } from './tls-files.ts';
 export type { ReadTls, ReloadLog, TlsFiles } from './tls-files.ts';
 export { trustAnchors } from './trust-anchors.ts';
 export { USER_AGENT } from './user-agent.ts';

@@ -10,12 +10,12 @@ import { refusedHost, refusedIp } from './refused-address.ts';
 import { type DialOptions, dialOptions, resolveName } from './resolve-name.ts';
 import type { Addresses } from './shared-lookups.ts';
 
-export interface JudgedLookup {
+export interface CheckedLookupOptions {
   /**
    * True for an unencrypted connection, which must not leave this machine. Only loopback addresses
    * are then accepted.
    */
-  readonly isLocal: boolean;
+  readonly isLoopbackOnly: boolean;
   /** The default is `resolveName`. */
   readonly resolve?: (name: string) => Promise<readonly LookupAddress[]>;
 }
@@ -31,7 +31,7 @@ export class AddressRefused extends Error {
  */
 export async function checkedAddresses(
   name: string,
-  { isLocal: isLoopbackOnly, resolve = resolveName }: JudgedLookup,
+  { isLoopbackOnly, resolve = resolveName }: CheckedLookupOptions,
 ): Promise<Addresses> {
   const [first, ...others] = await resolve(name);
   if (first === undefined) throw new Error(`${name} has no address`);
@@ -55,18 +55,18 @@ export async function checkedAddresses(
  */
 export async function checkHostAllowed(
   host: string,
-  resolve?: JudgedLookup['resolve'],
+  resolve?: CheckedLookupOptions['resolve'],
 ): Promise<void> {
   const refusalReason = refusedHost(host);
   if (refusalReason !== undefined) throw new AddressRefused(`${host} ${refusalReason}`);
   if (isIP(host) !== 0) return;
-  await checkedAddresses(host, { isLocal: false, ...(resolve && { resolve }) }).catch(
+  await checkedAddresses(host, { isLoopbackOnly: false, ...(resolve && { resolve }) }).catch(
     (error: unknown) => {
       if (error instanceof AddressRefused) throw error;
     },
   );
 }
 
-export function checkedDialOptions(options: JudgedLookup): DialOptions {
+export function checkedDialOptions(options: CheckedLookupOptions): DialOptions {
   return dialOptions((name) => checkedAddresses(name, options));
 }

@@ -87,7 +87,7 @@ test.each([
 test('all addresses of a name are checked each time it is resolved', async () => {
   const judge = (isLocal: boolean, ...addresses: readonly string[]) =>
     checkedAddresses('login.example.org', {
-      isLocal,
+      isLoopbackOnly: isLocal,
       resolve: async () => addresses.map((address) => ({ address, family: 4 })),
     });
   await expect(judge(false, '10.0.0.1', '10.0.0.2')).resolves.toHaveLength(2);
@@ -100,7 +100,7 @@ test('all addresses of a name are checked each time it is resolved', async () =>
 test('connections are given the addresses that were checked, and none if one is refused', async () => {
   const answerOf = (options: LookupOptions, ...addresses: readonly string[]) => {
     const { lookup } = checkedDialOptions({
-      isLocal: false,
+      isLoopbackOnly: false,
       resolve: async () => addresses.map((address) => ({ address, family: 4 })),
     });
     return new Promise((resolve) => lookup('name', options, (...answer) => resolve(answer)));

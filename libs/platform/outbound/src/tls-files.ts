@@ -29,7 +29,7 @@ export interface TlsFiles {
   readonly key?: string | Buffer | undefined;
 }
 
-/** Called for each new connection. It must not throw: see `reloading`. */
+/** Called for each new connection. It must not throw: see `reloadingTlsFiles`. */
 export type ReadTls = () => TlsFiles;
 
 type Destination = { readonly host: string } & (
@@ -38,7 +38,7 @@ type Destination = { readonly host: string } & (
 
 type TlsRules = Pick<ConnectionOptions, 'minVersion' | 'checkServerIdentity'>;
 
-/** The part of `EventLog` that `reloading` needs. */
+/** The part of `EventLog` that `reloadingTlsFiles` needs. */
 export interface ReloadLog {
   event(
     level: 'info' | 'warn',
@@ -56,7 +56,7 @@ export interface ReloadLog {
  * invalid even in a normal renewal, because the certificate and its key are replaced one after the
  * other. Each reason for a failed reload is logged once, under the name `ownerName`.
  */
-export function reloading<Files extends TlsFiles>(
+export function reloadingTlsFiles<Files extends TlsFiles>(
   parse: (read: ReadFile) => Files,
   ownerName: string,
   log: ReloadLog,
@@ -77,7 +77,7 @@ export function reloading<Files extends TlsFiles>(
   if ((files.current.ca ?? files.current.cert) !== undefined) {
     // Register the certificates for warnings about their expiry. `log` serves as the key for
     // finding this thread's list of certificates.
-    CertificatesInUse.of(log).add(ownerName, {
+    CertificatesInUse.forLogger(log).add(ownerName, {
       current: () => files.current,
       fault: () => files.fault,
     });

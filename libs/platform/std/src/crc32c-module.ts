@@ -15,7 +15,7 @@ import {
   WASM_PAGE_BYTES,
   wasmFunction,
   type WasmFunction,
-  whileTrue,
+  whileLoop,
 } from './wasm.ts';
 
 const SLICES = 16;
@@ -64,7 +64,7 @@ export function crc32cModule(byteTable: Int32Array): WasmFunction {
  * The two zeros after `Op.loadByte` are that instruction's alignment and offset.
  */
 const LOOPS = [
-  ...whileTrue(
+  ...whileLoop(
     binary(Op.isAtMost, binary(Op.add, AT.get, constant(SLICES)), END.get),
     ...WORDS.map((word, n) =>
       word.set(n === 0 ? binary(Op.xor, CRC.get, load(AT.get, 0)) : load(AT.get, 4 * n)),
@@ -74,7 +74,7 @@ const LOOPS = [
     ),
     AT.set(binary(Op.add, AT.get, constant(SLICES))),
   ),
-  ...whileTrue(
+  ...whileLoop(
     binary(Op.isLess, AT.get, END.get),
     CRC.set(
       binary(

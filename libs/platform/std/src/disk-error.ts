@@ -60,7 +60,7 @@ const CODES: ReadonlyMap<string, DiskErrorCode> = new Map([
 /**
  * Errors of Linux and macOS for which Node has no name. It calls them "Unknown system error -122".
  */
-const UNNAMED: ReadonlyMap<unknown, readonly [code: string, message: string]> = new Map([
+const UNNAMED_ERRORS: ReadonlyMap<unknown, readonly [code: string, message: string]> = new Map([
   [-122, ['EDQUOT', 'disk quota exceeded']],
   [-69, ['EDQUOT', 'disk quota exceeded']],
   [-117, ['EUCLEAN', 'the file system is damaged']],
@@ -73,7 +73,7 @@ export function asDiskError(error: unknown, what: string): unknown {
   if (error instanceof DiskError) return error;
   const system = systemCodeOf(error);
   if (system === undefined) return error;
-  const [, unnamed] = unnamedOf(error) ?? [];
+  const [, unnamed] = describeUnnamedError(error) ?? [];
   const message = unnamed === undefined ? (error as Error).message : `${system}: ${unnamed}`;
   return new DiskError(CODES.get(system) ?? 'OTHER', `${what}: ${message}`, error);
 }
@@ -85,12 +85,12 @@ export function systemCodeOf(error: unknown): string | undefined {
   const code = 'code' in error ? error.code : undefined;
   // The pattern excludes Node's own codes, such as ERR_INVALID_ARG_TYPE.
   if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code;
-  const [unnamed] = unnamedOf(error) ?? [];
+  const [unnamed] = describeUnnamedError(error) ?? [];
   return unnamed ?? ('cause' in error ? systemCodeOf(error.cause) : undefined);
 }
 
-function unnamedOf(error: unknown): readonly [string, string] | undefined {
+function describeUnnamedError(error: unknown): readonly [string, string] | undefined {
   const { code, errno } = error as { readonly code?: unknown; readonly errno?: unknown };
   const isUnnamed = typeof code === 'string' && code.startsWith('Unknown system error');
-  return isUnnamed ? UNNAMED.get(errno) : undefined;
+  return isUnnamed ? UNNAMED_ERRORS.get(errno) : undefined;
 }

@@ -64,7 +64,7 @@ export function wasmFunction(pages: number, locals: number, code: Code): WasmFun
     ...section(3, [0]),
     ...section(5, [1, pages, pages]),
     ...section(7, [...name('memory'), 2, 0], [...name('run'), 0, 0]),
-    ...section(10, [...unsigned(body.length), ...body]),
+    ...section(10, [...unsignedLeb128(body.length), ...body]),
   ]);
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes));
   return exports as unknown as WasmFunction;
@@ -75,7 +75,7 @@ export function wasmFunction(pages: number, locals: number, code: Code): WasmFun
  * any address.
  */
 export function load(address: Code, offset: number): Code {
-  return [...address, Op.load, 0, ...unsigned(offset)];
+  return [...address, Op.load, 0, ...unsignedLeb128(offset)];
 }
 
 export function binary(operation: number, left: Code, right: Code): Code {
@@ -83,7 +83,7 @@ export function binary(operation: number, left: Code, right: Code): Code {
 }
 
 export function constant(value: number): Code {
-  return [Op.const, ...signed(value | 0)];
+  return [Op.const, ...signedLeb128(value | 0)];
 }
 
 export function local(number: number) {
@@ -97,7 +97,7 @@ export function local(number: number) {
  * Builds a `while` loop, as a `loop` inside a `block`. A branch names its target by nesting depth:
  * `brIf 1` leaves the outer block, and `br 0` jumps back to the start of the loop.
  */
-export function whileTrue(condition: Code, ...steps: readonly Code[]): Code {
+export function whileLoop(condition: Code, ...steps: readonly Code[]): Code {
   const NO_RESULT = 0x40;
   const exitIfFalse = [...condition, Op.isZero, Op.brIf, 1];
   const repeatLoop = [Op.br, 0, Op.end, Op.end];
@@ -105,21 +105,21 @@ export function whileTrue(condition: Code, ...steps: readonly Code[]): Code {
 }
 
 function section(id: number, ...entries: readonly Code[]): Code {
-  const content = [...unsigned(entries.length), ...entries.flat()];
-  return [id, ...unsigned(content.length), ...content];
+  const content = [...unsignedLeb128(entries.length), ...entries.flat()];
+  return [id, ...unsignedLeb128(content.length), ...content];
 }
 
 function name(text: string): Code {
   return [text.length, ...new TextEncoder().encode(text)];
 }
 
-function unsigned(value: number): Code {
-  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
+function unsignedLeb128(value: number): Code {
+  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsignedLeb128(value >>> 7)];
 }
 
 /** Signed LEB128. The highest bit of the last 7-bit group is the sign. */
-function signed(value: number): Code {
+function signedLeb128(value: number): Code {
   const [bits, rest] = [value & 0x7f, value >> 7];
   const isLast = rest === (bits < 0x40 ? 0 : -1);
-  return isLast ? [bits] : [bits | 0x80, ...signed(rest)];
+  return isLast ? [bits] : [bits | 0x80, ...signedLeb128(rest)];
 }

@@ -9,7 +9,7 @@ import {
   WASM_PAGE_BYTES,
   wasmFunction,
   type WasmFunction,
-  whileTrue,
+  whileLoop,
 } from './wasm.ts';
 
 /** Enough memory for the body of a log entry. */
@@ -49,7 +49,7 @@ export function xxh32Module(p1: number, p2: number): WasmFunction {
     ...LANES.flatMap((lane, n) =>
       lane.set(binary(Op.add, SEED.get, constant(seedOffsets[n] as number))),
     ),
-    ...whileTrue(
+    ...whileLoop(
       binary(Op.isLess, ADDRESS.get, END.get),
       ...LANES.map((lane, n) => lane.set(round(lane.get, load(ADDRESS.get, 4 * n)))),
       ADDRESS.set(binary(Op.add, ADDRESS.get, constant(STRIPE_BYTES))),

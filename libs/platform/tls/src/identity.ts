@@ -6,7 +6,7 @@ import { createSecureContext } from 'node:tls';
 import { errorCode } from '@kvstore/lifecycle';
 import { trustAnchors } from '@kvstore/outbound';
 import {
-  fault,
+  unusableFileError,
   type NamedFile,
   readCertificates,
   readCertificatesSync,
@@ -35,7 +35,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
   const chain = await readCertificates(cert);
   const privateKey = await readKey(key);
   if (!chain[0].checkPrivateKey(privateKey)) {
-    throw fault(
+    throw unusableFileError(
       key,
       `is not the key of ${cert.path}`,
       'Specify the key that belongs to the certificate.',
@@ -52,7 +52,7 @@ export async function readIdentity({ cert, key, ca }: IdentityFiles): Promise<Id
     createSecureContext({ cert: identity.cert, key: identity.key });
   } catch (error) {
     const remedy = 'Create one with a P-256 or 2048-bit RSA key.';
-    throw fault(cert, `is too weak for TLS (${errorCode(error)})`, remedy, error);
+    throw unusableFileError(cert, `is too weak for TLS (${errorCode(error)})`, remedy, error);
   }
   return identity;
 }

@@ -49,10 +49,10 @@ function certificatesIn(file: NamedFile, bytes: Buffer): Certificates {
     const [first, ...rest] = pems.map((pem) => new X509Certificate(pem));
     if (first !== undefined) return [first, ...rest];
   } catch (error) {
-    throw fault(file, 'has no certificate that can be read', SAVE_AS_PEM_REMEDY, error);
+    throw unusableFileError(file, 'has no certificate that can be read', SAVE_AS_PEM_REMEDY, error);
   }
   const what = `has no certificate, only a ${blocks[0]?.type.toLowerCase()}`;
-  throw fault(file, what, 'Specify the file that contains the certificate.');
+  throw unusableFileError(file, what, 'Specify the file that contains the certificate.');
 }
 
 export async function readKey(file: NamedFile): Promise<KeyObject> {
@@ -60,20 +60,20 @@ export async function readKey(file: NamedFile): Promise<KeyObject> {
   const blocks = blocksOf(bytes);
   const block = blocks.find(({ type }) => type.endsWith('PRIVATE KEY'));
   if (block === undefined && blocks.length > 0) {
-    throw fault(file, 'has no private key', 'Specify the file that contains the key.');
+    throw unusableFileError(file, 'has no private key', 'Specify the file that contains the key.');
   }
   if (block !== undefined && /\bENCRYPTED\b/.test(block.pem)) {
     const remedy = `Save it without the passphrase: openssl pkey -in ${file.path} -out server.key`;
-    throw fault(file, 'is encrypted with a passphrase', remedy);
+    throw unusableFileError(file, 'is encrypted with a passphrase', remedy);
   }
   try {
     return block === undefined ? derKey(bytes) : createPrivateKey(block.pem);
   } catch (error) {
-    throw fault(file, 'has no key that can be read', SAVE_AS_PEM_REMEDY, error);
+    throw unusableFileError(file, 'has no key that can be read', SAVE_AS_PEM_REMEDY, error);
   }
 }
 
-export function fault(
+export function unusableFileError(
   { option, path }: NamedFile,
   what: string,
   remedy: string,
@@ -92,8 +92,9 @@ async function read(file: NamedFile): Promise<Buffer> {
 
 function unreadableFileError(file: NamedFile, error: unknown): StartError {
   const code = errorCode(error) ?? 'unknown error';
-  if (code === 'ENOENT') return fault(file, 'does not exist', 'Correct the path.', error);
-  return fault(
+  if (code === 'ENOENT')
+    return unusableFileError(file, 'does not exist', 'Correct the path.', error);
+  return unusableFileError(
     file,
     `cannot be read (${code})`,
     'Make the file readable by the user that runs this process.',

@@ -37,7 +37,7 @@ async function listen(clientAuth: ClientAuth, protocol: Protocol) {
   await once(server, 'listening');
   closers.push(() => {
     server.close();
-    listener.cut();
+    listener.closeAllConnections();
   });
   const { port } = server.address() as AddressInfo;
   return {

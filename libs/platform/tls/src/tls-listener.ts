@@ -90,7 +90,7 @@ export class TlsListener {
   }
 
   /** Closes all connections that this listener has accepted, including those still in their handshake. */
-  cut(): void {
+  closeAllConnections(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
 

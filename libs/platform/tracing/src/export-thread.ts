@@ -44,7 +44,7 @@ let currentSpan: Span | undefined;
 /** The number of spans passed to the SDK that are neither sent nor lost yet. */
 let queued = 0;
 
-const log: ReloadLog = { event: (...event) => tell({ kind: 'event', event }) };
+const log: ReloadLog = { event: (...event) => postToMain({ kind: 'event', event }) };
 
 forwardWarnings();
 const sdk = new NodeSDK({
@@ -67,7 +67,7 @@ const sdk = new NodeSDK({
   },
   spanProcessors: [
     new BatchSpanProcessor({
-      exporter: counting(otlpExporter(settings, log)),
+      exporter: withLossCounting(otlpExporter(settings, log)),
       maxQueueSize,
       maxExportBatchSize,
       scheduledDelayMillis,
@@ -91,7 +91,7 @@ main.on('message', (message: ToExport) => {
   accepted.forEach(record);
   const lost = message.spans.length - accepted.length;
   if (lost > 0) {
-    tell({
+    postToMain({
       kind: 'loss',
       lost,
       cause: 'the receiver accepts spans more slowly than they are produced',
@@ -132,7 +132,7 @@ function timeOf(ms: number): [seconds: number, nanoseconds: number] {
 }
 
 /** Wraps `exporter` to keep `queued` up to date, and to report the spans of a failed export as lost. */
-function counting(exporter: SpanExporter): SpanExporter {
+function withLossCounting(exporter: SpanExporter): SpanExporter {
   return {
     export: (spans, done) =>
       exporter.export(spans, (result) => {
@@ -140,7 +140,7 @@ function counting(exporter: SpanExporter): SpanExporter {
         if (result.code !== ExportResultCode.SUCCESS) {
           const cause = result.error?.message || 'it does not answer';
           const isNotFound = (result.error as { code?: unknown } | undefined)?.code === 404;
-          tell({ kind: 'loss', lost: spans.length, cause, isNotFound });
+          postToMain({ kind: 'loss', lost: spans.length, cause, isNotFound });
         }
         done(result);
       }),
@@ -153,17 +153,17 @@ function forwardWarnings(): void {
     const text = parts.join(' ');
     // The exporter reports a partial success only by a warning.
     const lost = Number(/"rejectedSpans":"?(\d+)/.exec(text)?.[1] ?? 0);
-    tell(lost > 0 ? { kind: 'loss', lost, cause: text } : { kind: 'warning', text });
+    postToMain(lost > 0 ? { kind: 'loss', lost, cause: text } : { kind: 'warning', text });
   };
   const ignore = (): void => undefined;
   diag.setLogger(
     { error: warn, warn, info: ignore, debug: ignore, verbose: ignore },
     DiagLogLevel.WARN,
   );
-  // Ignore failed exports here, because `counting` already reports them.
+  // Ignore failed exports here, because `withLossCounting` already reports them.
   setGlobalErrorHandler(ignore);
 }
 
-function tell(message: FromExport): void {
+function postToMain(message: FromExport): void {
   main.postMessage(message, []);
 }

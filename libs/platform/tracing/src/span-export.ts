@@ -17,7 +17,7 @@ const TRACES_PATH = '/v1/traces';
 
 export class SpanExport {
   /** Spans that did not reach the receiver. */
-  lost = 0;
+  lostSpans = 0;
   readonly #thread: Worker;
   #spans: Span[] = [];
   #hasEnded = false;
@@ -56,7 +56,7 @@ export class SpanExport {
         logWarning();
         return;
       }
-      this.lost += message.lost;
+      this.lostSpans += message.lost;
       lastLoss = message;
       logLoss();
     });
@@ -66,7 +66,7 @@ export class SpanExport {
 
   readonly add = (span: Span): void => {
     if (this.#hasEnded) {
-      this.lost += 1;
+      this.lostSpans += 1;
       return;
     }
     this.#spans.push(span);

@@ -2,14 +2,14 @@
 import {
   type ReadFile,
   type ReadTls,
-  reloading,
+  reloadingTlsFiles,
   type ReloadLog,
   type TlsFiles,
 } from '@kvstore/outbound';
 
 /** Throws if a file cannot be read. */
 export function tlsOfVariables(env: NodeJS.ProcessEnv, log: ReloadLog): ReadTls {
-  return reloading((read) => readFiles(env, read), 'tracing', log);
+  return reloadingTlsFiles((read) => readFiles(env, read), 'tracing', log);
 }
 
 function readFiles(env: NodeJS.ProcessEnv, read: ReadFile): TlsFiles {

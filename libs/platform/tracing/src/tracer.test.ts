@@ -77,10 +77,10 @@ test('callers cannot have more than a thousand traces a second', () => {
     for (let i = 0; i < 1_500; i++) tracer.begin(request(`00-${TRACE}-${PARENT}-01`));
   };
   ask();
-  expect(tracer.traced).toBe(1_000);
+  expect(tracer.tracedRequests).toBe(1_000);
   jest.advanceTimersByTime(1_000);
   ask();
-  expect(tracer.traced).toBe(2_000);
+  expect(tracer.tracedRequests).toBe(2_000);
 });
 
 test('a trace is current only within its own request, and only until that ends', async () => {

@@ -100,7 +100,7 @@ export class Trace {
 
 export class Tracer {
   /** The number of requests that were traced. */
-  traced = 0;
+  tracedRequests = 0;
   readonly #sampleRate: number;
   readonly #isParentBased: boolean;
   readonly #emit: (span: Span) => void;
@@ -137,7 +137,7 @@ export class Tracer {
     const traceparentHeader =
       rawHeader !== undefined && TRACEPARENT.test(rawHeader) ? rawHeader : undefined;
     if (!this.#isSampled(traceparentHeader) || !this.#tryCountAgainstRateLimit()) return undefined;
-    this.traced += 1;
+    this.tracedRequests += 1;
     const tracestateHeader = traceparentHeader && request.field('tracestate');
     return new Trace(
       traceparentHeader,

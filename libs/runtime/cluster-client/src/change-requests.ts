@@ -47,8 +47,8 @@ export class ChangeRequests {
     const { home } = routing;
     if (home === undefined) return { kind: 'failed' };
     const next = await this.#ask(home, at, waitMs);
-    if (next === undefined) routing.failed(home);
-    else routing.answered(home);
+    if (next === undefined) routing.recordFailure(home);
+    else routing.recordSuccess(home);
     return next ?? { kind: 'failed' };
   }
 
@@ -79,8 +79,8 @@ export class ChangeRequests {
       const opened = openQueryReply(frames, answer);
       // `opened.access` is the revision of the storage's access rules. Catch up with it even if
       // there are no changes, so that watches that lost their permission are closed.
-      if (opened !== undefined && opened.access > access.revision) {
-        await access.waitForRevision(opened.access);
+      if (opened !== undefined && opened.accessRevision > access.revision) {
+        await access.waitForRevision(opened.accessRevision);
       }
       return opened && nextOf(decodeQueryReply(opened.body));
     } catch (error) {

@@ -39,7 +39,7 @@ export interface ClusterChoiceOptions {
  *   - `foreign`: the mark is from another cluster.
  *   - `too-early`: the mark is from a single node, and `listenMs` has not passed yet.
  */
-export type Choice = 'followed' | 'changed' | 'foreign' | 'too-early';
+export type MarkVerdict = 'followed' | 'changed' | 'foreign' | 'too-early';
 
 interface SeenCluster {
   readonly tag: number;
@@ -100,7 +100,7 @@ export class ClusterChoice {
     return requiredTag === undefined || tag === requiredTag;
   }
 
-  receiveMark({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): Choice {
+  receiveMark({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): MarkVerdict {
     const sender = { tag, members, heardAtMs: this.#clock.monotonicMs() };
     const diskTag = this.#options.diskTag?.();
     if (diskTag === undefined) return this.#chooseWithoutLocalData(sender);
@@ -112,7 +112,7 @@ export class ClusterChoice {
     return 'foreign';
   }
 
-  #chooseWithoutLocalData(sender: SeenCluster): Choice {
+  #chooseWithoutLocalData(sender: SeenCluster): MarkVerdict {
     const followed = this.#followed;
     if (followed === undefined) {
       const isEarly =
@@ -141,7 +141,7 @@ export class ClusterChoice {
     return 'foreign';
   }
 
-  #follow(sender: SeenCluster): Choice {
+  #follow(sender: SeenCluster): MarkVerdict {
     const isChange = this.#followed !== undefined && this.#followed.tag !== sender.tag;
     this.#followed = sender;
     if (!isChange) return 'followed';

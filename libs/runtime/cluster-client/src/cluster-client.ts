@@ -3,7 +3,7 @@
  * `Reader` that share one `Routing`.
  */
 import {
-  askControl,
+  tryRequestControl,
   type BackupReport,
   type BackupRequest,
   type ConsensusStatus,
@@ -30,7 +30,7 @@ import {
   type DefinitionKinds,
   EXEMPT,
   type ChangePosition,
-  levelOf,
+  requiredLevelOf,
   levelOfQuery,
   type Query,
   RejectCode,
@@ -55,7 +55,7 @@ import type {
   QueryOptions,
   WriteResult,
 } from './kv-client.ts';
-import { Features } from './features.ts';
+import { FeatureLevelTracker } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
 import { InitClient } from './init-client.ts';
 import { lastStamp } from './last-stamp.ts';
@@ -67,7 +67,7 @@ import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
 import { WatchHub, type WatchHubOptions } from './watch/watch-hub.ts';
 import type { Watch, WatchRequest, WatchSink } from './watch/watch.ts';
-import { automaticLimit, WorkLimitTracker, workLimitView } from './work-limit.ts';
+import { automaticLimitCommand, WorkLimitTracker, workLimitView } from './work-limit.ts';
 import { WriteTimings } from './write-timings.ts';
 import { Writer } from './writer.ts';
 
@@ -101,7 +101,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   /** True for a single node: no other process works on this cluster's state. */
   readonly isAlone?: boolean;
   /**
-   * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard.read`).
+   * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard.readLeasedIndex`).
    * Reads with the consistency `lease` use that index instead of asking the leader. Without an
    * index, they fall back to linearizable reads.
    */
@@ -168,7 +168,7 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #memberClient: MemberClient;
   readonly #initClient: InitClient;
   readonly #backupClient: BackupClient;
-  readonly #featureLevels: Features;
+  readonly #featureLevels: FeatureLevelTracker;
   readonly #workLimitTracker: WorkLimitTracker | undefined;
   readonly #changeRequests: ChangeRequests;
   readonly #watchHub: WatchHub;
@@ -218,8 +218,8 @@ export class ClusterClient implements KvClient, FeedSource {
       timers,
       onFatal,
     });
-    this.#featureLevels = new Features({
-      knows: FEATURE_LEVEL,
+    this.#featureLevels = new FeatureLevelTracker({
+      buildLevel: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
       ownClaim: () => this.#selfDescription,
       requestStatuses: (timeoutMs) => this.#nodeStatuses(timeoutMs),
@@ -295,7 +295,7 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#memberClient = new MemberClient({ ...sharedOptions, bus: lanes.control });
     this.#initClient = new InitClient({
       process: `${gateway}/${options.incarnation}`,
-      ask: (node, request, timeoutMs) =>
+      requestStatus: (node, request, timeoutMs) =>
         this.#requestStatus(SenderRole.consensus, node, request, timeoutMs),
       clock,
       timers,
@@ -399,7 +399,7 @@ export class ClusterClient implements KvClient, FeedSource {
   }
 
   /** The reason why this client cannot serve requests, or undefined if it is ready. */
-  get notReady(): string | undefined {
+  get notReadyReason(): string | undefined {
     const { data, control } = this.#options.lanes;
     if (data.status !== 'connected' || control.status !== 'connected') {
       return this.#options.isMesh === true
@@ -448,7 +448,7 @@ export class ClusterClient implements KvClient, FeedSource {
     const deadlineMs = sentMs + timeoutMs;
     for (let leftMs = timeoutMs; ;) {
       const revision = allowedBy ?? this.#access.revision;
-      const result = await this.#sendOnceLevelReached(levelOf(request), leftMs, (ms) =>
+      const result = await this.#sendOnceLevelReached(requiredLevelOf(request), leftMs, (ms) =>
         this.#writer.write(request, ms, revision, route),
       );
       if (isFailure(result)) return result;
@@ -623,12 +623,12 @@ export class ClusterClient implements KvClient, FeedSource {
     // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
     // at its minimum, which could refuse writes that were accepted before. So set the limit in the
     // same batch that raises the level. The limit depends on the memory of all members, so it is
-    // set only if all have answered (`silent` lists those that have not).
+    // set only if all have answered (`silentMembers` lists those that have not).
     const [outcome] = await Promise.all([
       this.#writer.write(command, RAISE_LEVEL_TIMEOUT_MS),
-      limitView?.silent.length === 0
+      limitView?.silentMembers.length === 0
         ? this.#writer.write(
-            automaticLimit(limitView),
+            automaticLimitCommand(limitView),
             RAISE_LEVEL_TIMEOUT_MS,
             this.#access.revision,
           )
@@ -666,6 +666,12 @@ export class ClusterClient implements KvClient, FeedSource {
     timeoutMs: number,
   ): Promise<Status | undefined> {
     const subject = this.#subjects.control(role, node, ControlOperation.status);
-    return askControl(this.#options.lanes.control, this.#frames, subject, request, timeoutMs);
+    return tryRequestControl(
+      this.#options.lanes.control,
+      this.#frames,
+      subject,
+      request,
+      timeoutMs,
+    );
   }
 }

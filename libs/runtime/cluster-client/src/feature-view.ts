@@ -12,9 +12,9 @@ import type { NodeStatus } from './kv-client.ts';
 export interface Participant {
   /** The process's name as shown to operators. */
   readonly name: string;
-  readonly knows: number;
+  readonly supportedLevel: number;
   /** True if the process has reported its level. Otherwise `knows` is only the assumed minimum. */
-  readonly isSure: boolean;
+  readonly hasReported: boolean;
 }
 
 export interface FeatureView {
@@ -74,7 +74,7 @@ function byNode(a: NodeStatus, b: NodeStatus): number {
 
 /** The highest level that all processes support. */
 export function commonLevel({ participants }: FeatureView): number {
-  return Math.min(...participants.map(({ knows: supportedLevel }) => supportedLevel));
+  return Math.min(...participants.map(({ supportedLevel }) => supportedLevel));
 }
 
 /** The processes that do not support `level`. */
@@ -82,7 +82,7 @@ export function participantsBelow(
   { participants }: FeatureView,
   level: number,
 ): readonly Participant[] {
-  return participants.filter(({ knows: supportedLevel }) => supportedLevel < level);
+  return participants.filter(({ supportedLevel }) => supportedLevel < level);
 }
 
 /** A gateway with several sessions is named once. */
@@ -118,8 +118,8 @@ function memberParticipant(
   status: { readonly knows?: number } | undefined,
 ): Participant {
   return status === undefined
-    ? { name: name + NO_ANSWER_SUFFIX, knows: LEVEL_MIN, isSure: false }
-    : { name, knows: status.knows ?? LEVEL_MIN, isSure: true };
+    ? { name: name + NO_ANSWER_SUFFIX, supportedLevel: LEVEL_MIN, hasReported: false }
+    : { name, supportedLevel: status.knows ?? LEVEL_MIN, hasReported: true };
 }
 
 /**
@@ -156,12 +156,12 @@ function gatewayParticipant(
 ): Participant {
   const claim = claimBySession.get(id);
   const name = claim?.name ?? gateway;
-  const level = { knows: claim?.knows ?? LEVEL_MIN, isSure: claim !== undefined };
+  const level = { supportedLevel: claim?.knows ?? LEVEL_MIN, hasReported: claim !== undefined };
   if (name === undefined) return { name: UNNAMED_GATEWAY_LABEL, ...level };
   // If a newer session with a higher level has the same name, the gateway has restarted on a newer
   // build. This older session then only has to expire.
   const isFromBeforeUpgrade = claims.some(
-    (later) => later.name === name && later.session > id && later.knows > level.knows,
+    (later) => later.name === name && later.session > id && later.knows > level.supportedLevel,
   );
   return { name: isFromBeforeUpgrade ? RESTARTED_GATEWAY_LABEL : `gateway ${name}`, ...level };
 }

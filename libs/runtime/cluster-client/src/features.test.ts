@@ -1,7 +1,7 @@
 /** Tests raising the feature level in a cluster whose processes the test upgrades. */
 import type { GatewayClaim } from '@kvstore/contract';
 import { VirtualTime } from '@kvstore/testing';
-import { Features } from './features.ts';
+import { FeatureLevelTracker } from './features.ts';
 import type { NodeStatus } from './kv-client.ts';
 
 /** The feature level that each process of a member supports. A silent process does not answer. */
@@ -71,7 +71,7 @@ class StandInCluster {
 
 let cluster: StandInCluster;
 let time: VirtualTime;
-let features: Features;
+let features: FeatureLevelTracker;
 
 beforeEach(() => {
   cluster = new StandInCluster();
@@ -79,10 +79,12 @@ beforeEach(() => {
   features = begin();
 });
 
-function begin(more: { readonly knows?: number; readonly isAlone?: boolean } = {}): Features {
+function begin(
+  more: { readonly knows?: number; readonly isAlone?: boolean } = {},
+): FeatureLevelTracker {
   const { knows = 2, isAlone = false } = more;
-  return new Features({
-    knows,
+  return new FeatureLevelTracker({
+    buildLevel: knows,
     isAlone,
     ownClaim: () => ({ ...OWN, knows }),
     requestStatuses: () => cluster.ask(),

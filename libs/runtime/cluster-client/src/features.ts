@@ -10,7 +10,7 @@
  *   3. Once the level is this build's own, no requests are sent and no timer runs.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
-import { RELEASED_LEVEL } from '@kvstore/state-machine';
+import { FIRST_RELEASE_LEVEL } from '@kvstore/state-machine';
 import { Backoff, type Clock, type Timer, type Timers } from '@kvstore/std';
 import {
   commonLevel,
@@ -22,15 +22,15 @@ import {
 } from './feature-view.ts';
 import type { NodeStatus } from './kv-client.ts';
 
-export interface FeaturesOptions {
+export interface FeatureLevelTrackerOptions {
   /** The highest feature level that this build supports. */
-  readonly knows: number;
+  readonly buildLevel: number;
   /**
    * True if no other process works on this state.
    *
-   * Raising the level above that of the last release (`RELEASED_LEVEL`) prevents a downgrade. So a
+   * Raising the level above that of the last release (`FIRST_RELEASE_LEVEL`) prevents a downgrade. So a
    * lone process waits until a request needs the higher level. If the level is already above
-   * `RELEASED_LEVEL`, a downgrade is impossible anyway, so the level rises at once.
+   * `FIRST_RELEASE_LEVEL`, a downgrade is impossible anyway, so the level rises at once.
    */
   readonly isAlone: boolean;
   /**
@@ -75,8 +75,8 @@ const STARTING_MS = 2_000;
 const WAITERS_MAX = 1_024;
 const RETRY_AFTER_MS = 5_000;
 
-export class Features {
-  readonly #options: FeaturesOptions;
+export class FeatureLevelTracker {
+  readonly #options: FeatureLevelTrackerOptions;
   readonly #waiters = new Set<Waiter>();
   #stateLevel = LEVEL_MIN;
   /**
@@ -92,7 +92,7 @@ export class Features {
   #timer: Timer | undefined;
   #stopped = false;
 
-  constructor(options: FeaturesOptions) {
+  constructor(options: FeatureLevelTrackerOptions) {
     this.#options = options;
   }
 
@@ -103,7 +103,7 @@ export class Features {
   /** Names of the processes that keep the cluster below this build's level, as last seen. */
   get blockingProcesses(): readonly string[] {
     if (this.#isAtBuildLevel || this.#view === undefined) return [];
-    return namesOf(participantsBelow(this.#view, this.#options.knows));
+    return namesOf(participantsBelow(this.#view, this.#options.buildLevel));
   }
 
   /** Records that the state has at least this level. */
@@ -157,11 +157,13 @@ export class Features {
   }
 
   get #isAtBuildLevel(): boolean {
-    return this.#stateLevel >= this.#options.knows;
+    return this.#stateLevel >= this.#options.buildLevel;
   }
 
   get #shouldRaise(): boolean {
-    return !this.#options.isAlone || this.#waiters.size > 0 || this.#stateLevel > RELEASED_LEVEL;
+    return (
+      !this.#options.isAlone || this.#waiters.size > 0 || this.#stateLevel > FIRST_RELEASE_LEVEL
+    );
   }
 
   #settle(waiter: Waiter, why: Failure | undefined): void {
@@ -183,7 +185,7 @@ export class Features {
    * write, so it is skipped while this gateway has no session.
    */
   async #poll(): Promise<void> {
-    const { isAlone, requestStatuses, ownClaim, knows: buildLevel, raiseLevel } = this.#options;
+    const { isAlone, requestStatuses, ownClaim, buildLevel, raiseLevel } = this.#options;
     if (isAlone) {
       if (ownClaim() !== undefined && (await raiseLevel(buildLevel, 'any')))
         this.recordLevel(buildLevel);
@@ -207,7 +209,7 @@ export class Features {
     this.#view = view;
     this.#viewUpdatedAtMs = nowMs;
     this.recordLevel(view.level ?? LEVEL_MIN);
-    const isBlocked = participantsBelow(view, this.#options.knows).length > 0;
+    const isBlocked = participantsBelow(view, this.#options.buildLevel).length > 0;
     this.#blockedSinceMs = isBlocked ? (this.#blockedSinceMs ?? nowMs) : undefined;
     return view;
   }
@@ -231,7 +233,7 @@ export class Features {
     const blockers = participantsBelow(this.#view, level);
     const blockedForMs = this.#options.clock.monotonicMs() - this.#blockedSinceMs;
     return (
-      blockers.some(({ isSure: hasReported }) => hasReported) ||
+      blockers.some(({ hasReported }) => hasReported) ||
       (blockers.length > 0 && blockedForMs > STARTING_MS)
     );
   }

@@ -28,7 +28,7 @@ export {
   WatchedRevision,
 } from './watch/watched-revision.ts';
 export type { Delivered, Watch, WatchRequest, WatchSink } from './watch/watch.ts';
-export { followUp, LINEARIZABLE } from './kv-client.ts';
+export { followUpOptions, LINEARIZABLE } from './kv-client.ts';
 export type {
   Consistency,
   DeleteRequest,

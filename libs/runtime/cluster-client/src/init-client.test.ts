@@ -10,7 +10,7 @@ type Answer = (node: string, request: StatusRequest) => Partial<ConsensusStatus>
 function initWith(answer: Answer) {
   const client = new InitClient({
     process: 'gateway-1/1',
-    ask: async (node, request) => answer(node, request) as ConsensusStatus | undefined,
+    requestStatus: async (node, request) => answer(node, request) as ConsensusStatus | undefined,
     clock: realClock,
     timers: realTimers,
   });

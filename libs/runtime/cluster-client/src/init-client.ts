@@ -11,7 +11,7 @@ export interface InitClientOptions {
   /** Identifies this run of the gateway process. */
   readonly process: string;
   /** Resolves with undefined if the consensus service of that node does not answer in time. */
-  readonly ask: (
+  readonly requestStatus: (
     node: NodeId,
     request: StatusRequest,
     timeoutMs: number,
@@ -44,14 +44,14 @@ export class InitClient {
   }
 
   async run(nodes: readonly NodeId[], timeoutMs: number): Promise<InitResult> {
-    const { ask, clock, timers } = this.#options;
+    const { requestStatus, clock, timers } = this.#options;
     // Give up early enough that one more pause and round of requests still end within `timeoutMs`.
     const giveUpAtMs =
       clock.monotonicMs() + Math.min(timeoutMs - 2 * REPLY_TIMEOUT_MS, ATTEMPT_MS_MAX);
     const id = `${this.#options.process}/${this.#successCount}`;
     for (;;) {
       const answers = await Promise.all(
-        nodes.map((node) => ask(node, { init: id }, REPLY_TIMEOUT_MS)),
+        nodes.map((node) => requestStatus(node, { init: id }, REPLY_TIMEOUT_MS)),
       );
       if (answers.some(knowsCluster)) {
         this.#successCount++;

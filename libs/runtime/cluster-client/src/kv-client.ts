@@ -96,7 +96,7 @@ export interface QueryOptions extends RequestStep {
 }
 
 /** Options for a follow-up read of a request that has seen this revision. Needs no ReadIndex round. */
-export function followUp(minRevision: Revision): QueryOptions {
+export function followUpOptions(minRevision: Revision): QueryOptions {
   return { consistency: { kind: 'session', minRevision }, minRevision, isFollowUp: true };
 }
 
@@ -188,7 +188,7 @@ export interface KvClient {
    */
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure>;
   /** A one-line reason why writes and linearizable reads cannot be served, or undefined if they can. */
-  readonly notReady: string | undefined;
+  readonly notReadyReason: string | undefined;
   /** Feature level of the cluster's state, as far as this gateway knows. */
   readonly featureLevel: number;
   /** Names of processes that are, or may be, too old for all features of this gateway, as last seen. */

@@ -1,16 +1,16 @@
 /**
  * A batch in flight: its immutable bytes, the requests that wait for it, and its known progress. A
- * request that times out is reported as "unknown" if the batch may be in the log (see `copies`),
+ * request that times out is reported as "unknown" if the batch may be in the log (see `possibleLogCopies`),
  * and otherwise as "certainly not applied".
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
-import type { Encodable, Outcome } from '@kvstore/state-machine';
+import type { EncodableCommand, Outcome } from '@kvstore/state-machine';
 import type { Failure } from '@kvstore/contract';
 import type { WriteRoute } from './call-tracer.ts';
 
 /** A write that is queued or in flight. */
 export interface PendingWrite {
-  readonly command: Encodable;
+  readonly command: EncodableCommand;
   /** Revision of the access rules that allowed the write, or 0 if there were none. */
   readonly allowedBy: number;
   /** Upper bound of the command's encoded size. */
@@ -40,9 +40,9 @@ export interface OutstandingBatch {
    * The number of times the batch was sent and not definitely refused. While this is above 0, the
    * batch may be in the log.
    */
-  copies: number;
+  possibleLogCopies: number;
   /** The index at which the leader reported the batch committed. */
-  committedAt: LogIndex | undefined;
+  committedIndex: LogIndex | undefined;
   /** The storage that should send the outcome, as named by the last attempt. */
   home: NodeId | undefined;
   attempts: number;
@@ -54,10 +54,10 @@ export interface OutstandingBatch {
    */
   hasLaterConflict: boolean;
   /** How often a storage was asked for the batch's outcome. */
-  queries: number;
+  outcomeQueries: number;
   /** Earliest time of the next attempt or the next outcome query. */
   nextActionMs: number;
-  querying: boolean;
+  isQueryingOutcome: boolean;
 }
 
 /** Answers all requests that still wait. */

@@ -216,7 +216,10 @@ describe('a reader', () => {
 
   test('does not ask the leader in a loop while no storage is healthy', async () => {
     cluster.areStoragesHealthy = false;
-    await eventually('it has no storage', () => client.notReady?.includes('storage') === true);
+    await eventually(
+      'it has no storage',
+      () => client.notReadyReason?.includes('storage') === true,
+    );
     const [before, startMs] = [cluster.rounds, performance.now()];
     expect(await client.get(get('a'), 300)).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
     // It wakes the leader at most every 100 ms.

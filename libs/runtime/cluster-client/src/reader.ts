@@ -13,7 +13,7 @@ import { overloaded, RETRY_AFTER_MS } from './read-results.ts';
 import { ReadRounds, type ReadRoundsOptions } from './read-rounds.ts';
 import { StorageReads } from './storage-reads.ts';
 import { NEVER, Sweeper } from './sweeper.ts';
-import { fail, waitingGet, waitingQuery, type WaitingRead } from './waiting-read.ts';
+import { failRead, waitingGet, waitingQuery, type WaitingRead } from './waiting-read.ts';
 
 export interface ReaderOptions extends ReadRoundsOptions {
   readonly access: AccessView;
@@ -57,7 +57,7 @@ export class Reader {
     this.#stopped = true;
     this.#rounds.stop();
     this.#sweeper.stop();
-    for (const read of this.#pending) fail(read, stoppingFailure());
+    for (const read of this.#pending) failRead(read, stoppingFailure());
     this.#pending.clear();
   }
 
@@ -121,7 +121,7 @@ export class Reader {
     const now = this.#options.clock.monotonicMs();
     for (const read of this.#pending) {
       // Reads are in order of arrival, but have different time-outs, so all are checked.
-      if (read.deadlineMs <= now) fail(read, this.#timeoutFailure());
+      if (read.deadlineMs <= now) failRead(read, this.#timeoutFailure());
     }
     this.#rounds.sweep();
     return this.#pending.size > 0;

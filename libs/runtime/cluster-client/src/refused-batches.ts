@@ -61,10 +61,10 @@ export class RefusedBatches {
    */
   onFinished(batch: OutstandingBatch): void {
     this.#refused.delete(batch);
-    if (batch.copies === 0) return;
+    if (batch.possibleLogCopies === 0) return;
     for (const earlier of this.#outstanding.values()) {
       if (earlier.batchNo > batch.batchNo) return;
-      if (earlier.committedAt === undefined) {
+      if (earlier.committedIndex === undefined) {
         earlier.hasLaterConflict ||= mayShareKey(earlier.waiting, batch.waiting);
       }
     }
@@ -76,6 +76,6 @@ export class RefusedBatches {
 }
 
 /** Whether the batch was refused and is certainly not in the log. */
-export function waitsForRoom({ refusals, copies: possibleLogCopies }: OutstandingBatch): boolean {
+export function waitsForRoom({ refusals, possibleLogCopies }: OutstandingBatch): boolean {
   return refusals > 0 && possibleLogCopies === 0;
 }

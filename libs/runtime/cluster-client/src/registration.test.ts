@@ -46,16 +46,16 @@ function start(featureLevel: () => number) {
   const take = (attempt: number, outcome: Outcome) => {
     const bytes = encodeOutcomes({ kind: 'applied', outcomes: [outcome] });
     const { batchNo } = proposed[attempt]!;
-    return registration.take([{ batchNo, status: OutcomeStatus.decided, bytes }]);
+    return registration.receiveOutcomes([{ batchNo, status: OutcomeStatus.decided, bytes }]);
   };
   return { bus, time, proposed, failures, registration, take };
 }
 
 test('every session that a repeated registration has begun is remembered', async () => {
   const { bus, time, proposed, failures, registration, take } = start(() => 1);
-  registration.request();
+  registration.send();
   time.nowMs += 300;
-  registration.retry();
+  registration.retryIfDue();
   await eventually('both have arrived', () => proposed.length === 2);
   expect(take(0, { kind: 'session-registered', session: 1_024 })).toBe(1_024);
   expect(take(0, { kind: 'session-registered', session: 2_048 })).toBeUndefined();
@@ -75,7 +75,7 @@ test('a refusal of the first form is not final, also when the level was learned 
     actualModRevision: revision(0),
     actualVersion: 0,
   };
-  registration.request();
+  registration.send();
   await eventually('the first has arrived', () => proposed.length === 1);
   level = 3;
   take(0, refusal);

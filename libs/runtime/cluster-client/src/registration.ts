@@ -90,25 +90,25 @@ export class Registration {
   /** Registers a new session, even if a registration is in progress. */
   restart(): void {
     this.#currentBatchNo = undefined;
-    this.request();
+    this.send();
   }
 
   /** Retries the registration, unless the last attempt was just now. */
-  retry(): void {
+  retryIfDue(): void {
     const pauseMs = this.refusal === undefined ? RETRY_MS : REFUSED_RETRY_MS;
-    if (this.#options.clock.monotonicMs() - this.#sentAtMs > pauseMs) this.request();
+    if (this.#options.clock.monotonicMs() - this.#sentAtMs > pauseMs) this.send();
   }
 
   /**
    * Sends the registration in progress, or begins one under a random batch number. The leader's
-   * reply is ignored, because the outcome comes from a storage (see `take`). A bus error is left to
-   * `retry`.
+   * reply is ignored, because the outcome comes from a storage (see `receiveOutcomes`). A bus error is left to
+   * `retryIfDue`.
    */
-  request(): void {
+  send(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
     const { leader, home } = routing;
     // The gateway does not know the leader or its home storage yet. An idle cluster rarely
-    // announces them, so wake the cluster. A later `retry` sends the registration.
+    // announces them, so wake the cluster. A later `retryIfDue` sends the registration.
     if (leader === undefined || home === undefined) {
       routing.wakeFollowers();
       return;
@@ -132,7 +132,7 @@ export class Registration {
    * registration in progress. A late outcome of an earlier registration completes nothing, but its
    * session is still claimed.
    */
-  take(batches: readonly BatchOutcomeBytes[]): number | undefined {
+  receiveOutcomes(batches: readonly BatchOutcomeBytes[]): number | undefined {
     for (const { batchNo, bytes } of batches) {
       if (!this.#recentBatchNos.includes(batchNo)) continue;
       const decided = decodeOutcomes(bytes);
@@ -186,7 +186,7 @@ export class Registration {
       return;
     }
     onLevel(LEVEL_MIN + 1);
-    this.request();
+    this.send();
   }
 
   #encodeBatch(batchNo: number): Uint8Array {

@@ -189,7 +189,7 @@ describe('routing', () => {
       await scene.beacons({ 'node-1': 5, 'node-2': 5, 'node-3': 5 });
       scene.time.ms += 400;
     }
-    expect(scene.routing.storages()).toEqual([n2, n1, n3]);
+    expect(scene.routing.storagesByPreference()).toEqual([n2, n1, n3]);
   });
 
   test('a home that says it is unhealthy, or falls far behind, is given up', async () => {
@@ -198,16 +198,16 @@ describe('routing', () => {
     expect(scene.routing.home).toBe(n3);
     await scene.beacons({ 'node-1': 7_001, 'node-3': 5_000 });
     expect(scene.routing.home).toBe(n1);
-    expect(scene.routing.storages()).toEqual([n1, n3]);
+    expect(scene.routing.storagesByPreference()).toEqual([n1, n3]);
   });
 
   test('a storage with the data of another cluster is never asked, whenever its beacons arrive', async () => {
     await scene.beacons({ 'node-1': 5 });
     await scene.beacons({ 'node-2': 5 }, true, 2);
     await scene.mark(n1, 1);
-    expect(scene.routing.storages()).toEqual([n1]);
+    expect(scene.routing.storagesByPreference()).toEqual([n1]);
     await scene.beacons({ 'node-3': 5 }, true, 2);
-    expect(scene.routing.storages()).toEqual([n1]);
+    expect(scene.routing.storagesByPreference()).toEqual([n1]);
   });
 
   test("another cluster of the same name is followed only after a long silence of the gateway's own cluster", async () => {
@@ -287,14 +287,14 @@ describe('routing', () => {
 
   test('a storage that does not answer is tried last until its breaker closes', async () => {
     await scene.beacons({ 'node-1': 5, 'node-2': 5 });
-    for (let i = 0; i < 3; i++) scene.routing.failed(n2);
-    expect(scene.routing.storages()).toEqual([n1, n2]);
+    for (let i = 0; i < 3; i++) scene.routing.recordFailure(n2);
+    expect(scene.routing.storagesByPreference()).toEqual([n1, n2]);
     expect(scene.routing.breakerTrips).toBe(1);
-    for (let i = 0; i < 3; i++) scene.routing.failed(n1);
-    expect(scene.routing.storages()).toHaveLength(2);
+    for (let i = 0; i < 3; i++) scene.routing.recordFailure(n1);
+    expect(scene.routing.storagesByPreference()).toHaveLength(2);
     scene.time.ms += 300;
-    scene.routing.answered(n1);
-    scene.routing.answered(n2);
+    scene.routing.recordSuccess(n1);
+    scene.routing.recordSuccess(n2);
     expect(scene.routing.home).toBe(n1);
   });
 });

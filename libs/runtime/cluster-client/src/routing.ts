@@ -66,7 +66,7 @@ const WAKE_INTERVAL_MS = 100;
  */
 const LAG_ENTRIES_MAX = 2_000;
 /**
- * How long the result of `storages` is cached, provided that no storage in it is failing or far
+ * How long the result of `storagesByPreference` is cached, provided that no storage in it is failing or far
  * behind. The cache can delay noticing a silent storage by this long.
  */
 const ORDER_CACHE_MS = 50;
@@ -89,7 +89,7 @@ export class Routing {
   #term: Term = term(0);
   #leaderExpiresAtMs = Number.NEGATIVE_INFINITY;
   #lastWakeAtMs = Number.NEGATIVE_INFINITY;
-  /** The last result of `storages`. A mark, a beacon or a failure invalidates it. */
+  /** The last result of `storagesByPreference`. A mark, a beacon or a failure invalidates it. */
   #cachedOrder: readonly NodeId[] = [];
   #cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
 
@@ -177,7 +177,7 @@ export class Routing {
 
   /** The home storage. Undefined while no storage is sending beacons. */
   get home(): NodeId | undefined {
-    return this.storages()[0];
+    return this.storagesByPreference()[0];
   }
 
   /**
@@ -185,7 +185,7 @@ export class Routing {
    * recently sent a beacon that reports it as healthy. The home comes first. Storages that are far
    * behind, or whose breaker is open, come last.
    */
-  storages(): readonly NodeId[] {
+  storagesByPreference(): readonly NodeId[] {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs < this.#cachedOrderExpiresAtMs) return this.#cachedOrder;
     const { good, others } = this.#splitCandidates();
@@ -199,7 +199,7 @@ export class Routing {
 
   /**
    * The local storage, as a fallback while this node is cut off from the cluster. The storage then
-   * reports itself as unhealthy in its beacons, so `storages` omits it, although this process can
+   * reports itself as unhealthy in its beacons, so `storagesByPreference` omits it, although this process can
    * still reach it. Ignoring the reported health is safe: a storage with untrusted data (a fenced
    * one) refuses reads by itself.
    */
@@ -227,11 +227,11 @@ export class Routing {
   }
 
   /** Whether `storage` is on the gateway's own node, and so shares the gateway's thread. */
-  isOwn(storage: NodeId): boolean {
+  isLocalStorage(storage: NodeId): boolean {
     return storage === this.#options.home;
   }
 
-  answered(storage: NodeId): void {
+  recordSuccess(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.recordSuccess();
   }
 
@@ -239,7 +239,7 @@ export class Routing {
    * Records that the storage did not answer in time, could not be reached, or did not send an
    * outcome that it should have.
    */
-  failed(storage: NodeId): void {
+  recordFailure(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.recordFailure();
     this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
   }

@@ -53,10 +53,10 @@ function startBus() {
     term: term(1),
     leader: home,
     home,
-    storages: () => [home, other],
-    answered() {},
-    failed() {},
-    isOwn: (storage: NodeId) => storage === home,
+    storagesByPreference: () => [home, other],
+    recordSuccess() {},
+    recordFailure() {},
+    isLocalStorage: (storage: NodeId) => storage === home,
   };
   const options: StorageReadsOptions = {
     bus: { request } as unknown as Bus,
@@ -124,8 +124,8 @@ test.each([
   const { bus, routing } = started.options;
   const failed: NodeId[] = [];
   bus.request = () => Promise.reject(new BusError('TIMEOUT', 'no answer'));
-  routing.storages = () => [storage];
-  routing.failed = (node) => void failed.push(node);
+  routing.storagesByPreference = () => [storage];
+  routing.recordFailure = (node) => void failed.push(node);
   start(started).ask(query);
   await setImmediate();
   expect(failed).toEqual(expected);

@@ -40,7 +40,7 @@ import type { BatchLimits } from './batch-limits.ts';
 import { getResultOf, overloaded, queryAnswerOf, readFailed } from './read-results.ts';
 import type { Routing } from './routing.ts';
 import {
-  fail,
+  failRead,
   recordTried,
   settleGet,
   settleQuery,
@@ -86,9 +86,9 @@ interface Exchange<Answer extends Reply> {
    * True for a read that fetches the access rules. Other replies are held until the gateway's rules
    * are current, but holding this reply would deadlock.
    */
-  readonly isAboutRules?: boolean;
+  readonly fetchesAccessRules?: boolean;
   /** Whether the read is a range query that takes one of the `RANGES_IN_FLIGHT_MAX` slots. */
-  readonly isLimited?: boolean;
+  readonly holdsRangeSlot?: boolean;
   frame(waitCondition: WaitCondition): Payload;
   /** Decodes the storage's reply. Returns undefined if its frame is refused. Throws `DecodeError`. */
   open(payload: Payload): OpenedAnswer<Answer> | undefined;
@@ -219,8 +219,8 @@ export class StorageReads {
     const { frames, routing } = this.#options;
     const { query } = read;
     this.#attempt([read], minIndex, {
-      isAboutRules: query.kind === 'access',
-      isLimited: holdsRangeSlot,
+      fetchesAccessRules: query.kind === 'access',
+      holdsRangeSlot,
       frame: (waitCondition) =>
         frames.seal(FrameKind.query, routing.term, encodeQueryRequest({ ...waitCondition, query })),
       open: (payload) => {
@@ -231,7 +231,10 @@ export class StorageReads {
         // `overloaded()` is only a placeholder: `resolve` is not called unless the query was
         // served.
         const answer = status === ReadStatus.served ? queryAnswerOf(query, reply) : overloaded();
-        return { access: opened.access, body: { status, revision: replyRevision, answer } };
+        return {
+          accessRevision: opened.accessRevision,
+          body: { status, revision: replyRevision, answer },
+        };
       },
       resolve: ({ answer }) => settleQuery(read, answer),
     });
@@ -251,7 +254,7 @@ export class StorageReads {
     exchange: Exchange<Answer>,
   ): void {
     const { routing, onFatal } = this.#options;
-    const storages = routing.storages();
+    const storages = routing.storagesByPreference();
     // Prefer a storage that none of these reads has tried yet. Their `tried` lists may differ,
     // because a batch may mix retries from several attempts. The last resort, `fallbackStorage`, is
     // the local storage of a node that is cut off from the cluster.
@@ -261,30 +264,30 @@ export class StorageReads {
       this.#source.retryLater(reads, minIndex);
       return;
     }
-    if (exchange.isLimited) this.#rangesInFlight += 1;
+    if (exchange.holdsRangeSlot) this.#rangesInFlight += 1;
     this.#request(storage, this.#waitConditionOf(reads, minIndex), exchange).then((answer) => {
       // The local storage shares this thread, so a range query that times out there means that the
       // thread is busy. That does not count as a failure, because switching to a remote storage
       // would add to the thread's work.
-      const isLocalRangeQuery = exchange.isLimited === true && routing.isOwn(storage);
-      if (answer !== undefined) routing.answered(storage);
-      else if (!isLocalRangeQuery) routing.failed(storage);
+      const isLocalRangeQuery = exchange.holdsRangeSlot === true && routing.isLocalStorage(storage);
+      if (answer !== undefined) routing.recordSuccess(storage);
+      else if (!isLocalRangeQuery) routing.recordFailure(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
         // The queued range queries would fare no better at this storage, so mark it as tried for
         // them too.
-        const queued = exchange.isLimited ? this.#queuedRanges.map(({ read }) => read) : [];
+        const queued = exchange.holdsRangeSlot ? this.#queuedRanges.map(({ read }) => read) : [];
         const notYetTried = queued.filter(({ tried }) => !tried.includes(storage));
         recordTried([...reads, ...notYetTried], storage, storages.length);
         this.#source.retryLater(reads, minIndex);
       } else if (answer.status === ReadStatus.overloaded) {
-        for (const read of reads) fail(read, overloaded());
+        for (const read of reads) failRead(read, overloaded());
       } else if (answer.status === ReadStatus.failed) {
-        for (const read of reads) fail(read, readFailed());
+        for (const read of reads) failRead(read, readFailed());
       } else {
         if (answer.revision > this.#newestSeenRevision) this.#newestSeenRevision = answer.revision;
         exchange.resolve(answer);
       }
-      if (exchange.isLimited) this.#releaseRangeSlot();
+      if (exchange.holdsRangeSlot) this.#releaseRangeSlot();
     }, onFatal);
   }
 
@@ -323,8 +326,9 @@ export class StorageReads {
       if (answer === undefined) return undefined;
       // `answer.access` is the revision of the storage's access rules. Hold the reply until this
       // gateway has them.
-      const hasNewerRules = answer.access > access.revision && exchange.isAboutRules !== true;
-      if (hasNewerRules) await access.waitForRevision(answer.access);
+      const hasNewerRules =
+        answer.accessRevision > access.revision && exchange.fetchesAccessRules !== true;
+      if (hasNewerRules) await access.waitForRevision(answer.accessRevision);
       return answer.body;
     } catch (error) {
       if (error instanceof BusError || error instanceof DecodeError) return undefined;

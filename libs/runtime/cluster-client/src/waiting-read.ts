@@ -99,7 +99,7 @@ export function settleQuery(read: WaitingQuery, answer: QueryAnswer<Query>): voi
   read.resolve = ignore;
 }
 
-export function fail(read: WaitingRead, why: Failure): void {
+export function failRead(read: WaitingRead, why: Failure): void {
   if (read.settled) return;
   read.settled = true;
   read.resolve(why);

@@ -28,7 +28,7 @@ export interface WorkLimitView {
   /** The work limit that is safe with `memoryBytes`, the memory of the smallest member. */
   readonly safeBytes: number;
   /** The members whose memory is not known. */
-  readonly silent: readonly string[];
+  readonly silentMembers: readonly string[];
 }
 
 /** Undefined if no storage has reported its memory. */
@@ -44,7 +44,9 @@ export function workLimitView(nodes: readonly NodeStatus[]): WorkLimitView | und
     smallestMember: smallest.node,
     memoryBytes: smallest.memoryBytes,
     safeBytes: workLimitFor(smallest.memoryBytes),
-    silent: nodes.filter(({ storage }) => storage?.memory === undefined).map(({ node }) => node),
+    silentMembers: nodes
+      .filter(({ storage }) => storage?.memory === undefined)
+      .map(({ node }) => node),
   };
 }
 
@@ -52,7 +54,7 @@ export function workLimitView(nodes: readonly NodeStatus[]): WorkLimitView | und
  * Builds the command that sets the work limit to `safeBytes`. With `ifAutomatic`, the command has
  * no effect if an operator has set a limit.
  */
-export function automaticLimit({ safeBytes: bytes }: WorkLimitView): WriteRequest {
+export function automaticLimitCommand({ safeBytes: bytes }: WorkLimitView): WriteRequest {
   return {
     kind: 'set-work-limit',
     namespace: 'default',
@@ -117,12 +119,14 @@ export class WorkLimitTracker {
   async #adjust(): Promise<boolean> {
     const view = workLimitView(await this.#options.fetchStatuses(REQUEST_TIMEOUT_MS));
     if (view?.limit === undefined) return false;
-    const { limit, safeBytes, silent } = view;
+    const { limit, safeBytes, silentMembers } = view;
     if (!limit.isAutomatic) return true;
     // A member that has not answered may have even less memory. So until all have answered, the
     // limit may only be lowered (invariant 1).
-    const isChangeDue = silent.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
-    if (isChangeDue) await this.#options.client.write(automaticLimit(view), REQUEST_TIMEOUT_MS);
-    return !isChangeDue && silent.length === 0;
+    const isChangeDue =
+      silentMembers.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
+    if (isChangeDue)
+      await this.#options.client.write(automaticLimitCommand(view), REQUEST_TIMEOUT_MS);
+    return !isChangeDue && silentMembers.length === 0;
   }
 }

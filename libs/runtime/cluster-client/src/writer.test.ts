@@ -207,7 +207,7 @@ describe('a writer', () => {
     startClient(clock, time);
     await eventually('ready', async () => {
       await pass(10);
-      return client.notReady === undefined;
+      return client.notReadyReason === undefined;
     });
     return pass;
   };
@@ -215,7 +215,7 @@ describe('a writer', () => {
   beforeEach(async () => {
     scripted = new ScriptedNode();
     startClient(realClock, realTimers);
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
   });
   afterEach(async () => {
     client.stop();
@@ -237,7 +237,7 @@ describe('a writer', () => {
   ])('cuts its batches at lower limits: %j', async ({ largest, ...limits }) => {
     client.stop();
     startClient(realClock, realTimers, { batchLimits: { ...limits, readsMax: 1 } });
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     const keys = Array.from({ length: 10 }, (_, n) => `k${n}`);
     await Promise.all(keys.map((key) => client.write(put(key), 60_000)));
     expect(keysProposed()).toEqual(expect.arrayContaining(keys));
@@ -269,7 +269,7 @@ describe('a writer', () => {
   test('takes neither its session nor an unanswered write to another cluster', async () => {
     client.stop();
     startClient(realClock, realTimers, { diskTag: () => scripted.clusterTag });
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     scripted.script.push(() => {
       scripted.clusterTag = 2;
       return 'silence';
@@ -463,7 +463,7 @@ describe('a writer', () => {
   test('limits the writes in flight, and sends the rest as answers arrive', async () => {
     client.stop();
     startClient(realClock, realTimers, { sentBytesMax: 1 });
-    await eventually('ready', () => client.notReady === undefined);
+    await eventually('ready', () => client.notReadyReason === undefined);
     scripted.proposed.length = 0;
     scripted.script.push(() => 'silence');
     const value = new Uint8Array(Limits.inlineBytesMax);

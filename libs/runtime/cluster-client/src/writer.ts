@@ -7,7 +7,7 @@
  * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
  * because the state machine recognises a batch by its session and number.
  *
- * A batch's `copies` counts its proposals that may have reached the log, and `committedAt` is the
+ * A batch's `possibleLogCopies` counts its proposals that may have reached the log, and `committedIndex` is the
  * log index at which it was committed. The window is the set of outstanding batches: those that
  * were sent and have not ended. A periodic sweep (`#sweep`) enforces deadlines, and retries each
  * batch at its `nextActionMs`.
@@ -61,7 +61,7 @@ import {
 import {
   commandBytesMax,
   decodeOutcomes,
-  type Encodable,
+  type EncodableCommand,
   type Outcome,
   type RaiseLevelCommand,
   type WriteRequest,
@@ -214,7 +214,7 @@ export class Writer {
     for (const queued of this.#queue) queued.settle(stopping);
     this.#queue = [];
     for (const batch of this.#outstanding.values()) {
-      settleAll(batch, () => (batch.copies > 0 ? commitUnknown() : stopping));
+      settleAll(batch, () => (batch.possibleLogCopies > 0 ? commitUnknown() : stopping));
     }
   }
 
@@ -248,9 +248,9 @@ export class Writer {
 
   /** Called when a leader announces a newer term. Batches without an answer are proposed again at once. */
   onNewTerm(): void {
-    if (this.#session === undefined) this.#registration.request();
+    if (this.#session === undefined) this.#registration.send();
     for (const batch of this.#outstanding.values()) {
-      if (batch.committedAt === undefined && !waitsForRoom(batch)) this.#propose(batch);
+      if (batch.committedIndex === undefined && !waitsForRoom(batch)) this.#propose(batch);
     }
     this.#isKeepAliveDue = true;
     this.#sweeper.wake();
@@ -304,15 +304,15 @@ export class Writer {
       bytesMax: bytesOf(batchWrites),
       earliestDeadlineMs: Math.min(...deadlines),
       latestDeadlineMs: Math.max(...deadlines),
-      copies: 0,
-      committedAt: undefined,
+      possibleLogCopies: 0,
+      committedIndex: undefined,
       home: undefined,
       attempts: 0,
       refusals: 0,
       hasLaterConflict: false,
-      queries: 0,
+      outcomeQueries: 0,
       nextActionMs: 0,
-      querying: false,
+      isQueryingOutcome: false,
     };
     this.#outstanding.set(batchNo, batch);
     this.#sentBytes += batch.bytesMax;
@@ -334,7 +334,7 @@ export class Writer {
       return;
     }
     batch.attempts += 1;
-    batch.copies += 1;
+    batch.possibleLogCopies += 1;
     batch.home = home;
     batch.nextActionMs = now + this.#retryDelayMs(batch.attempts);
     recordAttempt(batch, home, now);
@@ -374,7 +374,7 @@ export class Writer {
   }
 
   /**
-   * Updates the batch after one proposal. `copies` is decremented if this proposal certainly did
+   * Updates the batch after one proposal. `possibleLogCopies` is decremented if this proposal certainly did
    * not reach the log. A refusal applies only to the attempt that it answers: an earlier copy of
    * the batch may still be in the log.
    */
@@ -392,23 +392,23 @@ export class Writer {
     if (this.#outstanding.get(batch.batchNo) !== batch || reply === 'no-answer') return;
     const now = this.#options.clock.monotonicMs();
     if (reply === 'not-sent') {
-      batch.copies -= 1;
+      batch.possibleLogCopies -= 1;
       batch.nextActionMs = now + LEADER_WAIT_MS;
       return;
     }
     switch (reply.kind) {
       case 'committed':
-        batch.committedAt = reply.index;
+        batch.committedIndex = reply.index;
         batch.nextActionMs = now + OUTCOME_WAIT_MS;
         return;
       case 'not-leader':
-        batch.copies -= 1;
+        batch.possibleLogCopies -= 1;
         this.#options.routing.recordLeaderHint(leader, reply.leader);
         batch.nextActionMs = now + LEADER_WAIT_MS;
         return;
       case 'refused':
-        batch.copies -= 1;
-        if (batch.copies === 0) this.#onRefused(batch, reply.reason);
+        batch.possibleLogCopies -= 1;
+        if (batch.possibleLogCopies === 0) this.#onRefused(batch, reply.reason);
         return;
       // This copy may still commit, so it stays counted. A later sweep proposes the batch again.
       case 'unknown':
@@ -444,7 +444,7 @@ export class Writer {
   #onOutcomesFrame(payload: Payload): void {
     const frame = this.#options.frames.unwrap(payload, OUTCOMES);
     if (frame === undefined) return;
-    if (isNodeId(frame.sender.name)) this.#options.routing.answered(frame.sender.name);
+    if (isNodeId(frame.sender.name)) this.#options.routing.recordSuccess(frame.sender.name);
     this.#dispatchOutcomes(frame.body);
   }
 
@@ -528,29 +528,29 @@ export class Writer {
    */
   #queryNextStorage(batch: OutstandingBatch, session: Session): void {
     const { routing, clock } = this.#options;
-    const storages = routing.storages().filter((storage) => storage !== batch.home);
+    const storages = routing.storagesByPreference().filter((storage) => storage !== batch.home);
     if (batch.home !== undefined) storages.push(batch.home);
-    const storage = storages[batch.queries % storages.length];
+    const storage = storages[batch.outcomeQueries % storages.length];
     // Queries do not back off: each waits as long as a first retry.
     batch.nextActionMs = clock.monotonicMs() + this.#retryDelayMs(1);
-    if (storage === undefined || batch.committedAt === undefined) return;
-    batch.queries += 1;
-    batch.querying = true;
+    if (storage === undefined || batch.committedIndex === undefined) return;
+    batch.outcomeQueries += 1;
+    batch.isQueryingOutcome = true;
     const body = encodeOutcomesQuery({
       session: session.id,
-      minIndex: batch.committedAt,
+      minIndex: batch.committedIndex,
       batches: [batch.batchNo],
     });
     this.#requestOutcomes(storage, body)
       .then(
         (answered) => {
           if (answered) this.#onQueryAnswered(batch, storage);
-          else routing.failed(storage);
+          else routing.recordFailure(storage);
         },
         (error: unknown) => this.#options.onFatal(error),
       )
       .finally(() => {
-        batch.querying = false;
+        batch.isQueryingOutcome = false;
       });
   }
 
@@ -573,15 +573,16 @@ export class Writer {
   /** If another storage had the outcome before the home sent it, that counts as a failure of the home. */
   #onQueryAnswered(batch: OutstandingBatch, storage: NodeId): void {
     const { routing } = this.#options;
-    routing.answered(storage);
+    routing.recordSuccess(storage);
     const ended = this.#outstanding.get(batch.batchNo) !== batch;
-    if (ended && batch.home !== undefined && batch.home !== storage) routing.failed(batch.home);
+    if (ended && batch.home !== undefined && batch.home !== storage)
+      routing.recordFailure(batch.home);
   }
 
   // --- the session ------------------------------------------------------------------------------
 
   #onRegistered(batches: readonly BatchOutcomeBytes[]): void {
-    const id = this.#registration.take(batches);
+    const id = this.#registration.receiveOutcomes(batches);
     if (id === undefined) return;
     this.#session = new Session(id);
     this.#isKeepAliveDue = false;
@@ -622,7 +623,7 @@ export class Writer {
     const deadlineMs = this.#options.clock.monotonicMs() + this.#options.sessionTtlMs;
     const settle = (): void => undefined;
     this.#heldBytes += KEEP_ALIVE_BYTES;
-    const command: Encodable = { kind: 'keep-alive' };
+    const command: EncodableCommand = { kind: 'keep-alive' };
     const write = { command, allowedBy: 0, bytesMax: KEEP_ALIVE_BYTES, deadlineMs, settle };
     this.#sendNewBatch(session, [write]);
   }
@@ -638,7 +639,7 @@ export class Writer {
     this.#sweepQueue(now);
     for (const batch of this.#outstanding.values()) this.#sweepBatch(batch, now);
     if (this.#session === undefined) {
-      this.#registration.retry();
+      this.#registration.retryIfDue();
       return true;
     }
     const unusedMs = now - this.#lastSent.atMs;
@@ -671,7 +672,7 @@ export class Writer {
   #sweepBatch(batch: OutstandingBatch, now: number): void {
     if (waitsForRoom(batch)) return this.#retryRefused(batch, now);
     if (batch.earliestDeadlineMs <= now) {
-      if (batch.copies === 0) {
+      if (batch.possibleLogCopies === 0) {
         this.#withdrawBatch(batch, now);
         return;
       }
@@ -685,8 +686,8 @@ export class Writer {
         return;
       }
     }
-    if (now < batch.nextActionMs || batch.querying || this.#session === undefined) return;
-    if (batch.committedAt === undefined) this.#propose(batch);
+    if (now < batch.nextActionMs || batch.isQueryingOutcome || this.#session === undefined) return;
+    if (batch.committedIndex === undefined) this.#propose(batch);
     else this.#queryNextStorage(batch, this.#session);
   }
 
@@ -719,10 +720,10 @@ export class Writer {
   /** The failure for a write that timed out and is certainly not in the log. */
   #notSentFailure(): Failure {
     if (!this.#refusedBatches.isEmpty) return overloaded();
-    // `isPacing` means that recent writes were so expensive that others were deferred. Check for
+    // `isThrottling` means that recent writes were so expensive that others were deferred. Check for
     // that before blaming a missing leader, because an expensive entry also delays the leader's
     // announcements.
-    if (this.#deferrals.isPacing) return lateBehindHeavyWrites();
+    if (this.#deferrals.isThrottling) return lateBehindHeavyWrites();
     const { leader, conflict = 'no leader was found in time' } = this.#options.routing;
     return leader === undefined
       ? failure('NO_LEADER', `${conflict}: nothing was written`, {

@@ -1,4 +1,4 @@
-import { checkWords, readArguments, UsageError } from './arguments.ts';
+import { checkPositionals, readArguments, UsageError } from './arguments.ts';
 
 const options = {
   ttl: { value: 'DURATION' },
@@ -56,7 +56,7 @@ test('the usage determines how many positional arguments are allowed', () => {
   const fits = (usage: string) =>
     [0, 1, 2, 3, 4].filter((count) => {
       try {
-        checkWords(
+        checkPositionals(
           usage,
           Array.from({ length: count }, () => 'a'),
         );
@@ -74,8 +74,8 @@ test('the usage determines how many positional arguments are allowed', () => {
 });
 
 test('the error names a missing or extra argument', () => {
-  expect(() => checkWords('KEY [BY]', [])).toThrow(new UsageError('KEY is missing'));
-  expect(() => checkWords('KEY [BY]', ['a', '1', 'b', 'c'])).toThrow(
+  expect(() => checkPositionals('KEY [BY]', [])).toThrow(new UsageError('KEY is missing'));
+  expect(() => checkPositionals('KEY [BY]', ['a', '1', 'b', 'c'])).toThrow(
     new UsageError('unexpected argument "b"'),
   );
 });

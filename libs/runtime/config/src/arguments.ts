@@ -76,7 +76,7 @@ export class Arguments {
   number(option: string, min = 0): number | undefined {
     const text = this.text(option);
     if (text === undefined) return undefined;
-    const number = wholeNumber(text, `--${option}`);
+    const number = parseWholeNumber(text, `--${option}`);
     if (number < min) throw new UsageError(`--${option} must be at least ${min}, not ${text}`);
     return number;
   }
@@ -104,7 +104,7 @@ export function readArguments(
   }
   for (const name of given.keys()) {
     const other = options[name]?.excludes?.find((each) => given.has(each));
-    if (other !== undefined) throw conflict(`--${name}`, `--${other}`);
+    if (other !== undefined) throw conflictingOptionsError(`--${name}`, `--${other}`);
   }
   if (isReadingProgram && !program[0]) {
     throw new UsageError('the program to start is missing: specify it after --');
@@ -121,7 +121,7 @@ function addOptionValue(
 ): void {
   // For `--limit=5`, `writtenName` is `--limit` and `inlineValue` is `5`.
   const [, writtenName = word, inlineValue] = /^(--?[^=]+)=(.*)$/s.exec(word) ?? [];
-  const [name, option] = optionOf(writtenName, options);
+  const [name, option] = requireOption(writtenName, options);
   const earlierValues = given.get(name) ?? [];
   const isSwitch = option.value === undefined;
   if (isSwitch) {
@@ -153,7 +153,7 @@ function tokenize(argv: readonly string[], options: Options) {
     .tokens;
 }
 
-export function conflict(one: string, other: string): UsageError {
+export function conflictingOptionsError(one: string, other: string): UsageError {
   return new UsageError(`${one} cannot be combined with ${other}: leave one of them out`);
 }
 
@@ -208,7 +208,7 @@ function findOption(given: string, options: Options): readonly [string, Option] 
   );
 }
 
-function optionOf(given: string, options: Options): readonly [string, Option] {
+function requireOption(given: string, options: Options): readonly [string, Option] {
   const found = findOption(given, options);
   if (found !== undefined) return found;
   const known = Object.keys(options).map((name) => `--${name}`);
@@ -237,7 +237,7 @@ export function nearestHint(given: string, known: readonly string[]): string {
  * Checks positional arguments against a usage such as `KEY [BY]` or `KEY…`: none is missing, and
  * none is extra. Only the arguments named in `mayBeEmpty` may be empty.
  */
-export function checkWords(
+export function checkPositionals(
   usage: string,
   words: readonly string[],
   mayBeEmpty: readonly string[] = [],
@@ -263,7 +263,7 @@ export function checkWords(
   }
 }
 
-export function wholeNumber(text: string, what: string): number {
+export function parseWholeNumber(text: string, what: string): number {
   const number = /^-?\d+$/.test(text) ? Number(text) : NaN;
   if (Number.isSafeInteger(number)) return number;
   throw new UsageError(`${what} must be a whole number, not ${JSON.stringify(text)}`);

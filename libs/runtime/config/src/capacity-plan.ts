@@ -1,5 +1,5 @@
 /** Parses `capacity_planning.metrics`: thresholds, horizons, and assumed growth. */
-import { documents, Invalid, type OptionType, optionType, parseByteSize } from '@kvstore/options';
+import { mappingList, Invalid, type OptionType, optionType, parseByteSize } from '@kvstore/options';
 
 export interface GrowthPlan {
   /**
@@ -34,7 +34,7 @@ function fieldType(
 }
 
 /** Parses a number followed by a suffix, such as `80%`. Returns undefined if the text has another form. */
-function numberIn(text: string, suffixPattern: string): number | undefined {
+function parseNumberWithSuffix(text: string, suffixPattern: string): number | undefined {
   const number = new RegExp(`^${NUMBER} ?${suffixPattern}$`, 'i').exec(text)?.[1];
   return number === undefined ? undefined : Number(number);
 }
@@ -43,11 +43,11 @@ function scaled(number: number | undefined, factor: number): number | undefined 
   return number === undefined ? undefined : number * factor;
 }
 
-const bytesOf = (text: string): number | undefined =>
-  parseByteSize(text) ?? scaled(numberIn(text, 'Ti?B'), 1024 ** 4);
+const parseBytes = (text: string): number | undefined =>
+  parseByteSize(text) ?? scaled(parseNumberWithSuffix(text, 'Ti?B'), 1024 ** 4);
 
 const threshold = fieldType('80%', (text) => {
-  const percent = numberIn(text, '%(?: of capacity)?');
+  const percent = parseNumberWithSuffix(text, '%(?: of capacity)?');
   return percent !== undefined && percent > 0 && percent <= 100 ? percent / 100 : undefined;
 });
 const periods = fieldType('12', (text) => (/^[1-9]\d?$/.test(text) ? Number(text) : undefined));
@@ -56,7 +56,7 @@ const periods = fieldType('12', (text) => (/^[1-9]\d?$/.test(text) ? Number(text
 type Fields = Readonly<Record<keyof GrowthPlan, readonly [string, OptionType<number>]>>;
 
 interface Metric {
-  readonly part: keyof CapacityPlan;
+  readonly planKey: keyof CapacityPlan;
   readonly fields: Fields;
 }
 
@@ -66,23 +66,25 @@ const THRESHOLDS = {
 } as const;
 
 const monthlyBytes = fieldType('10GB/month', (text) =>
-  text.endsWith('/month') ? bytesOf(text.slice(0, -'/month'.length)) : undefined,
+  text.endsWith('/month') ? parseBytes(text.slice(0, -'/month'.length)) : undefined,
 );
 const rate = fieldType(
   '10K QPS',
-  (text) => numberIn(text, '(?:QPS)?') ?? scaled(numberIn(text, 'K ?(?:QPS)?'), 1_000),
+  (text) =>
+    parseNumberWithSuffix(text, '(?:QPS)?') ??
+    scaled(parseNumberWithSuffix(text, 'K ?(?:QPS)?'), 1_000),
 );
 const quarterlyShare = fieldType('15%/quarter', (text) =>
-  scaled(numberIn(text, '%/quarter'), 0.01),
+  scaled(parseNumberWithSuffix(text, '%/quarter'), 0.01),
 );
 
 const METRICS = new Map<unknown, Metric>([
   [
     'storage_growth',
     {
-      part: 'storage',
+      planKey: 'storage',
       fields: {
-        current: ['current', fieldType('500GB', bytesOf)],
+        current: ['current', fieldType('500GB', parseBytes)],
         growth: ['growth_rate', monthlyBytes],
         periods: ['projection_months', periods],
         ...THRESHOLDS,
@@ -92,7 +94,7 @@ const METRICS = new Map<unknown, Metric>([
   [
     'request_rate_growth',
     {
-      part: 'requests',
+      planKey: 'requests',
       fields: {
         current: ['current', rate],
         growth: ['growth_rate', quarterlyShare],
@@ -111,7 +113,7 @@ const DEFAULTS: CapacityPlan = {
 export const capacityPlan: OptionType<CapacityPlan> = {
   label: 'list',
   read(given) {
-    const items = documents.read(given);
+    const items = mappingList.read(given);
     if (items instanceof Invalid) return items;
     const plans: Partial<Record<keyof CapacityPlan, GrowthPlan>> = {};
     for (const { name, ...values } of items) {
@@ -121,19 +123,19 @@ export const capacityPlan: OptionType<CapacityPlan> = {
       }
       const plan = readGrowthPlan(metric, values);
       if (plan instanceof Invalid) return plan;
-      if (metric.part in plans) return new Invalid(`${String(name)} is listed twice`);
+      if (metric.planKey in plans) return new Invalid(`${String(name)} is listed twice`);
       if (plan.warning > plan.critical) {
         return new Invalid(`threshold_warning of ${String(name)} is above its threshold_critical`);
       }
-      plans[metric.part] = plan;
+      plans[metric.planKey] = plan;
     }
     return { ...DEFAULTS, ...plans };
   },
 };
 
 /** Starts from the metric's defaults, and overrides one property for each configured field in `values`. */
-function readGrowthPlan({ part, fields }: Metric, values: object): GrowthPlan | Invalid {
-  let plan = DEFAULTS[part];
+function readGrowthPlan({ planKey, fields }: Metric, values: object): GrowthPlan | Invalid {
+  let plan = DEFAULTS[planKey];
   for (const [configName, given] of Object.entries(values)) {
     const found = Object.entries(fields).find(([, [name]]) => name === configName);
     if (found === undefined) return new Invalid(`Unrecognized key: "${configName}"`);

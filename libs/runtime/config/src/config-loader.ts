@@ -15,7 +15,7 @@ import { DecodeError, decodeLine, decodeText, parseHostPort } from '@kvstore/std
 import {
   type Arguments,
   asksForHelp,
-  checkWords,
+  checkPositionals,
   nearestHint,
   readArguments,
   UsageError,
@@ -72,7 +72,7 @@ type Settings = Map<ConfigField, Setting>;
  * A row of the option table. The fields of features are also cast to `ConfigField`, although that
  * type lists only the core's fields.
  */
-type Entry = [field: ConfigField, option: OptionRow<unknown>];
+type TableEntry = [field: ConfigField, option: OptionRow<unknown>];
 
 const SYSTEM_FILE = '/etc/kvstore/kvstore.yaml';
 /** The first file that exists is read. */
@@ -88,13 +88,13 @@ export async function loadConfig<Values>(
   features: FeatureOptions<Values>,
   sources: ConfigSources,
 ): Promise<ConfigOutcome<Values>> {
-  const table = Object.entries(configTable(features)) as Entry[];
+  const table = Object.entries(configTable(features)) as TableEntry[];
   const flags = readFlags(sources, table);
   if (flags.kind !== 'flags') return flags;
   const environmentSettings = readEnvironment(sources, table);
   const explicitPath = configPath(sources, flags.configPath);
   const found = findConfigFile(sources, explicitPath);
-  const fileSettings = found && (await settingsIn(sources, found, table));
+  const fileSettings = found && (await readFileSettings(sources, found, table));
   const values: Partial<Record<ConfigField, unknown>> = {};
   const explicitFields = new Set<ConfigField>();
   const secretFiles = new Map<ConfigField, string>();
@@ -102,11 +102,15 @@ export async function loadConfig<Values>(
     const setting =
       flags.settings.get(field) ?? environmentSettings.get(field) ?? fileSettings?.get(field);
     if (setting !== undefined) {
-      values[field] = parse(option, setting, sources);
+      values[field] = parseSetting(option, setting, sources);
       explicitFields.add(field);
       if (setting.path !== undefined) secretFiles.set(field, setting.path);
     } else if (option.default !== undefined) {
-      values[field] = parse(option, { value: option.default, origin: 'the default' }, sources);
+      values[field] = parseSetting(
+        option,
+        { value: option.default, origin: 'the default' },
+        sources,
+      );
     } else values[field] = undefined;
   }
   // The entry point of the container image sets `KV_DEFAULT_HOST` for the command `kvstore start`.
@@ -163,7 +167,11 @@ function expandPath(value: string, origin: string, sources: ConfigSources): stri
   return path;
 }
 
-function parse(option: OptionRow<unknown>, setting: Setting, sources: ConfigSources): unknown {
+function parseSetting(
+  option: OptionRow<unknown>,
+  setting: Setting,
+  sources: ConfigSources,
+): unknown {
   const value = option.type.read(setting.value);
   if (!(value instanceof Invalid)) {
     return option.type === pathType ? expandPath(String(value), setting.origin, sources) : value;
@@ -184,7 +192,7 @@ type Flags =
   | { readonly kind: 'help' }
   | { readonly kind: 'version' };
 
-function readFlags(sources: ConfigSources, table: readonly Entry[]): Flags {
+function readFlags(sources: ConfigSources, table: readonly TableEntry[]): Flags {
   const byName = new Map(
     table.map(([field, option]) => [flagOf(option).slice(2), { field, option }]),
   );
@@ -198,7 +206,7 @@ function readFlags(sources: ConfigSources, table: readonly Entry[]): Flags {
   try {
     given = readArguments(sources.argv, options);
     // The empty usage refuses any positional argument.
-    checkWords('', given.words);
+    checkPositionals('', given.words);
   } catch (error) {
     throw error instanceof UsageError ? configurationError(error.message) : error;
   }
@@ -213,7 +221,7 @@ function readFlags(sources: ConfigSources, table: readonly Entry[]): Flags {
 }
 
 /** An empty variable counts as unset, because orchestrators pass unset values that way. */
-function readEnvironment(sources: ConfigSources, table: readonly Entry[]): Settings {
+function readEnvironment(sources: ConfigSources, table: readonly TableEntry[]): Settings {
   const settings: Settings = new Map();
   const known = new Set<string>();
   for (const [field, option] of table) {
@@ -234,7 +242,7 @@ function readEnvironment(sources: ConfigSources, table: readonly Entry[]): Setti
   for (const [variable, value] of Object.entries(sources.env)) {
     if (!variable.startsWith('KVSTORE_') || known.has(variable)) continue;
     if (isServiceLinkVariable(variable, value ?? '')) continue;
-    throw unknownName('environment variable', variable, known);
+    throw unknownNameError('environment variable', variable, known);
   }
   return settings;
 }
@@ -256,17 +264,17 @@ function findConfigFile(
   throw configurationError(`there is no configuration file ${explicitPath}`);
 }
 
-async function settingsIn(
+async function readFileSettings(
   sources: ConfigSources,
   { path, content }: ConfigFile,
-  table: readonly Entry[],
+  table: readonly TableEntry[],
 ): Promise<Settings> {
   const settings: Settings = new Map();
   const byYamlPath = new Map(table.map(([field, option]) => [yamlPath(option), { field, option }]));
   const sections = new Set(table.map(([, option]) => option.section));
   for (const [key, value] of await yamlLeaves(content, path, sections)) {
     const found = byYamlPath.get(key);
-    if (found === undefined) throw unknownKey(path, key, table);
+    if (found === undefined) throw unknownKeyError(path, key, table);
     const { field, option } = found;
     settings.set(field, settingOf(sources, [field, option], value, `${key} in ${path}`));
   }
@@ -276,7 +284,7 @@ async function settingsIn(
 /** For a secret, the flag or YAML key holds a file path. For other options it holds the value itself. */
 function settingOf(
   sources: ConfigSources,
-  [field, option]: Entry,
+  [field, option]: TableEntry,
   value: unknown,
   origin: string,
 ): Setting {
@@ -342,18 +350,18 @@ function readIfPresent(path: string): Uint8Array | undefined {
  * such as `backup_folder`, although the file nests it under a section. The error then suggests the
  * nested path.
  */
-function unknownKey(path: string, key: string, table: readonly Entry[]): StartError {
+function unknownKeyError(path: string, key: string, table: readonly TableEntry[]): StartError {
   const options = table.map(([, option]) => option);
   const intended = options.find(
     (option) => option.key === (option.secret ? key.replace(/_file$/, '') : key),
   );
-  if (intended === undefined) return unknownName(`key of ${path}`, key, options.map(yamlPath));
+  if (intended === undefined) return unknownNameError(`key of ${path}`, key, options.map(yamlPath));
   return configurationError(
     `unknown key of ${path} "${key}"; the nearest is ${yamlPath(intended)}`,
   );
 }
 
-function unknownName(what: string, given: string, known: Iterable<string>): StartError {
+function unknownNameError(what: string, given: string, known: Iterable<string>): StartError {
   return configurationError(`unknown ${what} "${given}"${nearestHint(given, [...known])}`);
 }
 

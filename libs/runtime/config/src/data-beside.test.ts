@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { dataBeside, STANDALONE } from './data-beside.ts';
+import { unservedDataWarning, STANDALONE_FOLDER } from './data-beside.ts';
 
 let dataDir: string;
 
@@ -16,19 +16,19 @@ function write(path: string): void {
 }
 
 test("each layout gets a notice about the other layout's data, and none if there is no such data", () => {
-  expect(dataBeside(join(dataDir, 'absent'), STANDALONE)).toBeUndefined();
+  expect(unservedDataWarning(join(dataDir, 'absent'), STANDALONE_FOLDER)).toBeUndefined();
   write('standalone/identity.json');
   write('standalone/consensus/identity.json');
   write('logs/consensus-1.log');
-  expect(dataBeside(dataDir, STANDALONE)).toBeUndefined();
-  expect(dataBeside(dataDir, 'node-1')).toContain(
+  expect(unservedDataWarning(dataDir, STANDALONE_FOLDER)).toBeUndefined();
+  expect(unservedDataWarning(dataDir, 'node-1')).toContain(
     `${dataDir}/standalone has the data of a standalone node`,
   );
   write('node-1/consensus/identity.json');
   write('db/consensus/identity.json');
-  expect(dataBeside(dataDir, STANDALONE)).toContain(
+  expect(unservedDataWarning(dataDir, STANDALONE_FOLDER)).toContain(
     `${dataDir} also has the data of a cluster (db, node-1)`,
   );
   rmSync(join(dataDir, 'standalone'), { recursive: true });
-  expect(dataBeside(dataDir, 'node-1')).toBeUndefined();
+  expect(unservedDataWarning(dataDir, 'node-1')).toBeUndefined();
 });

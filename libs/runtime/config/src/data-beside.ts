@@ -7,34 +7,34 @@ import { join } from 'node:path';
 import { programLine } from '@kvstore/std';
 
 /** The folder of a standalone node. Members' folders are named after their nodes. */
-export const STANDALONE = 'standalone';
+export const STANDALONE_FOLDER = 'standalone';
 /** Holds the result of `kvstore recover` until it is moved into place. No node may start while it exists. */
-export const RECOVERED = 'recovery.ready';
+export const RECOVERED_FOLDER = 'recovery.ready';
 /**
  * The working folder of `kvstore restore`. No node may start while this folder exists and the
- * `STANDALONE` folder does not.
+ * `STANDALONE_FOLDER` folder does not.
  */
-export const RESTORING = 'restore.new';
+export const RESTORING_FOLDER = 'restore.new';
 /** Name prefix of the folders in which `kvstore recover` keeps the old data. */
-export const BEFORE_RECOVERY = 'before-recovery';
+export const BEFORE_RECOVERY_PREFIX = 'before-recovery';
 /**
  * Part of the name of the copy that `kvstore recover` keeps of the old secret:
  * `cluster-secret.before-ID`.
  */
-export const FORMER_SECRET_MARK = '.before-';
+export const FORMER_SECRET_INFIX = '.before-';
 /** Where `kvstore cluster` keeps the data of removed nodes. */
-export const REMOVED = 'removed';
+export const REMOVED_NODES_FOLDER = 'removed';
 
 /**
  * Returns a one-line warning about data in `dataDir` that this process does not serve, if there is
- * any. `dataDir` is absolute. `folder` is this process's own subfolder: `STANDALONE`, or a member's
+ * any. `dataDir` is absolute. `folder` is this process's own subfolder: `STANDALONE_FOLDER`, or a member's
  * name.
  */
-export function dataBeside(dataDir: string, folder: string): string | undefined {
-  if (folder !== STANDALONE) {
-    if (!existsSync(join(dataDir, STANDALONE, 'identity.json'))) return undefined;
+export function unservedDataWarning(dataDir: string, folder: string): string | undefined {
+  if (folder !== STANDALONE_FOLDER) {
+    if (!existsSync(join(dataDir, STANDALONE_FOLDER, 'identity.json'))) return undefined;
     return (
-      `${join(dataDir, STANDALONE)} has the data of a standalone node, which is not in this cluster: ` +
+      `${join(dataDir, STANDALONE_FOLDER)} has the data of a standalone node, which is not in this cluster: ` +
       `\`${programLine(process.env, 'start')}\` serves it, \`${programLine(process.env, 'cluster', 'adopt')}\` turns it into a cluster`
     );
   }
@@ -49,7 +49,8 @@ export function dataBeside(dataDir: string, folder: string): string | undefined 
 function memberFolders(dataDir: string): readonly string[] {
   try {
     return readdirSync(dataDir).filter(
-      (name) => name !== STANDALONE && existsSync(join(dataDir, name, 'consensus/identity.json')),
+      (name) =>
+        name !== STANDALONE_FOLDER && existsSync(join(dataDir, name, 'consensus/identity.json')),
     );
   } catch {
     // Ignore a directory that is missing or cannot be listed. Any real problem is reported when it

@@ -1,11 +1,11 @@
 /** config: the command-line parser, and the options of every service in one table: flags, variables and `kvstore.yaml`. */
 export {
   asksForHelp,
-  checkWords,
-  conflict,
+  checkPositionals,
+  conflictingOptionsError,
   readArguments,
   UsageError,
-  wholeNumber,
+  parseWholeNumber,
 } from './arguments.ts';
 export type { Arguments, Option, Options } from './arguments.ts';
 export type { GrowthPlan } from './capacity-plan.ts';
@@ -24,8 +24,14 @@ export type { OtelSettings } from './otel/tracing-options.ts';
 export { oddFolderNotice } from './path-value.ts';
 export { flagOf } from './config-table.ts';
 export { variableOf } from './config-table.ts';
-export { BEFORE_RECOVERY, dataBeside, RECOVERED, REMOVED, RESTORING } from './data-beside.ts';
-export { FORMER_SECRET_MARK, STANDALONE } from './data-beside.ts';
+export {
+  BEFORE_RECOVERY_PREFIX,
+  unservedDataWarning,
+  RECOVERED_FOLDER,
+  REMOVED_NODES_FOLDER,
+  RESTORING_FOLDER,
+} from './data-beside.ts';
+export { FORMER_SECRET_INFIX, STANDALONE_FOLDER } from './data-beside.ts';
 export { pathValue } from './path-value.ts';
 export { serviceLinkFault } from './service-links.ts';
 export type { ValueFault } from './value-fault.ts';

@@ -24,38 +24,40 @@ export async function yamlLeaves(
   const fault = document.errors[0];
   if (fault?.code === 'MULTIPLE_DOCS') {
     const line = fault.linePos?.[0].line;
-    throw refused(`${path}: line ${line} begins a second YAML document: put all options into one`);
+    throw configurationError(
+      `${path}: line ${line} begins a second YAML document: put all options into one`,
+    );
   }
   if (fault !== undefined) {
     // Keep only the first line of the parser's message.
     const message = fault.message.replace(/:?\n.*$/s, '');
     // YAML reads an unquoted `*` as the start of an alias.
     const hint = fault.code === 'BAD_ALIAS' ? ' (write "*" in quotes)' : invisibleHint(text);
-    throw refused(`${path}: ${message}${hint}`);
+    throw configurationError(`${path}: ${message}${hint}`);
   }
   visit(document, {
     Alias(_key, { range }) {
       // The alias is not shown, because it may be an unquoted password that begins with `*`.
       const { line } = lineCounter.linePos(range?.[0] ?? 0);
-      throw refused(
+      throw configurationError(
         `${path}: line ${line} has a YAML alias (an unquoted *), which is not supported: write the value out, or put the text in quotes`,
       );
     },
   });
   const root: unknown = document.toJS({ maxAliasCount: 0 });
   if (root === null || root === undefined) return [];
-  if (!isMapping(root)) throw refused(`${path} must be a mapping of options`);
+  if (!isMapping(root)) throw configurationError(`${path} must be a mapping of options`);
   const leavesOf = (mapping: Mapping, prefix: string): readonly Leaf[] =>
     Object.entries(mapping).flatMap(([name, value]): readonly Leaf[] => {
       const key = `${prefix}${name}`;
       if (!sections.has(key)) return [[key, value]];
       if (value === null) return [];
-      if (!isMapping(value)) throw refused(`${key} in ${path} must be a mapping`);
+      if (!isMapping(value)) throw configurationError(`${key} in ${path} must be a mapping`);
       return leavesOf(value, `${key}.`);
     });
   const leaves = leavesOf(root, '');
   if (!leaves.some(([key]) => INVISIBLE.test(key))) return leaves;
-  throw refused(`${path}: a key cannot be read${invisibleHint(text)}`);
+  throw configurationError(`${path}: a key cannot be read${invisibleHint(text)}`);
 }
 
 function invisibleHint(text: string): string {
@@ -67,6 +69,6 @@ function isMapping(value: unknown): value is Mapping {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function refused(message: string): StartError {
+function configurationError(message: string): StartError {
   return new StartError('CONFIGURATION', message, 'See --help for the options.');
 }

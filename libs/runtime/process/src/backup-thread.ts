@@ -42,7 +42,7 @@ export interface BackupHost extends Pick<
 > {
   readonly clusterId: string | undefined;
   /** A bus that reaches only other processes, used to detect another process with the service's name. */
-  readonly outside: Bus;
+  readonly externalBus: Bus;
   /** If true, the process continues when the backup thread ends. By default, the process exits too. */
   readonly mayEnd?: boolean;
 }
@@ -63,11 +63,11 @@ export class BackupThread {
   /** An invalid setting ends the thread, which logs the reason. */
   constructor(start: ServiceStart, host: BackupHost) {
     const { config, memory } = start;
-    const { secret, localTag, nodes, clusterId, lanes, outside } = host;
+    const { secret, localTag, nodes, clusterId, lanes, externalBus } = host;
     const ports = {
       data: exposeBus(lanes.data),
       control: exposeBus(lanes.control),
-      outside: exposeBus(outside),
+      outside: exposeBus(externalBus),
     };
     const dataPath = join(host.dataPath, 'backup');
     const data: BackupThreadData = {
@@ -111,7 +111,7 @@ export class BackupThread {
    * Asks whether the backup destination has a problem. Resolves to the problem, to 'none' if there
    * is none, or to undefined if the thread does not answer in time.
    */
-  async trouble(): Promise<DestinationTrouble | 'none' | undefined> {
+  async checkDestination(): Promise<DestinationTrouble | 'none' | undefined> {
     const answer = await this.#thread.ask((id) => ({ kind: 'trouble', id }));
     return answer as DestinationTrouble | 'none' | undefined;
   }

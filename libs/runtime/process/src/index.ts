@@ -5,12 +5,12 @@
 export { BackupThread, hasBackups } from './backup-thread.ts';
 export type { BackupThreadData, FromBackupThread, ToBackupThread } from './backup-thread.ts';
 export { DataEncryption } from './encryption/data-encryption.ts';
-export { dataKeyText, requireKeysOf, requireMasterKey } from './encryption/key-check.ts';
+export { dataKeyText, requireMemberKeys, requireMasterKey } from './encryption/key-check.ts';
 export { openKeyring } from './encryption/open-keyring.ts';
 export { reloadOnChange } from './files/file-reload.ts';
 export { DataDirectory, clusterSecret, clusterSecrets } from './files/data-directory.ts';
 export type { DirectoryOwner } from './files/data-directory.ts';
-export { HealthRegistry, reasonIn } from './monitoring/health-registry.ts';
+export { HealthRegistry, unhealthyReason } from './monitoring/health-registry.ts';
 export type { CheckResult, HealthQuery } from './monitoring/health-registry.ts';
 export { observeProcess, serveMetrics } from './monitoring/process-metrics.ts';
 export { joinCluster, connectToNats } from './join-cluster.ts';
@@ -32,11 +32,11 @@ export { gatewayNameOf, initialNodes, nodeIdOf, peerNodes } from './node-names.t
 export { PlainLinks } from './network/plain-links.ts';
 export {
   logPlainTraffic,
-  plainAtGateway,
-  plainOverHttp,
-  plainToAudit,
-  plainToBackups,
-  plainToNats,
+  plainGatewayTraffic,
+  plainHttpTraffic,
+  plainAuditTraffic,
+  plainBackupTraffic,
+  plainNatsTraffic,
   type PlainTraffic,
 } from './network/plain-traffic.ts';
 export { openNatsTls } from './network/nats-tls.ts';
@@ -61,7 +61,7 @@ export { monitorStalls } from './monitoring/stall-monitor.ts';
 export { storedSecrets } from './files/stored-secrets.ts';
 export { unfinishedWorkIn } from './files/unfinished-work.ts';
 export { memoryLimitBytes } from './memory/memory-limit.ts';
-export { followCertificates } from './files/certificate-reload.ts';
+export { reloadCertificatesOnChange } from './files/certificate-reload.ts';
 export { monitorCertificates } from './monitoring/certificate-monitor.ts';
 export { NatsMonitor } from './monitoring/nats-monitor.ts';
 export { processWarnings } from './monitoring/process-warnings.ts';

@@ -74,7 +74,11 @@ export async function connectToNats(
   // The monitor reports two problems that would otherwise go unnoticed: the failure of one of
   // several nats-servers, and the expiry of a server's certificate.
   if (role === 'consensus' && (config.natsUrl.length > 1 || lanes.tls !== undefined)) {
-    const monitor = new NatsMonitor(lanes.control.serverProbes(`probe-${name}`), metrics, log);
+    const monitor = new NatsMonitor(
+      lanes.control.createServerProbes(`probe-${name}`),
+      metrics,
+      log,
+    );
     shutdown.add('nats monitor', async () => monitor.stop());
   }
   const { cluster } = config;

@@ -8,7 +8,7 @@ import type { FrameSecret, Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import { acquireDirectoryLock, DirectoryInUseError } from '@kvstore/sqlite';
 import type { Disk, NodeId } from '@kvstore/std';
-import { type Config, dataBeside } from '@kvstore/config';
+import { type Config, unservedDataWarning } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { nodeIdOf } from './node-names.ts';
 import { DataDirectory } from './files/data-directory.ts';
@@ -60,7 +60,7 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
   // `established` means that the member has taken part in the cluster before, so missing files
   // count as damage.
   const { incarnation, established } = directory.identity;
-  const otherDataWarning = dataBeside(resolve(config.dataDir), options.folder);
+  const otherDataWarning = unservedDataWarning(resolve(config.dataDir), options.folder);
   if (otherDataWarning !== undefined) log.event('warn', otherDataWarning);
   // Detects that the directory is removed or replaced while the process runs. `pin` records which
   // directory is the right one. While that directory is not in place, calls to the context's `disk`

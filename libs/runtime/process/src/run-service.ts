@@ -113,14 +113,14 @@ export function runService<Values>(
     const memory = memoryBudgetOf(loaded.config, loaded.set, { ...machine, parts, gatewayThreads });
     // Restarts the process once, with memory settings that can be chosen only at startup. In the
     // restarted process, this call returns.
-    if (memory.isShort) reExecForLowMemory();
+    if (memory.isLowMemory) reExecForLowMemory();
     const logFilePath = process.env[OWN_LOG_VARIABLE];
     if (logFilePath !== undefined) rotateOwnLog(logFilePath).catch(crash);
     const log = serviceLogger(loaded.config);
     // Without this handler, Node prints the line that threw, which in a bundle is the whole file.
     process.on('uncaughtException', stopOn(log));
     const config = isNode
-      ? { ...loaded.config, ...(await withNames(loaded.config, loaded.set, log)) }
+      ? { ...loaded.config, ...(await withDefaultNames(loaded.config, loaded.set, log)) }
       : loaded.config;
     const { systemFile } = loaded;
     if (systemFile !== undefined) log.event('info', `using the configuration in ${systemFile}`);
@@ -134,7 +134,7 @@ export function runService<Values>(
     SecretMonitor.start(loaded.secretFiles, log);
     // `tuneHeaps` invalidates V8's cache of compiled code, so it normally runs after startup. A
     // process that is short of memory needs it now.
-    if (memory.isShort) tuneHeaps(memory);
+    if (memory.isLowMemory) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
     shutdown.listenForSignals();
     const isGatewayOnly = parts.includes('gateway') && !isNode;
@@ -144,7 +144,7 @@ export function runService<Values>(
     const threads = threadsModule?.prepareThreads(gatewayThreads, log);
     const { otel, set: explicitFields } = loaded;
     await start({ config, otel, set: explicitFields, memory, log, shutdown, keyring, ...threads });
-    if (!memory.isShort) tuneHeaps(memory);
+    if (!memory.isLowMemory) tuneHeaps(memory);
     // Lowers V8's thresholds for optimizing a function, now that the one-time startup code has run.
     compileEarly();
     // Collect the garbage left by startup. A dedicated consensus process skips this, because the GC
@@ -154,7 +154,7 @@ export function runService<Values>(
 }
 
 /** Fills in the names of a node and of its gateway, where they are not set. */
-async function withNames(
+async function withDefaultNames(
   given: Config,
   explicitFields: ReadonlySet<ConfigField>,
   log: KvLogger,

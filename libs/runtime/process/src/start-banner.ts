@@ -16,7 +16,7 @@ import { version } from './version.ts';
 export interface Addresses {
   readonly rest: string;
   /** The REST address to use from this machine. Differs from `rest` if the node listens on all addresses. */
-  readonly nearRest: string;
+  readonly localRest: string;
   readonly grpc: string;
   /** Undefined if there is no etcd port. */
   readonly etcd?: string | undefined;
@@ -37,7 +37,7 @@ export function addressesOf(
 ): Addresses {
   return {
     rest: httpOrigin(host, httpPort, isSecure),
-    nearRest: httpOrigin(reachableHost(host), httpPort, isSecure),
+    localRest: httpOrigin(reachableHost(host), httpPort, isSecure),
     grpc: hostPort(host, grpcPort),
     etcd: etcdPort === undefined ? undefined : httpOrigin(host, etcdPort, isSecure),
     metrics: `${httpOrigin(host, metricsPort)}/metrics`,
@@ -52,7 +52,7 @@ export function startBanner(addresses: Addresses, config: Config): string {
   const certFile = addresses.rest.startsWith('https:') ? config.tlsCertFile : undefined;
   // If the certificate does not cover the local address, `origin` names a host that it does cover,
   // and `curlOption` makes curl connect to the local address anyway.
-  const { origin, curlOption } = certifiedOrigin(addresses.nearRest, certFile);
+  const { origin, curlOption } = certifiedOrigin(addresses.localRest, certFile);
   const tlsOptions = `${curlOption}${certificateOption(certFile && resolve(certFile))}`;
   return [
     `kvstore ${version} serves: ${nodeId} of cluster ${cluster}, data in ${resolve(dataDir)}`,

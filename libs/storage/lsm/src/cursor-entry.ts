@@ -8,27 +8,27 @@ import { readReference } from './segment/value-reference.ts';
 import { type Placed, SeparatedValue, type Stored, TOMBSTONE } from './stored.ts';
 
 /** The segment that refers to a value in a value file. */
-export interface Referrer {
+export interface ReferringSegment {
   valueOf(key: Uint8Array, value: SeparatedValue): Uint8Array;
 }
 
 const EMPTY_BYTES = new Uint8Array(0);
 /** The initial size of the key buffer. Up to this size, V8 allocates an array as cheaply as an object. */
-const KEY_BYTES = 64;
+const INITIAL_KEY_BYTES = 64;
 
 /**
- * The key is the first `keyLength` bytes of `key`, and the value begins at `valueAt` in `bytes`. A
+ * The key is the first `keyLength` bytes of `key`, and the value begins at `valueOffset` in `bytes`. A
  * `valueLength` of -1 means a tombstone. `isSeparated` means that the value is in a value file, and
  * `bytes` holds only a reference to it.
  */
 export class CursorEntry implements PlacedEntry {
-  key = new Uint8Array(KEY_BYTES);
+  key = new Uint8Array(INITIAL_KEY_BYTES);
   keyLength = 0;
   bytes: Uint8Array = EMPTY_BYTES;
-  valueAt = 0;
+  valueOffset = 0;
   valueLength = -1;
   isSeparated = false;
-  referrer: Referrer | undefined;
+  referrer: ReferringSegment | undefined;
 
   /** Keeps the first `kept` bytes of the key, and appends `bytes[at, at + length)`. */
   setKey(kept: number, bytes: Uint8Array, at: number, length: number): void {
@@ -71,20 +71,20 @@ export class CursorEntry implements PlacedEntry {
 
   /** Returns the entry's value (as a view), value reference or tombstone. */
   valueOrReference(): Placed {
-    const { bytes, valueAt, valueLength } = this;
+    const { bytes, valueOffset, valueLength } = this;
     if (valueLength < 0) return TOMBSTONE;
-    if (this.isSeparated) return readReference(bytes, valueAt, valueLength);
-    return bytes.subarray(valueAt, valueAt + valueLength);
+    if (this.isSeparated) return readReference(bytes, valueOffset, valueLength);
+    return bytes.subarray(valueOffset, valueOffset + valueLength);
   }
 
   /** Like `valueOrReference`, but loads a separated value first. */
   loadedValue(): Stored {
-    this.load();
+    this.loadSeparatedValue();
     return this.valueOrReference() as Stored;
   }
 
   /** Reads a separated value from its file. Throws `SegmentError` if the file is damaged. */
-  load(): void {
+  loadSeparatedValue(): void {
     if (!this.isSeparated) return;
     const reference = this.valueOrReference();
     assert(
@@ -92,7 +92,7 @@ export class CursorEntry implements PlacedEntry {
       'a separated value must have a reference and a referring segment',
     );
     this.bytes = this.referrer.valueOf(this.copyKey(), reference);
-    this.valueAt = 0;
+    this.valueOffset = 0;
     this.valueLength = this.bytes.length;
     this.isSeparated = false;
   }

@@ -31,7 +31,7 @@ export interface SealedMemtable {
    * The settings that the engine's owner (the state machine) had at `position`, such as the format
    * of new segments and whether they may be encrypted.
    */
-  readonly owner: OwnerState;
+  readonly ownerState: OwnerState;
 }
 
 export interface FlusherOptions {
@@ -139,15 +139,15 @@ export class Flusher {
       this.#uncommittedSegments = await this.#write(sealed);
     }
     const segments = this.#uncommittedSegments;
-    const { position, owner } = sealed;
+    const { position, ownerState } = sealed;
     const added = segments.map(({ metadata }) => metadata);
-    // Segments of format 2 (`owner.format`) need a manifest of format 3, so the edit raises the
+    // Segments of format 2 (`ownerState.format`) need a manifest of format 3, so the edit raises the
     // manifest's format.
     const edit = {
       removed: [],
       added,
       position,
-      ...(owner.format === 2 && { format: 3 as const }),
+      ...(ownerState.format === 2 && { format: 3 as const }),
     };
     await this.#options.manifest.commit(edit);
     this.#uncommittedSegments = [];
@@ -160,7 +160,7 @@ export class Flusher {
 
   async #write(sealed: SealedMemtable): Promise<readonly SegmentReader[]> {
     const { segments, caches, label, config, history } = this.#options;
-    const { memtable, position, owner } = sealed;
+    const { memtable, position, ownerState } = sealed;
     const { valueBytesMax, supersededBytes } = memtable;
     // A value file takes large values, and the values of superseded versions, whose total size is
     // `supersededBytes`. Only segment format 2 supports value files.
@@ -168,11 +168,11 @@ export class Flusher {
       valueBytesMax >= config.valueThreshold || justifiesValueFile(config, supersededBytes);
     this.#fileIds ??= {
       segment: this.#options.nextId(),
-      values: owner.format === 2 && wantsValueFile ? this.#options.nextId() : undefined,
+      values: ownerState.format === 2 && wantsValueFile ? this.#options.nextId() : undefined,
     };
     const ids = this.#fileIds;
     const options = {
-      formatVersion: owner.format,
+      formatVersion: ownerState.format,
       compression: Compression.none,
       id: ids.segment,
       label,
@@ -182,7 +182,7 @@ export class Flusher {
       history,
       values:
         ids.values === undefined ? undefined : valueOptions(config, ids.values, supersededBytes),
-      mayEncrypt: owner.mayEncrypt,
+      mayEncrypt: ownerState.mayEncrypt,
     };
     // `skipPauses` covers only one task, so the call in `hurry` is repeated for each memtable.
     if (this.#isUrgent) segments.skipPauses();

@@ -90,7 +90,7 @@ hostileBytes('block index', {
     const index = new BlockIndex(bytes);
     for (const probe of probes) {
       const at = index.blockAtOrAfter(probe);
-      if (at < index.blocks) index.covers(at, probe);
+      if (at < index.blockCount) index.covers(at, probe);
       index.blockBelow(probe);
     }
     return index;

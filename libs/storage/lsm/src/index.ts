@@ -33,7 +33,7 @@ export type {
   SegmentFormat,
   SegmentMetadata,
   SegmentProperties,
-  ValueShare,
+  ValueFileUsage,
 } from './segment/segment-metadata.ts';
 export type { ChecksummedBytes, SegmentSource, SegmentStore } from './segment/segment-store.ts';
 export type { SegmentOptions, SegmentSink } from './segment/segment-writer.ts';

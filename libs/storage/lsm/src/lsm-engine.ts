@@ -174,7 +174,7 @@ export class LsmEngine {
       flushError: this.#flusher.error?.message,
       compactionError: this.#liveSegments.compactionError?.message,
       flushedBytes: this.#liveSegments.flushedBytes,
-      compaction: this.#liveSegments.compactionWork,
+      compaction: this.#liveSegments.compactionStatistics,
     };
   }
 
@@ -187,7 +187,7 @@ export class LsmEngine {
   /**
    * Everything that is durable: the live segments, and the position up to which they are complete.
    */
-  get live(): ManifestState {
+  get manifestState(): ManifestState {
     return this.#liveSegments.state;
   }
 
@@ -196,17 +196,17 @@ export class LsmEngine {
    * latter, because it waits until no plaintext is left on disk.
    */
   get files(): readonly SegmentMetadata[] {
-    return [...this.live.segments, ...this.#liveSegments.retiredFiles.filter(isPlain)];
+    return [...this.manifestState.segments, ...this.#liveSegments.retiredFiles.filter(isPlain)];
   }
 
   /**
    * Returns the current state of the manifest. Its files stay on disk until `release` is called,
    * even if a compaction replaces them.
    */
-  hold(): { readonly live: ManifestState; readonly release: () => void } {
+  holdLiveFiles(): { readonly manifestState: ManifestState; readonly release: () => void } {
     const { levels } = this.#liveSegments;
     this.#liveSegments.hold(levels);
-    return { live: this.live, release: () => this.#liveSegments.release(levels) };
+    return { manifestState: this.manifestState, release: () => this.#liveSegments.release(levels) };
   }
 
   /**
@@ -346,10 +346,10 @@ export class LsmEngine {
     if (!this.#liveSegments.mayEncrypt) return false;
     this.#liveSegments.compactor.startRewritingPlaintext();
     await this.#waitUntil(() => !this.files.some(isPlain));
-    const rewrappedKeys = await RewrappedKeys.of(this.live.segments, rewrap);
+    const rewrappedKeys = await RewrappedKeys.of(this.manifestState.segments, rewrap);
     this.#liveSegments.compactor.queueRewrappedKeys(rewrappedKeys);
     // `applyTo` changes nothing: it returns the segments whose key has yet to be replaced.
-    await this.#waitUntil(() => rewrappedKeys.applyTo(this.live.segments).length === 0);
+    await this.#waitUntil(() => rewrappedKeys.applyTo(this.manifestState.segments).length === 0);
     if (this.#closing !== undefined) throw new Error('the engine is closing');
     // Erase the manifest's earlier states, which have the data keys under the old master key.
     await this.#options.manifest.vacuum();
@@ -436,7 +436,12 @@ export class LsmEngine {
     this.#logBytes = 0;
     this.#lastSealedPosition = this.#applied;
     this.#superVersion = this.#superVersion.seal(this.#freshMemtable());
-    this.#flusher.enqueue({ memtable, position: this.#applied, logBytes, owner: ownerSettings });
+    this.#flusher.enqueue({
+      memtable,
+      position: this.#applied,
+      logBytes,
+      ownerState: ownerSettings,
+    });
     if (this.isStalled) this.#flusher.hurry();
     this.#resizeCache();
   }
@@ -463,14 +468,14 @@ export class LsmEngine {
     if (config.poolBytes === 0) return;
     // The last sealed memtable is the oldest, which is flushed first.
     const flushingBytes = this.#superVersion.sealed.at(-1)?.bytes ?? 0;
-    const isMerging = this.#liveSegments.compactionWork.isRunning;
+    const isMerging = this.#liveSegments.compactionStatistics.isRunning;
     const memtableBytes = this.#memtableBytes();
     this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, flushingBytes, isMerging }));
   }
 
   #onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
     assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');
-    this.#applyOwnerState(sealed.owner);
+    this.#applyOwnerState(sealed.ownerState);
     this.#liveSegments.recordFlush(segments, edit);
     this.#superVersion = this.#superVersion.withFlushed(sealed.memtable, this.#liveSegments.levels);
     if (this.#terminationReason === undefined)
@@ -508,7 +513,8 @@ export class LsmEngine {
     // its level rises, and would store them unencrypted. So a store that was created with an
     // encryption key encrypts from the start: no older release has to read it. Such a store is
     // recognized by having no plaintext segment.
-    const beganWithKey = this.#options.segments.encrypts && !this.live.segments.some(isPlain);
+    const beganWithKey =
+      this.#options.segments.encrypts && !this.manifestState.segments.some(isPlain);
     return beganWithKey ? { ...ownerSettings, format: 2, mayEncrypt: true } : ownerSettings;
   }
 

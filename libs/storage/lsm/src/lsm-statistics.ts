@@ -1,5 +1,5 @@
 /** The statistics that the LSM engine reports. */
-import type { CompactionWork } from './compaction/compactor.ts';
+import type { CompactionStatistics } from './compaction/compactor.ts';
 import type { WriteLimit } from './compaction/picker.ts';
 import { referencedBytes, valueBytesOf } from './compaction/value-wear.ts';
 import type { CacheStatistics } from './segment/byte-bounded-cache.ts';
@@ -25,7 +25,7 @@ export interface LsmStatistics {
   readonly sealedMemtables: number;
   /** Size of all segments that were flushed since the engine was opened. */
   readonly flushedBytes: number;
-  readonly compaction: CompactionWork;
+  readonly compaction: CompactionStatistics;
   /** The segments of each level, from level 0 on. */
   readonly levels: readonly LevelSize[];
   readonly valueFiles: ValueFileStatistics;

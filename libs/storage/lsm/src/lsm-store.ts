@@ -223,7 +223,7 @@ export class LsmStore {
    * are allowed meanwhile.
    */
   verify(): Promise<void> {
-    return this.#openFiles.segments.verify(this.#engine.live.segments);
+    return this.#openFiles.segments.verify(this.#engine.manifestState.segments);
   }
 
   async close(): Promise<void> {
@@ -250,8 +250,8 @@ export class LsmStore {
       this.#replacing === undefined,
       'a snapshot must not be taken while the store is being replaced',
     );
-    const { live, release } = this.#engine.hold();
-    const snapshot = new HeldSnapshot(live, this.#openFiles.segments, () => {
+    const { manifestState, release } = this.#engine.holdLiveFiles();
+    const snapshot = new HeldSnapshot(manifestState, this.#openFiles.segments, () => {
       this.#snapshots.delete(snapshot);
       release();
     });
@@ -395,7 +395,7 @@ export class LsmStore {
     const { segments } = this.#openFiles;
     return new Scrubber({
       timers: this.#options.timers,
-      liveSegments: () => engine.live.segments,
+      liveSegments: () => engine.manifestState.segments,
       verify: (selectedSegments) => segments.verify(selectedSegments),
       onDamage: (error) => this.#onEngineFailure(engine, error),
     });
@@ -415,7 +415,7 @@ export class LsmStore {
   }
 }
 
-interface Opened {
+interface OpenedEngine {
   readonly open: OpenFiles;
   readonly engine: LsmEngine;
   readonly damage: Error | undefined;
@@ -424,7 +424,7 @@ interface Opened {
 async function openOrSetAside(
   options: LsmStoreOptions,
   onFatal: (error: Error) => void,
-): Promise<Opened> {
+): Promise<OpenedEngine> {
   try {
     return { ...(await openEngine(options, onFatal)), damage: undefined };
   } catch (error) {
@@ -442,7 +442,7 @@ async function openOrSetAside(
 async function openEngine(
   { files, config, timers, label, keys, onGarbage }: LsmStoreOptions,
   onFatal: (error: Error) => void,
-): Promise<Pick<Opened, 'open' | 'engine'>> {
+): Promise<Pick<OpenedEngine, 'open' | 'engine'>> {
   let errorWhileOpening: Error | undefined;
   let isOpen = false;
   const reportFailure = (error: Error): void => {

@@ -3,7 +3,7 @@
  * through `pairsOf`. The contract is documented on the state machine's `OrderedStore`.
  */
 import { assert } from '@kvstore/std';
-import type { CursorEntry, Referrer } from './cursor-entry.ts';
+import type { CursorEntry, ReferringSegment } from './cursor-entry.ts';
 import type { Cursor } from './cursor.ts';
 import { SeparatedValue } from './stored.ts';
 
@@ -105,10 +105,10 @@ export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<
 class SeparatedPair implements KeyValue {
   readonly key: Uint8Array;
   readonly #reference: SeparatedValue;
-  readonly #segment: Referrer;
+  readonly #segment: ReferringSegment;
   #value: Uint8Array | undefined;
 
-  constructor(key: Uint8Array, reference: SeparatedValue, segment: Referrer | undefined) {
+  constructor(key: Uint8Array, reference: SeparatedValue, segment: ReferringSegment | undefined) {
     assert(segment !== undefined, 'a value reference must have its segment');
     this.key = key;
     this.#reference = reference;

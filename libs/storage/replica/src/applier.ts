@@ -28,7 +28,7 @@ export interface EntryContent {
 }
 
 /** Throws `DecodeError`. */
-export function contentOf({ body }: LogEntry): EntryContent {
+export function decodeEntryContent({ body }: LogEntry): EntryContent {
   const { stamp, batches } = decodeEntryBody(body);
   return { stamp, batches: batches.map(decodeBatch) };
 }
@@ -71,7 +71,7 @@ export class Applier {
     // wants the entry's estimated work before the entry is applied.
     const wantsEstimate = this.#monitor?.beforeApply(entry.index) === true;
     try {
-      const decoded = content ?? contentOf(entry);
+      const decoded = content ?? decodeEntryContent(entry);
       if (wantsEstimate) this.#monitor?.onHeavyWork(this.#stateMachine.estimateWork(decoded));
       return this.#applyContent(entry, decoded);
     } catch (error) {

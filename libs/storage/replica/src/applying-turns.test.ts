@@ -24,7 +24,7 @@ import {
   nodeId,
   term,
 } from '@kvstore/std';
-import { type Encodable, encodeCommand } from '@kvstore/state-machine';
+import { type EncodableCommand, encodeCommand } from '@kvstore/state-machine';
 import { SlowReplicaStore, VirtualTime } from '@kvstore/testing';
 import { Replica } from './replica.ts';
 
@@ -51,14 +51,18 @@ function logOf(entries: readonly (readonly Uint8Array[])[]): readonly LogEntry[]
 
 const log = logOf(Array.from({ length: COUNT }, () => []));
 
-function batchOf(session: number, batchNo: number, commands: readonly Encodable[]): Uint8Array {
+function batchOf(
+  session: number,
+  batchNo: number,
+  commands: readonly EncodableCommand[],
+): Uint8Array {
   const writer = new ByteWriter();
   beginBatch(writer, { session, batchNo, doneBelow: 1, commands: commands.length });
   for (const each of commands) appendCommand(writer, (into) => encodeCommand(into, each));
   return writer.finish();
 }
 
-const putOf = (key: string): Encodable => ({
+const putOf = (key: string): EncodableCommand => ({
   kind: 'put',
   namespace: 'default',
   key: encodeUtf8(key),
@@ -147,7 +151,7 @@ test('live entries that come together are applied in order, as many in a turn as
   expect(await appliedPerTurn()).toEqual(new Set([2]));
   expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
   expect(replica.counters).toMatchObject({ entriesApplied: COUNT, entriesRefused: 0 });
-  expect(replica.pulls).toBe(0);
+  expect(replica.pullCount).toBe(0);
 });
 
 test('pulled entries are also applied in order, as many per turn as fit its time', async () => {
@@ -166,7 +170,7 @@ test('pulled entries are also applied in order, as many per turn as fit its time
   expect(await appliedPerTurn()).toEqual(new Set([2]));
   expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
   expect(replica.counters).toMatchObject({ entriesApplied: COUNT, entriesRefused: 0 });
-  expect(replica.pulls).toBe(1);
+  expect(replica.pullCount).toBe(1);
 });
 
 test('an entry that exceeds the time limit of a turn is applied whole, and alone', async () => {
@@ -207,7 +211,7 @@ test('an entry with many keys from the disk is applied once they were read over 
 });
 
 test('when the keys of an entry come from the disk, those of the next one are read over several turns', async () => {
-  const keysOf = (entry: number): Encodable[] =>
+  const keysOf = (entry: number): EncodableCommand[] =>
     Array.from({ length: 50 }, (_, i) => putOf(`key-${entry}-${i}`));
   // The session that the first command of the first entry registers.
   const session = 1_024;

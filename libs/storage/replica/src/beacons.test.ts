@@ -52,7 +52,7 @@ class Scene {
     markMs = Number.POSITIVE_INFINITY,
     restMs = 1_000,
   ): Promise<readonly number[][]> {
-    const marks = this.time.every(markMs, () => this.beacons.answerMark(restMs));
+    const marks = this.time.every(markMs, () => this.beacons.onLeaderMark(restMs));
     this.time.goTo(this.time.nowMs + ms);
     marks.cancel();
     await new Promise((resolve) => setImmediate(resolve));
@@ -63,7 +63,7 @@ class Scene {
 describe('beacons', () => {
   test('answer every third mark of a leader that rests, while nothing is new', async () => {
     const scene = new Scene();
-    scene.beacons.answerMark(1_000);
+    scene.beacons.onLeaderMark(1_000);
     expect(await scene.pass(9_500, 1_000)).toEqual([
       [0, 1],
       [3_000, 1],
@@ -74,7 +74,7 @@ describe('beacons', () => {
 
   test('are sent soon after the leader was woken, and for a storage that looks for a snapshot', async () => {
     const scene = new Scene();
-    scene.beacons.answerMark(1_000);
+    scene.beacons.onLeaderMark(1_000);
     await scene.pass(1_000, 1_000);
     expect(await scene.pass(900, 100, 0)).toEqual([
       [1_100, 1],
@@ -97,7 +97,7 @@ describe('beacons', () => {
 
   test('continue without a leader, and report changes unprompted', async () => {
     const scene = new Scene();
-    scene.beacons.answerMark(1_000);
+    scene.beacons.onLeaderMark(1_000);
     expect(await scene.pass(3_000)).toEqual([
       [0, 1],
       [1_750, 1],

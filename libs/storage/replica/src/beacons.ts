@@ -70,7 +70,7 @@ export class Beacons {
   }
 
   /** Called for each mark. `restMs` is how long the leader will rest, or 0. */
-  answerMark(restMs: number): void {
+  onLeaderMark(restMs: number): void {
     this.#restsUntilMs = this.#options.clock.monotonicMs() + restMs;
     this.#publishIfDue(restMs > 0 ? RESTING_INTERVAL_MS : UNCHANGED_INTERVAL_MS);
   }

@@ -58,10 +58,10 @@ async function pass(ms: number): Promise<void> {
 
 test('before the first mark a log that was cut may be in the archive', async () => {
   const catchUp = start();
-  catchUp.need(logIndex(10));
+  catchUp.ensureAppliedUpTo(logIndex(10));
   await pass(1_000);
   expect({ applied, overtakenAt }).toEqual({ applied: 0, overtakenAt: [] });
-  catchUp.recordEpoch(1);
+  catchUp.recordArchiveEpoch(1);
   await pass(100);
   expect({ applied, overtakenAt }).toEqual({ applied: 10, overtakenAt: [] });
 });
@@ -72,8 +72,8 @@ test.each([
   ['the archive does not reach back', { archive: { read: async () => [] } }, 1],
 ])('where %s, it is overtaken by the cut', async (_, options, epoch) => {
   const catchUp = start(options);
-  if (epoch !== undefined) catchUp.recordEpoch(epoch);
-  catchUp.need(logIndex(10));
+  if (epoch !== undefined) catchUp.recordArchiveEpoch(epoch);
+  catchUp.ensureAppliedUpTo(logIndex(10));
   await pass(100);
   expect(overtakenAt[0]).toBe(BEGINS_AT);
   expect(applied).toBe(0);

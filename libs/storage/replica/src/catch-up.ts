@@ -72,7 +72,7 @@ export class CatchUp {
    * Records that the entries up to `index` are committed. Any that are missing will be pulled,
    * unless they arrive by themselves.
    */
-  need(index: LogIndex): void {
+  ensureAppliedUpTo(index: LogIndex): void {
     if (index > this.#target) this.#target = index;
     if (this.#target <= this.#options.applied()) return;
     const isCheckScheduled = this.#appliedWhenScheduled !== undefined;
@@ -81,7 +81,7 @@ export class CatchUp {
   }
 
   /** Records the archive's newest epoch, as named by a mark. */
-  recordEpoch(epoch: number): void {
+  recordArchiveEpoch(epoch: number): void {
     this.#archiveEpoch = Math.max(epoch, this.#archiveEpoch ?? 0);
   }
 
@@ -90,7 +90,7 @@ export class CatchUp {
    * returns the lowest index at which the log of a consensus process begins, or undefined if no
    * process reports one.
    */
-  async firstIndex(): Promise<LogIndex | undefined> {
+  async oldestAvailableIndex(): Promise<LogIndex | undefined> {
     const { pulls, archive } = this.#options;
     const indexOne = logIndex(1);
     let lowestLogStart: LogIndex | undefined;

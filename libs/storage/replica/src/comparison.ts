@@ -39,7 +39,7 @@ import {
   type SumRequest,
 } from '@kvstore/contract';
 import { logIndex, type NodeId, revision, type Revision, term } from '@kvstore/std';
-import { hasNoRevision, STATE_START } from '@kvstore/state-machine';
+import { needsSameAppliedIndex, STATE_START } from '@kvstore/state-machine';
 import type { ReplicaNotice } from './replica-options.ts';
 import { SliceSums, type SliceSumsOptions } from './slice-sums.ts';
 import { DifferingError, NoMajorityError, type Standing, standingOf } from './standing.ts';
@@ -55,7 +55,7 @@ export interface ComparisonOptions extends SliceSumsOptions {
   /** The other members whose storages have sent a beacon recently. */
   readonly peers: () => readonly NodeId[];
   /** The pause between two passes over the whole state. `Infinity` disables the passes. */
-  readonly restMs: number;
+  readonly passPauseMs: number;
   /** Whether this storage serves nothing because no majority has the same data. */
   readonly hasNoMajority: () => boolean;
   /** Called when this storage's data must no longer be served. */
@@ -88,7 +88,7 @@ export interface ComparisonCounters {
   passedAtMs: number;
 }
 
-export const REST_MS = 30_000;
+export const PASS_PAUSE_MS = 30_000;
 /**
  * The pause before each slice. `#pauseAndBuildRequest` also uses the pause to measure how fast entries are
  * being applied.
@@ -193,10 +193,10 @@ export class Comparison {
   // --- passes -----------------------------------------------------------------------------------
 
   get #shouldCompare(): boolean {
-    const { memberCount, served, restMs } = this.#options;
+    const { memberCount, served, passPauseMs } = this.#options;
     if (!this.#isOnLeaderNode || this.#stopped) return false;
     const isOnlyMember = memberCount() < 2;
-    const arePassesDisabled = restMs === Infinity;
+    const arePassesDisabled = passPauseMs === Infinity;
     if (isOnlyMember || arePassesDisabled) return false;
     return served.isServing() && served.stateMachine().featureLevel >= COMPARING_LEVEL;
   }
@@ -204,7 +204,7 @@ export class Comparison {
   async #runPasses(): Promise<void> {
     while (this.#shouldCompare) {
       if (await this.#runPass()) this.counters.passedAtMs = this.#options.clock.wallMs();
-      await this.#pause(this.#options.restMs);
+      await this.#pause(this.#options.passPauseMs);
     }
   }
 
@@ -358,7 +358,7 @@ export class Comparison {
       revision: request.revision,
       standing: standingOf(ownSum, peerSums, memberCount()),
       differs: peerSums.some((other) => other !== ownSum),
-      next: sum.next,
+      next: sum.nextSliceStart,
     };
   }
 
@@ -371,7 +371,7 @@ export class Comparison {
     const { index } = served.appliedPosition();
     const { revision: currentRevision, oldest } = served.stateMachine().retained;
     const skippedRevisions = Math.ceil((currentRevision - oldest) / SKIPPED_HISTORY_DIVISOR);
-    const needsExactIndex = hasNoRevision(from);
+    const needsExactIndex = needsSameAppliedIndex(from);
     return {
       kind: 'sum',
       clusterTag: tag,

@@ -39,7 +39,7 @@ const PULL_TIMEOUT_MS = 200;
 export class ConsensusPulls {
   readonly #options: ConsensusPullsOptions;
   #nodes: readonly NodeId[];
-  sent = 0;
+  sentCount = 0;
 
   constructor(options: ConsensusPullsOptions) {
     this.#options = options;
@@ -75,7 +75,7 @@ export class ConsensusPulls {
    */
   async pull(node: NodeId, from: LogIndex, maxBytes: number): Promise<PullReply | undefined> {
     const { bus, frames, subjects } = this.#options;
-    this.sent += 1;
+    this.sentCount += 1;
     try {
       const frame = frames.seal(FrameKind.pull, term(0), encodePull({ from, maxBytes }));
       const subject = subjects.consensus(node, ConsensusOperation.pull);

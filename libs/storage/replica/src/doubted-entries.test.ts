@@ -123,7 +123,7 @@ test('a live entry of another cluster is ignored', async () => {
   publish(other[4]!, THEIRS);
   publish(log[0]!);
   await reached(1);
-  expect(replica.frames.refused.get(FrameRefusal.foreign)).toBe(2);
+  expect(replica.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(2);
   for (const entry of log.slice(1, 6)) publish(entry);
   await reached(6);
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 0 });
@@ -163,7 +163,7 @@ test('a storage is fenced if the entries of two consensus nodes do not continue 
   for (const node of [n1, n2, n3]) logs.set(node, { entries: other, clusterTag: OURS });
   mark(12, other[11]!.chain);
   await eventually('it is fenced', () => replica.counters.fences > 0);
-  expect(replica.fenced).toContain('does not continue the chain');
+  expect(replica.fenceReason).toContain('does not continue the chain');
   await reached(12);
   expect(replica.status().chain).toBe(other[11]!.chain);
 });

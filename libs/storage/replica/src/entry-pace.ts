@@ -13,8 +13,8 @@
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
-import { partsOf, type StateMachine } from '@kvstore/state-machine';
-import { type Applied, contentOf, type EntryContent } from './applier.ts';
+import { flattenBranch, type StateMachine } from '@kvstore/state-machine';
+import { type Applied, decodeEntryContent, type EntryContent } from './applier.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { SLICE_MS, TurnTime } from './turn-time.ts';
 
@@ -79,7 +79,7 @@ export class EntryPace {
    * Reads the entry's keys ahead if necessary, and returns whether the entry may be applied now. If
    * not, `onRenewed` will be called.
    */
-  hasTimeFor(entry: LogEntry, machine: StateMachine): boolean {
+  prepareToApply(entry: LogEntry, machine: StateMachine): boolean {
     if (this.#turnTime.isUsedUp) return false;
     if (this.#entriesToReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
     return this.#turnTime.runTimed((startMs) => this.#readAhead(entry, machine, startMs));
@@ -121,7 +121,7 @@ export class EntryPace {
       // The same entry may arrive as two objects, by broadcast and by a pull, so compare by chain.
       // Unlike with `#decoded`, a wrong match is harmless here.
       if (this.#pendingReadAhead?.chain !== chain) {
-        const content = contentOf(entry);
+        const content = decodeEntryContent(entry);
         this.#decoded = { entry, content };
         const keys = keysOf(content);
         const shouldReadAhead = this.#entriesToReadAhead > 0 || this.#isSlowToRead(keys, machine);
@@ -179,7 +179,7 @@ function keysOf({ batches }: EntryContent): UserKey[] {
     for (const command of commands) {
       if ('key' in command) keys.push(command);
       if (command.kind === 'nested-transaction') {
-        const { compares, leaves } = partsOf(command);
+        const { compares, leaves } = flattenBranch(command);
         for (const { key } of [...compares, ...leaves])
           keys.push({ namespace: command.namespace, key });
       }

@@ -118,10 +118,10 @@ test('a damaged store is set aside once, and the beacons say that nothing is ser
   serveLog(1);
   replica.start();
   await eventually('it serves', () => healthy.includes(true));
-  replica.failed(damage);
+  replica.handleFailure(damage);
   await eventually('it is aside', () => setAsides === 1);
   await eventually('it says so', () => healthy.at(-1) === false);
-  expect(replica.fenced).toBe(damage.message);
+  expect(replica.fenceReason).toBe(damage.message);
   expect(replica.status().healthy).toBe(false);
   expect(notices).toEqual([{ kind: 'fenced', reason: damage.message }]);
   expect(replica.counters.fences).toBe(1);
@@ -169,9 +169,9 @@ test('the same damage again sets the store aside again', async () => {
   create([n1, n2]);
   serveLog(1);
   replica.start();
-  replica.failed(damage);
+  replica.handleFailure(damage);
   await eventually('it is aside', () => setAsides === 1);
-  replica.failed(damage);
+  replica.handleFailure(damage);
   expect(replica.counters.fences).toBe(2);
   await eventually('it is aside again', () => setAsides === 2);
 });
@@ -182,7 +182,7 @@ test('the data stays while no other storage has what was cut off the log', async
   await write(3);
   replica.start();
   beaconOf(n2, 900);
-  replica.failed(damage);
+  replica.handleFailure(damage);
   await eventually('it asks again and again', () => {
     beaconOf(n2, 900);
     return replica.receivedSnapshots.waits > 4;
@@ -190,14 +190,14 @@ test('the data stays while no other storage has what was cut off the log', async
   expect(setAsides).toBe(0);
   expect(store.applied.index).toBe(3);
   expect(replica.receivedSnapshots.outcomes.get('lost')).toBe(0);
-  expect(replica.fenced).toBe(damage.message);
+  expect(replica.fenceReason).toBe(damage.message);
 });
 
 test('local data is kept while no consensus says where the log begins', async () => {
   create([n1, n2]);
   await write(3);
   replica.start();
-  replica.failed(damage);
+  replica.handleFailure(damage);
   await eventually('it asks again and again', () => replica.receivedSnapshots.waits > 3);
   expect(setAsides).toBe(0);
   expect(store.applied.index).toBe(3);
@@ -208,7 +208,7 @@ test('a fence outlasts the process: nothing is flushed at its end, nothing serve
   await write(3);
   replica.start();
   store.endEntry(positionAt(4), 0);
-  replica.failed(damage);
+  replica.handleFailure(damage);
   await replica.stop();
   await bus.close();
   expect(store.durable.index).toBe(3);
@@ -216,14 +216,14 @@ test('a fence outlasts the process: nothing is flushed at its end, nothing serve
   create([n1, n2], store.reopen());
   replica.start();
   await eventually('it has asked', () => replica.receivedSnapshots.waits > 0);
-  expect(replica.fenced).toBe(damage.message);
+  expect(replica.fenceReason).toBe(damage.message);
   expect(healthy).not.toContain(true);
   expect(store.applied.index).toBe(3);
 });
 
 test('damage found before the replica starts fences it once, at startup', async () => {
   create([n1, n2]);
-  replica.failed(damage);
+  replica.handleFailure(damage);
   expect(isFenced()).toBe(false);
   expect(replica.counters.fences).toBe(0);
   replica.start();
@@ -241,14 +241,14 @@ test('a store that was set aside when it was opened is not set aside again', asy
   await eventually('it has asked', () => replica.receivedSnapshots.waits > 0);
   expect(store.damage).toBe(found);
   expect(setAsides).toBe(0);
-  expect(replica.fenced).toBe('no manifest');
+  expect(replica.fenceReason).toBe('no manifest');
   expect(replica.counters.fences).toBe(1);
 });
 
 test('on a single node, damage stops the process, and nothing is set aside', () => {
   create([n1]);
   replica.start();
-  replica.failed(damage);
+  replica.handleFailure(damage);
   expect(failures).toEqual([damage]);
   expect(isFenced()).toBe(false);
 });
@@ -257,7 +257,7 @@ test('an error that is not damage stops the process, even if others have the dat
   create([n1, n2]);
   replica.start();
   const failure = new Error('the disk cannot sync');
-  replica.failed(failure);
+  replica.handleFailure(failure);
   expect(failures).toEqual([failure]);
   expect(replica.counters.fences).toBe(0);
 });

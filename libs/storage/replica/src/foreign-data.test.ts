@@ -123,7 +123,7 @@ describe('a storage', () => {
     start(OURS);
     mark(OURS);
     mark(THEIRS);
-    await eventually('it has heard both', () => replica.frames.refused.get('foreign') === 1);
+    await eventually('it has heard both', () => replica.frames.refusalCounts.get('foreign') === 1);
     expect(await read()).toBe(ReadStatus.served);
     expect(notices).toEqual([]);
   });
@@ -131,7 +131,10 @@ describe('a storage', () => {
   test('ignores a cluster that its node is not a member of, even before contact with its own', async () => {
     start(OURS);
     mark(THEIRS, [nodeId('node-2')]);
-    await eventually('it has heard that one', () => replica.frames.refused.get('foreign') === 1);
+    await eventually(
+      'it has heard that one',
+      () => replica.frames.refusalCounts.get('foreign') === 1,
+    );
     expect(await read()).toBe(ReadStatus.served);
     expect(notices).toEqual([]);
   });
@@ -143,7 +146,7 @@ describe('a storage', () => {
     mark(THEIRS);
     await eventually('it says so', () => healthy === false);
     expect(notices).toEqual([{ kind: 'foreign-data', leader: 'node-1' }]);
-    expect(replica.frames.refused.get(FrameRefusal.foreign)).toBe(2);
+    expect(replica.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(2);
     expect(await read()).toBe(ReadStatus.behind);
     expect(await outcome()).toBe(OutcomeStatus.behind);
   });

@@ -34,7 +34,7 @@ class Harness {
   readonly #server = new QueryServer({
     frames: codec('storage'),
     waiters: this.#waiters,
-    readers: { read: () => undefined },
+    readers: { recordRead: () => undefined },
     clock: this.time,
     timers: this.time,
     served: {

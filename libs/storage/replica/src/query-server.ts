@@ -19,14 +19,14 @@ import { AnswerQueue } from './answer-queue.ts';
 import type { Readers } from './readers.ts';
 import { isReached, type Served, whenReached } from './served.ts';
 import { SLICE_MS } from './turn-time.ts';
-import type { Awaited, Waiters } from './waiters.ts';
+import type { AwaitedPosition, Waiters } from './waiters.ts';
 
 export interface QueryServerOptions {
   readonly frames: FrameCodec;
   readonly waiters: Waiters;
   /** The replica, as seen by the code that answers reads. */
   readonly served: Served;
-  readonly readers: Pick<Readers, 'read'>;
+  readonly readers: Pick<Readers, 'recordRead'>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -38,7 +38,7 @@ export interface QueryServerOptions {
 interface ReadyQuery {
   readonly message: BusMessage;
   readonly request: QueryRequest;
-  readonly awaited: Awaited;
+  readonly awaited: AwaitedPosition;
   /** After this time, the gateway asks another storage. */
   readonly deadlineMs: number;
 }
@@ -50,7 +50,7 @@ export class QueryServer {
   readonly #queue: AnswerQueue;
   /** Pages are written here, and copied once, into their frame. */
   readonly #page = new ByteWriter(0);
-  answered = 0;
+  answeredCount = 0;
 
   constructor(options: QueryServerOptions) {
     this.#options = options;
@@ -65,7 +65,7 @@ export class QueryServer {
     const deadlineMs = clock.monotonicMs() + waitMs;
     const awaited = { index: minIndex, revision: minRevision };
     // Record the read: the leader sends entries sooner to a storage that has readers.
-    readers.read(awaited);
+    readers.recordRead(awaited);
     whenReached(served, waiters, awaited, waitMs, (status) => {
       if (status === ReadStatus.served) this.#enqueue({ message, request, awaited, deadlineMs });
       else this.#refuse(message, status);
@@ -99,7 +99,7 @@ export class QueryServer {
       served.onFailure(error);
       return;
     }
-    this.answered += 1;
+    this.answeredCount += 1;
     this.#reply(message, body);
   }
 

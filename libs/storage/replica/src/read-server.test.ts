@@ -93,7 +93,7 @@ class Harness {
   readonly #server = new ReadServer({
     frames: codec('storage'),
     waiters: new Waiters(this.time, this.time),
-    readers: { read: () => undefined },
+    readers: { recordRead: () => undefined },
     clock: this.time,
     timers: this.time,
     served: {

@@ -31,7 +31,7 @@ import { AnswerQueue } from './answer-queue.ts';
 import { AnswerTime } from './answer-time.ts';
 import { QueryServer, type QueryServerOptions } from './query-server.ts';
 import { isReached, type Served, whenReached } from './served.ts';
-import type { Awaited, Waiters } from './waiters.ts';
+import type { AwaitedPosition, Waiters } from './waiters.ts';
 
 const OUTCOME_WAIT_MS = 1_000;
 const EMPTY_BYTES = new Uint8Array(0);
@@ -58,7 +58,7 @@ export class ReadServer {
 
   /** Keys read and queries answered. */
   get answeredCount(): number {
-    return this.#keysReadCount + this.#queries.answered;
+    return this.#keysReadCount + this.#queries.answeredCount;
   }
 
   onRead(message: BusMessage): void {
@@ -70,7 +70,7 @@ export class ReadServer {
     if (batch === undefined) return;
     const awaited = { index: batch.minIndex, revision: batch.minRevision };
     // Record the read: the leader sends entries sooner to a storage that has readers.
-    this.#readers.read(awaited);
+    this.#readers.recordRead(awaited);
     whenReached(this.#replica, this.#waiters, awaited, batch.waitMs, (status) => {
       if (status !== ReadStatus.served) this.#refuseRead(message, status);
       else if (this.#queue.canRunNow)
@@ -79,7 +79,7 @@ export class ReadServer {
     });
   }
 
-  #answerLater(message: BusMessage, batch: ReadBatch, awaited: Awaited): void {
+  #answerLater(message: BusMessage, batch: ReadBatch, awaited: AwaitedPosition): void {
     // After this time, the gateway asks another storage.
     const deadlineMs = this.#clock.monotonicMs() + batch.waitMs;
     const wasQueued = this.#queue.enqueue((startMs) => {
@@ -154,8 +154,8 @@ export class ReadServer {
   }
 
   #reply(message: BusMessage, status: ReadStatus, answers: readonly ReadAnswer[]): void {
-    const { revision: at, accessRevision } = this.#replica.stateMachine();
-    message.respond(wrapReadReply(this.#frames, accessRevision, { status, revision: at, answers }));
+    const { revision, accessRevision } = this.#replica.stateMachine();
+    message.respond(wrapReadReply(this.#frames, accessRevision, { status, revision, answers }));
   }
 
   onOutcomesQuery(message: BusMessage): void {

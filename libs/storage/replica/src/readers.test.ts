@@ -18,12 +18,12 @@ function readersUnder(leader: NodeId) {
 test('a watch is reported at once, then once a second, and to a new leader while it is recent', () => {
   const { time, reported, readers } = readersUnder(n1);
   expect(reported).toEqual([]);
-  readers.read(WATCH);
-  readers.read(WATCH);
+  readers.recordRead(WATCH);
+  readers.recordRead(WATCH);
   readers.recordLeader(n1);
   expect(reported).toEqual([n1]);
   time.goTo(time.nowMs + 1_000);
-  readers.read(WATCH);
+  readers.recordRead(WATCH);
   readers.recordLeader(n2);
   time.goTo(time.nowMs + 2_000);
   readers.recordLeader(n1);
@@ -34,15 +34,15 @@ test('eventual reads are reported only when they are frequent', () => {
   const { time, reported, readers } = readersUnder(n1);
   for (let second = 0; second < 5; second++) {
     time.goTo(time.nowMs + 1_000);
-    for (let read = 1; read < FREQUENT_READS; read++) readers.read(EVENTUAL);
+    for (let read = 1; read < FREQUENT_READS; read++) readers.recordRead(EVENTUAL);
   }
   expect(reported).toEqual([]);
-  readers.read(EVENTUAL);
+  readers.recordRead(EVENTUAL);
   expect(reported).toEqual([n1]);
 });
 
 test('linearizable reads are never reported', () => {
   const { reported, readers } = readersUnder(n1);
-  for (let read = 0; read <= FREQUENT_READS; read++) readers.read(LINEARIZABLE);
+  for (let read = 0; read <= FREQUENT_READS; read++) readers.recordRead(LINEARIZABLE);
   expect(reported).toEqual([]);
 });

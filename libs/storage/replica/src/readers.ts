@@ -11,7 +11,7 @@
  * `REPORT_MS`. A new leader immediately gets a report if there were recent readers.
  */
 import type { Clock, NodeId } from '@kvstore/std';
-import type { Awaited } from './waiters.ts';
+import type { AwaitedPosition } from './waiters.ts';
 
 const REPORT_MS = 1_000;
 /** Eventual reads count as frequent at this many requests per `REPORT_MS`. */
@@ -35,7 +35,7 @@ export class Readers {
    * index. A session read waits only for a revision. An eventual read waits for nothing, so its
    * index and revision are both 0.
    */
-  read(awaited: Awaited): void {
+  recordRead(awaited: AwaitedPosition): void {
     const isLinearizable = awaited.index > 0;
     if (isLinearizable) return;
     const nowMs = this.#clock.monotonicMs();

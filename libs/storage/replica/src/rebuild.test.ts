@@ -21,12 +21,12 @@ async function transfersFromFirst(outcome: ReceiveOutcome, bytes: number): Promi
   for (const node of [FIRST, SECOND]) peers.recordBeacon(node, beacon, 0);
   let transfers = 0;
   const receiver = {
-    bytes: 0,
+    receivedBytes: 0,
     cancel: () => undefined,
     receive(source: NodeId): Promise<ReceiveOutcome> {
       if (source === SECOND) return Promise.resolve('installed');
       transfers += 1;
-      this.bytes += bytes;
+      this.receivedBytes += bytes;
       return Promise.resolve(outcome);
     },
   };

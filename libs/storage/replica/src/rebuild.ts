@@ -12,7 +12,7 @@ import type { StoragePeers } from './storage-peers.ts';
 
 export interface RebuildOptions {
   readonly peers: StoragePeers;
-  readonly receiver: Pick<SnapshotReceiver, 'receive' | 'cancel' | 'bytes'>;
+  readonly receiver: Pick<SnapshotReceiver, 'receive' | 'cancel' | 'receivedBytes'>;
   readonly clock: Clock;
   readonly timers: Timers;
   /**
@@ -70,7 +70,7 @@ export class Rebuild {
   }
 
   /** Cancels the running attempt at its next step. */
-  giveUp(): void {
+  cancelAttempt(): void {
     this.#options.receiver.cancel();
   }
 
@@ -121,12 +121,12 @@ export class Rebuild {
   async #receiveFrom(source: NodeId, tag: number, minIndex: LogIndex): Promise<ReceiveOutcome> {
     const { peers, receiver, clock } = this.#options;
     for (let transfers = 1; ; transfers++) {
-      const bytesBefore = receiver.bytes;
+      const bytesBefore = receiver.receivedBytes;
       const outcome = await receiver.receive(source, tag, minIndex);
       this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1);
       const canResume =
         INTERRUPTIONS.has(outcome) &&
-        receiver.bytes > bytesBefore &&
+        receiver.receivedBytes > bytesBefore &&
         peers.snapshotSources(minIndex, clock.monotonicMs()).includes(source);
       if (!canResume || transfers === TRANSFERS_MAX) return outcome;
     }

@@ -30,12 +30,12 @@ export interface RecoveryOptions {
   readonly timers: Timers;
   readonly clusterTag: () => number | undefined;
   /** Returns the leader's latest mark. */
-  readonly marked: () => Mark | undefined;
+  readonly latestMark: () => Mark | undefined;
   /**
    * Returns the index of the oldest log entry that a consensus process or the archive still has.
    * Undefined if none of them answers.
    */
-  readonly firstIndex: () => Promise<LogIndex | undefined>;
+  readonly oldestAvailableIndex: () => Promise<LogIndex | undefined>;
   /**
    * Ends waiting reads and the transfer of snapshots from this storage: their requesters have to
    * ask another storage.
@@ -113,7 +113,7 @@ export class Recovery {
   /** Statistics of the snapshots that this storage has asked others for. */
   get snapshotStats(): Pick<Rebuild, 'outcomes' | 'waits'> & { readonly bytes: number } {
     const { outcomes, waits } = this.#snapshotAttempts;
-    return { outcomes, waits, bytes: this.#receiver.bytes };
+    return { outcomes, waits, bytes: this.#receiver.receivedBytes };
   }
 
   /**
@@ -121,7 +121,7 @@ export class Recovery {
    * beacon reports this index, so that the consensus logs retain the entries from there on.
    * Undefined once the replica has caught up.
    */
-  get needs(): LogIndex | undefined {
+  get neededIndex(): LogIndex | undefined {
     return this.#neededIndex;
   }
 
@@ -157,7 +157,7 @@ export class Recovery {
     abortReadsAndTransfers();
     onBeaconChange();
     // Cancel any snapshot attempt that began before this fence.
-    this.#snapshotAttempts.giveUp();
+    this.#snapshotAttempts.cancelAttempt();
     // If no majority of the storages agrees on the data, only persist the fence. Storages that have
     // not noticed the disagreement may still offer snapshots, but their data is no more trustworthy
     // than ours.
@@ -166,7 +166,7 @@ export class Recovery {
   }
 
   /** Called when the replica has applied all entries that it knows to be committed. */
-  caughtUp(): void {
+  onCaughtUp(): void {
     // Ignore the call while the fence forbids pulling entries, or a snapshot attempt is running.
     if (!this.fence.allowsPulling || this.#snapshotAttempts.isRunning) return;
     const isFenceLifted = this.fence.onCaughtUp();
@@ -207,9 +207,9 @@ export class Recovery {
    * the beacons of possible sources.
    */
   async #replaceFencedData(why: Error): Promise<void> {
-    const { store, firstIndex, onFailure } = this.#options;
+    const { store, oldestAvailableIndex, onFailure } = this.#options;
     for (let tries = 0; this.#isAskingForSnapshot; tries++) {
-      const logStart = await firstIndex();
+      const logStart = await oldestAvailableIndex();
       // Check again: the replica may have been fenced for new damage meanwhile, or an earlier
       // attempt may have succeeded.
       if (!this.#isAskingForSnapshot) return;

@@ -51,7 +51,7 @@ import { Accusers } from './accusers.ts';
 import { type Applied, Applier, DivergedError } from './applier.ts';
 import { Beacons } from './beacons.ts';
 import { CatchUp } from './catch-up.ts';
-import { Comparison, type ComparisonCounters, REST_MS } from './comparison.ts';
+import { Comparison, type ComparisonCounters, PASS_PAUSE_MS } from './comparison.ts';
 import { ConsensusPulls } from './consensus-pulls.ts';
 import { type PendingEntry, EntryBuffer } from './entry-buffer.ts';
 import { EntryPace } from './entry-pace.ts';
@@ -68,7 +68,7 @@ import type { Served } from './served.ts';
 import { SessionNames } from './session-names.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 import { NoMajorityError } from './standing.ts';
-import { type Awaited, Waiters } from './waiters.ts';
+import { type AwaitedPosition, Waiters } from './waiters.ts';
 
 const REPORTED_SESSIONS_MAX = 1_024;
 const RECENT_MS = 60_000;
@@ -212,8 +212,8 @@ export class Replica {
   }
 
   /** The number of pull requests sent to consensus processes. */
-  get pulls(): number {
-    return this.#consensusPulls.sent;
+  get pullCount(): number {
+    return this.#consensusPulls.sentCount;
   }
 
   get archiveReads(): number {
@@ -229,7 +229,7 @@ export class Replica {
   }
 
   /** Why this replica serves nothing until it is rebuilt; undefined when it is not fenced. */
-  get fenced(): string | undefined {
+  get fenceReason(): string | undefined {
     return this.#fence.reason?.message;
   }
 
@@ -271,7 +271,7 @@ export class Replica {
     // Handle failures from before the start. `store.damage` is set if damage was found while
     // opening the store, or if an earlier run fenced the replica. The store then holds untrusted
     // data, unless it is empty (applied index 0).
-    if (this.#earlyFailure !== undefined) this.failed(this.#earlyFailure);
+    if (this.#earlyFailure !== undefined) this.handleFailure(this.#earlyFailure);
     else if (store.damage !== undefined) this.#fenceOff(store.damage, store.applied.index > 0);
     else this.#beacons.publish();
   }
@@ -283,9 +283,9 @@ export class Replica {
     this.#catchUp.stop();
     this.#comparison.stop();
     this.#recovery.stop();
-    this.#snapshotSender.close();
+    this.#snapshotSender.endAllTransfers();
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
-    this.#waiters.close();
+    this.#waiters.failAll();
     const { store } = this.#options;
     // Persist the fence again: the first attempt may not have finished, and the fence must survive
     // a restart.
@@ -297,7 +297,7 @@ export class Replica {
    * Called when the store has failed or this replica has diverged from the log. The replica fences
    * itself if it can be rebuilt from others. Otherwise the process stops.
    */
-  failed(error: unknown): void {
+  handleFailure(error: unknown): void {
     const { store } = this.#options;
     if (!this.#started) {
       this.#earlyFailure ??= error;
@@ -342,8 +342,8 @@ export class Replica {
   }
 
   /** The number of live leases. */
-  get leases(): number {
-    return this.#stateMachine.leases;
+  get leaseCount(): number {
+    return this.#stateMachine.leaseCount;
   }
 
   /**
@@ -391,7 +391,7 @@ export class Replica {
       isPaused: () => !(this.#acceptsEntries && this.#fence.allowsPulling),
       applyEntries: (entries, node) => this.#applyPulled(entries, node),
       onOvertaken: (firstIndex) => this.#recovery.onOvertaken(firstIndex),
-      onFatal: (error) => this.failed(error),
+      onFatal: (error) => this.handleFailure(error),
     });
   }
 
@@ -417,7 +417,7 @@ export class Replica {
       // pull any missing entries.
       this.#buffer.add(live);
       this.#applyBuffered();
-      this.#catchUp.need(live.entry.index);
+      this.#catchUp.ensureAppliedUpTo(live.entry.index);
     }
   }
 
@@ -432,17 +432,19 @@ export class Replica {
     if (!this.#checkClusterOfMark(mark, received.frame.sender.name)) return;
     const { applied } = this.#options.store;
     this.#lastMark = mark;
-    this.#catchUp.recordEpoch(mark.epoch);
+    this.#catchUp.recordArchiveEpoch(mark.epoch);
     this.#consensusPulls.updateMembers(mark.members);
     const hasDiverged = mark.commitIndex === applied.index && mark.chain !== applied.chain;
     if (hasDiverged && this.#acceptsEntries) {
-      this.failed(new DivergedError(`the chain at ${applied.index} is not the leader's: rebuild`));
+      this.handleFailure(
+        new DivergedError(`the chain at ${applied.index} is not the leader's: rebuild`),
+      );
       return;
     }
     this.#flushTo(mark.flushTo);
-    this.#catchUp.need(mark.commitIndex);
+    this.#catchUp.ensureAppliedUpTo(mark.commitIndex);
     this.#checkCaughtUp();
-    this.#beacons.answerMark(mark.restMs);
+    this.#beacons.onLeaderMark(mark.restMs);
     const { name: leader } = received.frame.sender;
     this.#comparison.onLeaderMark(leader === this.#options.node);
     if (isNodeId(leader)) this.#readers.recordLeader(leader);
@@ -491,7 +493,7 @@ export class Replica {
     this.#options.store
       .flush()
       .then(() => this.#beacons.publish())
-      .catch((error: unknown) => this.failed(error))
+      .catch((error: unknown) => this.handleFailure(error))
       .finally(() => (this.#flushing = false));
   }
 
@@ -555,7 +557,7 @@ export class Replica {
 
   /** Whether the next entry may be applied now. */
   #isReadyFor(entry: LogEntry): boolean {
-    return !this.#options.store.stalled && this.#pace.hasTimeFor(entry, this.#stateMachine);
+    return !this.#options.store.stalled && this.#pace.prepareToApply(entry, this.#stateMachine);
   }
 
   /**
@@ -577,7 +579,7 @@ export class Replica {
     while (this.#acceptsEntries && !store.stalled) {
       const next = this.#buffer.takeAfter(store.applied.index);
       if (next === undefined) return;
-      if (!this.#pace.hasTimeFor(next.entry, this.#stateMachine)) {
+      if (!this.#pace.prepareToApply(next.entry, this.#stateMachine)) {
         // Put the entry back. `#pace` calls this method again in a later turn.
         this.#buffer.add(next);
         return;
@@ -594,7 +596,7 @@ export class Replica {
         this.#isWaitingForStore = false;
         this.#applyBuffered();
       })
-      .catch((error: unknown) => this.failed(error));
+      .catch((error: unknown) => this.handleFailure(error));
   }
 
   /**
@@ -610,7 +612,7 @@ export class Replica {
       applied = this.#pace.apply(entry, (content) => this.#applier.apply(entry, content));
     } catch (error) {
       if (error instanceof DivergedError) this.#refuseEntry(entry.index, error, node);
-      else this.failed(error);
+      else this.handleFailure(error);
       return undefined;
     }
     this.#updateCounters(entry, applied, startMs);
@@ -618,14 +620,14 @@ export class Replica {
     // that they crash the process. Until this entry is durable, the monitor would blame it for any
     // exit.
     if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
-      this.#options.store.flush().catch((error: unknown) => this.failed(error));
+      this.#options.store.flush().catch((error: unknown) => this.handleFailure(error));
     }
     if (featureLevel < FEATURE_LEVEL) this.#trackUpgrade(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
-    this.#waiters.reached(this.#appliedPosition());
+    this.#waiters.notifyReached(this.#appliedPosition());
     // More has expired than this entry could remove. A beacon prompts the leader to append another
     // entry.
-    if (this.#stateMachine.isBehind) this.#beacons.onExpiryBehind();
+    if (this.#stateMachine.hasBackgroundWork) this.#beacons.onExpiryBehind();
     this.#checkCaughtUp();
     return applied;
   }
@@ -667,11 +669,11 @@ export class Replica {
     const isLocalDataAtFault =
       node !== undefined &&
       this.#mismatchingNodes.recordMismatch(node, chain, this.#consensusPulls.nodes.length);
-    if (isLocalDataAtFault) this.failed(why);
-    else this.#catchUp.need(index);
+    if (isLocalDataAtFault) this.handleFailure(why);
+    else this.#catchUp.ensureAppliedUpTo(index);
   }
 
-  #appliedPosition(): Awaited {
+  #appliedPosition(): AwaitedPosition {
     return { index: this.#options.store.applied.index, revision: this.#stateMachine.revision };
   }
 
@@ -699,11 +701,11 @@ export class Replica {
       timers,
       pulls: this.#consensusPulls,
       clusterTag: () => this.#clusterTag,
-      marked: () => this.#lastMark,
-      firstIndex: () => this.#catchUp.firstIndex(),
+      latestMark: () => this.#lastMark,
+      oldestAvailableIndex: () => this.#catchUp.oldestAvailableIndex(),
       abortReadsAndTransfers: () => {
-        this.#waiters.close();
-        this.#snapshotSender.close();
+        this.#waiters.failAll();
+        this.#snapshotSender.endAllTransfers();
       },
       onStoreReplaced: () => {
         this.#stateMachine = new StateMachine(store, this.#options.features);
@@ -713,11 +715,11 @@ export class Replica {
       onBeaconChange: () => this.#beacons.publish(),
       resumePulling: () => {
         this.#applyBuffered();
-        this.#catchUp.need(this.#catchUp.target);
+        this.#catchUp.ensureAppliedUpTo(this.#catchUp.target);
         this.#checkCaughtUp();
       },
       onNotice,
-      onFailure: (error) => this.failed(error),
+      onFailure: (error) => this.handleFailure(error),
       onFatal: (error) => this.#stopWithFatalError(error),
     });
   }
@@ -736,7 +738,7 @@ export class Replica {
   #checkCaughtUp(): void {
     const { applied } = this.#options.store;
     const isCaughtUp = this.#lastMark !== undefined && applied.index >= this.#lastMark.commitIndex;
-    if (isCaughtUp && this.#acceptsEntries) this.#recovery.caughtUp();
+    if (isCaughtUp && this.#acceptsEntries) this.#recovery.onCaughtUp();
   }
 
   // --- serving ----------------------------------------------------------------------------------
@@ -746,7 +748,7 @@ export class Replica {
       isServing: () => this.#isServing,
       stateMachine: () => this.#stateMachine,
       appliedPosition: () => this.#appliedPosition(),
-      need: (index: LogIndex) => this.#catchUp.need(index),
+      need: (index: LogIndex) => this.#catchUp.ensureAppliedUpTo(index),
       // Returns true if the error fails only one read, and the replica can go on serving.
       tryConfineError: (error: unknown) => {
         const { store, onNotice } = this.#options;
@@ -782,7 +784,7 @@ export class Replica {
       clusterTag: () => this.#clusterTag,
       memberCount: () => this.#lastMark?.members.length ?? 0,
       peers: () => this.#comparedPeers,
-      restMs: comparisonRestMs ?? REST_MS,
+      passPauseMs: comparisonRestMs ?? PASS_PAUSE_MS,
       hasNoMajority: () => this.#fence.reason instanceof NoMajorityError,
       onUntrustedData: (why) => this.#fenceOff(why, /* holdsUntrustedData */ true),
       onNotice,
@@ -812,7 +814,7 @@ export class Replica {
               durable: store.durable.index,
               chain: store.applied.chain,
               healthy: this.#isAvailable,
-              needs: this.#recovery.needs,
+              needs: this.#recovery.neededIndex,
             },
       // A store that is damaged or being replaced must not be read.
       nextDue: () => (this.#acceptsEntries ? this.#stateMachine.nextDue : undefined),
@@ -826,13 +828,13 @@ export class Replica {
    * failure of the store.
    */
   #onReadError(error: unknown): void {
-    if (!(error instanceof DiskError && error.retryable)) this.failed(error);
+    if (!(error instanceof DiskError && error.retryable)) this.handleFailure(error);
   }
 
   #stopWithFatalError(error: unknown): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#waiters.close();
+    this.#waiters.failAll();
     this.#recovery.stop();
     this.#options.onFatal(error);
   }

@@ -5,7 +5,7 @@
 import { ReadStatus } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
 import type { StateMachine } from '@kvstore/state-machine';
-import type { Awaited, Waiters } from './waiters.ts';
+import type { AwaitedPosition, Waiters } from './waiters.ts';
 
 /** The replica, as seen by the code that answers reads. */
 export interface Served {
@@ -13,7 +13,7 @@ export interface Served {
   /** Returns a new instance after each replacement of the store. */
   stateMachine(): StateMachine;
   /** The log index and revision that have been applied. A read waits for a position of the same form. */
-  appliedPosition(): Awaited;
+  appliedPosition(): AwaitedPosition;
   /** Requests that the replica apply all entries up to `index`. */
   need(index: LogIndex): void;
   /**
@@ -28,7 +28,7 @@ export interface Served {
  * Whether this storage serves and has reached `awaited`. The result can become false again if the
  * store is replaced.
  */
-export function isReached(served: Served, awaited: Awaited): boolean {
+export function isReached(served: Served, awaited: AwaitedPosition): boolean {
   // Check `isServing` even if `awaited` is reached. A replica that does not serve may hold the data
   // of another cluster, with keys and sessions of the same names.
   if (!served.isServing()) return false;
@@ -43,7 +43,7 @@ export function isReached(served: Served, awaited: Awaited): boolean {
 export function whenReached(
   served: Served,
   waiters: Waiters,
-  awaited: Awaited,
+  awaited: AwaitedPosition,
   waitMs: number,
   done: (status: ReadStatus) => void,
 ): void {

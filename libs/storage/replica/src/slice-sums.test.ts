@@ -33,7 +33,7 @@ beforeEach(() => {
   sums = new SliceSums({ store, served, waiters, clock: realClock, timers: realTimers });
   apply(3);
 });
-afterEach(() => waiters.close());
+afterEach(() => waiters.failAll());
 
 function apply(count: number): void {
   for (let i = 0; i < count; i++) {
@@ -41,7 +41,7 @@ function apply(count: number): void {
     const stamp = logTimeMs(index * 1_000);
     machine.apply({ index, term: term(1), opening: false, stamp, batches: [] });
     store.endEntry(positionAt(index), 0);
-    waiters.reached({ index, revision: machine.revision });
+    waiters.notifyReached({ index, revision: machine.revision });
   }
 }
 
@@ -69,7 +69,7 @@ test('the state without revisions is summed exactly after the entry that was nam
 
 test('a storage that is not serving, or stops serving, reports no sum', async () => {
   const waiting = sums.sumOf(request(9, VERSIONS));
-  waiters.close();
+  waiters.failAll();
   expect(await waiting).toBeUndefined();
   serves = false;
   expect(await sums.sumOf(request(3, VERSIONS))).toBeUndefined();

@@ -4,11 +4,11 @@
  * checksum is computed in steps of 1 ms, with pauses that limit its share of the thread's time.
  *
  * Entries may be applied between steps, because a slice is read at a fixed revision. But part of
- * the state keeps no history (`hasNoRevision`). Such a slice is summed in a single step, and only
+ * the state keeps no history (`needsSameAppliedIndex`). Such a slice is summed in a single step, and only
  * if this storage is exactly at the requested index.
  */
 import type { SumRequest } from '@kvstore/contract';
-import { hasNoRevision, type StateMachine, StateSum } from '@kvstore/state-machine';
+import { needsSameAppliedIndex, type StateMachine, StateSum } from '@kvstore/state-machine';
 import { type Clock, revision, type Timers } from '@kvstore/std';
 import type { ReplicaStore } from './replica-store.ts';
 import type { Served } from './served.ts';
@@ -67,7 +67,7 @@ export class SliceSums {
       return sum && { machine, sum };
     });
     // A slice without history is already done: `#startSum` has summed it in one step.
-    if (started === undefined || hasNoRevision(request.from)) return started?.sum;
+    if (started === undefined || needsSameAppliedIndex(request.from)) return started?.sum;
     for (;;) {
       const startMs = clock.monotonicMs();
       const isDone = started.sum.run(() => clock.monotonicMs() - startMs >= STEP_MS);
@@ -109,7 +109,7 @@ export class SliceSums {
     // `request` is passed twice: as the point in history to read at, and as the limits of the
     // slice.
     const sum = new StateSum(store, request.from, request, request);
-    if (!hasNoRevision(request.from)) return sum;
+    if (!needsSameAppliedIndex(request.from)) return sum;
     if (served.appliedPosition().index !== request.index) return undefined;
     // The callback says when to pause, so this call sums the whole slice in one step.
     sum.run(() => false);

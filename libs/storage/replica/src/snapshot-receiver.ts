@@ -79,7 +79,7 @@ export interface SnapshotReceiverOptions {
    */
   readonly pulls: ConsensusPulls;
   /** The commit index and chain from the leader's latest mark (commit announcement). */
-  readonly marked: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
+  readonly latestMark: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
   /** Reports the first entry that will be needed from the log, or undefined once none is needed. */
   readonly reportNeededIndex: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
@@ -126,7 +126,7 @@ export class SnapshotReceiver {
   /** Incremented to cancel the running transfer, which checks the value at each step. */
   #generation = 0;
   /** Bytes of files received. */
-  bytes = 0;
+  receivedBytes = 0;
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
@@ -199,7 +199,7 @@ export class SnapshotReceiver {
    * undefined if some log has the next entry, or none is known to be compacted past it.
    */
   async #logBaseIfCompactedPast(index: LogIndex): Promise<LogIndex | undefined> {
-    const { pulls, marked: latestMark } = this.#options;
+    const { pulls, latestMark } = this.#options;
     // The snapshot ends at the commit index, so no later entry can be missing.
     if (latestMark()?.commitIndex === index) return undefined;
     const next = logIndex(index + 1);
@@ -254,7 +254,7 @@ export class SnapshotReceiver {
         const piece = await readPiece(fileIndex + 1, offset, bytes - offset);
         await incoming.write(fileIndex, offset, piece);
         offset += piece.length;
-        this.bytes += piece.length;
+        this.receivedBytes += piece.length;
       }
       if (await incoming.finish(fileIndex)) return;
     }
@@ -267,7 +267,7 @@ export class SnapshotReceiver {
    * next entry: the snapshot's chain, extended by the next entry, must equal that entry's chain.
    */
   async #confirmChain(position: LogPosition): Promise<void> {
-    const { pulls, marked: latestMark } = this.#options;
+    const { pulls, latestMark } = this.#options;
     const mark = latestMark();
     if (mark?.commitIndex === position.index) {
       requireSameChain(mark.chain, position.chain);

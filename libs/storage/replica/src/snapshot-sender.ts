@@ -90,7 +90,7 @@ export class SnapshotSender {
       .catch(onFailure);
   }
 
-  close(): void {
+  endAllTransfers(): void {
     for (const id of this.#transfers.keys()) this.#endTransfer(id, 'expired');
   }
 

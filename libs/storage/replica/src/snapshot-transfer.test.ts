@@ -137,7 +137,7 @@ beforeEach(async () => {
       clusterTag: () => TAG,
     }),
     largeBytes: 500_000,
-    marked: () => undefined,
+    latestMark: () => undefined,
     reportNeededIndex: (from) => needs.push(from),
     replaceStore: (step) => step(),
     onMissingKey: (node, error) => failures.push([node, error]),
@@ -169,7 +169,7 @@ describe('a storage that asks for a snapshot', () => {
     expect(target.get(encodeUtf8('b'))).toHaveLength(400_000);
     expect(target.get(encodeUtf8('c'))).toBeUndefined();
     expect(needs).toEqual([3]);
-    expect(receiver.bytes).toBeGreaterThan(800_000);
+    expect(receiver.receivedBytes).toBeGreaterThan(800_000);
     expect(sender.counters).toMatchObject({ opened: 1, closed: 1, expired: 0 });
     expect(source.statistics.snapshots).toBe(0);
   });
@@ -238,11 +238,11 @@ describe('a storage that asks for a snapshot', () => {
         ? { kind: 'refused', reason: SnapshotRefusal.unknown }
         : reply;
     expect(await receive()).toBe('lost');
-    const before = receiver.bytes;
+    const before = receiver.receivedBytes;
     expect(before).toBe(2 * 256 * 1024);
     onReply = (_, reply) => reply;
     expect(await receive()).toBe('installed');
-    expect(receiver.bytes).toBeLessThan(2 * before);
+    expect(receiver.receivedBytes).toBeLessThan(2 * before);
   });
 
   test.each([

@@ -45,11 +45,11 @@ describe('waiters', () => {
     const called: string[] = [];
     waiters.add(at(5, 0), 100, (reached) => called.push(`index ${reached}`));
     waiters.add(at(5, 9), 100, (reached) => called.push(`both ${reached}`));
-    waiters.reached(at(4, 9));
+    waiters.notifyReached(at(4, 9));
     expect(called).toEqual([]);
-    waiters.reached(at(5, 3));
+    waiters.notifyReached(at(5, 3));
     expect(called).toEqual(['index true']);
-    waiters.reached(at(6, 9));
+    waiters.notifyReached(at(6, 9));
     expect(called).toEqual(['index true', 'both true']);
     expect(time.timers).toBe(0);
   });
@@ -61,7 +61,7 @@ describe('waiters', () => {
     while (taken < 10_000 && waiters.add(at(0, 9), 100, () => undefined)) taken += 1;
     expect(taken).toBe(2048);
     expect(waiters.add(at(5, 0), 100, () => undefined)).toBe(true);
-    waiters.close();
+    waiters.failAll();
   });
 
   test('give up at their deadline and when the replica stops, and are bounded', () => {
@@ -77,7 +77,7 @@ describe('waiters', () => {
     while (taken < 10_000 && waiters.add(at(5, 0), 100, (reached) => called.push(reached)))
       taken += 1;
     expect(taken).toBe(4096);
-    waiters.close();
+    waiters.failAll();
     expect(called).toHaveLength(4097);
     expect(time.timers).toBe(0);
   });

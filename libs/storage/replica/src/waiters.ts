@@ -4,13 +4,13 @@
  */
 import type { Clock, LogIndex, Revision, Timer, Timers } from '@kvstore/std';
 
-export interface Awaited {
+export interface AwaitedPosition {
   readonly index: LogIndex;
   readonly revision: Revision;
 }
 
 interface Waiter {
-  readonly awaited: Awaited;
+  readonly awaited: AwaitedPosition;
   readonly deadlineMs: number;
   readonly done: (reached: boolean) => void;
 }
@@ -35,7 +35,7 @@ export class Waiters {
   }
 
   /** Returns false, and never calls `done`, if there are too many waiters. */
-  add(awaited: Awaited, waitMs: number, done: (reached: boolean) => void): boolean {
+  add(awaited: AwaitedPosition, waitMs: number, done: (reached: boolean) => void): boolean {
     const max = awaited.revision > 0 ? REVISION_WAITERS_MAX : WAITERS_MAX;
     if (this.#waiting.length >= max) return false;
     this.#waiting.push({ awaited, deadlineMs: this.#clock.monotonicMs() + waitMs, done });
@@ -44,7 +44,7 @@ export class Waiters {
   }
 
   /** Called when the replica's applied index or revision has advanced. */
-  reached(position: Awaited): void {
+  notifyReached(position: AwaitedPosition): void {
     if (this.#waiting.length === 0) return;
     this.#settle(
       ({ awaited }) => awaited.index <= position.index && awaited.revision <= position.revision,
@@ -53,7 +53,7 @@ export class Waiters {
   }
 
   /** Fails all waiting requests. Called when the replica stops or does not serve. */
-  close(): void {
+  failAll(): void {
     this.#settle(() => true, /* reached */ false);
   }
 

@@ -78,14 +78,14 @@ export function decompress(
   bytes: Uint8Array,
   rawLength: number,
 ): Uint8Array {
-  if (!Number.isSafeInteger(rawLength) || rawLength < 0) throw damaged();
+  if (!Number.isSafeInteger(rawLength) || rawLength < 0) throw damagedBlockError();
   try {
     const raw = decode(compression, bytes, rawLength);
     if (raw.length === rawLength) return raw;
   } catch (error) {
-    throw error instanceof DiskError ? error : damaged(error);
+    throw error instanceof DiskError ? error : damagedBlockError(error);
   }
-  throw damaged();
+  throw damagedBlockError();
 }
 
 function decode(compression: Compression, bytes: Uint8Array, rawLength: number): Uint8Array {
@@ -98,7 +98,7 @@ function decode(compression: Compression, bytes: Uint8Array, rawLength: number):
       return withOwnMemory(decompressLz4(bytes, rawLength));
     case Compression.zstd:
       // Check the length first, because `rawLength` determines how much memory is allocated.
-      if (zstdContentLength(bytes) !== rawLength) throw damaged();
+      if (zstdContentLength(bytes) !== rawLength) throw damagedBlockError();
       return withOwnMemory(zstdDecompressSync(bytes, decompressOptions(rawLength)));
   }
 }
@@ -163,6 +163,6 @@ function withOwnMemory(bytes: Uint8Array): Uint8Array {
     : new Uint8Array(bytes);
 }
 
-function damaged(cause?: unknown): DecodeError {
+function damagedBlockError(cause?: unknown): DecodeError {
   return new DecodeError('a compressed block is damaged', { cause });
 }

@@ -14,7 +14,7 @@ import {
   type Keyring,
   KeyUnavailableError,
   NONCE_BYTES,
-  openKeys,
+  unwrapDataKeys,
 } from '@kvstore/encryption';
 import type { SegmentMetadata } from '@kvstore/lsm';
 import { assert, ByteReader, ByteWriter, encodeUtf8 } from '@kvstore/std';
@@ -64,11 +64,11 @@ export class DataKeys {
    * Unwraps the data keys of `files`, for later calls of `secretOf`. Rejects with
    * `KeyUnavailableError`, or with `DecodeError` if a file's `dataKey` is not a wrapped key.
    */
-  async open(files: readonly KeyedFile[]): Promise<void> {
+  async unwrapKeysOf(files: readonly KeyedFile[]): Promise<void> {
     const encrypted = files.flatMap(({ dataKey, bytes }) =>
       dataKey === undefined ? [] : [{ key: decodeWrappedKey(dataKey), bytes }],
     );
-    for (const [id, { secret }] of await openKeys(this.#keyring, encrypted)) {
+    for (const [id, { secret }] of await unwrapDataKeys(this.#keyring, encrypted)) {
       this.#secrets.set(id, secret);
     }
   }

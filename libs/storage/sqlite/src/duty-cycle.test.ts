@@ -21,7 +21,7 @@ test('pauses after every slice, and not while a thread waits for the work', () =
   expect(duty.pauseIfDue()).toBe(false);
   work();
   expect(duty.pauseIfDue()).toBe(false);
-  hurry.end();
+  hurry.resumeThrottling();
   work();
   expect(duty.pauseIfDue()).toBe(true);
 });
@@ -31,7 +31,7 @@ test('work that was given up fails at its next step, even if it is hurried', () 
   const duty = new DutyCycle(hurry.shared);
   hurry.cancel();
   hurry.unthrottle();
-  hurry.end();
+  hurry.resumeThrottling();
   work();
   expect(() => duty.pauseIfDue()).toThrow('cancelled');
 });

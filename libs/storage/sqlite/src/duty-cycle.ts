@@ -24,14 +24,14 @@ export class WorkControl {
     return Atomics.load(this.#state, 0) === UNTHROTTLED;
   }
 
-  /** Begins a period without pauses, which lasts until `end`. Also cuts short a pause that is in progress. */
+  /** Begins a period without pauses, which lasts until `resumeThrottling`. Also cuts short a pause that is in progress. */
   unthrottle(): void {
     Atomics.compareExchange(this.#state, 0, THROTTLED, UNTHROTTLED);
     Atomics.notify(this.#state, 0);
   }
 
   /** Ends the period that `unthrottle` began. The work continues, with pauses. */
-  end(): void {
+  resumeThrottling(): void {
     Atomics.compareExchange(this.#state, 0, UNTHROTTLED, THROTTLED);
   }
 

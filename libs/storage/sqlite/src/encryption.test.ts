@@ -19,7 +19,7 @@ import {
   until,
 } from './leveled-store.test-support.ts';
 import { SealedStore } from './sealed-store.ts';
-import { HEAD_BYTES, LINK_BYTES } from './segment-layout.ts';
+import { LEADING_PAGES_BYTES, LINK_BYTES } from './segment-layout.ts';
 
 /** Compression is off, because it could hide plain text from `plainFiles`. */
 const open = (root: string, keyring?: Keyring): Promise<LsmStore> =>
@@ -143,7 +143,7 @@ describe('damage is still damage', () => {
     const { file } = store.files[0]!;
     const path = join(root, DIRECTORY, 'segments', file);
     const bytes = readFileSync(path);
-    bytes[HEAD_BYTES + LINK_BYTES]! ^= 1;
+    bytes[LEADING_PAGES_BYTES + LINK_BYTES]! ^= 1;
     writeFileSync(path, bytes);
     expect(() => [...store.scan({ from: Uint8Array.of(0) })]).toThrow(
       `${file}: block 0 cannot be read (authentication failed)`,

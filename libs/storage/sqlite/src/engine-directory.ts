@@ -83,13 +83,13 @@ export class EngineDirectory implements EngineFiles {
       path: join(root, directory, MANIFEST_FILE),
       label,
       keys: this.#dataKeys,
-      hasSegments: (await segments.files()).length > 0,
+      hasSegments: (await segments.listFiles()).length > 0,
     });
     try {
       const recovered = manifest.state;
       await disk.syncDirectory(directory);
       // Remove the segment files that the manifest does not list.
-      await segments.prepare(recovered.segments);
+      await segments.createAndRemoveOrphans(recovered.segments);
       for (const name of [directory, `${directory}/segments`]) {
         await withDiskErrors('opening the storage', () => access(join(root, name), constants.W_OK));
       }

@@ -43,7 +43,7 @@ export class IncomingDirectory implements IncomingFiles {
    */
   async prepare(segments: readonly SnapshotSegment[]): Promise<readonly number[]> {
     const { disk, directory, keys } = this.#options;
-    await keys.open(segments);
+    await keys.unwrapKeysOf(segments);
     await disk.makeDirectory(directory);
     const wanted = new Map(segments.map((segment) => [segment.sha256, segment]));
     const receivedBytes = new Map<string, number>();

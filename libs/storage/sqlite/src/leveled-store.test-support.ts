@@ -291,7 +291,7 @@ class HurriedThread extends SegmentThread {
   override merge(
     ...[task, directory, , secrets]: Parameters<SegmentThread['merge']>
   ): Promise<BuiltMerge> {
-    this.hurry();
+    this.skipPauses();
     return super.merge(task, directory, undefined, secrets);
   }
 }

@@ -21,14 +21,14 @@ const STEPS = [
  * Returns the format of the tables, which is at least 2. Tables of the older format 1 were already
  * migrated when the file was opened.
  */
-export async function formatOf(source: DataSource | EntityManager): Promise<TableFormat> {
+export async function readTableFormat(source: DataSource | EntityManager): Promise<TableFormat> {
   const rows: readonly { readonly user_version: number }[] =
     await source.query('PRAGMA user_version');
   return STEPS.find(({ to }) => to === rows[0]?.user_version)?.to ?? 2;
 }
 
 /** The oldest format that can hold the state. */
-export function formatFor({ format, segments }: ManifestState): TableFormat {
+export function requiredTableFormat({ format, segments }: ManifestState): TableFormat {
   return segments.some(({ dataKey }) => dataKey !== undefined) ? 4 : format;
 }
 
@@ -39,7 +39,7 @@ export function formatFor({ format, segments }: ManifestState): TableFormat {
 export async function changeFormat(manager: EntityManager, format: TableFormat): Promise<void> {
   const { queryRunner: runner } = manager;
   assert(runner !== undefined, 'the format must be changed within a transaction');
-  const currentFormat = await formatOf(manager);
+  const currentFormat = await readTableFormat(manager);
   // To upgrade, run the steps above `currentFormat`, up to and including `format`.
   for (const { to, timestamp, migration } of STEPS) {
     const mustApply = currentFormat < to && to <= format;

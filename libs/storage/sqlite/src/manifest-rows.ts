@@ -14,11 +14,11 @@ import {
   inManifestOrder,
   type ManifestState,
   type SegmentMetadata,
-  type ValueShare,
+  type ValueFileUsage,
 } from '@kvstore/lsm';
 import { chain, logIndex, term, type LogPosition } from '@kvstore/std';
 import type { DataKeys } from './data-keys.ts';
-import { formatFor } from './manifest-format.ts';
+import { requiredTableFormat } from './manifest-format.ts';
 import type { SegmentRow, StateRow, TableFormat } from './manifest-schema.ts';
 
 /**
@@ -64,7 +64,7 @@ export function dataKeyOf({ dataKey }: SegmentRow): Pick<SegmentMetadata, 'dataK
   return dataKey ? { dataKey: new Uint8Array(Buffer.from(dataKey, 'base64')) } : {};
 }
 
-function segmentOf(row: SegmentRow, label: string, dataKeys: DataKeys): SegmentMetadata {
+function segmentFromRow(row: SegmentRow, label: string, dataKeys: DataKeys): SegmentMetadata {
   const { dataKey } = dataKeyOf(row);
   const bounds = dataKey
     ? { dataKey, ...dataKeys.decryptBounds(row.firstKey, dataKey, row.sha256) }
@@ -94,11 +94,11 @@ function segmentOf(row: SegmentRow, label: string, dataKeys: DataKeys): SegmentM
  * Lists the value files (the files of large values) that a segment refers to, each as its id and
  * the number of bytes referred to: `12:4096 13:70000`.
  */
-function formatShares(shares: readonly ValueShare[]): string {
+function formatShares(shares: readonly ValueFileUsage[]): string {
   return shares.map(({ file, bytes }) => `${file}:${bytes}`).join(' ');
 }
 
-function parseShares(text: string): readonly ValueShare[] {
+function parseShares(text: string): readonly ValueFileUsage[] {
   if (text === '') return [];
   return text.split(' ').map((share) => {
     const [file, bytes] = share.split(':').map(Number) as [number, number];
@@ -107,7 +107,7 @@ function parseShares(text: string): readonly ValueShare[] {
 }
 
 export function stateRow(label: string, state: ManifestState, dataKeys: DataKeys): StateRow {
-  const format = formatFor(state);
+  const format = requiredTableFormat(state);
   const row = {
     id: 1,
     formatVersion: format,
@@ -119,22 +119,24 @@ export function stateRow(label: string, state: ManifestState, dataKeys: DataKeys
   };
   return {
     ...row,
-    checksum: checksum(
+    checksum: manifestChecksum(
       row,
       state.segments.map((segment) => segmentRow(segment, label, format, dataKeys)),
     ),
   };
 }
 
-/** The data keys of encrypted segments must already have been unwrapped with `DataKeys.open`. */
-export function stateOf(
+/** The data keys of encrypted segments must already have been unwrapped with `DataKeys.unwrapKeysOf`. */
+export function manifestStateFromRows(
   row: StateRow,
   segments: readonly SegmentRow[],
   dataKeys: DataKeys,
 ): ManifestState {
   return {
     position: positionOf(row.appliedIndex, row.appliedTerm, row.appliedChain),
-    segments: inManifestOrder(segments.map((segment) => segmentOf(segment, row.label, dataKeys))),
+    segments: inManifestOrder(
+      segments.map((segment) => segmentFromRow(segment, row.label, dataKeys)),
+    ),
     format: row.historyFrom === undefined ? 2 : 3,
     historyFrom: row.historyFrom ?? 0,
   };
@@ -144,7 +146,7 @@ export function stateOf(
  * SHA-256 over every field of every row, in the order of the ids. Fields that a format does not
  * have are left out, so the checksums of older formats stay valid.
  */
-export function checksum(
+export function manifestChecksum(
   state: Omit<StateRow, 'checksum'>,
   segments: readonly SegmentRow[],
 ): string {

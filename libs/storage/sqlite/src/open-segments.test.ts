@@ -13,7 +13,7 @@ const segment = (file: string, released: string[]): OpenSegment => ({
   file,
   memoryBytes: file.length,
   release: () => void released.push(file),
-  removed: () => undefined,
+  onFileRemoved: () => undefined,
 });
 
 test('the segment that was read longest ago is closed', () => {
@@ -26,7 +26,7 @@ test('the segment that was read longest ago is closed', () => {
   ];
   for (const each of [a, b, a, c]) open.recordRead(each);
   expect(released).toEqual(['b']);
-  open.closed(a);
+  open.unregister(a);
   open.recordRead(b);
   expect(released).toEqual(['b']);
   open.releaseAll();
@@ -39,7 +39,7 @@ test('segments stay open as long as their memory fits, and the last one in any c
   const small = ['a', 'b', 'c', 'd'].map((name) => segment(name, released));
   for (const each of [...small, ...small]) open.recordRead(each);
   expect(released).toEqual([]);
-  open.closed(small[0]!);
+  open.unregister(small[0]!);
   open.recordRead(segment('ee', released));
   expect(released).toEqual(['b']);
   open.recordRead(segment('too large', released));

@@ -12,7 +12,7 @@ export interface OpenSegment {
   /** Closes the file until the next read. */
   release(): void;
   /** Called when the file has been deleted. A later read is a bug in the engine. */
-  removed(): void;
+  onFileRemoved(): void;
 }
 
 export class OpenSegments {
@@ -52,13 +52,13 @@ export class OpenSegments {
    * Called when the engine has finished with a segment for good, unlike `release`, after which the
    * file may be opened again.
    */
-  closed(segment: OpenSegment): void {
+  unregister(segment: OpenSegment): void {
     if (this.#open.delete(segment)) this.#bytes -= segment.memoryBytes;
     this.#registered.delete(segment);
   }
 
-  removed(files: ReadonlySet<string>): void {
-    for (const segment of this.#registered) if (files.has(segment.file)) segment.removed();
+  onFilesRemoved(files: ReadonlySet<string>): void {
+    for (const segment of this.#registered) if (files.has(segment.file)) segment.onFileRemoved();
   }
 
   /** Closes all files, to free memory and descriptors. */

@@ -54,7 +54,9 @@ export class SealedStore implements SealedData {
     const isDone = await this.#store.reseal(async (dataKey) => {
       const key = decodeWrappedKey(dataKey);
       // Undefined tells the store to keep the wrapped key as it is.
-      return keyring.isCurrentMaster(key) ? undefined : encodeWrappedKey(await keyring.rewrap(key));
+      return keyring.isUnderCurrentMaster(key)
+        ? undefined
+        : encodeWrappedKey(await keyring.rewrap(key));
     });
     if (!isDone) throw new Error('the feature level of this storage does not allow encryption yet');
   }

@@ -21,13 +21,13 @@ import {
   BlockDirectory,
   decodeHeader,
   directoryBytes,
-  HEAD_BYTES,
+  LEADING_PAGES_BYTES,
   HEADER_AT,
   HEADER_BYTES,
   LINK_BYTES,
   PAGE_BYTES,
   PAGE_DATA_BYTES,
-  type StoredBytes,
+  type DirectoryEntry,
 } from './segment-layout.ts';
 
 interface OpenFile {
@@ -79,7 +79,7 @@ export class SegmentBlobFile implements SegmentSource {
    * Reads, decrypts and decompresses a block or a part. `number` is the block's number or the
    * part's reserved number, and serves as the nonce. `kind` is only for error messages.
    */
-  #read(opened: OpenFile, stored: StoredBytes, kind: string, number: number): ChecksummedBytes {
+  #read(opened: OpenFile, stored: DirectoryEntry, kind: string, number: number): ChecksummedBytes {
     const { descriptor, compression, cipher } = opened;
     const { place, storedLength, length, checksum } = stored;
     const bytes = this.#handle.runRead(`${kind} ${number}`, () => {
@@ -124,7 +124,7 @@ export class SegmentBlobFile implements SegmentSource {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const offsetInPage = place % PAGE_DATA_BYTES;
     const linkCount = Math.max(0, Math.ceil((offsetInPage + length) / PAGE_DATA_BYTES) - 1);
-    const from = HEAD_BYTES + page * PAGE_BYTES + LINK_BYTES + offsetInPage;
+    const from = LEADING_PAGES_BYTES + page * PAGE_BYTES + LINK_BYTES + offsetInPage;
     const bytes = this.#readAt(descriptor, from, length + linkCount * LINK_BYTES);
     if (linkCount === 0) return bytes;
     // The data of the first page is in place. Move that of each later page left, over all links

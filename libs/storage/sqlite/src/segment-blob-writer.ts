@@ -15,7 +15,7 @@ import { DIRECTORY_NUMBER, SegmentCipher } from './segment-cipher.ts';
 import {
   directoryBytes,
   encodeHeader,
-  HEAD_BYTES,
+  LEADING_PAGES_BYTES,
   HEADER_AT,
   HEADER_BYTES,
   LINK_BYTES,
@@ -45,8 +45,8 @@ export class SegmentBlobWriter implements SegmentSink {
   readonly #directory = new ByteWriter(directoryBytes(2_000));
   #blockCount = 0;
   /** The number of pages started so far. */
-  #pageCount = HEAD_BYTES / PAGE_BYTES;
-  #usedInLastPiece = HEAD_BYTES;
+  #pageCount = LEADING_PAGES_BYTES / PAGE_BYTES;
+  #usedInLastPiece = LEADING_PAGES_BYTES;
   #storedBytes = 0;
 
   /** `duty` throttles the writer by pausing it between blocks. With `secret`, the file is encrypted. */
@@ -145,7 +145,7 @@ export class SegmentBlobWriter implements SegmentSink {
     firstPiece.set(emptyDatabase());
     view.setUint32(PAGE_COUNT_AT, this.#pageCount);
     const payloadBytes =
-      LOCAL_BYTES + (this.#pageCount - HEAD_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
+      LOCAL_BYTES + (this.#pageCount - LEADING_PAGES_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
     // A row begins with its payload size and its rowid, 1.
     const rowPrefix = [...varint(payloadBytes), ...varint(1)];
     const rowAt = PAGE_BYTES - rowPrefix.length - LOCAL_BYTES - LINK_BYTES;
@@ -181,7 +181,7 @@ function emptyDatabase(): Uint8Array {
     connection.close();
   }
   assert(
-    cachedEmptyDatabase.length === HEAD_BYTES,
+    cachedEmptyDatabase.length === LEADING_PAGES_BYTES,
     'the empty SQLite database must have exactly two pages',
   );
   return cachedEmptyDatabase;

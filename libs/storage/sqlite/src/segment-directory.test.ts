@@ -61,9 +61,9 @@ test('a segment that cannot be removed is removed before the next one is written
   ];
   disk.setHook(failNext('unlink', 'NO_RESOURCES'));
   await expect(directory.remove(segments)).rejects.toMatchObject({ code: 'NO_RESOURCES' });
-  expect(await directory.files()).toEqual(['000000000001.segment']);
+  expect(await directory.listFiles()).toEqual(['000000000001.segment']);
   await directory.write(memtable().share(), { ...options, id: 3 });
-  expect(await directory.files()).toEqual(['000000000003.segment']);
+  expect(await directory.listFiles()).toEqual(['000000000003.segment']);
 });
 
 describe('writing a segment', () => {
@@ -72,7 +72,7 @@ describe('writing a segment', () => {
     disk.setHook(failNext('syncDirectory', 'DISK_FULL'));
     const written = directory.write(memtable().share(), options);
     await expect(written).rejects.toMatchObject({ code: 'DISK_FULL' });
-    expect(await directory.files()).toEqual([]);
+    expect(await directory.listFiles()).toEqual([]);
   });
 
   test('syncs the file before its name, and its name before it returns', async () => {
@@ -101,10 +101,10 @@ describe('writing a segment', () => {
       await expect(directory.write(memtable().share(), options)).rejects.toMatchObject({
         code: 'DISK_FULL',
       });
-      expect(await directory.files()).toEqual([]);
+      expect(await directory.listFiles()).toEqual([]);
       disk.setHook(undefined);
       const [metadata] = await directory.write(memtable().share(), options);
-      expect(await directory.files()).toEqual(['000000000001.segment']);
+      expect(await directory.listFiles()).toEqual(['000000000001.segment']);
       await directory.verify([metadata!]);
       (await directory.open(metadata!)).close();
       await directory.close();

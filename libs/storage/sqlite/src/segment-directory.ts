@@ -73,7 +73,7 @@ export class SegmentDirectory implements SegmentStore {
   }
 
   /** Names of segment files, including temporary ones. */
-  async files(): Promise<readonly string[]> {
+  async listFiles(): Promise<readonly string[]> {
     const names = await this.#disk.list(this.#directory);
     return names.filter((name) => name.endsWith(SEGMENT_SUFFIX) || name.endsWith(TEMPORARY_SUFFIX));
   }
@@ -83,9 +83,9 @@ export class SegmentDirectory implements SegmentStore {
    * file is missing, throws and removes nothing: the manifest may be an outdated copy, and the
    * unlisted files may hold newer data.
    */
-  async prepare(live: readonly SegmentMetadata[]): Promise<void> {
+  async createAndRemoveOrphans(live: readonly SegmentMetadata[]): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
-    const files = new Set(await this.files());
+    const files = new Set(await this.listFiles());
     const missing = live.find(({ file }) => !files.has(file));
     if (missing !== undefined) throw segmentMissing(missing.file);
     for (const { file } of live) files.delete(file);
@@ -118,11 +118,11 @@ export class SegmentDirectory implements SegmentStore {
 
   /**
    * Deletes the files without syncing the directory. A file that comes back after a crash is
-   * removed by the next `prepare`.
+   * removed by the next `createAndRemoveOrphans`.
    */
   async remove(segments: readonly SegmentMetadata[]): Promise<void> {
     const files = new Set(segments.map(({ file }) => file));
-    this.#openSegments.removed(files);
+    this.#openSegments.onFilesRemoved(files);
     for (const file of files) {
       this.#unverified.delete(file);
       this.#pendingDeletions.add(file);
@@ -136,7 +136,7 @@ export class SegmentDirectory implements SegmentStore {
    * `write`.
    */
   skipPauses(): void {
-    this.#thread.hurry();
+    this.#thread.skipPauses();
   }
 
   /** Cancels this directory's merges, but not those of other directories that share the thread. */

@@ -62,7 +62,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
 
   close(): void {
     this.#endReason ??= 'closed';
-    this.#openSegments.closed(this);
+    this.#openSegments.unregister(this);
     this.release();
   }
 
@@ -70,7 +70,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
    * Called when the segment's file is removed. Differs from `close` only in the error message of a
    * later read.
    */
-  removed(): void {
+  onFileRemoved(): void {
     this.#endReason ??= 'removed';
     this.close();
   }

@@ -31,10 +31,10 @@ export const PAGE_BYTES = 65_536;
 export const LINK_BYTES = 4;
 export const PAGE_DATA_BYTES = PAGE_BYTES - LINK_BYTES;
 /** The size of the first two pages, which come before the data. */
-export const HEAD_BYTES = 2 * PAGE_BYTES;
+export const LEADING_PAGES_BYTES = 2 * PAGE_BYTES;
 
 export const HEADER_BYTES = 64;
-export const HEADER_AT = HEAD_BYTES - LINK_BYTES - HEADER_BYTES;
+export const HEADER_AT = LEADING_PAGES_BYTES - LINK_BYTES - HEADER_BYTES;
 export const SALT_BYTES = 32;
 const RESERVED_BYTES = 10;
 const Encryption = { none: 0, aes256Gcm: 1 } as const;
@@ -82,14 +82,14 @@ export function decodeHeader(bytes: Uint8Array): SegmentHeader {
 }
 
 /** Where the bytes of a block or part are. */
-export interface StoredBytes {
+export interface DirectoryEntry {
   readonly place: number;
   readonly storedLength: number;
   readonly length: number;
   readonly checksum: number;
 }
 
-export function writeDirectoryEntry(directory: ByteWriter, entry: StoredBytes): void {
+export function writeDirectoryEntry(directory: ByteWriter, entry: DirectoryEntry): void {
   directory.u64(entry.place).u32(entry.storedLength).u32(entry.length).u32(entry.checksum);
 }
 
@@ -107,15 +107,15 @@ export class BlockDirectory {
     this.#entries = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
-  block(number: number): StoredBytes | undefined {
+  block(number: number): DirectoryEntry | undefined {
     return number >= 0 && number < this.#blocks ? this.#entry(number) : undefined;
   }
 
-  part(part: SegmentPart): StoredBytes {
+  part(part: SegmentPart): DirectoryEntry {
     return this.#entry(this.#blocks + PARTS.indexOf(part));
   }
 
-  #entry(number: number): StoredBytes {
+  #entry(number: number): DirectoryEntry {
     const at = number * DIRECTORY_ENTRY_BYTES;
     return {
       place: this.#entries.getUint32(at) * 2 ** 32 + this.#entries.getUint32(at + 4),

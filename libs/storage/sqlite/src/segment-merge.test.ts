@@ -82,7 +82,7 @@ async function textOf(directory: SegmentDirectory, segment: SegmentMetadata): Pr
 
 /** Asserts that the inputs are intact, and that no other file exists. */
 async function expectOldState({ directory, old, recent }: Bench): Promise<void> {
-  expect(await directory.files()).toEqual([old.file, recent.file]);
+  expect(await directory.listFiles()).toEqual([old.file, recent.file]);
   await directory.verify([old, recent]);
   expect(await textOf(directory, old)).toContain('old 0.');
 }
@@ -136,7 +136,7 @@ describe('a merge', () => {
       segments: [],
       next: undefined,
     });
-    expect(await directory.files()).toHaveLength(3);
+    expect(await directory.listFiles()).toHaveLength(3);
     expect(recent.file).toBeDefined();
     await directory.close();
   });
@@ -162,7 +162,7 @@ describe('a merge', () => {
     const refused = expect(merging).rejects.toMatchObject({ retryable: true });
     await directory.close();
     await refused;
-    expect(await directory.files()).toHaveLength(2);
+    expect(await directory.listFiles()).toHaveLength(2);
   });
 
   test('on a full disk, at any step, leaves the old state, and succeeds later', async () => {
@@ -202,7 +202,7 @@ describe('a merge', () => {
         'segments',
         thread,
       );
-      await directory.prepare([made.old, made.recent]);
+      await directory.createAndRemoveOrphans([made.old, made.recent]);
       await expectOldState({ ...made, directory });
       await directory.close();
     }
@@ -214,7 +214,7 @@ describe('removing segments', () => {
     const { directory, old, recent } = await bench();
     await directory.remove([old]);
     await directory.remove([old, recent]);
-    expect(await directory.files()).toEqual([]);
+    expect(await directory.listFiles()).toEqual([]);
     await directory.close();
   });
 

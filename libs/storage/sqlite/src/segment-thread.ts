@@ -117,7 +117,7 @@ export class SegmentThread {
    * Disables the pauses, because something is waiting for the current task or for a flush queued
    * after it.
    */
-  hurry(): void {
+  skipPauses(): void {
     this.#buildControl.unthrottle();
     for (const mergeControl of this.#mergeControls) mergeControl.unthrottle();
   }
@@ -183,7 +183,7 @@ export class SegmentThread {
       }
       // After a build or merge, turn the pauses of builds on again, unless a flush is still queued.
       const shouldResumePauses = task.kind !== 'hash' && this.#queues.build.length === 0;
-      if (shouldResumePauses) this.#buildControl.end();
+      if (shouldResumePauses) this.#buildControl.resumeThrottling();
     }
     this.#isBusy = false;
   }

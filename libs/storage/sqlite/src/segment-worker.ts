@@ -63,11 +63,11 @@ interface SegmentFailure {
 const port = parentPort;
 assert(port !== null, 'the segment worker must run in a worker thread');
 
-const ending = new AbortController();
+const shutdownController = new AbortController();
 
 port.on('message', (task: SegmentTask) => {
   if (task.kind === 'end') {
-    ending.abort();
+    shutdownController.abort();
     port.close();
     return;
   }
@@ -126,7 +126,7 @@ async function hashOf(path: string): Promise<string> {
   const file = await open(path);
   try {
     for (;;) {
-      ending.signal.throwIfAborted();
+      shutdownController.signal.throwIfAborted();
       const { bytesRead } = await file.read(bytes, 0, bytes.length);
       if (bytesRead === 0) return hash.digest('hex');
       hash.update(bytes.subarray(0, bytesRead));

@@ -20,7 +20,7 @@ import {
   temporaryRoot,
   writeEntry,
 } from './engine.test-support.ts';
-import { checksum } from './manifest-rows.ts';
+import { manifestChecksum } from './manifest-rows.ts';
 import { SegmentThread } from './segment-thread.ts';
 import { SqliteManifest } from './sqlite-manifest.ts';
 
@@ -390,7 +390,7 @@ test('a manifest of format 1 opens, and is one of format 2 with the next commit'
         applied_chain appliedChain FROM state`,
     )
     .get() as object;
-  const old = checksum({ ...state, formatVersion: 1 } as never, segments as never);
+  const old = manifestChecksum({ ...state, formatVersion: 1 } as never, segments as never);
   connection.exec(`ALTER TABLE segment DROP COLUMN label;
     UPDATE state SET format_version = 1, checksum = '${old}';
     DELETE FROM migrations WHERE name LIKE 'AddSegmentLabels%'`);

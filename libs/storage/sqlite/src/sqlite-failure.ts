@@ -24,9 +24,9 @@ interface ErrorMapping {
   readonly pattern: RegExp;
   readonly code: DiskErrorCode;
   /** The code to use instead of `code` if the failed access was a write. */
-  readonly writing?: DiskErrorCode;
+  readonly codeOnWrite?: DiskErrorCode;
   /** Whether to probe the file system for the real reason. If the probe fails, its error replaces `code`. */
-  readonly asks: boolean;
+  readonly shouldProbe: boolean;
 }
 
 /**
@@ -39,18 +39,18 @@ interface ErrorMapping {
  * same errors count as `IO`, even if the probe succeeds.
  */
 const ERROR_MAPPINGS: readonly ErrorMapping[] = [
-  { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', asks: false },
+  { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', shouldProbe: false },
   {
     pattern: /^SQLITE_(NOMEM|BUSY|LOCKED|PROTOCOL)|^SQLITE_IOERR_(NOMEM|.*LOCK)$/,
     code: 'NO_RESOURCES',
-    asks: false,
+    shouldProbe: false,
   },
-  { pattern: /^SQLITE_IOERR_(SHORT_READ|CORRUPTFS|DATA)$/, code: 'IO', asks: false },
-  { pattern: /^SQLITE_IOERR/, code: 'NO_RESOURCES', writing: 'IO', asks: true },
+  { pattern: /^SQLITE_IOERR_(SHORT_READ|CORRUPTFS|DATA)$/, code: 'IO', shouldProbe: false },
+  { pattern: /^SQLITE_IOERR/, code: 'NO_RESOURCES', codeOnWrite: 'IO', shouldProbe: true },
   // If the probe can read a file that SQLite cannot open, the file's header may be damaged. So such
   // a read counts as `IO`.
-  { pattern: /^SQLITE_CANTOPEN/, code: 'IO', writing: 'NO_RESOURCES', asks: true },
-  { pattern: /^SQLITE_(READONLY|PERM|AUTH)/, code: 'NOT_WRITABLE', asks: true },
+  { pattern: /^SQLITE_CANTOPEN/, code: 'IO', codeOnWrite: 'NO_RESOURCES', shouldProbe: true },
+  { pattern: /^SQLITE_(READONLY|PERM|AUTH)/, code: 'NOT_WRITABLE', shouldProbe: true },
 ];
 
 /** Size of the probe: more than the journal of a transaction on the manifest needs. */
@@ -73,11 +73,11 @@ export function diskErrorOf(
   const mapping = ERROR_MAPPINGS.find(({ pattern }) => pattern.test(sqlite));
   if (mapping === undefined) return undefined;
   const message = `${what}: ${sqlite}`;
-  const reason = mapping.asks ? probeForCause(access, path) : undefined;
+  const reason = mapping.shouldProbe ? probeForCause(access, path) : undefined;
   if (reason instanceof DiskError) {
     return new DiskError(reason.code, `${message}, ${reason.message}`, reason);
   }
-  const code = access === 'write' ? (mapping.writing ?? mapping.code) : mapping.code;
+  const code = access === 'write' ? (mapping.codeOnWrite ?? mapping.code) : mapping.code;
   return new DiskError(code, message, error);
 }
 

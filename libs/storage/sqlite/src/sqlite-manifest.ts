@@ -35,8 +35,14 @@ import {
   manifestFailure,
   openManifestSource,
 } from './manifest-connection.ts';
-import { changeFormat, formatFor, formatOf } from './manifest-format.ts';
-import { checksum, dataKeyOf, segmentRow, stateOf, stateRow } from './manifest-rows.ts';
+import { changeFormat, requiredTableFormat, readTableFormat } from './manifest-format.ts';
+import {
+  manifestChecksum,
+  dataKeyOf,
+  segmentRow,
+  manifestStateFromRows,
+  stateRow,
+} from './manifest-rows.ts';
 import {
   ENTITIES,
   MANIFEST_FORMAT_VERSION,
@@ -187,7 +193,9 @@ async function openChecked(
     if (rows === undefined) return { source: dataSource, state: EMPTY_MANIFEST };
     // Keyring errors are not classified as manifest failures, because they say nothing about this
     // file.
-    await dataKeys.open(rows.segments.map((row) => ({ ...dataKeyOf(row), bytes: row.bytes })));
+    await dataKeys.unwrapKeysOf(
+      rows.segments.map((row) => ({ ...dataKeyOf(row), bytes: row.bytes })),
+    );
     return { source: dataSource, state: checkedState(rows, options) };
   } catch (error) {
     await dataSource.destroy().catch(() => undefined);
@@ -209,7 +217,7 @@ async function readRows(dataSource: DataSource, options: Options): Promise<Rows 
   // Rows of unencrypted segments contain user keys in plain text. With encryption on, overwrite
   // deleted rows, so that those user keys do not remain in the file's free space.
   if (dataKeys.encrypts) await dataSource.query('PRAGMA secure_delete = ON');
-  const entities = ENTITIES[await formatOf(dataSource)];
+  const entities = ENTITIES[await readTableFormat(dataSource)];
   const row = await dataSource.getRepository(entities.state).findOneBy({ id: 1 });
   const segments = await dataSource.getRepository(entities.segment).find();
   if (row === null) {
@@ -220,7 +228,7 @@ async function readRows(dataSource: DataSource, options: Options): Promise<Rows 
     await writeState(dataSource, options, EMPTY_MANIFEST, { removed: [], added: [] });
     return undefined;
   }
-  if (row.checksum !== checksum(row, segments)) {
+  if (row.checksum !== manifestChecksum(row, segments)) {
     throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, 'its rows fail their checksum');
   }
   if (!isKnownFormat(row.formatVersion)) {
@@ -241,7 +249,7 @@ async function readRows(dataSource: DataSource, options: Options): Promise<Rows 
 
 function checkedState({ row, segments }: Rows, { path, keys: dataKeys }: Options): ManifestState {
   try {
-    const state = stateOf(row, segments, dataKeys);
+    const state = manifestStateFromRows(row, segments, dataKeys);
     const fault = manifestFault(state);
     if (fault !== undefined) throw new ManifestError('MANIFEST_CORRUPT', MANIFEST_FILE, fault);
     return state;
@@ -256,7 +264,7 @@ async function writeState(
   state: ManifestState,
   { removed, added }: SegmentChange,
 ): Promise<void> {
-  const format = formatFor(state);
+  const format = requiredTableFormat(state);
   const entities = ENTITIES[format];
   await dataSource.transaction(async (manager) => {
     await changeFormat(manager, format);

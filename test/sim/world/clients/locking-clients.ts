@@ -295,8 +295,11 @@ export class LockingClient {
 }
 
 /** The fencing revision as `LockAcquire` returns it, or undefined if another lease holds the lock. */
-function fenceOf({ isDone, revision, holder }: LockStep, { id }: HeldLease): number | undefined {
-  if (isDone) return revision;
+function fenceOf(
+  { hasChangedLock, revision, holder }: LockStep,
+  { id }: HeldLease,
+): number | undefined {
+  if (hasChangedLock) return revision;
   return holder?.lease === id ? holder.createRevision : undefined;
 }
 

@@ -173,7 +173,7 @@ export class WorkloadRunner {
   async #readBeside({ leaseBoard }: SimNode, client: number): Promise<void> {
     while (!this.#stopping) {
       await this.#access.pause(this.#dice.exponential(LEASE_THINK_MS_MEAN));
-      const reads = leaseBoard.read() !== undefined || this.#dice.chance(0.05);
+      const reads = leaseBoard.readLeasedIndex() !== undefined || this.#dice.chance(0.05);
       if (reads && !this.#stopping) await this.#read(client, this.#key(), 'lease');
     }
   }

@@ -18,7 +18,7 @@ const add: ClientCommand = {
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { active = {} } = await session.kv.call('ActiveAdd', { namespace });
-    await session.output.document(session.output.isJson ? { ...active } : activeRow(active));
+    await session.output.printDocument(session.output.isJson ? { ...active } : activeRow(active));
     notice('add the namespace in the other region, too, if you have not already');
   },
 };
@@ -29,7 +29,9 @@ const list: ClientCommand = {
   operations: ['ActiveList'],
   async run({ kv, output }: Session) {
     const { namespaces = [] } = await kv.call('ActiveList', {});
-    await output.document({ namespaces: output.isJson ? namespaces : namespaces.map(activeRow) });
+    await output.printDocument({
+      namespaces: output.isJson ? namespaces : namespaces.map(activeRow),
+    });
     for (const { namespace, detail } of namespaces) if (detail) notice(`${namespace}: ${detail}`);
   },
 };
@@ -42,7 +44,7 @@ const remove: ClientCommand = {
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { existed = false } = await session.kv.call('ActiveRemove', { namespace });
-    await session.output.document({ existed });
+    await session.output.printDocument({ existed });
   },
 };
 

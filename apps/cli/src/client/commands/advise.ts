@@ -10,7 +10,7 @@ export const advise: ClientCommand = {
     'This command changes nothing. Run it under the usual load: most rules look at the last minute.',
   async run({ kv, output }) {
     const reply = await kv.call('Advice', {});
-    if (output.isJson) return output.json(reply);
+    if (output.isJson) return output.printJson(reply);
     const { findings = [], unchecked = [] } = reply;
     for (const { rule, node, evidence, option, value, remedy } of findings) {
       await output.write(`${rule}${node ? ` on ${node}` : ''}: ${evidence}\n`);

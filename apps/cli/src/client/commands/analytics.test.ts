@@ -10,7 +10,7 @@ test('top adds up the figures of all gateways', async () => {
   const session = {
     refuseUnrelatedEndpoints: () => Promise.resolve(),
     clientOfEachEndpoint: () => answers.map((it) => ['', { call: () => Promise.resolve(it) }]),
-    output: { isJson: true, json: (value: unknown) => (printed = value) },
+    output: { isJson: true, printJson: (value: unknown) => (printed = value) },
   };
   const command = clientCommandOf(['top'])!;
   const given = readArguments(['--limit', '2'], command.options ?? {}, false);

@@ -26,13 +26,13 @@ const du: ClientCommand = {
       limit: given.number('limit', 1) ?? ROWS_DEFAULT,
       revision: given.number('revision', 1) ?? 0,
     });
-    if (output.isJson) return output.json(usage);
+    if (output.isJson) return output.printJson(usage);
     const others = usage.groups.reduce(
       (rest, { keys, bytes }) => ({ ...rest, keys: rest.keys - keys, bytes: rest.bytes - bytes }),
       { name: '(others)', keys: usage.keys, bytes: usage.bytes },
     );
     const rows = [...usage.groups, ...(others.keys > 0 ? [others] : [])];
-    await output.rows(
+    await output.printRows(
       [...rows, { ...usage, name: '(total)' }].map(({ name, keys, bytes }) => ({
         size: sizeText(bytes),
         share: `${Math.round((100 * bytes) / Math.max(usage.bytes, 1))} %`,
@@ -62,10 +62,10 @@ const aggregate: ClientCommand = {
       groupBy: given.text('group-by') ?? '',
       revision: given.number('revision', 1) ?? 0,
     });
-    if (output.isJson) return output.json(answer);
+    if (output.isJson) return output.printJson(answer);
     const { groups, skipped, revision: _, ...totals } = answer;
     const rows = groups.map((each) => ({ ...each, group: JSON.stringify(each.group) }));
-    await output.rows(
+    await output.printRows(
       given.has('group-by') ? [...rows, { group: '(total)', ...totals }] : [totals],
     );
     for (const { reason, keys, firstKey } of skipped) {
@@ -99,8 +99,8 @@ const top: ClientCommand = {
     const reports = new Map(answers.map((each) => [each.gateway, each]));
     const keys = mergeHotKeys([...reports.values()]).slice(0, limit);
     const gateways = [...reports.keys()];
-    if (session.output.isJson) return session.output.json({ gateways, keys });
-    await session.output.rows(keys);
+    if (session.output.isJson) return session.output.printJson({ gateways, keys });
+    await session.output.printRows(keys);
     notice(`counted: the requests to ${gateways.join(', ')} in the last minute`);
   },
 };

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { Anchor, Verdict } from '@kvstore/audit';
-import { type Arguments, FORMER_SECRET_MARK, UsageError } from '@kvstore/config';
+import { type Arguments, FORMER_SECRET_INFIX, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine, systemCodeOf } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { escapeControls, notice } from '../../terminal.ts';
@@ -45,7 +45,7 @@ export const auditVerify: ClientCommand = {
   async run(session, given) {
     const keyPaths = keyFilesOf(given);
     const formerSecretPaths = keyPaths
-      .flatMap(formerSecretsOf)
+      .flatMap(formerSecretPathsOf)
       .filter((path) => !keyPaths.includes(path));
     const secrets = [...keyPaths, ...formerSecretPaths].map(readSecret);
     for (const path of formerSecretPaths)
@@ -53,7 +53,7 @@ export const auditVerify: ClientCommand = {
     const { AuditKey, verifyFiles } = await import('@kvstore/audit');
     // Fetch the anchors before reading the files. The files then contain every anchored record,
     // even if a gateway is writing and rotating them.
-    const anchors = given.has('offline') ? [] : await anchorsOf(session);
+    const anchors = given.has('offline') ? [] : await fetchAnchors(session);
     const opened: (readonly [string, FileHandle])[] = [];
     try {
       for (const name of new Set(given.words)) {
@@ -65,18 +65,18 @@ export const auditVerify: ClientCommand = {
       const files = opened.map(([name, file]) => ({ name, lines: linesOf(name, file) }));
       const keys = secrets.map((secret) => new AuditKey(secret));
       const gateways = given.has('gateway') ? given.all('gateway') : undefined;
-      await report(await verifyFiles(files, keys, anchors, gateways), session);
+      await printVerdict(await verifyFiles(files, keys, anchors, gateways), session);
     } finally {
       await Promise.all(opened.map(([, file]) => file.close()));
     }
   },
 };
 
-async function report(verdict: Verdict, { output }: Session): Promise<void> {
+async function printVerdict(verdict: Verdict, { output }: Session): Promise<void> {
   const { records, chains, faults, notes } = verdict;
-  if (output.isJson) await output.json(verdict);
+  if (output.isJson) await output.printJson(verdict);
   else {
-    await output.rows(chains.map((chain) => ({ ...chain, anchored: chain.anchored ?? 'no' })));
+    await output.printRows(chains.map((chain) => ({ ...chain, anchored: chain.anchored ?? 'no' })));
     const lines = [...notes.map((note) => `note: ${note}`), ...faults];
     if (faults.length === 0) lines.push(`${records} records are intact`);
     await output.write(lines.map((line) => `${escapeControls(line)}\n`).join(''));
@@ -96,8 +96,8 @@ function keyFilesOf(given: Arguments): readonly string[] {
 }
 
 /** Returns the former secrets that `kvstore recover` has saved next to a cluster secret. */
-function formerSecretsOf(path: string): readonly string[] {
-  const [folder, prefix] = [dirname(path), `${basename(path)}${FORMER_SECRET_MARK}`];
+function formerSecretPathsOf(path: string): readonly string[] {
+  const [folder, prefix] = [dirname(path), `${basename(path)}${FORMER_SECRET_INFIX}`];
   try {
     const names = readdirSync(folder).filter((name) => name.startsWith(prefix));
     return names.map((name) => join(folder, name));
@@ -119,7 +119,7 @@ function readSecret(path: string): string {
   throw new CommandError(`${path} has no key`);
 }
 
-async function anchorsOf({ kv }: Session): Promise<readonly Anchor[]> {
+async function fetchAnchors({ kv }: Session): Promise<readonly Anchor[]> {
   const { anchors = [] } = await kv.call('AuditAnchors', {});
   return anchors.map(
     (each) => ({ ...each, started: new Date(each.started ?? 0).getTime() }) as Anchor,

@@ -45,7 +45,7 @@ const list: ClientCommand = {
     const backups = await fetchStatus(session);
     if (given.has('ranges')) return listRanges(session, backups);
     const { entries, running, trouble, restore, copy } = backups;
-    await session.output.rows(entries.map(rowOf));
+    await session.output.printRows(entries.map(rowOf));
     if (running) {
       const progress = running.job === 'restore' && restore ? `: ${formatProgress(restore)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
@@ -74,14 +74,14 @@ const backupNow: ClientCommand = {
     if (before.entries.length === 0 && before.trouble?.code === 'TARGET_UNREACHABLE') {
       // The new backup is recognized by its unknown id. If the existing backups cannot be listed,
       // an old one could be mistaken for it, so give up.
-      throw errorOf(before.trouble);
+      throw commandErrorOf(before.trouble);
     }
     const knownIds = new Set(before.entries.map(({ id }) => id));
     await session.kv.call('Backup', {});
     const newBackup = await pollUntilDone(session, (entries) =>
       entries.find(({ id }) => !knownIds.has(id)),
     );
-    await session.output.rows([rowOf(newBackup)]);
+    await session.output.printRows([rowOf(newBackup)]);
   },
 };
 
@@ -102,7 +102,7 @@ const verify: ClientCommand = {
         entries.find((each) => each.id === id && each.verified_at !== previouslyVerifiedAt),
       (after) => damageRepairedSince(health, after),
     );
-    await session.output.rows([rowOf(verified)]);
+    await session.output.printRows([rowOf(verified)]);
     if (verified.verified_files_only === true) {
       process.stderr.write(
         'Only the files were verified: they are intact, and can be restored. No key was compared, because the cluster no longer keeps this revision, or the sample rate is 0.\n',
@@ -118,7 +118,7 @@ export const backupCommands: readonly ClientCommand[] = [list, backupNow, verify
  * empty output would suggest that it has none.
  */
 async function listRanges({ output }: Session, backups: ServiceStatus): Promise<void> {
-  await output.rows(periodsOf(backups));
+  await output.printRows(periodsOf(backups));
   for (const each of healthOfDestinations(backups)) if (each.trouble) notice(formatHealth(each));
   for (const each of [backups, backups.copy]) {
     if (each?.restorable && !each.restorable.ranges?.length)
@@ -126,7 +126,7 @@ async function listRanges({ output }: Session, backups: ServiceStatus): Promise<
   }
   const withUnknownRanges = [backups, backups.copy].find((each) => each && !each.restorable);
   if (!withUnknownRanges) return;
-  throw errorOf(
+  throw commandErrorOf(
     withUnknownRanges.trouble ?? {
       code: 'UNAVAILABLE',
       message: `the ranges of ${withUnknownRanges.target} are not known yet`,
@@ -180,7 +180,7 @@ async function verifyAll(session: Session): Promise<void> {
     backups = await fetchStatus(session);
   } while (backups.verifying_all);
   const destinations = healthOfDestinations(backups);
-  await session.output.rows(
+  await session.output.printRows(
     destinations.map(({ target, state, restorable_to = '', backup = '' }) => ({
       destination: target,
       state,
@@ -197,8 +197,9 @@ async function verifyAll(session: Session): Promise<void> {
     const current = destinations[index] ?? old;
     if (current.repaired_at !== old.repaired_at)
       notice(`${current.target} was repaired: ${current.repaired}`);
-    if (current.trouble) throw errorOf(current.trouble);
-    if (current.verified_at === old.verified_at) throw errorOf(backups.trouble ?? UNKNOWN_FAILURE);
+    if (current.trouble) throw commandErrorOf(current.trouble);
+    if (current.verified_at === old.verified_at)
+      throw commandErrorOf(backups.trouble ?? UNKNOWN_FAILURE);
   }
   const trouble = backups.trouble ?? backups.copy?.trouble;
   if (trouble) notice(`warning: ${trouble.message}. ${trouble.remedy}`);
@@ -248,11 +249,12 @@ async function pollUntilDone(
     const { entries, running, trouble, health } = await fetchStatus(session);
     const done = findResult(entries);
     if (done !== undefined) return done;
-    if (!running && trouble) throw errorOf(trouble);
+    if (!running && trouble) throw commandErrorOf(trouble);
     // A job may fail and have its error cleared between two polls. Count the idle polls, so as not
     // to wait forever.
     idlePolls = running ? 0 : idlePolls + 1;
-    if (idlePolls === IDLE_POLLS_MAX) throw errorOf(explainFailure(health) ?? UNKNOWN_FAILURE);
+    if (idlePolls === IDLE_POLLS_MAX)
+      throw commandErrorOf(explainFailure(health) ?? UNKNOWN_FAILURE);
     await sleep(POLL_MS);
   }
 }
@@ -266,7 +268,11 @@ function formatCopy({
   return `${target}, newest backup ${newest}, ${Math.round(lagMs / 1_000)} s behind`;
 }
 
-function errorOf({ code, message, remedy }: NonNullable<ServiceStatus['trouble']>): CommandError {
+function commandErrorOf({
+  code,
+  message,
+  remedy,
+}: NonNullable<ServiceStatus['trouble']>): CommandError {
   return new CommandError(`${message}. ${remedy}`, ExitCode.failed, code);
 }
 

@@ -1,5 +1,5 @@
 /** Commands that take the request of an operation as JSON. */
-import { type Arguments, conflict, UsageError } from '@kvstore/config';
+import { type Arguments, conflictingOptionsError, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { nearestName } from '@kvstore/std';
 import { decodeJson, FieldError, type MessageSchema, operationOf, streamOf } from '@kvstore/api';
@@ -9,7 +9,7 @@ import {
   type ClientCommand,
   API_OPERATIONS,
   type ApiOperation,
-  takesNamespace,
+  operationHasNamespace,
 } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { readObject } from '../values.ts';
@@ -26,7 +26,7 @@ const txn: ClientCommand = {
     checkRequest('Transaction', request, given);
     const reply = await kv.call('Transaction', request);
     warnOfEmptyPuts(request);
-    await output.document({ ...reply });
+    await output.printDocument({ ...reply });
     if ('compare' in request && reply.succeeded !== true) process.exitCode = ExitCode.unmet;
   },
 };
@@ -47,12 +47,12 @@ const call: ClientCommand = {
     if (name !== 'Watch') {
       const reply = await kv.call(name, request);
       if (name === 'Transaction' || name === 'BatchPut') warnOfEmptyPuts(request);
-      return output.json(reply);
+      return output.printJson(reply);
     }
     for await (const event of openWatch(kv, request)) {
       const { type, revision } = event;
       const entry = event.type === 'put' ? event.entry.toJSON() : { key: event.key };
-      await output.json({
+      await output.printJson({
         type,
         revision,
         ...entry,
@@ -75,7 +75,7 @@ function operationNamed(typedName: string): ApiOperation {
 function openWatch(kv: KvClient, request: WatchFields) {
   const { namespace, from_revision: fromRevision, previous = false, key, ...range } = request;
   if (key && (range.prefix || range.start || range.end)) {
-    throw conflict('key', 'prefix, start or end');
+    throw conflictingOptionsError('key', 'prefix, start or end');
   }
   if (range.progress_ms)
     throw new UsageError('progress_ms has no effect: only changes are printed');
@@ -119,13 +119,13 @@ function warnOfEmptyPuts(request: object): void {
  */
 function checkRequest(name: ApiOperation, request: object, given: Arguments): void {
   const namespace = given.text('namespace');
-  // `takesNamespace` is true for `Restore`, but its request has `only_namespace` instead of a
+  // `operationHasNamespace` is true for `Restore`, but its request has `only_namespace` instead of a
   // `namespace` field.
-  if (namespace !== undefined && (!takesNamespace(name) || name === 'Restore')) {
+  if (namespace !== undefined && (!operationHasNamespace(name) || name === 'Restore')) {
     throw new UsageError(`--namespace has no effect: ${name} has no namespace field`);
   }
   if (namespace !== undefined && 'namespace' in request && request.namespace !== namespace) {
-    throw conflict(`--namespace ${namespace}`, 'another namespace in the request');
+    throw conflictingOptionsError(`--namespace ${namespace}`, 'another namespace in the request');
   }
   const { request: schema, routes } = name === 'Watch' ? streamOf(name) : operationOf(name);
   const isSentWhollyInBody = routes[0]?.body === '*' && !routes[0].path.includes('{');

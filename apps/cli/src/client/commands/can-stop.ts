@@ -27,7 +27,7 @@ export const canStop: ClientCommand = {
       performance.now() + waitMs,
     );
     if (!verdict.can_stop) process.exitCode = ExitCode.unmet;
-    if (output.isJson) return output.json(verdict);
+    if (output.isJson) return output.printJson(verdict);
     const lines = [
       verdict.can_stop ? `yes: ${node} may be stopped` : `no: do not stop ${node}`,
       ...verdict.reasons.map((reason) => `  ${reason}`),

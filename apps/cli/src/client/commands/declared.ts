@@ -6,31 +6,31 @@
  */
 import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
 import type { OperationName } from '@kvstore/client';
-import { type Option, UsageError, wholeNumber } from '@kvstore/config';
+import { type Option, UsageError, parseWholeNumber } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
-import { type ClientCommand, commentOf, type ApiOperation } from '../client-command.ts';
+import { type ClientCommand, apiCommentOf, type ApiOperation } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { secondsOf } from '../session.ts';
 import { readObject, readValue } from '../values.ts';
 
 /** Exceptions to the naming rule below. */
-const NAMES: Partial<Record<ApiOperation, string>> = {
+const IRREGULAR_NAMES: Partial<Record<ApiOperation, string>> = {
   LeaseKeepAlive: 'lease keep-alive',
   SetRetention: 'retention set',
   WhoAmI: 'whoami',
 };
 
 /** The last word of the operation is the verb: `ApiKeyCreate` is `api-key create`. */
-export function nameOf(operation: ApiOperation): string {
+export function commandNameOf(operation: ApiOperation): string {
   const words = operation.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
   const verb = words.length > 1 ? words.pop() : undefined;
-  return NAMES[operation] ?? [words.join('-'), verb].filter(Boolean).join(' ');
+  return IRREGULAR_NAMES[operation] ?? [words.join('-'), verb].filter(Boolean).join(' ');
 }
 
 /** Fields that the client sets itself. */
 const CLIENT_SET_FIELDS = ['namespace', 'idempotency_key'];
 
-export function declaredCommand(name: OperationName): ClientCommand {
+export function generateCommand(name: OperationName): ClientCommand {
   const { request, routes } = operationOf(name) as Operation;
   const path = routes[0]?.path ?? '';
   const fields = request.fields.filter((field) => !CLIENT_SET_FIELDS.includes(field.name));
@@ -42,18 +42,18 @@ export function declaredCommand(name: OperationName): ClientCommand {
   ];
   const optionFields = fields.filter((field) => !isPositional(field));
   const details = positionalFields.flatMap((field) => {
-    const text = commentOf(`${request.name}.${field.name}`);
+    const text = apiCommentOf(`${request.name}.${field.name}`);
     return text === '' ? [] : `${placeholderOf(field)}: ${text}`;
   });
   return {
-    name: nameOf(name),
+    name: commandNameOf(name),
     usage: positionalFields.map(placeholderOf).join(' '),
     operations: [name],
     ...(details.length > 0 && { details: details.join('\n') }),
     options: Object.fromEntries(
       optionFields.map((field) => [
         optionName(field),
-        optionOf(field, commentOf(`${request.name}.${field.name}`)),
+        optionOf(field, apiCommentOf(`${request.name}.${field.name}`)),
       ]),
     ),
     async run(session, given) {
@@ -64,18 +64,18 @@ export function declaredCommand(name: OperationName): ClientCommand {
       }
       const requestFields: Record<string, unknown> = {};
       for (const [i, field] of positionalFields.entries()) {
-        Object.assign(requestFields, await fieldsOf(field, [given.words[i] ?? '']));
+        Object.assign(requestFields, await parseFieldValues(field, [given.words[i] ?? '']));
       }
       for (const field of optionFields) {
         const option = optionName(field);
         if (given.has(option))
-          Object.assign(requestFields, await fieldsOf(field, given.all(option)));
+          Object.assign(requestFields, await parseFieldValues(field, given.all(option)));
       }
       // Membership operations nest their result in `members`. Flatten it for printing, and show its
       // warning separately.
       const { members, ...reply } = (await session.kv.call(name, requestFields)) as Row;
       const { warning, ...memberFields } = (members ?? {}) as Row;
-      await session.output.document({ ...memberFields, ...reply });
+      await session.output.printDocument({ ...memberFields, ...reply });
       if (typeof warning === 'string') notice(warning);
     },
   };
@@ -108,7 +108,7 @@ function optionOf(field: FieldSchema, text: string): Option {
  * merge into the request, because binary data also sets `encoding`. A list of texts takes all
  * values, and any other field takes the last.
  */
-async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<Row> {
+async function parseFieldValues(field: FieldSchema, texts: readonly string[]): Promise<Row> {
   const { name, type, rule } = field;
   const [text = ''] = texts.slice(-1);
   if (type === 'bool') return { [name]: true };
@@ -123,5 +123,5 @@ async function fieldsOf(field: FieldSchema, texts: readonly string[]): Promise<R
   if (typeof type === 'object' && type.is === 'message')
     return { [name]: await readObject(text, placeholderOf(field)) };
   if (typeof type === 'object' || type === 'text') return { [name]: text };
-  return { [name]: wholeNumber(text, placeholderOf(field)) };
+  return { [name]: parseWholeNumber(text, placeholderOf(field)) };
 }

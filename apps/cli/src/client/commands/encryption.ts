@@ -66,10 +66,10 @@ const reseal: ClientCommand = {
 export const encryptionCommands: readonly ClientCommand[] = [status, reseal];
 
 async function show({ output }: Session, state: Encryption): Promise<void> {
-  if (output.isJson) return output.json(state);
+  if (output.isJson) return output.printJson(state);
   // One row per process, where `part` is consensus or storage. A process without `plaintext_bytes`
   // did not answer, so its master key is unknown.
-  await output.rows(
+  await output.printRows(
     state.processes.map(({ node, part, master_key, plaintext_bytes, encrypted = [], ...more }) => ({
       node,
       part,

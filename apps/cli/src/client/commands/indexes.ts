@@ -8,8 +8,8 @@ import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
-import { shownValue } from './keys.ts';
-import { DELIVERY_OPTIONS, deliveryOf } from './watch.ts';
+import { valueForTable } from './keys.ts';
+import { DELIVERY_OPTIONS, createWatchRunner } from './watch.ts';
 
 type Index = NonNullable<ReplyOf<'IndexGet'>['index']>;
 
@@ -110,7 +110,7 @@ const watch: ClientCommand = {
     const prefix = given.text('prefix') ?? '';
     const after = given.number('from-revision');
     const match = matchOf(given);
-    const deliver = deliveryOf(session, given);
+    const deliver = createWatchRunner(session, given);
     // Fetch the current revision, where the watch starts by default. The query also makes the
     // command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('IndexQuery', {
@@ -150,7 +150,7 @@ const query: ClientCommand = {
         throw new UsageError('--count counts all matches: leave out --limit and --reverse');
       }
       const count = await kv.countMatches(name, match, options);
-      return output.isJson ? output.json({ count }) : output.write(`${count}\n`);
+      return output.isJson ? output.printJson({ count }) : output.write(`${count}\n`);
     }
     const entries = kv.find(name, match, {
       ...options,
@@ -158,8 +158,10 @@ const query: ClientCommand = {
       reverse: given.has('reverse'),
       omitLarge: true,
     });
-    await output.stream(entries, (entry): Row => {
-      return output.isJson ? { ...entry.toJSON() } : { key: entry.key, value: shownValue(entry) };
+    await output.streamRows(entries, (entry): Row => {
+      return output.isJson
+        ? { ...entry.toJSON() }
+        : { key: entry.key, value: valueForTable(entry) };
     });
   },
 };
@@ -185,7 +187,7 @@ async function addAndAwaitBuild(
 }
 
 async function show({ output }: Session, indexes: readonly Index[]): Promise<void> {
-  await output.rows(indexes.map((index) => (output.isJson ? { ...index } : rowOf(index))));
+  await output.printRows(indexes.map((index) => (output.isJson ? { ...index } : rowOf(index))));
   for (const { name, detail, warning } of indexes) {
     if (detail) notice(`${name}: ${detail}`);
     if (warning) notice(`warning: ${name}: ${warning}`);

@@ -20,7 +20,7 @@ export const init: ClientCommand = {
         `warning: not all of the ${members} nodes have joined yet: see their logs for the cause`,
       );
     }
-    if (output.isJson) return output.json({ founded });
+    if (output.isJson) return output.printJson({ founded });
     await output.write(
       founded ? 'a new store is founded\n' : 'a store exists already: nothing was changed\n',
     );

@@ -1,5 +1,11 @@
 /** Commands that read or write one key, or several keys at once. */
-import { type Arguments, conflict, type Options, UsageError, wholeNumber } from '@kvstore/config';
+import {
+  type Arguments,
+  conflictingOptionsError,
+  type Options,
+  UsageError,
+  parseWholeNumber,
+} from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import type { Entry, KvClient, PutOptions, WriteConditions, Written } from '@kvstore/client';
 import { notice } from '../../terminal.ts';
@@ -7,7 +13,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { Row } from '../output.ts';
 import { durationOf } from '../session.ts';
-import { validatedJson, plainParts, readValue, VALUE_HELP } from '../values.ts';
+import { validatedJson, decompressedStream, readValue, VALUE_HELP } from '../values.ts';
 import { lacksMergePatch } from './earlier-release.ts';
 
 const VERSION_CONDITIONS: Options = {
@@ -21,7 +27,8 @@ const CONDITIONS: Options = {
 
 function conditionsOf(given: Arguments): WriteConditions {
   const [ifRevision, ifVersion] = [given.number('if-revision'), given.number('if-version')];
-  if (ifRevision === 0 && given.has('if-exists')) throw conflict('--if-revision 0', '--if-exists');
+  if (ifRevision === 0 && given.has('if-exists'))
+    throw conflictingOptionsError('--if-revision 0', '--if-exists');
   return {
     ...(ifRevision !== undefined && { ifRevision }),
     ...(ifVersion !== undefined && { ifVersion }),
@@ -56,7 +63,7 @@ const get: ClientCommand = {
     if (given.has('prefix')) {
       for (const prefix of given.words) {
         const entries = kv.list(prefix, { ...options, omitLarge: true });
-        await output.stream(entries, (entry) => rowOf(entry, output));
+        await output.streamRows(entries, (entry) => rowOf(entry, output));
       }
       return;
     }
@@ -67,13 +74,13 @@ const get: ClientCommand = {
     const [first] = found;
     if (given.words.length === 1 && first && !output.isJson) {
       // Two kinds of value cannot be printed straight from the reply: a large value, which the
-      // reply omits, and a compressed value, which must be decoded. `plainParts` streams both
+      // reply omits, and a compressed value, which must be decoded. `decompressedStream` streams both
       // kinds.
       const isPrintableAsIs = first.hasValue && first.contentEncoding === undefined;
       await (isPrintableAsIs
-        ? output.value(first.bytes())
-        : output.valueInParts(plainParts(first)));
-    } else await output.rows(found.map((entry) => rowOf(entry, output)));
+        ? output.printValue(first.bytes())
+        : output.printValueInParts(decompressedStream(first)));
+    } else await output.printRows(found.map((entry) => rowOf(entry, output)));
     const absent = given.words.filter((_key, i) => entries[i] === undefined);
     if (absent.length > 0) throw keyNotFoundError(absent);
   },
@@ -81,11 +88,11 @@ const get: ClientCommand = {
 
 /** JSON output has the whole entry. A table has only the key and the value. */
 export function rowOf(entry: Entry, { isJson }: { readonly isJson: boolean }): Row {
-  return isJson ? { ...entry.toJSON() } : { key: entry.key, value: shownValue(entry) };
+  return isJson ? { ...entry.toJSON() } : { key: entry.key, value: valueForTable(entry) };
 }
 
 /** The value as a table shows it: its text, or only its size if it is binary or the reply omitted it. */
-export function shownValue(entry: Entry): string {
+export function valueForTable(entry: Entry): string {
   const isShown = entry.hasValue && entry.toJSON().encoding !== 'base64';
   return isShown ? entry.text() : `(${entry.size} bytes)`;
 }
@@ -152,7 +159,7 @@ const put: ClientCommand = {
     }
     // The writes are independent, so print those that succeeded before throwing the first failure.
     const succeeded = written.filter((each) => each.status === 'fulfilled');
-    await output.rows(succeeded.map(({ value }) => value));
+    await output.printRows(succeeded.map(({ value }) => value));
     for (const each of written) if (each.status === 'rejected') throw each.reason;
   },
 };
@@ -250,7 +257,7 @@ const patch: ClientCommand = {
       },
     };
     const { version, revision } = await kv.call('Patch', request).catch(explainOldGateway);
-    await output.rows([{ key, version, revision }]);
+    await output.printRows([{ key, version, revision }]);
   },
 };
 
@@ -278,13 +285,13 @@ const del: ClientCommand = {
   async run({ kv, output }, given) {
     if (given.has('prefix')) {
       for (const prefix of given.words) {
-        await output.rows([{ prefix, deleted: await kv.deleteRange({ prefix }) }]);
+        await output.printRows([{ prefix, deleted: await kv.deleteRange({ prefix }) }]);
       }
       return;
     }
     const conditions = conditionsOf(given);
     const existed = await Promise.all(given.words.map((key) => kv.delete(key, conditions)));
-    await output.rows(given.words.map((key, i) => ({ key, existed: existed[i] })));
+    await output.printRows(given.words.map((key, i) => ({ key, existed: existed[i] })));
     const absent = given.words.filter((_key, i) => existed[i] === false);
     if (given.has('strict') && absent.length > 0) throw keyNotFoundError(absent);
   },
@@ -303,8 +310,8 @@ const incr: ClientCommand = {
     const [key = '', by = '1'] = given.words;
     const ttl = given.text('ttl');
     const options = ttl === undefined ? {} : { ttl: durationOf(ttl) };
-    const sum = await kv.increment(key, wholeNumber(by, 'BY'), options);
-    await (output.isJson ? output.json({ key, value: sum }) : output.write(`${sum}\n`));
+    const sum = await kv.increment(key, parseWholeNumber(by, 'BY'), options);
+    await (output.isJson ? output.printJson({ key, value: sum }) : output.write(`${sum}\n`));
   },
 };
 
@@ -322,7 +329,7 @@ const ttl: ClientCommand = {
     const entry = await kv.get(key);
     if (entry === undefined) throw keyNotFoundError([key]);
     const { expires_at, lease } = entry.toJSON();
-    await output.rows([{ key, expires_at: expires_at ?? 'never', ...(lease && { lease }) }]);
+    await output.printRows([{ key, expires_at: expires_at ?? 'never', ...(lease && { lease }) }]);
   },
 };
 

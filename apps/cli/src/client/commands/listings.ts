@@ -1,9 +1,9 @@
 /** Commands that list keys, and their history. */
 import type { KvClient, ReplyOf, RequestOf } from '@kvstore/client';
-import { conflict } from '@kvstore/config';
+import { conflictingOptionsError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
-import { shownValue } from './keys.ts';
+import { valueForTable } from './keys.ts';
 
 const ls: ClientCommand = {
   name: 'ls',
@@ -38,7 +38,7 @@ const ls: ClientCommand = {
   },
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, given) {
-    if (given.has('null') && output.isJson) throw conflict('--null', '-o json');
+    if (given.has('null') && output.isJson) throw conflictingOptionsError('--null', '-o json');
     const separator = given.has('null') ? '\0' : '\n';
     const [prefix = ''] = given.words;
     const [start, end] = [given.text('start'), given.text('end')];
@@ -56,28 +56,28 @@ const ls: ClientCommand = {
     };
     if (given.has('count')) {
       const count = await kv.count(range, revision === undefined ? {} : { revision });
-      await (output.isJson ? output.json({ count }) : output.write(`${count}\n`));
+      await (output.isJson ? output.printJson({ count }) : output.write(`${count}\n`));
     } else if (given.has('folders')) {
-      // `omitLarge` (do not read large values) is an option of the client library. `folder` sends a
+      // `omitLarge` (do not read large values) is an option of the client library. `listFolder` sends a
       // raw `List` request, which has no such field.
       const { omitLarge: _, ...fields } = options;
-      const names = folder(kv, { ...range, ...fields });
+      const names = listFolder(kv, { ...range, ...fields });
       await (output.isJson
-        ? output.stream(names, (key) => ({ key }))
-        : output.keys(names, separator));
+        ? output.streamRows(names, (key) => ({ key }))
+        : output.printKeys(names, separator));
     } else if (output.isJson) {
-      await output.stream(kv.list(range, options), (entry) => ({ ...entry.toJSON() }));
+      await output.streamRows(kv.list(range, options), (entry) => ({ ...entry.toJSON() }));
     } else if (given.has('long')) {
-      await output.stream(kv.list(range, options), (entry): Row => {
+      await output.streamRows(kv.list(range, options), (entry): Row => {
         const { version, mod_revision: revision, expires_at = '' } = entry.toJSON();
-        return { key: entry.key, value: shownValue(entry), version, revision, expires_at };
+        return { key: entry.key, value: valueForTable(entry), version, revision, expires_at };
       });
-    } else await output.keys(kv.keys(range, options), separator);
+    } else await output.printKeys(kv.keys(range, options), separator);
   },
 };
 
 /** Lists one folder: yields its keys and subfolders in order. A subfolder's name ends with `/`. */
-export async function* folder(
+export async function* listFolder(
   kv: KvClient,
   { limit = Infinity, ...request }: RequestOf<'List'>,
 ): AsyncGenerator<string, void> {
@@ -105,11 +105,11 @@ const history: ClientCommand = {
   usage: 'KEY',
   operations: ['History'],
   async run({ kv, output }, { words: [key = ''] }) {
-    await output.stream(kv.history(key, { omitLarge: true }), (entry): Row => {
+    await output.streamRows(kv.history(key, { omitLarge: true }), (entry): Row => {
       const json = entry.toJSON();
       if (output.isJson) return { ...json };
       const { mod_revision: revision, updated_at: time, removed, version = '' } = json;
-      const value = removed === undefined ? shownValue(entry) : '';
+      const value = removed === undefined ? valueForTable(entry) : '';
       return { revision, time, what: removed ?? 'put', version, value };
     });
   },

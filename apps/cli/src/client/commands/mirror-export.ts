@@ -12,7 +12,7 @@ type Change = NonNullable<ReplyOf<'Changes'>['changes']>[number];
 
 /**
  * Yields the changes from revision `from` on. As its cursor (`after`), the feed accepts a revision,
- * the id of a change, or a page's `next`. The cursor advances with each change, so that `withValue`
+ * the id of a change, or a page's `next`. The cursor advances with each change, so that `withLargeValue`
  * can read that one change again.
  */
 export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<Row, void> {
@@ -22,8 +22,8 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
     for (const change of page.changes ?? []) {
       // Skip leased keys, which are never copied to another region.
       if (!change.lease)
-        yield await withValue(kv, change, after).catch((error: unknown) =>
-          withoutValue(change, error),
+        yield await withLargeValue(kv, change, after).catch((error: unknown) =>
+          skipValueOnOldGateway(change, error),
         );
       after = change.id ?? after;
     }
@@ -36,12 +36,14 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
  * The change feed omits large values. This function fetches the value if it was omitted. `after` is
  * the feed's cursor just before the change.
  */
-async function withValue(kv: KvClient, change: Change, after: string): Promise<Row> {
+async function withLargeValue(kv: KvClient, change: Change, after: string): Promise<Row> {
   const { omitted_bytes: omitted, ...others } = change;
   if (!omitted) return others;
   // Prefer a listing, because older gateways cannot serve large values from the change feed. A
   // binary key cannot be named in a listing, so it needs the feed.
-  const fetched = await (change.key_base64 ? fromFeed(kv, change, after) : fromListing(kv, change));
+  const fetched = await (change.key_base64
+    ? readValueFromFeed(kv, change, after)
+    : readValueFromListing(kv, change));
   if (fetched === undefined) {
     throw new CommandError(
       `the value of ${JSON.stringify(change.key)} at revision ${change.mod_revision} cannot be read`,
@@ -55,7 +57,7 @@ async function withValue(kv: KvClient, change: Change, after: string): Promise<R
  * If an earlier release cannot supply a large value, warn and continue, so that the other lines are
  * not lost.
  */
-function withoutValue(change: Change, error: unknown): Row {
+function skipValueOnOldGateway(change: Change, error: unknown): Row {
   if (!lacksField(error, 'large_value')) throw error;
   notice(
     `the large value of the change ${change.id} is left out: upgrade this region, or read it at the etcd port`,
@@ -63,7 +65,7 @@ function withoutValue(change: Change, error: unknown): Row {
   return { ...change };
 }
 
-async function fromFeed(kv: KvClient, { id }: Change, after: string) {
+async function readValueFromFeed(kv: KvClient, { id }: Change, after: string) {
   const { changes = [] } = await kv.call('Changes', { after, limit: 1, large_value: true });
   return changes.find((change) => change.id === id && !change.omitted_bytes);
 }
@@ -72,7 +74,7 @@ async function fromFeed(kv: KvClient, { id }: Change, after: string) {
  * Reads one key at the revision of the change. Uses `list` because `get` at a revision fails for
  * the keys `.` and `..` on a 0.2.0 gateway.
  */
-async function fromListing(kv: KvClient, change: Change) {
+async function readValueFromListing(kv: KvClient, change: Change) {
   const { namespace = '', key = '', mod_revision: revision = 0 } = change;
   const [entry] = await Array.fromAsync(kv.namespace(namespace).list(key, { revision, limit: 1 }));
   return entry?.key === key ? entry.toJSON() : undefined;

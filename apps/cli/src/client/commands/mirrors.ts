@@ -125,7 +125,7 @@ const exportWrites: ClientCommand = {
     }
     const from = args.number('from', 1) ?? mirror.lost_from;
     if (typeof from !== 'number') notice('all writes of this store were copied');
-    else await session.output.jsonLines(changesFrom(session.kv, from), (change) => change);
+    else await session.output.printJsonLines(changesFrom(session.kv, from), (change) => change);
     await reportDifferingSettings(session);
   },
 };
@@ -218,6 +218,6 @@ async function printMirror(
         would_lose: plan.would_lose?.join(' ') || 'nothing',
       }
     : Object.fromEntries(Object.entries(mirror).filter(([name]) => !HIDDEN_FIELDS.has(name)));
-  await output.document(output.isJson ? { ...mirror } : tableFields);
+  await output.printDocument(output.isJson ? { ...mirror } : tableFields);
   if (detail) notice(detail);
 }

@@ -26,7 +26,7 @@ const status: ClientCommand = {
   details: JSON_HINT,
   async run({ kv, output }) {
     const reply = await kv.call('Status', {});
-    await output.document(output.isJson ? { ...reply } : statusRow(reply));
+    await output.printDocument(output.isJson ? { ...reply } : statusRow(reply));
   },
 };
 
@@ -37,7 +37,7 @@ const metrics: ClientCommand = {
   details: JSON_HINT,
   async run({ kv, output }) {
     const reply = await kv.call('Metrics', {});
-    await output.document(output.isJson ? { ...reply } : metricsRow(reply));
+    await output.printDocument(output.isJson ? { ...reply } : metricsRow(reply));
   },
 };
 
@@ -52,7 +52,7 @@ const memberList: ClientCommand = {
     const members = output.isJson
       ? list.members
       : memberRows(list.members ?? [], await kv.call('Status', {}));
-    await output.document({ ...listWithoutWarning, members });
+    await output.printDocument({ ...listWithoutWarning, members });
     if (warning) notice(warning);
   },
 };

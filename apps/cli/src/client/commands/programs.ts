@@ -8,7 +8,7 @@ import type { ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import type { ProgramExit, RunOptions } from '../programs/run-program.ts';
 import { durationOf, secondsOf } from '../session.ts';
-import { plainBytes } from '../values.ts';
+import { decompressedBytes } from '../values.ts';
 
 /**
  * Imports `run-program.ts` lazily: most commands start no program, and loading that module takes as
@@ -32,7 +32,7 @@ const env: ClientCommand = {
   async run({ kv }, { words: [prefix = ''], program }) {
     const entries = await Array.fromAsync(kv.list(prefix, { omitLarge: true }));
     const variables = await variablesOf(prefix, entries);
-    for (const warning of warningsOf(prefix, entries)) notice(warning);
+    for (const warning of prefixWarningsOf(prefix, entries)) notice(warning);
     try {
       process.exitCode = (await runProgram(program, { env: variables })).exitCode;
     } catch (error) {
@@ -55,7 +55,7 @@ const env: ClientCommand = {
  * Returns a warning for each of these cases: no key has the prefix; a key yields no variable name;
  * the prefix also matches keys outside the intended folder.
  */
-export function warningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
+export function prefixWarningsOf(prefix: string, entries: readonly Entry[]): readonly string[] {
   const suffixes = entries
     .map(({ key }) => key.slice(prefix.length))
     .filter((suffix) => suffix !== '');
@@ -109,7 +109,7 @@ export async function variablesOf(
     if (!entry.hasValue) {
       throw new CommandError(`${entry.key} has ${entry.size} bytes, which no variable can hold`);
     }
-    const text = decodeValue(await plainBytes(entry));
+    const text = toVariableText(await decompressedBytes(entry));
     if (text === undefined)
       throw new CommandError(`${entry.key} is binary, and a variable has to be text`);
     // Two bytes go to the `=` and the terminating NUL.
@@ -133,7 +133,7 @@ function variableNameOf(suffix: string): string {
 }
 
 /** Returns undefined if an environment variable cannot hold the value. */
-export function decodeValue(bytes: Uint8Array): string | undefined {
+export function toVariableText(bytes: Uint8Array): string | undefined {
   if (bytes.includes(0)) return undefined;
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);

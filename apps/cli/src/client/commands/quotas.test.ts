@@ -8,7 +8,7 @@ async function requestOf(...words: readonly string[]): Promise<unknown> {
   const command = clientCommandOf(['quota', 'set']);
   const requests: unknown[] = [];
   const call = (_: string, request: unknown) => Promise.resolve({ calls: requests.push(request) });
-  const session = { kv: { call }, namespace: 'own', output: { rows: () => undefined } };
+  const session = { kv: { call }, namespace: 'own', output: { printRows: () => undefined } };
   const given = readArguments(words, command?.options ?? {}, false);
   await command?.run(session as unknown as Session, given);
   return requests[0];

@@ -1,6 +1,6 @@
 /** Quota commands. The namespace is a positional argument, with `--namespace` as its default. */
 import type { ReplyOf } from '@kvstore/client';
-import { type Arguments, conflict, UsageError } from '@kvstore/config';
+import { type Arguments, conflictingOptionsError, UsageError } from '@kvstore/config';
 import { sizeText } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -66,7 +66,7 @@ const remove: ClientCommand = {
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
     const { existed = false } = await session.kv.call('QuotaDelete', { namespace });
-    await session.output.document({ existed });
+    await session.output.printDocument({ existed });
   },
 };
 
@@ -78,7 +78,7 @@ export function namespaceArgument(
 ): string {
   const [namespace = sessionNamespace] = given.words;
   if (given.has('namespace') && namespace !== sessionNamespace) {
-    throw conflict(`the namespace ${namespace}`, `--namespace ${sessionNamespace}`);
+    throw conflictingOptionsError(`the namespace ${namespace}`, `--namespace ${sessionNamespace}`);
   }
   return namespace;
 }
@@ -103,6 +103,6 @@ export function quotaRow(quota: Quota): Row {
 }
 
 async function show({ output }: Session, quotas: readonly Quota[]): Promise<void> {
-  await output.rows(quotas.map((quota) => (output.isJson ? { ...quota } : quotaRow(quota))));
+  await output.printRows(quotas.map((quota) => (output.isJson ? { ...quota } : quotaRow(quota))));
   for (const { warning } of quotas) if (warning) notice(`warning: ${warning}`);
 }

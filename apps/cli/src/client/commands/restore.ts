@@ -55,7 +55,7 @@ export const restore: ClientCommand = {
       ? initialState
       : await waitForRestore(session, initialState, new Progress('', args.has('progress')));
     for (const warning of state.warnings ?? []) warn(warning);
-    if (session.output.isJson) return session.output.json(state);
+    if (session.output.isJson) return session.output.printJson(state);
     const lines = state.phase === 'done' ? resultLines(state) : startedLines(state);
     await session.output.write(`${lines.join('\n')}\n`);
   },

@@ -13,7 +13,7 @@ type Schema = NonNullable<ReplyOf<'SchemaGet'>['schema']>;
 const SCHEMA_HELP =
   "SCHEMA is JSON Schema 2020-12 or draft 7: text, - for standard input, or @FILE. The PREFIX '' is the whole namespace.";
 const COLUMNS = ['prefix', 'version', 'compatibility'];
-const emptyWords = (): readonly string[] => ['PREFIX'];
+const allowEmptyPrefix = (): readonly string[] => ['PREFIX'];
 
 const set: ClientCommand = {
   name: 'schema set',
@@ -32,7 +32,7 @@ const set: ClientCommand = {
       text: 'only if the schema has this version; 0: if there is none',
     },
   },
-  wordsAllowedEmpty: emptyWords,
+  wordsAllowedEmpty: allowEmptyPrefix,
   async run(session, given) {
     const [prefix = '', source = ''] = given.words;
     const [compatibility, version] = [given.text('compatibility'), given.number('if-version')];
@@ -57,11 +57,11 @@ const get: ClientCommand = {
   options: {
     version: { value: 'NUMBER', text: 'prints this version, which must be one of the last ten' },
   },
-  wordsAllowedEmpty: emptyWords,
+  wordsAllowedEmpty: allowEmptyPrefix,
   async run({ kv, output }, given) {
     const request = { prefix: given.words[0] ?? '', version: given.number('version') ?? 0 };
     const { schema = {} } = await kv.call('SchemaGet', request);
-    if (output.isJson) return output.json(schema);
+    if (output.isJson) return output.printJson(schema);
     await output.write(`${JSON.stringify(parseExactJson(schema.schema ?? ''), undefined, 2)}\n`);
   },
 };
@@ -82,14 +82,14 @@ const check: ClientCommand = {
   operations: ['SchemaCheck'],
   summary: 'Lists the stored values that do not match the schema of a prefix, or a proposed one',
   details: `The exit code is 3 if any value does not match. ${SCHEMA_HELP}`,
-  wordsAllowedEmpty: emptyWords,
+  wordsAllowedEmpty: allowEmptyPrefix,
   async run({ kv, output }, given) {
     const [prefix = '', source] = given.words;
     const schema = source === undefined ? '' : await readSchema(source);
     let [checked, invalid, cursor] = [0, 0, ''];
     do {
       const { violations = [], ...page } = await kv.call('SchemaCheck', { prefix, schema, cursor });
-      await output.rows(
+      await output.printRows(
         violations.map((each) => ({ ...each })),
         ['key', 'detail'],
       );
@@ -114,7 +114,7 @@ const validate: ClientCommand = {
     const [key = '', source = ''] = given.words;
     const value = Buffer.from(await readValue(source)).toString('base64');
     const reply = await kv.call('SchemaValidate', { key, value, encoding: 'base64' });
-    if (output.isJson) await output.json(reply);
+    if (output.isJson) await output.printJson(reply);
     if (reply.has_schema !== true) {
       throw new CommandError(`no schema applies to ${key}`, ExitCode.unmet, 'KEY_NOT_FOUND');
     }
@@ -127,10 +127,10 @@ const remove: ClientCommand = {
   name: 'schema delete',
   usage: 'PREFIX',
   operations: ['SchemaDelete'],
-  wordsAllowedEmpty: emptyWords,
+  wordsAllowedEmpty: allowEmptyPrefix,
   async run({ kv, output }, given) {
     const { existed = false } = await kv.call('SchemaDelete', { prefix: given.words[0] ?? '' });
-    await output.document({ existed });
+    await output.printDocument({ existed });
   },
 };
 
@@ -150,7 +150,7 @@ function warn({ warnings = [] }: Pick<Schema, 'warnings'>): void {
 }
 
 function show({ output }: Session, schemas: readonly Schema[]): Promise<void> {
-  return output.rows(
+  return output.printRows(
     schemas.map((each) => ({ ...each })),
     COLUMNS,
   );

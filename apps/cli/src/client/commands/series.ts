@@ -9,14 +9,14 @@ import { type Arguments, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
-import { numberText } from '../csv/numbers.ts';
+import { toJsonNumber } from '../csv/numbers.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { causeOf } from '../import/checks.ts';
 import { SHOWN_MAX } from '../import/dry-run.ts';
 import { withSource } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Output, Row } from '../output.ts';
-import { type Append, appendsIn, type SampleOptions } from '../series/sample-file.ts';
+import { type Append, readAppends, type SampleOptions } from '../series/sample-file.ts';
 import { TimeZone } from '../series/time-zone.ts';
 import {
   DATE_ORDERS,
@@ -71,7 +71,7 @@ const append: ClientCommand = {
     const [name = '', value = ''] = args.words;
     const [time] = parseTimes(args, ['time'], notice);
     const sample = { value: sampleValue(value), ...(time && { time }) };
-    await output.document(await kv.series(name).append([sample], parseRetention(args)));
+    await output.printDocument(await kv.series(name).append([sample], parseRetention(args)));
   },
 };
 
@@ -118,11 +118,17 @@ const importFile: ClientCommand = {
     const options = sampleOptionsOf(args);
     const fileName = file === '-' ? 'standard input' : file;
     if (args.has('dry-run')) {
-      return withSource(file, (source) => showDryRun(appendsIn(source, fileName, options), output));
+      return withSource(file, (source) =>
+        showDryRun(readAppends(source, fileName, options), output),
+      );
     }
     let imported = { samples: 0, revision: 0 };
     await withSource(file, async (source) => {
-      for await (const { series, samples: parsedSamples } of appendsIn(source, fileName, options)) {
+      for await (const { series, samples: parsedSamples } of readAppends(
+        source,
+        fileName,
+        options,
+      )) {
         // The client warns about numeric times that look like seconds. The file reader has already
         // given that warning, so pass `Date` objects.
         const samples = parsedSamples.map(({ time, value }) => ({ time: new Date(time), value }));
@@ -135,7 +141,7 @@ const importFile: ClientCommand = {
         `only ${imported.samples} samples were appended, and it is safe to run the command again: ${causeOf(error)}`,
       );
     });
-    await output.document(imported);
+    await output.printDocument(imported);
   },
 };
 
@@ -172,7 +178,7 @@ const get: ClientCommand = {
       revision: args.number('revision', 1),
     };
     const samples = kv.series(args.words[0] ?? '').read(options as SeriesReadOptions);
-    await output.stream(samples, ({ time, value }: Sample) => ({
+    await output.streamRows(samples, ({ time, value }: Sample) => ({
       time: new Date(time).toISOString(),
       value,
     }));
@@ -187,7 +193,9 @@ const list: ClientCommand = {
   wordsAllowedEmpty: () => ['PREFIX'],
   async run({ kv, output }, { words: [prefix = ''] }) {
     const names = kv.seriesNames(prefix);
-    await (output.isJson ? output.stream(names, (name) => ({ name })) : output.keys(names, '\n'));
+    await (output.isJson
+      ? output.streamRows(names, (name) => ({ name }))
+      : output.printKeys(names, '\n'));
   },
 };
 
@@ -204,9 +212,11 @@ const remove: ClientCommand = {
     // wrong samples.
     const [from, to] = parseTimes(args, ['from', 'to'], refuse);
     if (from === undefined && to === undefined)
-      await output.document({ existed: await series.delete() });
+      await output.printDocument({ existed: await series.delete() });
     else
-      await output.document(await series.deleteRange({ ...(from && { from }), ...(to && { to }) }));
+      await output.printDocument(
+        await series.deleteRange({ ...(from && { from }), ...(to && { to }) }),
+      );
   },
 };
 
@@ -224,7 +234,7 @@ async function showDryRun(appends: AsyncIterable<Append>, output: Output): Promi
     names.add(series);
     count += samples.length;
   }
-  await output.rows(shown);
+  await output.printRows(shown);
   notice(`dry run: nothing was written; samples to import: ${count}, in ${names.size} series`);
 }
 
@@ -244,7 +254,7 @@ function parseTimes(
   });
   // A time option that had no effect is an error here.
   if (reader.unusedOptionWarning !== undefined) refuse(reader.unusedOptionWarning);
-  if (reader.doubt !== undefined) onDoubtfulUnit(reader.doubt);
+  if (reader.doubtfulUnitWarning !== undefined) onDoubtfulUnit(reader.doubtfulUnitWarning);
   if (reader.hasTruncated) notice('times are truncated to whole milliseconds');
   return times;
 }
@@ -287,7 +297,7 @@ function filterOf(text: string): readonly [column: string, cell: string] {
  * thousands separator.
  */
 function sampleValue(text: string): number {
-  const number = text.includes(',') ? undefined : numberText(text, 'point');
+  const number = text.includes(',') ? undefined : toJsonNumber(text, 'point');
   return Number(number ?? refuse(`VALUE is ${quoted(text)}: write a number such as 21.5`));
 }
 

@@ -115,7 +115,7 @@ const changes: ClientCommand = {
     };
     // The request's timeout must outlast the wait on the server, so add a margin.
     const options = seconds > 0 ? { timeout: `${seconds + 10}s` as const } : {};
-    await session.output.json(await session.kv.call('Changes', request, options));
+    await session.output.printJson(await session.kv.call('Changes', request, options));
   },
 };
 
@@ -140,7 +140,7 @@ function rangeOf({ namespace }: Session, given: Arguments) {
 }
 
 async function show({ output }: Session, sinks: readonly Sink[]): Promise<void> {
-  await output.rows(sinks.map((sink) => (output.isJson ? { ...sink } : rowOf(sink))));
+  await output.printRows(sinks.map((sink) => (output.isJson ? { ...sink } : rowOf(sink))));
   for (const { name, detail } of sinks) if (detail) notice(`${name}: ${detail}`);
 }
 

@@ -6,7 +6,7 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import { choiceOf, CSV_OPTIONS, csvOptionsOf } from '../csv/options.ts';
 import { withEtcdSource } from '../from-etcd/command.ts';
-import { checked, type Target } from '../import/checks.ts';
+import { validateRecords, type ImportTarget } from '../import/checks.ts';
 import type { RecordOptions } from '../import/csv-records.ts';
 import { DryRun } from '../import/dry-run.ts';
 import { type Format, FORMATS, ImportFile } from '../import/formats.ts';
@@ -74,7 +74,7 @@ const exportKeys: ClientCommand = {
         yield lineOf(entry, remainingMs);
       }
     };
-    await output.jsonLines(exportLines(), (line) => line);
+    await output.printJsonLines(exportLines(), (line) => line);
     progress.end();
     if (leasedCount > 0) notice(`left out ${leasedCount} keys with a lease`);
     // The store lists no expired keys at its current revision. If this machine's clock had to stand
@@ -191,34 +191,36 @@ const importKeys: ClientCommand = {
     } finally {
       progress.end();
     }
-    const { existed, leased: leasedCount, expired } = writer;
-    if (progress.count + existed + leasedCount + expired === 0)
+    const { existingCount, leasedCount, expiredCount } = writer;
+    if (progress.count + existingCount + leasedCount + expiredCount === 0)
       notice(`${path === '-' ? 'standard input' : path} has no keys`);
     const clockNote = clock.isLocal ? ', by the clock of this machine' : '';
-    if (expired > 0)
-      notice(`left out ${expired} keys that have expired since the file was made${clockNote}`);
-    await output.rows([{ written: progress.count, existed, leased: leasedCount }]);
+    if (expiredCount > 0)
+      notice(`left out ${expiredCount} keys that have expired since the file was made${clockNote}`);
+    await output.printRows([
+      { written: progress.count, existed: existingCount, leased: leasedCount },
+    ]);
   },
 };
 
 async function addFromDump(
   path: string,
   format: Format | undefined,
-  target: Target,
+  target: ImportTarget,
   writer: RecordReceiver,
 ): Promise<void> {
   const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
   // Unlike a pipe, a file can be read twice. Validate all of it before the first write.
   if (await isRegularFile(path)) {
     const firstPass = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
-    for await (const _ of checked(firstPass.records(), target));
+    for await (const _ of validateRecords(firstPass.records(), target));
   }
   const file = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: notice });
   try {
-    for await (const record of checked(file.records(), target)) await writer.add(record);
+    for await (const record of validateRecords(file.records(), target)) await writer.add(record);
   } catch (error) {
     // In a line-based format, the lines before the bad one are still written.
-    if (file.hasLines) await writer.flush?.();
+    if (file.isLineBased) await writer.flush?.();
     throw error;
   }
 }
@@ -226,14 +228,14 @@ async function addFromDump(
 function addByKeyColumn(
   path: string,
   options: RecordOptions,
-  target: Target,
+  target: ImportTarget,
   writer: RecordReceiver,
 ): Promise<void> {
   return withSource(path, async (source) => {
     const records = await keyedRecords(source, options);
     // The first pass only validates, so that a bad record stops the import before any write.
-    for await (const _ of checked(records(), target));
-    for await (const record of checked(records(), target)) await writer.add(record);
+    for await (const _ of validateRecords(records(), target));
+    for await (const record of validateRecords(records(), target)) await writer.add(record);
   });
 }
 

@@ -48,7 +48,7 @@ export const traverse: ClientCommand = {
       ...(limit !== undefined && { limit }),
       ...(revision !== undefined && { revision }),
     });
-    await output.rows(
+    await output.printRows(
       nodes.map((node) => ({ ...node })),
       ['id', 'depth', 'parent', 'edge'],
     );

@@ -11,7 +11,7 @@ test.each([
 ])('user set %s warns only of a prefix without a namespace', async (line, warning) => {
   const stderr = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   const command = clientCommandOf(['user', 'set'])!;
-  const session = { kv: { call: () => ({}) }, output: { document: () => undefined } };
+  const session = { kv: { call: () => ({}) }, output: { printDocument: () => undefined } };
   const given = readArguments(line.split(' '), command.options ?? {}, false);
   await command.run(session as unknown as Session, given);
   expect(stderr.mock.calls.join('')).toMatch(warning);

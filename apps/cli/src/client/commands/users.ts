@@ -2,7 +2,7 @@
  * Commands for users, roles and rate limits. A password is never passed as an argument, because
  * every process on the machine could read it.
  */
-import { conflict, UsageError } from '@kvstore/config';
+import { conflictingOptionsError, UsageError } from '@kvstore/config';
 import { DecodeError, decodeLine } from '@kvstore/std';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
@@ -39,7 +39,7 @@ const setLimit: ClientCommand = {
       requests_per_second: given.number('requests-per-second') ?? 0,
       bytes_per_second: given.number('bytes-per-second') ?? 0,
     });
-    await output.document({ ...reply });
+    await output.printDocument({ ...reply });
   },
 };
 
@@ -80,7 +80,7 @@ const setUser: ClientCommand = {
     const file = given.text('new-password-file');
     const method = given.text('method') ?? 'password';
     if (file !== undefined && method !== 'password') {
-      throw conflict('--new-password-file', `--method ${method}`);
+      throw conflictingOptionsError('--new-password-file', `--method ${method}`);
     }
     const limits = LIMIT_OPTIONS.map((name) => [
       name.replaceAll('-', '_'),
@@ -100,7 +100,7 @@ const setUser: ClientCommand = {
         `${username} has this prefix in every namespace. If the user may write, it can bypass quotas, schemas and rate limits of a namespace by using a new namespace: add --in-namespace NAME to prevent that`,
       );
     }
-    await output.document({ ...reply });
+    await output.printDocument({ ...reply });
   },
 };
 
@@ -133,7 +133,7 @@ const deleteUser: ClientCommand = {
   operations: ['UserDelete'],
   async run({ kv, output }, { words: [username = ''] }) {
     const { warnings = [], ...reply } = await kv.call('UserDelete', { username });
-    await output.document(reply);
+    await output.printDocument(reply);
     for (const warning of warnings) notice(`warning: ${warning}`);
   },
 };
@@ -144,7 +144,7 @@ const listUsers: ClientCommand = {
   operations: ['UserList'],
   async run({ kv, output }) {
     const { users = [] } = await kv.call('UserList', {});
-    await output.rows(users.map((user): Row => ({ ...user })));
+    await output.printRows(users.map((user): Row => ({ ...user })));
   },
 };
 
@@ -154,7 +154,7 @@ const listRoles: ClientCommand = {
   operations: ['RoleList'],
   async run({ kv, output }) {
     const { roles: all = [] } = await kv.call('RoleList', {});
-    await output.rows(all.map((role): Row => ({ ...role })));
+    await output.printRows(all.map((role): Row => ({ ...role })));
   },
 };
 
@@ -168,7 +168,7 @@ const setRole: ClientCommand = {
     'kvstore:*:users/${sub}/* gives each person a folder named after a claim of their login. Use single quotes, or the shell replaces ${sub}.',
   async run({ kv, output }, { words: [role = '', ...permissions] }) {
     const { warnings = [], ...reply } = await kv.call('RoleSet', { role, permissions });
-    await output.document(reply);
+    await output.printDocument(reply);
     for (const warning of warnings) notice(`warning: ${warning}`);
   },
 };

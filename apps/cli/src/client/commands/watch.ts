@@ -5,9 +5,9 @@ import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import type { Session } from '../session.ts';
-import { plainBytes } from '../values.ts';
-import { shownValue } from './keys.ts';
-import { runProgram, decodeValue } from './programs.ts';
+import { decompressedBytes } from '../values.ts';
+import { valueForTable } from './keys.ts';
+import { runProgram, toVariableText } from './programs.ts';
 
 export const DELIVERY_OPTIONS: Options = {
   latest: { text: 'skips changes that were superseded while the program ran' },
@@ -40,7 +40,7 @@ export const watch: ClientCommand = {
     const range = given.has('key') ? { start: prefix, end: `${prefix}\0` } : { prefix };
     const from = given.number('from');
     const current = given.has('current');
-    const runWatch = deliveryOf(session, given);
+    const runWatch = createWatchRunner(session, given);
     // This listing only fetches the current revision, where the watch starts by default. The
     // request also makes the command fail early if no server is running.
     const { revision = 0 } = await session.kv.call('List', { prefix, limit: 1, keys_only: true });
@@ -49,7 +49,7 @@ export const watch: ClientCommand = {
 };
 
 /** Checks `DELIVERY_OPTIONS`, and returns a function that prints the changes of a watch or starts the program for them. */
-export function deliveryOf(
+export function createWatchRunner(
   { kv, output }: Session,
   given: Arguments,
 ): (range: KeyRange, options: WatchOptions) => Promise<void> {
@@ -59,7 +59,7 @@ export function deliveryOf(
   return async (range, options) => {
     const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
     for await (const event of given.has('latest') ? latestPerKey(events) : events) {
-      if (program.length === 0) await output.rows([rowOf(event, output.isJson)], COLUMNS);
+      if (program.length === 0) await output.printRows([rowOf(event, output.isJson)], COLUMNS);
       else {
         const wasAskedToStop = await runProgramFor(event, program);
         if (wasAskedToStop) break;
@@ -84,14 +84,14 @@ function rowOf(event: WatchEvent, isJson: boolean): Row {
   // import`, which has no use for that field.
   return isJson
     ? { ...event.entry.toJSON(), revision, type, order: undefined }
-    : { revision, type, key, value: shownValue(event.entry) };
+    : { revision, type, key, value: valueForTable(event.entry) };
 }
 
 /**
  * The largest value that is passed in KVSTORE_VALUE, in bytes. Stays well below Linux's limit of
  * 128 KiB for a variable and its name.
  */
-const VARIABLE_MAX = 65_536;
+const VARIABLE_BYTES_MAX = 65_536;
 
 /**
  * Runs the program for one event. Returns true if this process received a signal to stop meanwhile,
@@ -99,9 +99,9 @@ const VARIABLE_MAX = 65_536;
  */
 async function runProgramFor(event: WatchEvent, program: readonly string[]): Promise<boolean> {
   const { key, type, revision } = event;
-  const input = event.type === 'put' ? await plainBytes(event.entry) : new Uint8Array();
+  const input = event.type === 'put' ? await decompressedBytes(event.entry) : new Uint8Array();
   const text =
-    event.type === 'put' && input.length <= VARIABLE_MAX ? decodeValue(input) : undefined;
+    event.type === 'put' && input.length <= VARIABLE_BYTES_MAX ? toVariableText(input) : undefined;
   const env = {
     // An environment variable cannot contain NUL.
     KVSTORE_KEY: key.replaceAll('\0', ''),
@@ -110,12 +110,12 @@ async function runProgramFor(event: WatchEvent, program: readonly string[]): Pro
     KVSTORE_VALUE: text,
     KVSTORE_LEFT: event.type !== 'put' && event.left ? 'true' : undefined,
   };
-  const { exitCode, isStopped } = await runProgram(program, { env, input });
-  if (isStopped) process.exitCode = exitCode;
+  const { exitCode, wasAskedToExit } = await runProgram(program, { env, input });
+  if (wasAskedToExit) process.exitCode = exitCode;
   else if (exitCode !== 0) {
     notice(`${program[0]} exited with ${exitCode} for ${key} at revision ${revision}`);
   }
-  return isStopped;
+  return wasAskedToExit;
 }
 
 /** Yields events in order. While the consumer is busy, only the newest pending event of each key is kept. */

@@ -43,6 +43,6 @@ async function show({ output }: Session, { limit = {} }: ReplyOf<'WorkLimitGet'>
     smallest_member: limit.smallest_member,
     memory: sizeText(limit.memory_bytes ?? 0),
   };
-  await output.document(output.isJson ? { ...limit } : readable);
+  await output.printDocument(output.isJson ? { ...limit } : readable);
   if (limit.warning) notice(`warning: ${limit.warning}`);
 }

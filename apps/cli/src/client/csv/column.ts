@@ -4,19 +4,19 @@
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
-import { referenceTo, type Row } from './csv-file.ts';
+import { columnNameOrPosition, type Row } from './csv-file.ts';
 import {
   DecimalMarkDetector,
-  isMarkedNumber,
+  equalsMissingValue,
   isNumber,
-  isUnmarkedSentinel,
+  isUndeclaredSentinel,
   NO_VALUE,
-  numberForm,
-  numberText,
+  describeNumberFormat,
+  toJsonNumber,
   unitOf,
   withoutUnit,
 } from './numbers.ts';
-import { formatOption, type CsvOptions, type Decimal } from './options.ts';
+import { formatOption, type CsvOptions, type DecimalMark } from './options.ts';
 
 export interface CellOptions extends CsvOptions {
   readonly separator: string;
@@ -26,7 +26,7 @@ export interface CellOptions extends CsvOptions {
   readonly units?: readonly string[] | undefined;
 }
 
-interface Example {
+interface CellExample {
   readonly cell: string;
   readonly line: number;
 }
@@ -53,7 +53,7 @@ const MISSING_MARKER_CHARS_MAX = 30;
 export class Column {
   readonly name: string;
   readonly index: number;
-  readonly decimals: DecimalMarkDetector;
+  readonly decimalDetector: DecimalMarkDetector;
   readonly #header: Row;
   readonly #options: CellOptions;
   /** True if the type was passed to the constructor, and so is not detected from the cells. */
@@ -68,19 +68,19 @@ export class Column {
    * Such a cell suggests that the program that wrote the file does not quote text.
    */
   #hasUnquotedText = false;
-  #firstNonNumber: Example | undefined;
-  #firstWithEscape: Example | undefined;
-  #firstNullMarker: Example | undefined;
+  #firstNonNumber: CellExample | undefined;
+  #firstWithEscape: CellExample | undefined;
+  #firstNullMarker: CellExample | undefined;
   /** The first number that may stand for a missing value, such as -999. */
-  #firstSentinel: Example | undefined;
-  #firstRoundedId: Example | undefined;
-  #firstWithComma: Example | undefined;
-  #firstNeedlesslyQuoted: Example | undefined;
+  #firstSentinel: CellExample | undefined;
+  #firstRoundedId: CellExample | undefined;
+  #firstWithComma: CellExample | undefined;
+  #firstNeedlesslyQuoted: CellExample | undefined;
 
   constructor(header: Row, index: number, type: ColumnType | undefined, options: CellOptions) {
     this.name = header.cells[index] ?? '';
     this.index = index;
-    this.decimals = new DecimalMarkDetector(options.separator, options.decimal);
+    this.decimalDetector = new DecimalMarkDetector(options.separator, options.decimal);
     this.#header = header;
     this.#options = options;
     this.#isTypeGiven = type !== undefined;
@@ -99,7 +99,7 @@ export class Column {
     this.#unit ??= this.#options.units?.find((unit) => withoutUnit(rawCell, unit) !== rawCell);
     const cell = withoutUnit(rawCell, this.#unit);
     const hadUnit = cell !== rawCell;
-    this.decimals.observeCell(cell, line);
+    this.decimalDetector.observeCell(cell, line);
     if (isQuoted) {
       if (!hadUnit && this.#needsNoQuotes(cell)) this.#firstNeedlesslyQuoted ??= { cell, line };
     } else {
@@ -109,8 +109,8 @@ export class Column {
     if (this.#isTypeGiven) return;
 
     if (!hadUnit && cell.includes(',')) this.#firstWithComma ??= { cell, line };
-    if (isUnmarkedSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
-    if (isRoundedCode(cell)) this.#firstRoundedId ??= { cell, line };
+    if (isUndeclaredSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
+    if (looksLikeRoundedId(cell)) this.#firstRoundedId ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNullMarker ??= { cell, line };
 
     const cellType = hadUnit ? 'number' : typeOf(cell);
@@ -121,15 +121,15 @@ export class Column {
   }
 
   /** The name or the position by which an option can refer to this column. */
-  get reference(): string {
-    return referenceTo(this.#header, this.index);
+  get nameOrPosition(): string {
+    return columnNameOrPosition(this.#header, this.index);
   }
 
   /** A warning that explains why the column's numbers are stored as text, or undefined. */
   get textWarning(): string | undefined {
     if (!this.#hasNumbers || this.#firstNonNumber === undefined) return undefined;
     const remedy = this.#remedyFor(this.#firstNonNumber.cell);
-    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstNonNumber)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.reference)}`;
+    return `the column ${quoted(this.name)} is stored as text, because of ${describeCell(this.#firstNonNumber)}: ${remedy}, or confirm text with ${formatOption('text-columns', this.nameOrPosition)}`;
   }
 
   /**
@@ -138,21 +138,21 @@ export class Column {
    */
   get nullWarning(): string | undefined {
     if (this.#firstNullMarker === undefined || this.#hasNumbers) return undefined;
-    return `${describeCell(this.#firstNullMarker)} is stored as text: ${this.#remedyFor(this.#firstNullMarker.cell)}, or confirm text with ${formatOption('text-columns', this.reference)}`;
+    return `${describeCell(this.#firstNullMarker)} is stored as text: ${this.#remedyFor(this.#firstNullMarker.cell)}, or confirm text with ${formatOption('text-columns', this.nameOrPosition)}`;
   }
 
   get sentinelWarning(): string | undefined {
     if (this.#firstSentinel === undefined || this.#type !== 'number') return undefined;
-    return `${describeSentinel(this.#firstSentinel)}, and ${formatOption('number-columns', this.reference)} confirms the number`;
+    return `${describeSentinel(this.#firstSentinel)}, and ${formatOption('number-columns', this.nameOrPosition)} confirms the number`;
   }
 
   get roundingWarning(): string | undefined {
     if (this.#firstRoundedId === undefined) return undefined;
-    return `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.reference)}`;
+    return `${describeCell(this.#firstRoundedId)} looks rounded by a spreadsheet: save the column with all its digits, or confirm it with ${formatOption('number-columns', this.nameOrPosition)}`;
   }
 
   get decimalWarning(): string | undefined {
-    return this.#type === 'number' ? this.decimals.warning : undefined;
+    return this.#type === 'number' ? this.decimalDetector.warning : undefined;
   }
 
   /**
@@ -188,7 +188,7 @@ export class Column {
     if (this.#firstWithComma === undefined || !this.hasDecimalMark('comma')) return undefined;
     if (columnWithDecimalPoints === undefined && this.#options.separator !== ',') return undefined;
     const { cell, line } = this.#firstWithComma;
-    const remedy = `add ${formatOption('text-columns', this.reference)} or ${formatOption('number-columns', this.reference)}`;
+    const remedy = `add ${formatOption('text-columns', this.nameOrPosition)} or ${formatOption('number-columns', this.nameOrPosition)}`;
     if (columnWithDecimalPoints !== undefined) {
       throw new Unreadable(
         `line ${line}`,
@@ -198,8 +198,8 @@ export class Column {
     return `${describeCell(this.#firstWithComma)} is read as a number with a decimal comma, but may be a list: ${remedy}`;
   }
 
-  hasDecimalMark(mark: Decimal): boolean {
-    return this.#type === 'number' && this.decimals.mark === mark;
+  hasDecimalMark(mark: DecimalMark): boolean {
+    return this.#type === 'number' && this.decimalDetector.knownMark === mark;
   }
 
   /** Returns the cell as `"name":value`, or undefined if it is empty. Throws `Unreadable`. */
@@ -224,7 +224,7 @@ export class Column {
     const { missing } = this.#options;
     return (
       this.#type === 'number' &&
-      isMarkedNumber(withoutUnit(cell, this.#unit), this.decimals.result(), missing)
+      equalsMissingValue(withoutUnit(cell, this.#unit), this.decimalDetector.resolveMark(), missing)
     );
   }
 
@@ -235,11 +235,13 @@ export class Column {
   #toJsonValue(cell: string, line: number): string {
     if (this.#type === 'boolean') return cell.toLowerCase();
     if (this.#type !== 'number') return JSON.stringify(cell);
-    const decimal = this.decimals.result();
+    const decimal = this.decimalDetector.resolveMark();
     const number = withoutUnit(cell, this.#unit);
-    const text = numberText(number, decimal);
+    const text = toJsonNumber(number, decimal);
     if (text !== undefined) return text;
-    const remedy = isNumber(number) ? `write ${numberForm(decimal)}` : this.#remedyFor(cell);
+    const remedy = isNumber(number)
+      ? `write ${describeNumberFormat(decimal)}`
+      : this.#remedyFor(cell);
     throw new Unreadable(
       `line ${line}`,
       `${quoted(this.name)} is ${quoted(cell)}: ${remedy}, or name the column in --text-columns`,
@@ -249,7 +251,7 @@ export class Column {
   /** Returns advice on how to store the column as numbers despite this cell. */
   #remedyFor(cell: string): string {
     if (isNumber(cell))
-      return `store numbers with ${formatOption('number-columns', this.reference)}`;
+      return `store numbers with ${formatOption('number-columns', this.nameOrPosition)}`;
     return remedyForText(cell, this.#unit) ?? 'correct the cell';
   }
 }
@@ -271,11 +273,11 @@ export function remedyForText(cell: string, unitInUse: string | undefined): stri
   return mayMeanMissing ? `leave out such values with ${formatOption('missing', cell)}` : undefined;
 }
 
-export function describeSentinel(example: Example): string {
+export function describeSentinel(example: CellExample): string {
   return `${describeCell(example)} is stored as a number, but may stand for no value: ${formatOption('missing', example.cell)} leaves it out`;
 }
 
-function describeCell({ cell, line }: Example): string {
+function describeCell({ cell, line }: CellExample): string {
   return `${quoted(cell)} in line ${line}`;
 }
 
@@ -283,7 +285,7 @@ function describeCell({ cell, line }: Example): string {
  * Whether the cell looks like a long id that has lost digits. Spreadsheets save an integer of
  * twelve or more digits as `1.23457E+15`.
  */
-export function isRoundedCode(cell: string): boolean {
+export function looksLikeRoundedId(cell: string): boolean {
   return /^\d(?:[.,]\d+)?E\+(?:1[1-9]|2\d)$/.test(cell);
 }
 

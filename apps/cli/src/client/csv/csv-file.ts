@@ -6,10 +6,10 @@
 import { Limits } from '@kvstore/contract';
 import { CsvError, type Options, parse } from 'csv-parse';
 import { Unreadable } from '../import/imported.ts';
-import { decoded } from '../import/input.ts';
+import { decodeChunks } from '../import/input.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
-import { encodingOf } from './encoding.ts';
+import { detectEncoding } from './encoding.ts';
 import { type CsvOptions, hasQuoting } from './options.ts';
 import { QuoteTracker } from './quote-tracker.ts';
 
@@ -18,7 +18,7 @@ export interface Row {
   readonly line: number;
   readonly cells: readonly string[];
   /** One flag per cell: 1 if the cell was quoted. Set only by `rowsWithQuotes`. */
-  readonly quotes?: Uint8Array | undefined;
+  readonly quotedFlags?: Uint8Array | undefined;
 }
 
 export interface Preview {
@@ -61,7 +61,7 @@ export class CsvFile {
   }
 
   static async open(source: Source, options: CsvOptions): Promise<CsvFile> {
-    return new CsvFile(source, await encodingOf(source, options), options);
+    return new CsvFile(source, await detectEncoding(source, options), options);
   }
 
   /** The first rows, for each separator that the file may have. */
@@ -101,7 +101,7 @@ export class CsvFile {
     return this.#parse(separator, firstLine, {});
   }
 
-  /** Like `rows`, but also sets `quotes` on each row. */
+  /** Like `rows`, but also sets `quotedFlags` on each row. */
   rowsWithQuotes(separator: string, firstLine: number): AsyncGenerator<readonly Row[], void> {
     const quoteTracker = hasQuoting(this.#csvOptions)
       ? new QuoteTracker(separator, this.#csvOptions)
@@ -144,7 +144,11 @@ export class CsvFile {
           if (!isPadding(restOfLine, separator)) throw tooWide(line, cellsMax);
         }
         if (cells.some((cell) => cell !== ''))
-          rows.push({ line, cells: quote === 'escapes' ? cells.map(unescaped) : cells, quotes });
+          rows.push({
+            line,
+            cells: quote === 'escapes' ? cells.map(unescaped) : cells,
+            quotedFlags: quotes,
+          });
         // A quoted cell may span several lines.
         for (const cell of cells) line += countLineBreaks(cell);
         line += 1;
@@ -155,8 +159,8 @@ export class CsvFile {
     // unhandled error event.
     parser.on('error', () => undefined);
     let error: unknown;
-    const texts = decoded(inPieces(this.#source()), this.#encoding);
-    for await (const text of fromLine(texts, firstLine)) {
+    const texts = decodeChunks(inPieces(this.#source()), this.#encoding);
+    for await (const text of skipToLine(texts, firstLine)) {
       quoteTracker?.write(text);
       error = await new Promise((resolve) => parser.write(text, resolve));
       if (error) break;
@@ -209,7 +213,10 @@ async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint
  * Skips lines before parsing, because the parser's own option for skipping lines would check the
  * quotes in the skipped lines.
  */
-async function* fromLine(texts: AsyncIterable<string>, firstLine: number): AsyncGenerator<string> {
+async function* skipToLine(
+  texts: AsyncIterable<string>,
+  firstLine: number,
+): AsyncGenerator<string> {
   let [line, rest] = [1, ''];
   for await (const text of texts) {
     rest += text;
@@ -239,7 +246,7 @@ function causeOf({ code }: CsvError): string {
 }
 
 /** The number of cells, without the empty ones at the end. */
-export function widthOf({ cells }: Row): number {
+export function usedCellCount({ cells }: Row): number {
   return cells.findLastIndex((cell) => cell !== '') + 1;
 }
 
@@ -254,8 +261,8 @@ export function checkWidth(
   { padsRows = false }: CsvOptions,
   widthMin = 0,
 ): void {
-  const width = Math.max(widthOf(firstRow), widthMin);
-  if (row.cells.length >= width && widthOf(row) <= width) return;
+  const width = Math.max(usedCellCount(firstRow), widthMin);
+  if (row.cells.length >= width && usedCellCount(row) <= width) return;
   const isShort = row.cells.length < width;
   // `--pad-rows` accepts a short row as if its last cells were empty. A row of one cell is still
   // refused, because it is more likely a footer than a record.
@@ -282,17 +289,17 @@ export function checkWidth(
 export function isHorizontalRule(row: Row): boolean {
   // A row such as `-,-` holds missing values, and is not a rule.
   if (row.cells.every((cell) => cell === '-')) return false;
-  return widthOf(row) > 1 && row.cells.every((cell) => /^(?::?-+:?)?$/.test(cell));
+  return usedCellCount(row) > 1 && row.cells.every((cell) => /^(?::?-+:?)?$/.test(cell));
 }
 
 /**
  * Whether the row is not data: the header itself, the rule below it, a table border, or a repeated
  * header in concatenated files.
  */
-export function isHeader(row: Row, header: Row): boolean {
+export function isHeaderOrBorder(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
   if (row.line === header.line + 1 && isHorizontalRule(row)) return true;
-  if (widthOf(header) < 2) return false;
+  if (usedCellCount(header) < 2) return false;
   return isBorder(row) || header.cells.every((name, i) => name === (row.cells[i] ?? ''));
 }
 
@@ -302,7 +309,7 @@ export function isBorder({ cells }: Row): boolean {
 }
 
 /** Finds a column by exact name, or else case-insensitively. Returns -1 if there is none. */
-export function columnNamed({ cells }: Row, name: string): number {
+export function indexOfColumn({ cells }: Row, name: string): number {
   if (cells.includes(name)) return cells.indexOf(name);
   const fold = (text: string): string => text.trim().normalize().toLowerCase();
   return cells.findIndex((cell) => fold(cell) === fold(name));
@@ -310,7 +317,7 @@ export function columnNamed({ cells }: Row, name: string): number {
 
 /** Finds a column by name, or else by 1-based position. Throws unless exactly one column matches. */
 export function requireColumn(header: Row, name: string): number {
-  const column = columnNamed(header, name);
+  const column = indexOfColumn(header, name);
   if (column < 0 && /^[1-9]\d*$/.test(name) && Number(name) <= header.cells.length)
     return Number(name) - 1;
   const count = header.cells.filter((cell) => cell === header.cells[column]).length;
@@ -330,7 +337,7 @@ export function rowLocation({ line }: Row): string {
  * Returns how a user can refer to a column in a comma-separated option such as `--series-column`.
  * That is the column's name, or its 1-based position if the name is ambiguous or unsuitable there.
  */
-export function referenceTo({ cells }: Row, column: number): string {
+export function columnNameOrPosition({ cells }: Row, column: number): string {
   const name = cells[column] ?? '';
   const isUsable =
     /^[^,=\p{Cc}]{1,60}$/u.test(name) && cells.indexOf(name) === cells.lastIndexOf(name);

@@ -1,6 +1,6 @@
 /** Detects the encoding of CSV: UTF-8, UTF-16, or Windows-1252, in which Excel saves Western languages. */
 import { Unreadable } from '../import/imported.ts';
-import { decoded, InvalidTextError } from '../import/input.ts';
+import { decodeChunks, InvalidTextError } from '../import/input.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import type { CsvOptions } from './options.ts';
@@ -16,16 +16,19 @@ const OTHER_FILES = [
 ] as const;
 
 /** Reads the whole file. Throws `Unreadable` unless all of it is valid in the detected encoding. */
-export async function encodingOf(source: Source, { encoding, warn }: CsvOptions): Promise<string> {
+export async function detectEncoding(
+  source: Source,
+  { encoding, warn }: CsvOptions,
+): Promise<string> {
   const start = await firstBytesInHex(source);
   const other = OTHER_FILES.find(([pattern]) => pattern.test(start));
   if (other !== undefined) throw new Unreadable('line 1', other[1]);
-  const expected = encoding ?? unicodeOf(start);
+  const expected = encoding ?? guessUnicodeEncoding(start);
   // Count the lines while decoding, to report where the first invalid byte is.
   let line = 1;
   let cause: string;
   try {
-    for await (const text of decoded(source(), expected)) line += text.split('\n').length - 1;
+    for await (const text of decodeChunks(source(), expected)) line += text.split('\n').length - 1;
     return expected;
   } catch (error) {
     if (!(error instanceof InvalidTextError)) throw error;
@@ -34,7 +37,7 @@ export async function encodingOf(source: Source, { encoding, warn }: CsvOptions)
   // The file is invalid in the expected encoding. Try Windows-1252, but only if UTF-8 was a guess
   // and not the user's choice.
   const wasUtf8Guessed = encoding === undefined && expected === 'utf-8';
-  const word = wasUtf8Guessed ? await westernWord(source) : undefined;
+  const word = wasUtf8Guessed ? await firstNonAsciiWesternWord(source) : undefined;
   if (!word) {
     throw new Unreadable(
       `line ${line}`,
@@ -60,7 +63,7 @@ async function firstBytesInHex(source: Source): Promise<string> {
  * Recognizes UTF-16 by its byte order mark, or by the zero bytes of ASCII characters. `start` is
  * the first four bytes in hexadecimal.
  */
-function unicodeOf(start: string): string {
+function guessUnicodeEncoding(start: string): string {
   if (/^(fffe|..00..00)/.test(start)) return 'utf-16le';
   return /^(feff|00..00..)/.test(start) ? 'utf-16be' : 'utf-8';
 }
@@ -69,7 +72,7 @@ function unicodeOf(start: string): string {
  * Decodes the file as Windows-1252, and returns its first non-ASCII word for the user to check.
  * Returns undefined if the file is probably in another encoding.
  */
-async function westernWord(source: Source): Promise<string | undefined> {
+async function firstNonAsciiWesternWord(source: Source): Promise<string | undefined> {
   const decoder = new TextDecoder(WESTERN);
   let word: string | undefined;
   for await (const chunk of source()) {

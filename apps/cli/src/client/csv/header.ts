@@ -3,14 +3,14 @@ import { UsageError } from '@kvstore/config';
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
 import {
-  columnNamed,
+  indexOfColumn,
   GIVEN_HEADER_LINE,
-  isHeader,
+  isHeaderOrBorder,
   formatCells,
   type Preview,
   type Row,
   warnOfTitle,
-  widthOf,
+  usedCellCount,
 } from './csv-file.ts';
 import { isNumber } from './numbers.ts';
 import { formatOption, type CsvOptions } from './options.ts';
@@ -24,12 +24,12 @@ export interface HeaderOptions extends CsvOptions {
 }
 
 /** The header row, together with the separator and starting line needed to parse the file. */
-export interface Heading {
+export interface HeaderLayout {
   readonly separator: string;
   /** The names of all columns. */
   readonly header: Row;
   /** The header as written in the file, without `firstColumn`. The file may repeat this row further down. */
-  readonly written: Row;
+  readonly headerInFile: Row;
   /** The line at which parsing starts, counted from 1. */
   readonly firstLine: number;
 }
@@ -47,18 +47,20 @@ const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
  * If the key column is `firstColumn`, its name does not appear in the file. The candidate is then
  * the first row whose first cell is empty or missing.
  */
-export function findHeader(previews: readonly Preview[], options: HeaderOptions): Heading {
-  if (options.header !== undefined) return headingFromOptions(previews, options.header, options);
+export function findHeader(previews: readonly Preview[], options: HeaderOptions): HeaderLayout {
+  if (options.header !== undefined) return layoutFromOptions(previews, options.header, options);
   const { keyColumn, firstColumn } = options;
   const candidates = previews.flatMap((preview) => {
     const headerInFile = preview.rows.find((row) =>
       keyColumn === firstColumn
         ? row.cells[0] === '' || isMissingFirstCell(row, preview)
-        : columnNamed(row, keyColumn) >= 0,
+        : indexOfColumn(row, keyColumn) >= 0,
     );
     return headerInFile === undefined ? [] : { preview, written: headerInFile };
   });
-  const best = candidates.toSorted((a, b) => widthOf(a.written) - widthOf(b.written)).at(-1);
+  const best = candidates
+    .toSorted((a, b) => usedCellCount(a.written) - usedCellCount(b.written))
+    .at(-1);
   if (best === undefined) throw noHeaderError(previews, keyColumn);
   const { preview, written: headerInFile } = best;
   const header = withFirstColumn(headerInFile, preview, firstColumn);
@@ -66,7 +68,7 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
   return {
     separator: preview.separator,
     header,
-    written: headerInFile,
+    headerInFile,
     firstLine: headerInFile.line,
   };
 }
@@ -76,11 +78,11 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
  * one cell for each name. If there is none, chooses the separator that splits the first row into
  * the most cells.
  */
-function headingFromOptions(
+function layoutFromOptions(
   previews: readonly Preview[],
   cells: readonly string[],
   { skipLines = 0, warn }: HeaderOptions,
-): Heading {
+): HeaderLayout {
   const firstRowWidth = ({ rows }: Preview): number => rows[0]?.cells.length ?? 0;
   const fitting = previews.filter(
     ({ rows }) => rows.length > 0 && rows.every((row) => row.cells.length === cells.length),
@@ -93,7 +95,7 @@ function headingFromOptions(
     );
   }
   const header = { line: GIVEN_HEADER_LINE, cells };
-  return { separator, header, written: header, firstLine: skipLines + 1 };
+  return { separator, header, headerInFile: header, firstLine: skipLines + 1 };
 }
 
 /**
@@ -101,14 +103,15 @@ function headingFromOptions(
  * its row names.
  */
 function isMissingFirstCell(header: Row, { rows }: Preview): boolean {
-  const body = rows.filter((row) => row.line > header.line && !isHeader(row, header));
+  const body = rows.filter((row) => row.line > header.line && !isHeaderOrBorder(row, header));
   const width = header.cells.length + 1;
   // A cell with a backslash-escaped quote may have been split in two, so the extra cell proves
   // nothing. The full parse reports such quotes later.
   if (body.some(({ cells }) => cells.some((cell) => cell.endsWith('\\') || cell.includes('\\"'))))
     return false;
   return (
-    body.every(({ cells }) => cells.length === width) && body.some((row) => widthOf(row) === width)
+    body.every(({ cells }) => cells.length === width) &&
+    body.some((row) => usedCellCount(row) === width)
   );
 }
 
@@ -144,7 +147,9 @@ function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOpt
   if (skipLines === line - 1) return;
   const headerNotice = `line ${line} is read as the header, because it has ${quoted(keyColumn)}`;
   const confirmation = `--skip-lines ${line - 1} confirms this header`;
-  const earlierRow = preview.rows.find((row) => row.line < line && widthOf(row) >= widthOf(header));
+  const earlierRow = preview.rows.find(
+    (row) => row.line < line && usedCellCount(row) >= usedCellCount(header),
+  );
   if (earlierRow !== undefined) {
     warn(
       `${headerNotice}, and the rows above it are left out: if line ${earlierRow.line} is the header, choose --key-column among ${formatCells(earlierRow)}; ${NO_HEADER_HINT}; ${confirmation}`,
@@ -152,7 +157,7 @@ function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOpt
     return;
   }
   warnOfTitle(preview, header, options);
-  const next = preview.rows.find((row) => row.line > line && !isHeader(row, header));
+  const next = preview.rows.find((row) => row.line > line && !isHeaderOrBorder(row, header));
   const valueLikeCell = cells.find(
     (cell, i) =>
       isNumber(cell) || DATE_OR_ADDRESS.test(cell) || (cell !== '' && cell === next?.cells[i]),
@@ -176,7 +181,9 @@ function noHeaderError(previews: readonly Preview[], keyColumn: string): Unreada
     );
   const spacedError = spacedHeaderError(previews, keyColumn);
   if (spacedError !== undefined) return spacedError;
-  const [widest] = previews.flatMap(({ rows }) => rows).toSorted((a, b) => widthOf(b) - widthOf(a));
+  const [widest] = previews
+    .flatMap(({ rows }) => rows)
+    .toSorted((a, b) => usedCellCount(b) - usedCellCount(a));
   // A first line such as `"id" "name"`, from R's `write.table`, fails to parse with every candidate
   // separator. All previews are then empty.
   if (widest === undefined) {

@@ -4,7 +4,7 @@
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
-import type { Decimal } from './options.ts';
+import type { DecimalMark } from './options.ts';
 
 /**
  * Builds the pattern of a number. Besides `thousandsSeparator`, a space or an apostrophe may separate thousands.
@@ -22,7 +22,7 @@ function numberPattern(decimalMark: string, thousandsSeparator: string): RegExp 
 const NUMBER_PATTERNS = { point: numberPattern('.', ','), comma: numberPattern(',', '.') };
 
 /** Returns the number as JSON with all its digits, or undefined if the cell is not a finite number. */
-export function numberText(cell: string, decimal: Decimal): string | undefined {
+export function toJsonNumber(cell: string, decimal: DecimalMark): string | undefined {
   const [, sign, whole, fraction, exponent = ''] = NUMBER_PATTERNS[decimal].exec(cell.trim()) ?? [];
   if (whole === undefined) return undefined;
   const minus = sign === '' || sign === '+' ? '' : '-';
@@ -33,7 +33,7 @@ export function numberText(cell: string, decimal: Decimal): string | undefined {
 }
 
 export function isNumber(cell: string): boolean {
-  return (numberText(cell, 'point') ?? numberText(cell, 'comma')) !== undefined;
+  return (toJsonNumber(cell, 'point') ?? toJsonNumber(cell, 'comma')) !== undefined;
 }
 
 /** The usual spellings of a missing number. */
@@ -49,13 +49,13 @@ const SENTINEL = /^-9{3,5}(?:[.,](?:0+|9{1,2}))?$/;
  * Whether the cell looks like a sentinel, but is not among the `missingValues` that the user has
  * declared with `--missing`.
  */
-export function isUnmarkedSentinel(
+export function isUndeclaredSentinel(
   cell: string,
   missingValues: readonly string[] | undefined,
 ): boolean {
   return (
     SENTINEL.test(cell) &&
-    !isMarkedNumber(cell, cell.includes(',') ? 'comma' : 'point', missingValues)
+    !equalsMissingValue(cell, cell.includes(',') ? 'comma' : 'point', missingValues)
   );
 }
 
@@ -63,14 +63,15 @@ export function isUnmarkedSentinel(
  * Whether the cell numerically equals one of the declared missing values, as `-999.0` equals
  * `-999`. A declared value may be written with a decimal point even if the column uses commas.
  */
-export function isMarkedNumber(
+export function equalsMissingValue(
   cell: string,
-  decimal: Decimal,
+  decimal: DecimalMark,
   missingValues: readonly string[] = [],
 ): boolean {
   return missingValues.some((missingValue) => {
-    const missingNumber = numberText(missingValue, decimal) ?? numberText(missingValue, 'point');
-    return missingNumber !== undefined && isSameNumber(missingNumber, numberText(cell, decimal));
+    const missingNumber =
+      toJsonNumber(missingValue, decimal) ?? toJsonNumber(missingValue, 'point');
+    return missingNumber !== undefined && isSameNumber(missingNumber, toJsonNumber(cell, decimal));
   });
 }
 
@@ -113,7 +114,7 @@ export function withoutUnit(cell: string, unit: string | undefined): string {
 }
 
 /** Describes the expected format in the error for a non-numeric cell. */
-export function numberForm(decimal: Decimal): string {
+export function describeNumberFormat(decimal: DecimalMark): string {
   return `a number such as ${decimal === 'point' ? '21.5' : '21,5'}`;
 }
 
@@ -130,13 +131,13 @@ export class DecimalMarkDetector {
    * commas.
    */
   #pointMayGroupThousands: boolean;
-  #decimalMark: Decimal | undefined;
+  #decimalMark: DecimalMark | undefined;
   #hasAmbiguousCommas = false;
   #otherColumnsUsePoints = false;
   /** The first cell that is a valid number with either decimal mark, such as `1,234`. */
   #firstAmbiguous: { readonly cell: string; readonly line: number } | undefined;
 
-  constructor(separator: string, given: Decimal | undefined) {
+  constructor(separator: string, given: DecimalMark | undefined) {
     this.#pointMayGroupThousands = separator === ';';
     this.#decimalMark = given;
   }
@@ -144,7 +145,7 @@ export class DecimalMarkDetector {
   /** The first unambiguous cell determines the decimal mark. */
   observeCell(cell: string, line: number): void {
     if (this.#decimalMark !== undefined || !/[.,]/.test(cell)) return;
-    const [withPoint, withComma] = [numberText(cell, 'point'), numberText(cell, 'comma')];
+    const [withPoint, withComma] = [toJsonNumber(cell, 'point'), toJsonNumber(cell, 'comma')];
     // Equal results are no evidence. For example, both are undefined if the cell is not a number.
     if (withPoint === withComma) return;
     if (withComma === undefined) this.#decimalMark = 'point';
@@ -156,7 +157,7 @@ export class DecimalMarkDetector {
   }
 
   /** The decimal mark, as given by the user or detected from a cell. */
-  get mark(): Decimal | undefined {
+  get knownMark(): DecimalMark | undefined {
     return this.#decimalMark;
   }
 
@@ -168,7 +169,7 @@ export class DecimalMarkDetector {
 
   /**
    * A warning for a column whose fractions all look like `1.234`, where the point could also
-   * separate thousands. `result` then assumes a decimal point without proof. Undefined for any
+   * separate thousands. `resolveMark` then assumes a decimal point without proof. Undefined for any
    * other column.
    */
   get warning(): string | undefined {
@@ -176,17 +177,17 @@ export class DecimalMarkDetector {
     if (!isPointAssumed || this.#otherColumnsUsePoints) return undefined;
     if (this.#firstAmbiguous === undefined) return undefined;
     const { cell, line } = this.#firstAmbiguous;
-    return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${numberText(cell, 'comma')}, and --decimal point confirms ${numberText(cell, 'point')}`;
+    return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${toJsonNumber(cell, 'comma')}, and --decimal point confirms ${toJsonNumber(cell, 'point')}`;
   }
 
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
-  result(): Decimal {
+  resolveMark(): DecimalMark {
     if (!this.#isUnsafeToAssumePoint || this.#firstAmbiguous === undefined)
       return this.#decimalMark ?? 'point';
     const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
       `line ${line}`,
-      `${quoted(cell)} is ${numberText(cell, 'point')} with --decimal point, and ${numberText(cell, 'comma')} with --decimal comma: add one of them`,
+      `${quoted(cell)} is ${toJsonNumber(cell, 'point')} with --decimal point, and ${toJsonNumber(cell, 'comma')} with --decimal comma: add one of them`,
     );
   }
 

@@ -4,7 +4,7 @@ import { memoryLimitBytes } from '@kvstore/process';
 import { notice } from '../../terminal.ts';
 import { quoted } from '../json-scanner.ts';
 
-export type Decimal = 'point' | 'comma';
+export type DecimalMark = 'point' | 'comma';
 
 const QUOTE_STYLES = ['double', 'backslash', 'none', 'escapes'] as const;
 const FOOTER_ROWS_MAX = 100;
@@ -18,7 +18,7 @@ const ARRAY_LENGTH_MAX = 100_000_000;
 
 export interface CsvOptions {
   readonly separator?: string | undefined;
-  readonly decimal?: Decimal | undefined;
+  readonly decimal?: DecimalMark | undefined;
   readonly encoding?: string | undefined;
   readonly skipLines?: number | undefined;
   readonly skipFooter?: number | undefined;

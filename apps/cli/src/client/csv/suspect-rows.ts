@@ -4,7 +4,7 @@
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
-import { isRoundedCode } from './column.ts';
+import { looksLikeRoundedId } from './column.ts';
 import { rowLocation, type Row } from './csv-file.ts';
 
 export class SuspectRows {
@@ -33,7 +33,7 @@ export class SuspectRows {
    */
   checkRow({ cells, line }: Row): void {
     const key = cells[this.#keyIndex] ?? '';
-    if (isRoundedCode(key)) {
+    if (looksLikeRoundedId(key)) {
       this.#roundedKeyWarning ??= `the key ${quoted(key)} in line ${line} looks rounded by a spreadsheet: save the column with all its digits`;
     }
     const texts = cells.map(foldCase);

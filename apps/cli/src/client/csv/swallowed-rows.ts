@@ -1,5 +1,5 @@
 /** Finds quotes that the parser may have misinterpreted. */
-import { type Row, widthOf } from './csv-file.ts';
+import { type Row, usedCellCount } from './csv-file.ts';
 import type { CsvOptions } from './options.ts';
 
 const LINES_EXAMINED_MAX = 100;
@@ -19,7 +19,7 @@ export class SwallowedRows {
 
   constructor(firstRow: Row, separator: string, { quote }: CsvOptions) {
     this.#separator = separator;
-    this.#widthMin = widthOf(firstRow);
+    this.#widthMin = usedCellCount(firstRow);
     this.#widthMax = firstRow.cells.length;
     this.#isQuoteStyleGiven = quote !== undefined;
   }

@@ -3,7 +3,7 @@ import { RequestTooLargeError } from './connection.ts';
 import { type Change, isContender, keyBytes } from './keys.ts';
 import type { LeaseCopies } from './leases.ts';
 import { limitExceededError, limitProblem } from './limits.ts';
-import type { Marker } from './marker.ts';
+import type { ImportMarker } from './marker.ts';
 
 const BATCH = { keys: 500, bytes: 256 * 1024 } as const;
 
@@ -12,12 +12,12 @@ export class BatchWriter {
    * The key that marks an import as unfinished. Every transaction checks and rewrites this key, so
    * that a retried or delayed transaction is applied at most once.
    */
-  readonly #marker: Marker;
+  readonly #marker: ImportMarker;
   readonly #leases: LeaseCopies;
   readonly #batch = new Map<string, Change>();
   #bytes = 0;
 
-  constructor(marker: Marker, leases: LeaseCopies) {
+  constructor(marker: ImportMarker, leases: LeaseCopies) {
     this.#marker = marker;
     this.#leases = leases;
   }

@@ -1,5 +1,5 @@
 /** Adds `--from-etcd` to the command `import`. The rest of this folder is loaded only with that option. */
-import { checkWords, type Options, UsageError } from '@kvstore/config';
+import { checkPositionals, type Options, UsageError } from '@kvstore/config';
 import type { ClientCommand } from '../client-command.ts';
 
 const OPTIONS: Options = {
@@ -34,13 +34,13 @@ export function withEtcdSource(fromFile: ClientCommand): ClientCommand {
     async run(session, given) {
       if (given.has('from-etcd')) {
         // The empty usage rejects all positional arguments.
-        checkWords('', given.words);
+        checkPositionals('', given.words);
         const { importFromEtcd } = await import('./import-from-etcd.ts');
         return importFromEtcd(session.output, given);
       }
       const stray = Object.keys(OPTIONS).find((name) => given.has(name));
       if (stray !== undefined) throw new UsageError(`--${stray} needs --from-etcd`);
-      checkWords(fromFile.usage, given.words);
+      checkPositionals(fromFile.usage, given.words);
       return fromFile.run(session, given);
     },
   };

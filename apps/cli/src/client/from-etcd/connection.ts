@@ -22,9 +22,9 @@ import { ExitCode } from '../exit-codes.ts';
 import type { Security } from '../security.ts';
 
 /** A request in which fields with default values may be left out, at any depth. */
-export type Sparse<Value> = Value extends Uint8Array
+export type DeepPartial<Value> = Value extends Uint8Array
   ? Value
-  : { readonly [Name in keyof Value]?: Sparse<Value[Name]> };
+  : { readonly [Name in keyof Value]?: DeepPartial<Value[Name]> };
 
 export interface ConnectionOptions {
   /** Names this side in messages. */
@@ -88,13 +88,13 @@ export class Connection {
   /** Throws `CommandError`. */
   call<Name extends MethodName>(
     name: Name,
-    request: Sparse<RequestOf<Name>>,
+    request: DeepPartial<RequestOf<Name>>,
   ): Promise<ResponseOf<Name>> {
     return this.#retrying((metadata) => this.#send(name, request, metadata));
   }
 
   /** Reads a range in bounded memory. Throws `PageTooLargeError` or another `CommandError`. */
-  readPage(request: Sparse<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
+  readPage(request: DeepPartial<RequestOf<'Range'>>): Promise<ResponseOf<'Range'>> {
     return this.#retrying((metadata) =>
       this.#send('Range', request, metadata, this.#pageClients[this.#endpointIndex]),
     );
@@ -105,7 +105,7 @@ export class Connection {
    * watch that breaks or stays silent is opened again with a new request.
    */
   watch(
-    request: () => Sparse<RequestOf<'Watch'>>,
+    request: () => DeepPartial<RequestOf<'Watch'>>,
     consume: (response: ResponseOf<'Watch'>) => Promise<'done' | 'more'>,
   ): Promise<void> {
     return this.#retrying(async (metadata, onProgress) => {

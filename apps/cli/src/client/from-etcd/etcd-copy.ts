@@ -17,21 +17,21 @@ import { replayChanges, findWrittenKey } from './history.ts';
 import { type Entry, isContender, MARKER_KEY, quoteKey } from './keys.ts';
 import { LeaseCopies, listLeases } from './leases.ts';
 import { limitExceededError, checkLimits } from './limits.ts';
-import { Marker, unmet } from './marker.ts';
+import { ImportMarker, conditionFailedError } from './marker.ts';
 import type { Report } from './report.ts';
 import { currentSnapshot, currentState, Snapshot } from './snapshot.ts';
 
 export class EtcdCopy {
   readonly leases: LeaseCopies;
   /** The etcd revision that the copy reflects. */
-  revision = 0;
+  copiedRevision = 0;
   readonly #source: Connection;
   readonly #target: Connection;
-  readonly #marker: Marker;
+  readonly #marker: ImportMarker;
   readonly #writer: BatchWriter;
   readonly #report: Report;
   /**
-   * The last snapshots that `compare` found equal. Values that are unchanged since then are not
+   * The last snapshots that `verifyEqual` found equal. Values that are unchanged since then are not
    * read again.
    */
   #lastEqualSnapshots: Sides<Snapshot> | undefined;
@@ -55,7 +55,7 @@ export class EtcdCopy {
     }
     if (markerInSource !== undefined)
       throw limitExceededError(`etcd has the key ${MARKER_KEY}, which is reserved for the import`);
-    const marker = new Marker(target, cluster);
+    const marker = new ImportMarker(target, cluster);
     await marker.checkTarget();
     const revisionJump = { revision, drop_history: dropsHistory };
     // First check that the store's revision can be raised. Checking the data's size is slower,
@@ -69,7 +69,7 @@ export class EtcdCopy {
     return new EtcdCopy(sides, marker, report);
   }
 
-  private constructor(sides: Sides<Connection>, marker: Marker, report: Report) {
+  private constructor(sides: Sides<Connection>, marker: ImportMarker, report: Report) {
     this.leases = new LeaseCopies(sides);
     this.#source = sides.source;
     this.#target = sides.target;
@@ -103,32 +103,32 @@ export class EtcdCopy {
     }
     await this.#recreateInOrder(contenders, source);
     await this.#writer.flush();
-    this.revision = source.revision;
+    this.copiedRevision = source.revision;
   }
 
   /** Replays in the store the changes that were made in etcd after `revision`. */
   async catchUp(): Promise<void> {
     const reachedRevision = await replayChanges(this.#source, {
-      after: this.revision,
+      after: this.copiedRevision,
       withPrevious: false,
       onChange: (change) => {
         this.#report.advance();
         return this.#writer.add(change);
       },
     });
-    if (reachedRevision < this.revision) {
-      throw unmet(
-        `the revision of etcd went back from ${this.revision} to ${reachedRevision}, as after a restore. Run the import again`,
+    if (reachedRevision < this.copiedRevision) {
+      throw conditionFailedError(
+        `the revision of etcd went back from ${this.copiedRevision} to ${reachedRevision}, as after a restore. Run the import again`,
       );
     }
     await this.#writer.flush();
-    this.revision = reachedRevision;
+    this.copiedRevision = reachedRevision;
   }
 
   /** Returns the number of keys. Throws `CommandError` if the two sides differ. */
-  async compare(): Promise<number> {
+  async verifyEqual(): Promise<number> {
     const snapshots = {
-      source: new Snapshot(this.#source, this.revision),
+      source: new Snapshot(this.#source, this.copiedRevision),
       target: await currentSnapshot(this.#target),
     };
     let keyCount = 0;
@@ -138,7 +138,7 @@ export class EtcdCopy {
       this.#report.advance();
     }).next();
     if (!firstDifference.done) {
-      throw unmet(
+      throw conditionFailedError(
         `the key ${quoteKey(firstDifference.value.key)} differs between etcd and KVStore. Do not switch: stop whatever else writes to KVStore, delete what it wrote, then run the import again`,
       );
     }
@@ -147,8 +147,8 @@ export class EtcdCopy {
   }
 
   /** Finds a key that a program has written in etcd after `revision`. */
-  findMissedKey(): Promise<string | undefined> {
-    return findWrittenKey(this.#source, this.revision);
+  findKeyWrittenSinceCopy(): Promise<string | undefined> {
+    return findWrittenKey(this.#source, this.copiedRevision);
   }
 
   /**

@@ -6,7 +6,7 @@
 import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
 import { type Change, entryOf, keyBytes } from './keys.ts';
-import { timesOf } from './leases.ts';
+import { fetchLeaseTtls } from './leases.ts';
 import { currentState } from './snapshot.ts';
 
 interface Replay {
@@ -66,10 +66,11 @@ export async function findWrittenKey(
   let writtenKey: string | undefined;
   // Saves a request for each further key of the same lease.
   let lastGoneLease: bigint | undefined;
-  // The id 0 means no lease. `timesOf` returns undefined for a lease that has expired or was
+  // The id 0 means no lease. `fetchLeaseTtls` returns undefined for a lease that has expired or was
   // revoked.
   const isLeaseGone = async (lease: bigint): Promise<boolean> =>
-    lease === lastGoneLease || (lease !== 0n && (await timesOf(source, lease)) === undefined);
+    lease === lastGoneLease ||
+    (lease !== 0n && (await fetchLeaseTtls(source, lease)) === undefined);
   await replayChanges(source, {
     after,
     withPrevious: true,

@@ -23,7 +23,7 @@ export async function importFromEtcd(output: Output, given: Arguments): Promise<
     const copy = await EtcdCopy.begin({ source, target }, given.has('drop-history'), report);
     const migration = new Migration(copy, report);
     if (given.has('follow')) await followUntilEnter(migration, report);
-    await output.rows([await migration.handOver()]);
+    await output.printRows([await migration.handOver()]);
   } finally {
     report.end();
     source.close();

@@ -3,14 +3,14 @@
  *
  * Until clients switch to KVStore, they renew their leases at etcd, where the import cannot see the
  * renewals. So each copy gets a placeholder TTL of ten years, and its keys are deleted only when
- * etcd deletes them. At the end of the import, `handOver` replaces that TTL with the real one from
+ * etcd deletes them. At the end of the import, `applyRealTtls` replaces that TTL with the real one from
  * etcd.
  */
 import { CommandError } from '../../command-error.ts';
 import type { Connection } from './connection.ts';
 import type { Sides } from './differences.ts';
 
-const HELD_SECONDS = 10 * 365 * 86_400;
+const PLACEHOLDER_TTL_SECONDS = 10 * 365 * 86_400;
 const CONCURRENCY = 64;
 
 export class LeaseCopies {
@@ -27,7 +27,11 @@ export class LeaseCopies {
   async createMissing(ids: readonly bigint[]): Promise<void> {
     const missing = new Set(ids.filter((id) => id !== 0n && !this.#idsWithPlaceholderTtl.has(id)));
     await forEachInBatches(missing, async (ID) => {
-      await this.#target.call('LeaseImport', { ID, TTL: HELD_SECONDS, grantedTTL: HELD_SECONDS });
+      await this.#target.call('LeaseImport', {
+        ID,
+        TTL: PLACEHOLDER_TTL_SECONDS,
+        grantedTTL: PLACEHOLDER_TTL_SECONDS,
+      });
       this.#idsWithPlaceholderTtl.add(ID);
     });
   }
@@ -46,12 +50,12 @@ export class LeaseCopies {
    * Gives each copy its TTLs from etcd, and revokes the copies of leases that are gone. Returns the
    * number of live leases.
    */
-  async handOver(): Promise<number> {
+  async applyRealTtls(): Promise<number> {
     let liveCount = 0;
     await forEachInBatches(
       new Set([...this.#idsWithPlaceholderTtl, ...(await listLeases(this.#source))]),
       async (ID) => {
-        const times = await timesOf(this.#source, ID);
+        const times = await fetchLeaseTtls(this.#source, ID);
         if (times === undefined) return this.#revoke(ID);
         this.#idsWithPlaceholderTtl.delete(ID);
         await this.#target.call('LeaseImport', { ID, ...times });
@@ -78,7 +82,7 @@ export async function listLeases(connection: Connection): Promise<readonly bigin
  * Returns the remaining and the granted TTL of a lease in seconds, or undefined if the lease has
  * expired or was revoked.
  */
-export async function timesOf(source: Connection, ID: bigint) {
+export async function fetchLeaseTtls(source: Connection, ID: bigint) {
   const { TTL = 0, grantedTTL = 0 } = await source.call('LeaseTimeToLive', { ID });
   if (grantedTTL === 0) return undefined;
   // Add a second, because etcd rounds the remaining time down, and the copy must not expire before

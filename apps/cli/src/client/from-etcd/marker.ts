@@ -11,14 +11,14 @@ import { randomBytes } from 'node:crypto';
 import { CompareTarget, type RequestOp } from '@kvstore/features/etcd/api';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
-import type { Connection, Sparse } from './connection.ts';
+import type { Connection, DeepPartial } from './connection.ts';
 import { keyBytes, MARKER_KEY, quoteKey } from './keys.ts';
 import { listLeases } from './leases.ts';
 import { currentState, Snapshot } from './snapshot.ts';
 
 const KEY = keyBytes(MARKER_KEY);
 
-export class Marker {
+export class ImportMarker {
   readonly #target: Connection;
   readonly #cluster: string;
   #revision = 0;
@@ -66,7 +66,7 @@ export class Marker {
     this.#revision = header?.revision ?? 0;
   }
 
-  commit(operations: readonly Sparse<RequestOp>[]): Promise<void> {
+  commit(operations: readonly DeepPartial<RequestOp>[]): Promise<void> {
     const value = this.#newValue();
     return this.#transact([...operations, { request_put: { key: KEY, value } }], value);
   }
@@ -83,7 +83,7 @@ export class Marker {
    * this same transaction may have changed the marker. The marker then already holds `valueAfter`,
    * which counts as success.
    */
-  async #transact(success: readonly Sparse<RequestOp>[], valueAfter: Buffer): Promise<void> {
+  async #transact(success: readonly DeepPartial<RequestOp>[], valueAfter: Buffer): Promise<void> {
     const { header, succeeded, responses } = await this.#target.call('Txn', {
       compare: [{ key: KEY, target: CompareTarget.MOD, mod_revision: this.#revision }],
       success,
@@ -91,7 +91,7 @@ export class Marker {
     });
     const found = responses?.[0]?.response_range?.kvs?.[0];
     if (!succeeded && !valueAfter.equals(found?.value ?? Buffer.alloc(0))) {
-      throw unmet(
+      throw conditionFailedError(
         `another import has taken over, or the key ${MARKER_KEY} was changed. Run one import at a time`,
       );
     }
@@ -104,12 +104,12 @@ export class Marker {
   }
 }
 
-export function unmet(message: string): CommandError {
+export function conditionFailedError(message: string): CommandError {
   return new CommandError(message, ExitCode.unmet, 'CONDITION_FAILED');
 }
 
 function targetInUseError(what: string): CommandError {
-  return unmet(
+  return conditionFailedError(
     `nothing was written, because KVStore has ${what}. Import into a new store, or into an empty etcd_namespace`,
   );
 }

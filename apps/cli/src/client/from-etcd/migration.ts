@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CompactedError } from './connection.ts';
 import type { EtcdCopy } from './etcd-copy.ts';
 import { quoteKey } from './keys.ts';
-import { unmet } from './marker.ts';
+import { conditionFailedError } from './marker.ts';
 import type { Report } from './report.ts';
 
 const POLL_MS = 200;
@@ -37,7 +37,7 @@ export class Migration {
   async follow(prompt: (text: string) => AbortSignal): Promise<void> {
     const copy = this.#copy;
     await this.#withCompleteCopy(() => this.#catchUpAndCompare());
-    const equalAtRevision = copy.revision;
+    const equalAtRevision = copy.copiedRevision;
     await this.#withCompleteCopy(() => copy.catchUp());
     const answered = prompt(
       `both sides were equal at etcd's revision ${equalAtRevision}, and changes are being copied`,
@@ -67,29 +67,29 @@ export class Migration {
     } = await this.#withCompleteCopy(async () => {
       // Take at least `QUIET_MS`, so that a program that still uses etcd has time to write. Such a
       // write is then found below.
-      const [keyCount] = await Promise.all([copy.compare(), sleep(QUIET_MS)]);
+      const [keyCount] = await Promise.all([copy.verifyEqual(), sleep(QUIET_MS)]);
       return {
         keys: keyCount,
-        leases: await copy.leases.handOver(),
-        missed: await copy.findMissedKey(),
+        leases: await copy.leases.applyRealTtls(),
+        missed: await copy.findKeyWrittenSinceCopy(),
       };
     });
     if (missedKey !== undefined) {
-      throw unmet(
-        `KVStore has the keys of etcd's revision ${copy.revision}, but ${quoteKey(missedKey)} was written after it. Do not switch: run the import again with --follow, or after you have stopped the programs`,
+      throw conditionFailedError(
+        `KVStore has the keys of etcd's revision ${copy.copiedRevision}, but ${quoteKey(missedKey)} was written after it. Do not switch: run the import again with --follow, or after you have stopped the programs`,
       );
     }
     const revision = await copy.finish();
     this.#report.printNotice(
       'both sides are equal. Switch now: stop etcd, and start the programs on KVStore',
     );
-    return { keys, leases, etcd_revision: copy.revision, revision };
+    return { keys, leases, etcd_revision: copy.copiedRevision, revision };
   }
 
   /** Throws `CommandError` if the two sides differ after catching up. */
   async #catchUpAndCompare(): Promise<void> {
     await this.#copy.catchUp();
-    await this.#copy.compare();
+    await this.#copy.verifyEqual();
     await this.#copy.leases.prune();
     this.#report.beginPhase('changes copied');
   }
@@ -99,7 +99,7 @@ export class Migration {
       const missedKey = await this.#withCompleteCopy(async () => {
         await this.#copy.catchUp();
         await sleep(QUIET_MS);
-        return this.#copy.findMissedKey();
+        return this.#copy.findKeyWrittenSinceCopy();
       });
       if (missedKey === undefined) return;
       this.#report.printNotice(
@@ -121,7 +121,7 @@ export class Migration {
       } catch (error) {
         if (!(error instanceof CompactedError)) throw error;
         if (compactions === COMPACTIONS_IN_A_ROW_MAX) {
-          throw unmet(
+          throw conditionFailedError(
             `${error.message}, ${compactions} times in a row. Configure it to keep more history, then run the import again`,
           );
         }

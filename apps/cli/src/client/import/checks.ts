@@ -19,7 +19,7 @@ import { quoted } from '../json-scanner.ts';
 import type { StoreClock } from '../store-clock.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
-export interface Target {
+export interface ImportTarget {
   readonly prefix: string;
   readonly namespace: string;
   /** Whether the user named the namespace explicitly, which allows importing keys from another namespace. */
@@ -31,9 +31,9 @@ export interface Target {
  * Yields the records with the prefix prepended to their keys. Throws `CommandError` at the first
  * record that cannot be written.
  */
-export async function* checked(
+export async function* validateRecords(
   records: AsyncIterable<Imported>,
-  target: Target,
+  target: ImportTarget,
 ): AsyncGenerator<Imported> {
   // A record may name the namespace that it comes from, and all records must name the same one.
   // Without `--namespace`, this source namespace must equal the target namespace. With
@@ -64,7 +64,8 @@ export async function* checked(
     const ttlMs =
       expiresAt === undefined ? record.ttlMs : Math.max(await target.clock.msUntil(expiresAt), 1);
     const refusal = limitViolationOf(record) ?? checkTtl(ttlMs);
-    if (refusal !== undefined) throw writeError(record, new KvError(refusal.code, refusal.detail));
+    if (refusal !== undefined)
+      throw writeFailedError(record, new KvError(refusal.code, refusal.detail));
     previous = record;
     yield record;
   }
@@ -93,7 +94,7 @@ export function needsTransaction({ key, contentType = '' }: Imported): boolean {
   return key === '.' || key === '..' || contentType !== contentType.trim();
 }
 
-export function writeError({ place, key }: Imported, error: unknown): CommandError {
+export function writeFailedError({ place, key }: Imported, error: unknown): CommandError {
   const code = error instanceof KvError ? error.code : undefined;
   const message = `${place}: ${quoted(key)}: ${causeOf(error)}`;
   return new CommandError(message, exitCodeOf(error), code);

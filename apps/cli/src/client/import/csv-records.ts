@@ -6,22 +6,22 @@ import { UsageError } from '@kvstore/config';
 import { type CellOptions, Column, type ColumnType } from '../csv/column.ts';
 import {
   checkWidth,
-  columnNamed,
+  indexOfColumn,
   CsvFile,
   GIVEN_HEADER_LINE,
-  isHeader,
+  isHeaderOrBorder,
   rowLocation,
   requireColumn,
   type Row,
-  widthOf,
+  usedCellCount,
 } from '../csv/csv-file.ts';
-import { findHeader, type HeaderOptions, type Heading } from '../csv/header.ts';
+import { findHeader, type HeaderOptions, type HeaderLayout } from '../csv/header.ts';
 import { formatOption } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { SuspectRows } from '../csv/suspect-rows.ts';
 import { quoted } from '../json-scanner.ts';
 import { type Records, Unreadable } from './imported.ts';
-import type { Repeats } from './repeats.ts';
+import type { DuplicateFinder } from './repeats.ts';
 import type { Source } from './source.ts';
 
 export interface RecordOptions extends HeaderOptions, Pick<CellOptions, 'missing' | 'units'> {
@@ -45,12 +45,12 @@ const COLUMNS_PER_WARNING_MAX = 50;
 export async function scanCsv(
   source: Source,
   options: RecordOptions,
-  repeats: Repeats<string>,
+  repeats: DuplicateFinder<string>,
 ): Promise<Records> {
   const file = await CsvFile.open(source, options);
   const tableLayout = findHeader(await file.previews(), options);
   // `header` has the final column names. The file may repeat its own header row further down.
-  const { separator, header, written: headerInFile, firstLine } = tableLayout;
+  const { separator, header, headerInFile, firstLine } = tableLayout;
   const keyIndex = keyColumnOf(header, options.keyColumn);
   const columns = columnsOf(tableLayout, keyIndex, options);
   // Detects rows that are probably mistakes, such as the header of another table.
@@ -60,13 +60,13 @@ export async function scanCsv(
   let lastRow: Row | undefined;
   let firstColumnHasData = false;
   for await (const rows of file.rowsWithQuotes(separator, firstLine)) {
-    for (const row of rows.filter((each) => !isHeader(each, headerInFile))) {
+    for (const row of rows.filter((each) => !isHeaderOrBorder(each, headerInFile))) {
       checkWidth(row, header, options);
       suspects.checkRow(row);
       swallowed.inspectRow(row);
       repeats.record(row.cells[keyIndex] ?? '');
-      // `quotes` has a 1 for each cell that was quoted.
-      for (const column of columns) column.examineRow(row, row.quotes?.[column.index] === 1);
+      // `quotedFlags` has a 1 for each cell that was quoted.
+      for (const column of columns) column.examineRow(row, row.quotedFlags?.[column.index] === 1);
       firstColumnHasData ||= row.cells[0] !== '';
       lastRow = row;
     }
@@ -90,7 +90,7 @@ export async function scanCsv(
   for (const warning of warnings) if (warning !== undefined) options.warn(warning);
   return async function* () {
     for await (const rows of file.rows(separator, firstLine)) {
-      for (const row of rows.filter((each) => !isHeader(each, headerInFile))) {
+      for (const row of rows.filter((each) => !isHeaderOrBorder(each, headerInFile))) {
         const members = columns.flatMap((column) => column.toJsonMember(row) ?? []);
         const value = Buffer.from(`{${members.join(',')}}`);
         yield {
@@ -114,9 +114,12 @@ function* warningsOf(
   options: RecordOptions,
 ): Generator<string | undefined> {
   const columnWithPoints = columns.find((column) => column.hasDecimalMark('point'));
-  const hasCommas = columns.some(({ decimals }) => decimals.mark === 'comma');
+  const hasCommas = columns.some(({ decimalDetector }) => decimalDetector.knownMark === 'comma');
   for (const column of columns) {
-    column.decimals.considerOtherColumns({ hasPoints: columnWithPoints !== undefined, hasCommas });
+    column.decimalDetector.considerOtherColumns({
+      hasPoints: columnWithPoints !== undefined,
+      hasCommas,
+    });
     yield column.textWarning;
     if (column.index !== keyIndex)
       yield* [column.nullWarning, column.sentinelWarning, column.roundingWarning];
@@ -129,7 +132,7 @@ function* warningsOf(
       .filter((column) => column.describeQuotedCell(type))
       .slice(0, COLUMNS_PER_WARNING_MAX);
     if (affected[0] === undefined) continue;
-    const names = affected.map(({ reference }) => reference).join(',');
+    const names = affected.map(({ nameOrPosition }) => nameOrPosition).join(',');
     const confirmation =
       type === 'number' ? `, and ${formatOption('number-columns', names)} confirms numbers` : '';
     yield `${affected[0].describeQuotedCell(type)} is in quotes, but is stored as a ${type}: ${formatOption('text-columns', names)} keeps such cells as text${confirmation}`;
@@ -141,7 +144,7 @@ function* warningsOf(
  * forces on it, if any.
  */
 function columnsOf(
-  { header, separator }: Heading,
+  { header, separator }: HeaderLayout,
   keyIndex: number,
   options: RecordOptions,
 ): readonly Column[] {
@@ -173,7 +176,7 @@ function columnsOf(
 
 /** Leaves out an unnamed first column, in which pandas and R number their rows. */
 function defaultColumnIndexes(header: Row, { cellsMax }: RecordOptions): readonly number[] {
-  const length = widthOf(header);
+  const length = usedCellCount(header);
   const max = Math.floor(cellsMax / CELLS_PER_COLUMN);
   if (length > max) {
     throw new Unreadable(
@@ -189,7 +192,7 @@ function defaultColumnIndexes(header: Row, { cellsMax }: RecordOptions): readonl
  * has the same name.
  */
 function keyColumnOf(header: Row, name: string): number {
-  const column = columnNamed(header, name);
+  const column = indexOfColumn(header, name);
   if (column >= 0 && header.cells.includes(header.cells[column] ?? '', column + 1))
     throw duplicateColumnError(header, name);
   return requireColumn(header, name);

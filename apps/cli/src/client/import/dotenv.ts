@@ -22,7 +22,7 @@ export interface DotenvOptions {
    * Whether the file name or `--format` says that this is a `.env` file. Only then is `NAME: value`
    * accepted as an assignment, so that a YAML file is not mistaken for `.env`.
    */
-  readonly isDeclared: boolean;
+  readonly isDeclaredAsDotenv: boolean;
   readonly warn: (message: string) => void;
 }
 
@@ -33,7 +33,7 @@ interface Assignment {
   /** The offset of the assignment's line in the text. */
   readonly start: number;
   /** The value as written in the file, with any quotes. */
-  readonly source: string;
+  readonly rawValue: string;
 }
 
 /**
@@ -50,9 +50,9 @@ export function* dotenvRecords(file: string, options: DotenvOptions): Generator<
   );
   for (const { key, start } of assignments(text, options)) lastAssignments.set(key, start);
   const secondPass = assignments(text, { ...options, warn: () => undefined });
-  for (const { place, key, start, source } of secondPass) {
+  for (const { place, key, start, rawValue } of secondPass) {
     if (lastAssignments.isLast(key, start))
-      yield { place, key, value: valueOf(source), contentType: 'text/plain' };
+      yield { place, key, value: valueOf(rawValue), contentType: 'text/plain' };
   }
 }
 
@@ -70,8 +70,8 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
         throw new Unreadable(place, 'JSON cannot have comments or other text before it');
       }
       const [assignment, key, colon] = matchAt(ASSIGNMENT, text, at) ?? [''];
-      if (key === undefined || (colon !== undefined && !options.isDeclared)) {
-        const isKnownToBeDotenv = !isFirst || options.isDeclared;
+      if (key === undefined || (colon !== undefined && !options.isDeclaredAsDotenv)) {
+        const isKnownToBeDotenv = !isFirst || options.isDeclaredAsDotenv;
         const cause = isKnownToBeDotenv ? 'not' : 'neither JSON nor';
         throw new Unreadable(
           place,
@@ -79,13 +79,13 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
         );
       }
       at += assignment.length;
-      const source = quotedAt(text, at) ?? matchAt(UNQUOTED, text, at)?.[0] ?? '';
+      const source = quotedValueAt(text, at) ?? matchAt(UNQUOTED, text, at)?.[0] ?? '';
       at += source.length;
       // Warn about a value such as `abc#def`, whose `#` starts a comment.
       if (text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1))) {
         options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
       }
-      yield { place, key, start, source };
+      yield { place, key, start, rawValue: source };
       isFirst = false;
     }
     // Skip the blank line, or the rest of the assignment's line.
@@ -105,7 +105,7 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
  * quote may be followed only by spaces and a comment. A quote after a backslash closes the value
  * only if no later quote does.
  */
-function quotedAt(text: string, start: number): string | undefined {
+function quotedValueAt(text: string, start: number): string | undefined {
   const quote = text.charAt(start);
   if (!QUOTES.has(quote)) return undefined;
   let found: string | undefined;

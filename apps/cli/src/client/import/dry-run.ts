@@ -25,7 +25,7 @@ export class DryRun {
   }
 
   async report(output: Output): Promise<void> {
-    await output.rows(this.#shown);
+    await output.printRows(this.#shown);
     if (this.#leftOut > 0)
       notice(`left out ${this.#leftOut} keys that had a lease or have expired`);
     notice(`dry run: nothing was written; keys to import: ${this.#count}`);

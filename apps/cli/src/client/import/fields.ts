@@ -3,10 +3,10 @@
  * refused, and so is a value of the wrong type.
  */
 import { editDistance, nearestName } from '@kvstore/std';
-import { isRounded, quoted } from '../json-scanner.ts';
+import { losesDigitsWhenParsed, quoted } from '../json-scanner.ts';
 import { Unreadable } from './imported.ts';
 
-export type Member = readonly [name: string, source: string];
+export type JsonMember = readonly [name: string, source: string];
 
 const UINT64_MAX = 2n ** 64n - 1n;
 
@@ -16,7 +16,7 @@ export class Fields<Name extends string> {
   /** The value of each member, as unparsed JSON text. */
   readonly #rawJsonByName = new Map<Name, string>();
 
-  constructor(members: Iterable<Member>, names: readonly Name[], place: string) {
+  constructor(members: Iterable<JsonMember>, names: readonly Name[], place: string) {
     this.place = place;
     for (const [given, source] of members) {
       const name = names.find((each) => each === given) ?? this.#refuseUnknown(given, names);
@@ -29,7 +29,7 @@ export class Fields<Name extends string> {
    * Returns the member's JSON text, or undefined if the member is missing or null. `jq` writes null
    * for a missing member.
    */
-  source(name: Name): string | undefined {
+  rawJson(name: Name): string | undefined {
     const source = this.#rawJsonByName.get(name);
     return source === 'null' ? undefined : source;
   }
@@ -39,7 +39,7 @@ export class Fields<Name extends string> {
   }
 
   text(name: Name): string | undefined {
-    const source = this.source(name);
+    const source = this.rawJson(name);
     if (source === undefined) return undefined;
     return source.startsWith('"')
       ? (JSON.parse(source) as string)
@@ -47,15 +47,15 @@ export class Fields<Name extends string> {
   }
 
   number(name: Name): number | undefined {
-    const source = this.source(name);
+    const source = this.rawJson(name);
     if (source === undefined) return undefined;
-    const isExact = /^\d/.test(source) && !isRounded(source);
+    const isExact = /^\d/.test(source) && !losesDigitsWhenParsed(source);
     return isExact ? Number(source) : this.refuseInvalid(name, 'a number of 0 or more');
   }
 
   /** Reads a 64-bit integer. Tools also write integers as strings, or as `42.0`. */
   integer(name: Name): bigint | undefined {
-    const source = this.source(name);
+    const source = this.rawJson(name);
     if (source === undefined) return undefined;
     const digits = /^("?)(\d{1,20})(?:[.]0+)?\1$/.exec(source)?.[2];
     if (digits !== undefined && BigInt(digits) <= UINT64_MAX) return BigInt(digits);

@@ -6,11 +6,11 @@
  * formats, is rejected with the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
-import { compacted, JsonScanner, quoted } from '../json-scanner.ts';
+import { minifyJson, JsonScanner, quoted } from '../json-scanner.ts';
 import { dotenvRecords } from './dotenv.ts';
-import { Fields, type Member, similarName } from './fields.ts';
+import { Fields, type JsonMember, similarName } from './fields.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
-import { Input, RECORD_CHARS_MAX, tooLarge } from './input.ts';
+import { JsonInput, RECORD_CHARS_MAX, recordTooLargeError } from './input.ts';
 import { consulRecord, etcdRecord, KVSTORE_FIELDS, kvstoreRecord } from './records.ts';
 
 export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
@@ -44,13 +44,13 @@ interface TopMember {
 }
 
 export class ImportFile {
-  readonly #input: Input;
+  readonly #input: JsonInput;
   readonly #options: ReadOptions;
   /** Whether the file has turned out to be an export, in which each line is an independent record. */
-  hasLines = false;
+  isLineBased = false;
 
   constructor(chunks: AsyncIterable<Uint8Array>, options: ReadOptions) {
-    this.#input = new Input(chunks);
+    this.#input = new JsonInput(chunks);
     this.#options = options;
   }
 
@@ -94,14 +94,18 @@ export class ImportFile {
     const max = Limits.valueBytesMax;
     const text = await this.#input.lookAhead(max + 1);
     if (text.length <= max) {
-      return dotenvRecords(text, { firstLine, isDeclared: isNamedEnv || format === 'env', warn });
+      return dotenvRecords(text, {
+        firstLine,
+        isDeclaredAsDotenv: isNamedEnv || format === 'env',
+        warn,
+      });
     }
     const cause = `this is not JSON, and a .env file may have at most ${max} characters`;
     throw new Unreadable(`line ${firstLine}`, cause);
   }
 
   async *#readExportLines(): AsyncGenerator<Imported, void> {
-    this.hasLines = true;
+    this.isLineBased = true;
     while ((await this.#input.peek()) !== '') {
       const place = `line ${this.#input.line}`;
       yield kvstoreRecord(await this.#readRecord(place), place);
@@ -121,10 +125,10 @@ export class ImportFile {
     }
   }
 
-  async #readRecord(place: string): Promise<readonly Member[]> {
-    const source = await this.#input.value();
+  async #readRecord(place: string): Promise<readonly JsonMember[]> {
+    const source = await this.#input.readValueText();
     if (!source.startsWith('{')) throw new Unreadable(place, 'this is not an object with a key');
-    const members: Member[] = [];
+    const members: JsonMember[] = [];
     for (const member of new JsonScanner(source).members()) {
       members.push(member);
       if (members.length > FIELDS_MAX) break;
@@ -157,14 +161,14 @@ export class ImportFile {
     const allMembers = concatenate(leadingMembers, remainingMembers);
     // The leading members as name-value pairs, for detecting the format. `[]` stands in for the
     // unread `kvs`.
-    const members = leadingMembers.map(({ name, source = '[]' }): Member => [name, source]);
+    const members = leadingMembers.map(({ name, source = '[]' }): JsonMember => [name, source]);
     const hasKvs = leadingMembers.some(({ source }) => source === undefined);
     const isEtcdDump = format === undefined ? hasKvs || isEmptyEtcd(members) : format === 'etcd';
     if (isEtcdDump) {
       return yield* this.#readEtcdDump(allMembers, line);
     }
     if (format === undefined && (await this.#isExport(members, line, hasReadWholeObject))) {
-      if (chars > RECORD_CHARS_MAX) throw tooLarge(line);
+      if (chars > RECORD_CHARS_MAX) throw recordTooLargeError(line);
       yield kvstoreRecord(members, `line ${line}`);
       return yield* this.#readExportLines();
     }
@@ -179,10 +183,10 @@ export class ImportFile {
     const input = this.#input;
     for await (const _ of input.elements(OBJECT_BRACES)) {
       const { line } = input;
-      const name = await input.name();
+      const name = await input.readMemberName();
       const isList = (await input.peek()) === '[';
       const isKvs = name === 'kvs' && isList && this.#options.format !== 'object';
-      yield { name, line, source: isKvs ? undefined : await input.value() };
+      yield { name, line, source: isKvs ? undefined : await input.readValueText() };
     }
   }
 
@@ -192,7 +196,7 @@ export class ImportFile {
    * readings are plausible.
    */
   async #isExport(
-    members: readonly Member[],
+    members: readonly JsonMember[],
     line: number,
     hasReadWholeObject: boolean,
   ): Promise<boolean> {
@@ -228,7 +232,7 @@ export class ImportFile {
     allMembers: AsyncIterable<TopMember>,
     line: number,
   ): AsyncGenerator<Imported, void> {
-    const members: Member[] = [];
+    const members: JsonMember[] = [];
     const fieldsSoFar = () => new Fields(members, ETCD_FIELDS, `line ${line}`);
     let keyCount = 0;
     for await (const { name, source } of allMembers) {
@@ -238,14 +242,14 @@ export class ImportFile {
         throw new Unreadable(`line ${line}`, cause);
       }
       // `kvs` must be absent or an array. A streamed array was recorded above as `[]`.
-      const kvsJson = fieldsSoFar().source('kvs');
+      const kvsJson = fieldsSoFar().rawJson('kvs');
       if (kvsJson !== undefined && kvsJson !== '[]') {
         fieldsSoFar().refuseInvalid('kvs', 'a list');
       }
       if (source === undefined) keyCount = yield* this.#etcdRecords();
     }
     const fields = fieldsSoFar();
-    const [more = 'false', count = 0n] = [fields.source('more'), fields.integer('count')];
+    const [more = 'false', count = 0n] = [fields.rawJson('more'), fields.integer('count')];
     if (more !== 'true' && more !== 'false') fields.refuseInvalid('more', 'true or false');
     if (more === 'true' || count > keyCount) {
       fields.refuse(
@@ -288,7 +292,7 @@ export class ImportFile {
   }
 }
 
-function refuseWithoutKey(members: readonly Member[], place: string): void {
+function refuseWithoutKey(members: readonly JsonMember[], place: string): void {
   if (members.some(([name]) => similarName(name.toLowerCase(), ['key']) !== undefined)) return;
   throw new Unreadable(
     place,
@@ -297,7 +301,7 @@ function refuseWithoutKey(members: readonly Member[], place: string): void {
 }
 
 /** etcd leaves `kvs` out when there are no keys. */
-function isEmptyEtcd(members: readonly Member[]): boolean {
+function isEmptyEtcd(members: readonly JsonMember[]): boolean {
   const header = members.find(([name]) => name === 'header')?.[1] ?? '';
   const hasRevision = header.startsWith('{') && /"revision"\s*:/.test(header);
   return hasRevision && members.every(([name]) => ETCD_FIELDS.some((each) => each === name));
@@ -323,7 +327,7 @@ async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator
           value: utf8Of(JSON.parse(source) as string, place),
           contentType: 'text/plain',
         }
-      : { place, key, value: compacted(source), contentType: 'application/json' };
+      : { place, key, value: minifyJson(source), contentType: 'application/json' };
   }
 }
 

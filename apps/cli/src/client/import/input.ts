@@ -22,7 +22,7 @@ const PARTIAL_TOKEN_MAX = 5;
 
 export class InvalidTextError extends Error {}
 
-export class Input {
+export class JsonInput {
   readonly #decodedChunks: AsyncIterator<string, void>;
   #unread = '';
   #position: Position = { line: 1, column: 1 };
@@ -33,7 +33,7 @@ export class Input {
   #decodingError: InvalidTextError | undefined;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.#decodedChunks = decoded(chunks);
+    this.#decodedChunks = decodeChunks(chunks);
   }
 
   get line(): number {
@@ -45,7 +45,7 @@ export class Input {
     for (;;) {
       const scanner = new JsonScanner(this.#unread);
       const char = scanner.peek();
-      this.#consume(scanner.at);
+      this.#consume(scanner.offset);
       if (char !== '' || !(await this.#readMore())) return char;
     }
   }
@@ -77,15 +77,15 @@ export class Input {
   }
 
   /** Reads the name of the next member, and stops before its value. */
-  async name(): Promise<string> {
+  async readMemberName(): Promise<string> {
     if ((await this.peek()) !== '"') throw this.#syntaxError(new JsonError(0));
-    const name = JSON.parse(await this.value()) as string;
+    const name = JSON.parse(await this.readValueText()) as string;
     await this.expect(':');
     return name;
   }
 
   /** The source text of the next JSON value. */
-  async value(): Promise<string> {
+  async readValueText(): Promise<string> {
     for (;;) {
       const { end, error } = scanValue(this.#unread);
       const textAfterScan = this.#unread.slice(end, end + PARTIAL_TOKEN_MAX + 1);
@@ -130,7 +130,7 @@ export class Input {
     const lengthBefore = this.#unread.length;
     const contentLength = contentChars(this.#unread);
     if (lengthBefore >= RECORD_CHARS_MAX || contentLength >= CONTENT_CHARS_MAX)
-      throw tooLarge(this.line);
+      throw recordTooLargeError(this.line);
     // The buffer length at which the content limit would be reached, if escapes stay as frequent as
     // so far. The `|| 1` covers an empty buffer, where the ratio is 0 / 0.
     const lengthAtContentLimit = CONTENT_CHARS_MAX * (lengthBefore / contentLength || 1);
@@ -153,14 +153,15 @@ export class Input {
   }
 
   /** `at` is the error's offset in the unread text, so `JsonError(0)` points at the next character. */
-  #syntaxError({ at, message }: JsonError): Unreadable {
-    const { line, column } = positionAfter(this.#unread.slice(0, at), this.#position);
-    const cause = at < this.#unread.length ? message : 'the file ends in the middle of its JSON';
+  #syntaxError({ offset, message }: JsonError): Unreadable {
+    const { line, column } = positionAfter(this.#unread.slice(0, offset), this.#position);
+    const cause =
+      offset < this.#unread.length ? message : 'the file ends in the middle of its JSON';
     return new Unreadable(`line ${line}, column ${column}`, cause);
   }
 }
 
-export function tooLarge(line: number): Unreadable {
+export function recordTooLargeError(line: number): Unreadable {
   const cause = `this is too long for a key and its value, which may have at most ${Limits.valueBytesMax} bytes`;
   return new Unreadable(`line ${line}`, cause);
 }
@@ -179,10 +180,10 @@ function contentChars(text: string): number {
 function scanValue(text: string): { readonly end: number; readonly error?: JsonError } {
   const scanner = new JsonScanner(text);
   try {
-    scanner.value();
-    return { end: scanner.at };
+    scanner.scanValue();
+    return { end: scanner.offset };
   } catch (error) {
-    if (error instanceof JsonError) return { end: error.at, error };
+    if (error instanceof JsonError) return { end: error.offset, error };
     throw error;
   }
 }
@@ -191,7 +192,7 @@ function scanValue(text: string): { readonly end: number; readonly error?: JsonE
  * Yields the text up to the first invalid byte, and then throws `InvalidTextError`. Without
  * `encoding`, the first two bytes decide between UTF-16 and UTF-8.
  */
-export async function* decoded(
+export async function* decodeChunks(
   chunks: AsyncIterable<Uint8Array>,
   encoding?: string,
 ): AsyncGenerator<string, void> {

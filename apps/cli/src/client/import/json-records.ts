@@ -1,7 +1,7 @@
 /** The objects of a JSON array or of JSON lines, and their members by name or by JSON pointer (RFC 6901). */
 import { JsonScanner } from '../json-scanner.ts';
 import { Unreadable } from './imported.ts';
-import { Input } from './input.ts';
+import { JsonInput } from './input.ts';
 import type { Source } from './source.ts';
 
 export interface JsonRecord {
@@ -18,7 +18,7 @@ const LEAF_DEPTH_MAX = 4;
  * `[` or `]`.
  */
 export async function isJson(source: Source): Promise<boolean> {
-  const input = new Input(source());
+  const input = new JsonInput(source());
   try {
     if (await input.tryConsume('[')) return /^[[{\]]$/.test(await input.peek());
     return (await input.peek()) === '{';
@@ -33,7 +33,7 @@ export async function isJson(source: Source): Promise<boolean> {
 
 /** Throws `Unreadable`. */
 export async function* jsonRecords(source: Source): AsyncGenerator<JsonRecord, void> {
-  const input = new Input(source());
+  const input = new JsonInput(source());
   try {
     if ((await input.peek()) === '[') {
       for await (const item of input.elements(['[', ']'])) yield await nextRecord(input, item);
@@ -47,10 +47,10 @@ export async function* jsonRecords(source: Source): AsyncGenerator<JsonRecord, v
   }
 }
 
-async function nextRecord(input: Input, item: number): Promise<JsonRecord> {
+async function nextRecord(input: JsonInput, item: number): Promise<JsonRecord> {
   const { line } = input;
   const place = `line ${line}, item ${item}`;
-  const text = await input.value();
+  const text = await input.readValueText();
   if (!text.startsWith('{')) throw new Unreadable(place, 'this is not an object');
   return { line, place, text };
 }

@@ -5,7 +5,7 @@
  */
 import { UsageError } from '@kvstore/config';
 import { formatOption } from '../csv/options.ts';
-import { compacted, quoted } from '../json-scanner.ts';
+import { minifyJson, quoted } from '../json-scanner.ts';
 import { type RecordOptions, scanCsv } from './csv-records.ts';
 import { type Records, Unreadable } from './imported.ts';
 import {
@@ -17,7 +17,7 @@ import {
   pointerTo,
   unwrappingAdvice,
 } from './json-records.ts';
-import { Repeats } from './repeats.ts';
+import { DuplicateFinder } from './repeats.ts';
 import type { Source } from './source.ts';
 
 /** Recognizes the JSON text of a string or a number by its first character. */
@@ -29,7 +29,7 @@ const STRING_OR_NUMBER = /^["\d-]/;
  * `Unreadable`, the second one also for an empty or duplicate key.
  */
 export async function keyedRecords(source: Source, options: RecordOptions): Promise<Records> {
-  const repeats = new Repeats<string>();
+  const repeats = new DuplicateFinder<string>();
   const scan = (await isJson(source)) ? scanJson : scanCsv;
   const readRecords = await scan(source, options, repeats);
   // A suspect is a key hash that the first pass saw more than once. If there are too many suspects
@@ -63,7 +63,7 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
 async function scanJson(
   source: Source,
   { keyColumn, csvOption }: RecordOptions,
-  repeats: Repeats<string>,
+  repeats: DuplicateFinder<string>,
 ): Promise<Records> {
   if (csvOption !== undefined) throw new UsageError(`--${csvOption} is for CSV, and this is JSON`);
   for await (const record of jsonRecords(source)) repeats.record(keyOf(record, keyColumn));
@@ -73,7 +73,7 @@ async function scanJson(
       yield {
         place,
         key: keyOf(record, keyColumn),
-        value: compacted(text),
+        value: minifyJson(text),
         contentType: 'application/json',
       };
     }

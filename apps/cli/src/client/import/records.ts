@@ -6,7 +6,7 @@
 import { isUtf8 } from 'node:buffer';
 import { crc32c } from '@kvstore/std';
 import { JsonScanner, quoted } from '../json-scanner.ts';
-import { Fields, type Member } from './fields.ts';
+import { Fields, type JsonMember } from './fields.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
 /** The target store assigns these fields itself. */
@@ -38,7 +38,7 @@ export const KVSTORE_FIELDS = [
 ] as const;
 type KvstoreFields = Fields<(typeof KVSTORE_FIELDS)[number]>;
 
-export function kvstoreRecord(members: Iterable<Member>, place: string): Imported {
+export function kvstoreRecord(members: Iterable<JsonMember>, place: string): Imported {
   const fields: KvstoreFields = new Fields(members, KVSTORE_FIELDS, place);
   const key = fields.text('key') ?? fields.refuseMissing('key');
   requireStoredValue(fields, key);
@@ -82,7 +82,7 @@ function requireStoredValue(fields: KvstoreFields, key: string): void {
     fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
   }
   // Both valid values of `removed` were handled above, so any other is malformed.
-  if (fields.source('removed') !== undefined)
+  if (fields.rawJson('removed') !== undefined)
     fields.refuseInvalid('removed', '"delete" or "expire"');
   if (type !== 'put') fields.refuseInvalid('type', '"put"; the type of a value is "content_type"');
   if ((fields.text('status') ?? 'ok') !== 'ok') fields.refuseInvalid('status', '"ok"');
@@ -107,7 +107,7 @@ function valueOf(fields: KvstoreFields): Uint8Array {
 const TAGS_CHARS_MAX = 65_536;
 
 function tagsOf(fields: KvstoreFields): Record<string, string> | undefined {
-  const source = fields.source('tags');
+  const source = fields.rawJson('tags');
   if (source === undefined) return undefined;
   if (!source.startsWith('{')) fields.refuseInvalid('tags', 'an object of strings');
   if (source.length > TAGS_CHARS_MAX) fields.refuse('"tags" is too large');
@@ -123,7 +123,7 @@ function tagsOf(fields: KvstoreFields): Record<string, string> | undefined {
 function expiryOf(fields: KvstoreFields): Pick<Imported, 'ttlMs' | 'expiresAt'> {
   const [seconds = 0, expiresAt] = [fields.number('ttl_seconds'), timeOf(fields, 'expires_at')];
   if (expiresAt !== undefined) {
-    if (fields.source('ttl_seconds') === undefined) return { expiresAt };
+    if (fields.rawJson('ttl_seconds') === undefined) return { expiresAt };
     fields.refuse('the record has both "ttl_seconds" and "expires_at": remove one of them');
   }
   const ttlMs = Math.round(seconds * 1_000);
@@ -155,8 +155,8 @@ const CONSUL_FIELDS = [
   ...CONSUL_INDEXES,
 ] as const;
 
-export function consulRecord(members: readonly Member[], place: string): Imported {
-  const lowered = members.map(([name, source]): Member => [name.toLowerCase(), source]);
+export function consulRecord(members: readonly JsonMember[], place: string): Imported {
+  const lowered = members.map(([name, source]): JsonMember => [name.toLowerCase(), source]);
   const fields = new Fields(lowered, CONSUL_FIELDS, place);
   for (const name of CONSUL_INDEXES) fields.integer(name);
   // Validate the session but ignore it, because a Consul key outlives the session that locked it.
@@ -179,13 +179,13 @@ const EMPTY = new Uint8Array();
 const ETCD_COUNTERS = ['version', 'create_revision', 'mod_revision'] as const;
 
 /** etcd omits fields that are empty or 0. */
-export function etcdRecord(members: Iterable<Member>, place: string): Imported {
+export function etcdRecord(members: Iterable<JsonMember>, place: string): Imported {
   const fields = new Fields(members, ['key', 'value', 'lease', ...ETCD_COUNTERS], place);
   for (const name of ETCD_COUNTERS) fields.integer(name);
   const key = fields.base64('key') ?? fields.refuseMissing('key');
   if (!isUtf8(key)) throw new Unreadable(place, 'its key is not UTF-8');
   // A lease id may be negative. All that matters is whether it is 0.
-  const leaseJson = fields.source('lease') ?? '0';
+  const leaseJson = fields.rawJson('lease') ?? '0';
   if (!/^("?)-?\d+\1$/.test(leaseJson)) fields.refuseInvalid('lease', 'a whole number');
   return {
     place,

@@ -1,7 +1,7 @@
-import { Repeats } from './repeats.ts';
+import { DuplicateFinder } from './repeats.ts';
 
 async function repeatsIn(texts: readonly string[]): Promise<readonly number[]> {
-  const repeats = new Repeats<number>(32, 3);
+  const repeats = new DuplicateFinder<number>(32, 3);
   for (const text of texts) repeats.record(text);
   await repeats.narrowSuspects(async function* () {
     yield* texts;

@@ -19,7 +19,7 @@ const HASHES = 2 ** 27;
  */
 const SUSPECTS_MAX = 400_000;
 
-export class Repeats<Place> {
+export class DuplicateFinder<Place> {
   readonly #hashCount: number;
   readonly #suspectsMax: number;
   readonly #seen: HashSet;

@@ -41,8 +41,8 @@ export async function withSource(
       bytes += chunk.length;
       if (bytes <= MEMORY_BYTES_MAX) chunksInMemory.push(chunk);
       else {
-        overflowFile ??= await unnamedFile().catch(cannotSpool);
-        await overflowFile.appendFile(chunk).catch(cannotSpool);
+        overflowFile ??= await openUnlinkedFile().catch(throwSpoolError);
+        await overflowFile.appendFile(chunk).catch(throwSpoolError);
       }
     }
     await use(async function* () {
@@ -55,7 +55,7 @@ export async function withSource(
 }
 
 /** Opens an unlinked temporary file, which disappears however the process exits. */
-async function unnamedFile(): Promise<FileHandle> {
+async function openUnlinkedFile(): Promise<FileHandle> {
   const path = join(tmpdir(), `kvstore-import-${randomUUID()}`);
   const file = await open(path, 'wx+', 0o600);
   await unlink(path);
@@ -72,7 +72,7 @@ async function* chunksOf(file: FileHandle): AsyncGenerator<Uint8Array> {
   }
 }
 
-function cannotSpool({ code }: NodeJS.ErrnoException): never {
+function throwSpoolError({ code }: NodeJS.ErrnoException): never {
   throw new CommandError(
     `cannot copy the input into ${tmpdir()} (${code}): import a file, or set TMPDIR to a folder with enough free space`,
   );

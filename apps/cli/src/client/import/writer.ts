@@ -4,7 +4,7 @@ import { CommandError } from '../../command-error.ts';
 import { quoted } from '../json-scanner.ts';
 import type { Progress } from '../progress.ts';
 import type { StoreClock } from '../store-clock.ts';
-import { needsTransaction, writeError } from './checks.ts';
+import { needsTransaction, writeFailedError } from './checks.ts';
 import type { Imported } from './imported.ts';
 
 /** The number of keys written concurrently, across several requests. */
@@ -25,11 +25,11 @@ export class ImportWriter {
   #batch = new Map<string, Imported>();
   #batchBytes = 0;
   /** The number of keys skipped because `ifAbsent` is set and they already exist. */
-  existed = 0;
+  existingCount = 0;
   /** The number of keys skipped because they were attached to a lease. */
-  leased = 0;
+  leasedCount = 0;
   /** The number of keys skipped because their expiry time has passed. */
-  expired = 0;
+  expiredCount = 0;
 
   constructor(kv: KvClient, ifAbsent: boolean, progress: Progress, clock: StoreClock) {
     this.#clock = clock;
@@ -59,7 +59,7 @@ export class ImportWriter {
     );
     // A record's `place` is its location in the input, for messages.
     const lastRecord = batch.at(-1) as Imported;
-    const { message, exitCode, code } = writeError(
+    const { message, exitCode, code } = writeFailedError(
       firstFailedRecord as Imported,
       firstRejection.reason,
     );
@@ -104,12 +104,12 @@ export class ImportWriter {
     const { key, value, contentType = 'application/octet-stream', contentEncoding, tags } = record;
     const { expiresAt, ttlMs } = record;
     if (record.isLeased === true) {
-      this.leased++;
+      this.leasedCount++;
       return;
     }
     const remainingMs = expiresAt === undefined ? undefined : await this.#clock.msUntil(expiresAt);
     if (remainingMs !== undefined && remainingMs <= 0) {
-      this.expired++;
+      this.expiredCount++;
       return;
     }
     // Round to whole seconds, as an export does, because only whole seconds can be sent in a batch.
@@ -131,7 +131,7 @@ export class ImportWriter {
           .set(key, value, options)
           .commit();
         if (!ok) {
-          this.existed++;
+          this.existingCount++;
           return;
         }
       } else {
@@ -139,7 +139,7 @@ export class ImportWriter {
       }
       this.#progress.add(1);
     } catch (error) {
-      if (this.#ifAbsent && KvError.is(error, 'CONDITION_FAILED')) this.existed++;
+      if (this.#ifAbsent && KvError.is(error, 'CONDITION_FAILED')) this.existingCount++;
       else throw error;
     }
   }

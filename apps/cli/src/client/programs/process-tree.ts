@@ -22,7 +22,7 @@ export class ProcessTree {
    * The environment variable to set for the program. Its name is unique, because with nested locks
    * a process is in several trees.
    */
-  readonly variable = `KV_LOCK_${randomBytes(8).toString('hex').toUpperCase()}`;
+  readonly markerVariable = `KV_LOCK_${randomBytes(8).toString('hex').toUpperCase()}`;
   /**
    * The start time of each process in the tree, by pid. The start time distinguishes a member from
    * a later process that reuses its pid.
@@ -47,7 +47,7 @@ export class ProcessTree {
         ({ pid, start }) =>
           pid === root ||
           this.#startTimeByPid.get(pid) === start ||
-          hasVariable(pid, this.variable),
+          hasVariable(pid, this.markerVariable),
       ),
     );
     const children = Map.groupBy(table, ({ parent }) => parent);
@@ -62,12 +62,12 @@ export class ProcessTree {
    * cleanup, may run until then. Resolves only when no process is left, because an unkillable
    * process may still be doing the work that a lock guards.
    */
-  async end(graceMs: number): Promise<void> {
+  async terminate(graceMs: number): Promise<void> {
     const killAt = performance.now() + graceMs;
     let remaining = this.scan();
-    send(remaining, 'SIGTERM');
+    sendSignal(remaining, 'SIGTERM');
     // A stopped process would not handle SIGTERM.
-    send(remaining, 'SIGCONT');
+    sendSignal(remaining, 'SIGCONT');
     let hasWarned = false;
     for (;;) {
       // A scan is not atomic, and can miss a process that forks and exits meanwhile. So an empty
@@ -75,7 +75,7 @@ export class ProcessTree {
       if (remaining.length === 0) remaining = this.scan();
       if (remaining.length === 0) return;
       const overdueMs = performance.now() - killAt;
-      if (overdueMs >= 0) send(remaining, 'SIGKILL');
+      if (overdueMs >= 0) sendSignal(remaining, 'SIGKILL');
       if (overdueMs > NOTICE_MS && !hasWarned) {
         hasWarned = true;
         notice(`waiting for processes still running after SIGKILL: ${remaining.join(', ')}`);
@@ -86,7 +86,7 @@ export class ProcessTree {
   }
 }
 
-function send(pids: readonly number[], signal: NodeJS.Signals): void {
+function sendSignal(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal);

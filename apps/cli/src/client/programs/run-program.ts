@@ -47,7 +47,7 @@ const FORWARDED: readonly NodeJS.Signals[] = (
 export interface ProgramExit {
   readonly exitCode: number;
   /** Whether this process received one of the `TERMINATING` signals while the program ran. */
-  readonly isStopped: boolean;
+  readonly wasAskedToExit: boolean;
 }
 
 export interface RunOptions {
@@ -99,7 +99,7 @@ export async function runProgram(
   // `guard`.
   const terminateTree = (): void => {
     if (guard === undefined || tree === undefined) return;
-    termination ??= tree.end(guard.graceMs);
+    termination ??= tree.terminate(guard.graceMs);
     termination.catch(crash);
   };
   // Listen before spawning, or a signal that arrives during startup would terminate only this
@@ -116,7 +116,7 @@ export async function runProgram(
             ...process.env,
             KV_SHELL: undefined,
             ...env,
-            ...(tree && { [tree.variable]: '1' }),
+            ...(tree && { [tree.markerVariable]: '1' }),
           },
           stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
         });
@@ -137,7 +137,7 @@ export async function runProgram(
     const exitCode = code ?? ExitCode.signal + constants.signals[signal as NodeJS.Signals];
     if (wasAskedToExit || signal !== null) terminateTree();
     await termination;
-    return { exitCode, isStopped: wasAskedToExit };
+    return { exitCode, wasAskedToExit };
   } finally {
     guard?.lost.removeEventListener('abort', terminateTree);
     for (const signal of FORWARDED) process.off(signal, listener);

@@ -7,7 +7,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { UsageError } from '@kvstore/config';
-import { referenceTo, type Row, widthOf } from '../csv/csv-file.ts';
+import { columnNameOrPosition, type Row, usedCellCount } from '../csv/csv-file.ts';
 import { isNumber, NO_VALUE, unitOf } from '../csv/numbers.ts';
 import { formatOption } from '../csv/options.ts';
 import { Unreadable } from '../import/imported.ts';
@@ -56,8 +56,8 @@ export class Labels {
     this.#layout = layout;
     this.#baseName = series;
     // The first row is the header, or the first sample of a file without a header.
-    const used = new Set([...layout.time, layout.value, ...layout.labels]);
-    const length = ignoresLabels ? 0 : Math.min(widthOf(layout.first), COMPARED_MAX);
+    const used = new Set([...layout.timeIndexes, layout.valueIndex, ...layout.labelIndexes]);
+    const length = ignoresLabels ? 0 : Math.min(usedCellCount(layout.first), COMPARED_MAX);
     this.#unusedColumns = Array.from({ length }, (_, column) => column).filter(
       (column) => !used.has(column),
     );
@@ -68,7 +68,7 @@ export class Labels {
    * `UsageError` if there are too many series.
    */
   seriesOf({ cells, line }: Row): string {
-    const labels = this.#layout.labels.map((column) => cells[column] ?? '');
+    const labels = this.#layout.labelIndexes.map((column) => cells[column] ?? '');
     if (labels.length === 0) return this.#baseName;
     if (labels.includes(''))
       throw new Unreadable(
@@ -129,10 +129,13 @@ export class Labels {
     const change = changes.find(([column]) => this.#isNamedLikeLabelColumn(column)) ?? changes[0];
     if (change === undefined) return undefined;
     const [column, { cell, line }] = change;
-    const { first, hasHeader, labels } = this.#layout;
+    const { first, hasHeader, labelIndexes } = this.#layout;
     const reference = (each: number): string =>
-      hasHeader ? referenceTo(first, each) : String(each + 1);
-    const splitOption = formatOption('series-column', [...labels, column].map(reference).join(','));
+      hasHeader ? columnNameOrPosition(first, each) : String(each + 1);
+    const splitOption = formatOption(
+      'series-column',
+      [...labelIndexes, column].map(reference).join(','),
+    );
     const filterOption = formatOption('where', `${reference(column)}=${cell}`);
     return `column ${reference(column)} changes to ${quoted(cell)} in line ${line}, but the rows are read as one series: ${splitOption} makes a series for each label, ${filterOption} takes one label, and --ignore-labels confirms one series`;
   }

@@ -5,7 +5,7 @@
  * sample is kept.
  */
 import {
-  columnNamed,
+  indexOfColumn,
   isBorder,
   isHorizontalRule,
   formatCells,
@@ -13,12 +13,12 @@ import {
   requireColumn,
   type Row,
   warnOfTitle,
-  widthOf,
+  usedCellCount,
 } from '../csv/csv-file.ts';
 import { isNumber, NO_VALUE } from '../csv/numbers.ts';
 import { Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
-import { checkTimeParts, type TimePartOptions, timeParts } from './time-parts.ts';
+import { checkTimeParts, type TimePartOptions, findTimePartColumns } from './time-parts.ts';
 import { isWeekday, normalizeTimestamp } from './time-spellings.ts';
 import { isDate } from './times.ts';
 
@@ -38,13 +38,13 @@ export interface Layout {
    * The columns that make up the time, such as a date and a time of day. Their cells are joined
    * with spaces.
    */
-  readonly time: readonly number[];
+  readonly timeIndexes: readonly number[];
   /** The index of the column that holds the values. */
-  readonly value: number;
+  readonly valueIndex: number;
   /** The cells of these columns name the series of a row. */
-  readonly labels: readonly number[];
+  readonly labelIndexes: readonly number[];
   /** Whether `--where` selects the row. */
-  readonly isChosen: (row: Row) => boolean;
+  readonly matchesWhere: (row: Row) => boolean;
 }
 
 const TIME_NAME = /^_?(?:time|timestamp|date|datetime|ts|epoch)(?:[ _].*)?$/i;
@@ -97,7 +97,7 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   if (timeIndexes.includes(valueIndex))
     throw new Unreadable(`line ${first.line}`, '--value-column names the column of the times');
   checkTimeParts(table, timeIndexes, valueIndex, options);
-  const remainingColumnCount = widthOf(first) - timeIndexes.length - takenColumns.length;
+  const remainingColumnCount = usedCellCount(first) - timeIndexes.length - takenColumns.length;
   if (userChoice === undefined && remainingColumnCount > 1) {
     options.warn(
       `of ${formatCells(first)}, column ${valueIndex + 1} is read as the values: --value-column chooses another`,
@@ -107,10 +107,10 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
     separator,
     first,
     hasHeader,
-    time: timeIndexes,
-    value: valueIndex,
-    labels: labelIndexes,
-    isChosen,
+    timeIndexes,
+    valueIndex,
+    labelIndexes,
+    matchesWhere: isChosen,
   };
 }
 
@@ -119,7 +119,7 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
  * more cell than its header.
  */
 export function joinWeekday(row: Row, header: Row): Row {
-  if (widthOf(row) !== widthOf(header) + 1) return row;
+  if (usedCellCount(row) !== usedCellCount(header) + 1) return row;
   const { line, cells } = row;
   const at = cells.findIndex((cell, i) => isWeekday(cell) && isDate(cells[i + 1] ?? ''));
   return at < 0 ? row : { line, cells: cells.toSpliced(at, 2, `${cells[at]}, ${cells[at + 1]}`) };
@@ -144,7 +144,7 @@ export function splitTimeAndValue(row: Row): Row {
  */
 function isAlignedByTabs({ separator, rows }: Preview): boolean {
   const isPair = ({ cells }: Row): boolean => cells.filter(Boolean).length === 2;
-  const shapeOf = (row: Row): string => row.cells.slice(0, widthOf(row)).map(Boolean).join();
+  const shapeOf = (row: Row): string => row.cells.slice(0, usedCellCount(row)).map(Boolean).join();
   return separator === '\t' && rows.every(isPair) && new Set(rows.map(shapeOf)).size > 1;
 }
 
@@ -175,11 +175,11 @@ function findTable(rows: readonly Row[], options: LayoutOptions): Table | undefi
     name === undefined || POSITION.test(name) ? [] : name,
   );
   const hasNames = (row: Row): boolean =>
-    names.length > 0 && names.every((name) => columnNamed(row, name) >= 0);
+    names.length > 0 && names.every((name) => indexOfColumn(row, name) >= 0);
   // A row such as `time,101,102` qualifies despite its numbers, which may be the names of sensors.
   const couldBeHeader = (row: Row): boolean =>
     !hasNumberOrDate(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
-  // Whether the row has a number or a date directly below a column name such as `time`.
+  // Whether the row has a number or a date directly below a column name such as `timeIndexes`.
   const followsTimeName = ({ cells }: Row, i: number): boolean =>
     cells.some(
       (cell, column) => isNumberOrDate(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''),
@@ -198,16 +198,16 @@ function findTable(rows: readonly Row[], options: LayoutOptions): Table | undefi
 
 /**
  * Chooses the header among the rows above the first sample. The row just above that sample may
- * itself be a malformed sample, so a row with a known column name, such as `time` or `value`, is
+ * itself be a malformed sample, so a row with a known column name, such as `timeIndexes` or `valueIndex`, is
  * preferred.
  */
 function headerAmong(possibleHeaders: readonly Row[], sample: Row): Row | undefined {
   const candidates = possibleHeaders.filter(
-    (row) => widthOf(row) > 1 && !hasOnlyMissingValues(row) && !isHorizontalRule(row),
+    (row) => usedCellCount(row) > 1 && !hasOnlyMissingValues(row) && !isHorizontalRule(row),
   );
   const isKnownName = (cell: string): boolean => TIME_NAME.test(cell) || VALUE_NAME.test(cell);
   const named = candidates.findLast(
-    (row) => widthOf(row) >= widthOf(sample) && row.cells.some(isKnownName),
+    (row) => usedCellCount(row) >= usedCellCount(sample) && row.cells.some(isKnownName),
   );
   return named ?? candidates.at(-1);
 }
@@ -215,13 +215,14 @@ function headerAmong(possibleHeaders: readonly Row[], sample: Row): Row | undefi
 /** Whether the row has only missing or error values, such as `NULL,NULL` or `#REF!,#REF!`. */
 function hasOnlyMissingValues(row: Row): boolean {
   return (
-    widthOf(row) > 1 && row.cells.every((cell) => NO_VALUE.test(cell) || /^#.+[!?]$/.test(cell))
+    usedCellCount(row) > 1 &&
+    row.cells.every((cell) => NO_VALUE.test(cell) || /^#.+[!?]$/.test(cell))
   );
 }
 
 /**
  * Returns the columns that make up the time. `--time-column` may list them all, separated by
- * commas. Otherwise one column is given or guessed, and `timeParts` adds the columns that hold the
+ * commas. Otherwise one column is given or guessed, and `findTimePartColumns` adds the columns that hold the
  * time of day or AM/PM. The guess excludes `valueIndex`, the value column that the user chose.
  */
 function timeColumns(
@@ -230,10 +231,10 @@ function timeColumns(
   options: LayoutOptions,
 ): readonly number[] {
   const { timeColumn: userChoice } = options;
-  if (userChoice?.includes(',') === true && columnNamed(table.first, userChoice) < 0) {
+  if (userChoice?.includes(',') === true && indexOfColumn(table.first, userChoice) < 0) {
     return userChoice.split(',').flatMap((name) => resolveColumn(table, name) ?? []);
   }
-  return timeParts(
+  return findTimePartColumns(
     table,
     resolveColumn(table, userChoice) ?? guessTimeColumn(table, valueIndex),
     options,
@@ -257,13 +258,13 @@ function resolveColumn({ first, hasHeader }: Table, name: string | undefined): n
 
 /**
  * Guesses the column of the times. The candidates, from best to worst, are the columns that:
- *   1. have both dates and a name such as `time`
+ *   1. have both dates and a name such as `timeIndexes`
  *   2. have dates
- *   3. have a name such as `time`
+ *   3. have a name such as `timeIndexes`
  *   4. have a cell that starts with eight digits, like a Unix time or 20261227 (without a header:
  *      the first column)
  *   5. have dates after `normalizeTimestamp`
- *   6. are not named `value`
+ *   6. are not named `valueIndex`
  */
 function guessTimeColumn(table: Table, valueIndex: number | undefined): number {
   const all = candidateColumns(table).filter((column) => column !== valueIndex);
@@ -279,7 +280,7 @@ function guessTimeColumn(table: Table, valueIndex: number | undefined): number {
     columnsWithCell((cell) => isDate(normalizeTimestamp(cell))),
     all.filter((column) => !VALUE_NAME.test(nameOf(table, column))),
   ];
-  return onlyColumn(table, candidateLists, 'time');
+  return requireSingleCandidate(table, candidateLists, 'time');
 }
 
 function guessValueColumn(table: Table, takenColumns: readonly number[]): number {
@@ -292,14 +293,14 @@ function guessValueColumn(table: Table, takenColumns: readonly number[]): number
     all.filter((column) => !cellsOf(table, column).every(isWordOrUnit)),
     all,
   ];
-  return onlyColumn(table, candidateLists, 'value');
+  return requireSingleCandidate(table, candidateLists, 'value');
 }
 
 /**
  * The lists of candidate columns are ordered from the strongest evidence to the weakest. The first
  * non-empty list decides. Throws unless that list has exactly one column.
  */
-function onlyColumn(
+function requireSingleCandidate(
   { first }: Table,
   candidateLists: readonly (readonly number[])[],
   role: string,
@@ -318,7 +319,10 @@ function onlyColumn(
  * counts only if it holds dates, because pandas writes row numbers in such a column.
  */
 function candidateColumns(table: Table): readonly number[] {
-  const all = Array.from({ length: Math.max(widthOf(table.first), 2) }, (_, column) => column);
+  const all = Array.from(
+    { length: Math.max(usedCellCount(table.first), 2) },
+    (_, column) => column,
+  );
   if (all.length === 2) return all;
   const isUsed = (cell: string): boolean => (table.hasHeader ? isDate(cell) : cell !== '');
   return all.filter(

@@ -32,9 +32,9 @@ export class RepeatedHours {
     this.#previous.set(series, { time, hour });
     const step = Math.sign(time - (previous?.time ?? time));
     if (hour === previous?.hour) {
-      hour?.advance(step, position);
+      hour?.recordInnerStep(step, position);
     } else {
-      previous?.hour?.leave(step);
+      previous?.hour?.recordBoundaryStep(step);
       hour?.enter(step);
     }
   }
@@ -76,19 +76,19 @@ class Hour {
 
   enter(step: number): void {
     this.#timesEntered += 1;
-    this.leave(step);
+    this.recordBoundaryStep(step);
   }
 
   /**
    * Records a step into or out of the hour. That step shows the order of the file: a step forward
    * rules out descending order, and a step back rules out ascending order.
    */
-  leave(step: number): void {
+  recordBoundaryStep(step: number): void {
     this.#mayAscend &&= step >= 0;
     this.#mayDescend &&= step <= 0;
   }
 
-  advance(step: number, position: number): void {
+  recordInnerStep(step: number, position: number): void {
     let steps = this.#stepsForward;
     if (step < 0) steps = this.#stepsBack;
     else if (step === 0) steps = this.#stepsEqual;

@@ -2,7 +2,7 @@ import { UsageError } from '@kvstore/config';
 import { forSeeds } from '@kvstore/testing';
 import { saved, sourceOf } from '../csv/saved.test-support.ts';
 import type { Source } from '../import/source.ts';
-import { appendsIn, type SampleOptions } from './sample-file.ts';
+import { readAppends, type SampleOptions } from './sample-file.ts';
 import { TimeZone } from './time-zone.ts';
 
 type Options = Partial<SampleOptions>;
@@ -15,7 +15,7 @@ let warnings: string[];
 function appends(file: string | Source, options: Options = {}) {
   warnings = [];
   const source = typeof file === 'string' ? sourceOf(file) : file;
-  return appendsIn(source, 'f', {
+  return readAppends(source, 'f', {
     series: 's',
     cellsMax: 100_000,
     ...options,

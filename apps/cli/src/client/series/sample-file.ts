@@ -8,20 +8,20 @@ import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { describeSentinel, remedyForText } from '../csv/column.ts';
-import { type Row, widthOf } from '../csv/csv-file.ts';
+import { type Row, usedCellCount } from '../csv/csv-file.ts';
 import {
   DecimalMarkDetector,
-  isMarkedNumber,
-  isUnmarkedSentinel,
+  equalsMissingValue,
+  isUndeclaredSentinel,
   NO_VALUE,
-  numberForm,
-  numberText,
+  describeNumberFormat,
+  toJsonNumber,
   withoutUnit,
 } from '../csv/numbers.ts';
-import type { Decimal } from '../csv/options.ts';
+import type { DecimalMark } from '../csv/options.ts';
 import { SwallowedRows } from '../csv/swallowed-rows.ts';
 import { Unreadable } from '../import/imported.ts';
-import { Repeats } from '../import/repeats.ts';
+import { DuplicateFinder } from '../import/repeats.ts';
 import type { Source } from '../import/source.ts';
 import { quoted } from '../json-scanner.ts';
 import { type LabelOptions, Labels } from './labels.ts';
@@ -66,7 +66,7 @@ const HOUR_MS = 3_600_000;
 const SORT_BATCH_SIZE = 100_000;
 
 /** Checks the whole file before the first append. `name` is for messages. Throws `UsageError`. */
-export async function* appendsIn(
+export async function* readAppends(
   source: Source,
   name: string,
   options: SampleOptions,
@@ -95,7 +95,7 @@ class SampleFile {
    * order of the rows.
    */
   readonly #repeatedHours = new RepeatedHours();
-  readonly #duplicateTimes = new Repeats<number>();
+  readonly #duplicateTimes = new DuplicateFinder<number>();
   /** The first line whose time was resolved by `#repeatedHours`. */
   #firstLineResolvedByOrder: number | undefined;
 
@@ -133,7 +133,7 @@ class SampleFile {
    * Checks and records the times, and detects the decimal mark. `rowCount` is the number of
    * selected rows, including those without a value.
    */
-  async #firstPass(): Promise<{ readonly decimal: Decimal; readonly rowCount: number }> {
+  async #firstPass(): Promise<{ readonly decimal: DecimalMark; readonly rowCount: number }> {
     const { decimal: decimalMark, missing, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
     const decimalDetector = new DecimalMarkDetector(layout.separator, decimalMark);
@@ -146,7 +146,7 @@ class SampleFile {
     for await (const rows of this.#table.read()) {
       for (const row of rows) {
         mergedRowDetector.inspectRow(row);
-        if (!layout.isChosen(row)) continue;
+        if (!layout.matchesWhere(row)) continue;
         rowNumber += 1;
         const instants = this.#instantsOf(row, rowNumber);
         const series = this.#labels.seriesOf(row);
@@ -154,7 +154,7 @@ class SampleFile {
         const value = this.#valueTextOf(row);
         if (value === undefined) continue;
         decimalDetector.observeCell(value, row.line);
-        if (isUnmarkedSentinel(value, missing))
+        if (isUndeclaredSentinel(value, missing))
           sentinelWarning ??= describeSentinel({ cell: value, line: row.line });
         this.#labels.recordRow(series, row);
         // When summer time ends, a local time stands for two instants, and the right one is not
@@ -170,18 +170,18 @@ class SampleFile {
       ...csvWarnings,
       sentinelWarning,
       this.#labels.warning,
-      this.#timeReader.doubt,
+      this.#timeReader.doubtfulUnitWarning,
     ];
     for (const warning of warnings) if (warning !== undefined) warn(warning);
     if (this.#timeReader.hasTruncated) warn('times are truncated to whole milliseconds');
-    return { decimal: decimalDetector.result(), rowCount: rowNumber };
+    return { decimal: decimalDetector.resolveMark(), rowCount: rowNumber };
   }
 
   /**
    * The second pass: validates the values, and reports the first duplicate time. Returns the number
    * of samples.
    */
-  async #secondPass(decimalMark: Decimal): Promise<number> {
+  async #secondPass(decimalMark: DecimalMark): Promise<number> {
     let count = 0;
     let skipsDuplicateCheck = this.#options.keepsLast === true;
     // The first pass recorded only hashes, so its duplicates are only suspects. If there are too
@@ -221,7 +221,7 @@ class SampleFile {
    */
   #reportDuplicate(line: number, earlierLine: number): void {
     const cause = `line ${line} has the same millisecond as line ${earlierLine}`;
-    if (widthOf(this.#table.layout.first) > 2 || this.#timeReader.hasTruncated) {
+    if (usedCellCount(this.#table.layout.first) > 2 || this.#timeReader.hasTruncated) {
       throw new UsageError(
         `${cause}, and would replace it: name all columns of the time in --time-column, separate sensors with --series-column or --where, or discard the earlier sample with --keep-last`,
       );
@@ -231,22 +231,22 @@ class SampleFile {
     );
   }
 
-  async *#identities(decimalMark: Decimal): AsyncGenerator<string, void> {
+  async *#identities(decimalMark: DecimalMark): AsyncGenerator<string, void> {
     for await (const rows of this.#readRowsWithValue(decimalMark)) yield* rows.map(identityOf);
   }
 
   /**
    * Reads the selected rows that have a value, in the second and later passes. The decimal mark is
-   * known by then, so `isMarkedNumber` can also match the `--missing` markers numerically: `-999.0`
+   * known by then, so `equalsMissingValue` can also match the `--missing` markers numerically: `-999.0`
    * equals `-999`.
    */
-  async *#readRowsWithValue(decimalMark: Decimal): AsyncGenerator<readonly SampleRow[], void> {
+  async *#readRowsWithValue(decimalMark: DecimalMark): AsyncGenerator<readonly SampleRow[], void> {
     let rowNumber = 0;
     for await (const rows of this.#table.read()) {
-      yield [...rows].filter(this.#table.layout.isChosen).flatMap((row) => {
+      yield [...rows].filter(this.#table.layout.matchesWhere).flatMap((row) => {
         rowNumber += 1;
         const value = this.#valueTextOf(row);
-        if (value === undefined || isMarkedNumber(value, decimalMark, this.#options.missing))
+        if (value === undefined || equalsMissingValue(value, decimalMark, this.#options.missing))
           return [];
         const series = this.#labels.seriesOf(row);
         return { line: row.line, series, time: this.#timeOf(row, series, rowNumber), value };
@@ -291,7 +291,7 @@ class SampleFile {
   }
 
   #timeText({ line, cells }: Row): string {
-    const parts = this.#table.layout.time.map((column) => cells[column] ?? '');
+    const parts = this.#table.layout.timeIndexes.map((column) => cells[column] ?? '');
     if (parts.length === 1 || !parts.includes('')) return parts.join(' ');
     throw new Unreadable(`line ${line}`, 'a part of the time is empty: complete or remove the row');
   }
@@ -299,18 +299,18 @@ class SampleFile {
   /** Returns undefined if the row is skipped. */
   #valueTextOf({ cells }: Row): string | undefined {
     const { skipsEmpty = false, missing = [], valueUnit } = this.#options;
-    const cell = cells[this.#table.layout.value] ?? '';
+    const cell = cells[this.#table.layout.valueIndex] ?? '';
     if ((skipsEmpty && NO_VALUE.test(cell)) || missing.includes(cell)) return undefined;
     return withoutUnit(cell, valueUnit);
   }
 
-  #parseValue({ line, value }: SampleRow, decimalMark: Decimal): number {
-    const text = numberText(value, decimalMark);
+  #parseValue({ line, value }: SampleRow, decimalMark: DecimalMark): number {
+    const text = toJsonNumber(value, decimalMark);
     if (text !== undefined) return Number(text);
     const remedy = NO_VALUE.test(value)
       ? 'leave out such rows with --skip-empty'
       : remedyForText(value, this.#options.valueUnit);
-    const cause = `the value is ${quoted(value)}: write ${numberForm(decimalMark)}`;
+    const cause = `the value is ${quoted(value)}: write ${describeNumberFormat(decimalMark)}`;
     throw new Unreadable(`line ${line}`, remedy === undefined ? cause : `${cause}, or ${remedy}`);
   }
 }
@@ -322,7 +322,7 @@ function identityOf({ series, time }: Pick<SampleRow, 'series' | 'time'>): strin
 
 function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
   for (const [series, seriesSamples] of Map.groupBy(all, (sample) => sample.series)) {
-    for (const part of partsOf(seriesSamples))
+    for (const part of splitAtAppendLimits(seriesSamples))
       yield { series, samples: part.map(({ time, value }) => ({ time, value })) };
   }
 }
@@ -331,7 +331,7 @@ function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
  * Sorts the samples by time, and splits them at the limits of an append. Samples with the same time
  * keep their order.
  */
-function* partsOf(samples: readonly Sample[]): Generator<readonly Sample[], void> {
+function* splitAtAppendLimits(samples: readonly Sample[]): Generator<readonly Sample[], void> {
   let part: Sample[] = [];
   let hours = new Set<number>();
   for (const sample of samples.toSorted((a, b) => a.time - b.time)) {

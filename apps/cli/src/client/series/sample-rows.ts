@@ -3,7 +3,7 @@
  * nested members are named by JSON pointers.
  */
 import { UsageError } from '@kvstore/config';
-import { checkWidth, CsvFile, isHeader, type Row } from '../csv/csv-file.ts';
+import { checkWidth, CsvFile, isHeaderOrBorder, type Row } from '../csv/csv-file.ts';
 import { Unreadable } from '../import/imported.ts';
 import {
   isJson,
@@ -63,7 +63,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   if (layout === undefined) return undefined;
   // The first row is the header, or the first sample if there is no header. A time may span several
   // columns.
-  const { separator, first: firstRow, hasHeader, time: timeIndexes, value: valueIndex } = layout;
+  const { separator, first: firstRow, hasHeader, timeIndexes, valueIndex } = layout;
   const names = [...timeIndexes, valueIndex].map((column) => firstRow.cells[column] ?? '');
   /**
    * Yields the data rows, without headers and annotations. Repairs rows that were split wrongly: a
@@ -71,7 +71,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
    */
   function* dataRows(rows: readonly Row[]): Generator<Row> {
     for (const rawRow of rows.map(splitTimeAndValue)) {
-      if (hasHeader && isHeader(rawRow, firstRow)) continue;
+      if (hasHeader && isHeaderOrBorder(rawRow, firstRow)) continue;
       if (hasHeader && isAnnotation(rawRow, firstRow)) continue;
       // A row that differs from the header, but contains the names of the time and value columns,
       // is the header of another table.

@@ -4,7 +4,7 @@
  *
  * Invariant: a column that looks like such a part is either read or reported.
  */
-import { widthOf } from '../csv/csv-file.ts';
+import { usedCellCount } from '../csv/csv-file.ts';
 import type { CsvOptions } from '../csv/options.ts';
 import { Unreadable } from '../import/imported.ts';
 import { cellsOf, nameOf, type Table } from './table.ts';
@@ -24,14 +24,15 @@ const AM_PM = /^[AP]\.?M\.?$/i;
 /** Matches a date such as 20261227, or a spreadsheet's serial day number. */
 const DAY_NUMBER = /^(?:\d{8}|\d{5})$/;
 /** Matches the header of a column that has the time of day. */
-const CLOCK_NAME = /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
+const TIME_OF_DAY_NAME =
+  /^(?:time(?:[ _]of[ _]day)?|hour|hh:?mm|(?:uhr)?zeit|heure|hora)(?: ?\(.*)?$/i;
 const SECONDS_OR_ZONE_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 
 /**
  * Returns the columns that make up the time, in order: the column `firstColumn`, then those with the time
  * of day and with AM or PM, if there are any.
  */
-export function timeParts(
+export function findTimePartColumns(
   table: Table,
   firstColumn: number,
   options: TimePartOptions,
@@ -61,14 +62,14 @@ export function checkTimeParts(
   options: TimePartOptions,
 ): void {
   const unused = columnsExcept(table, [...timeColumns, valueColumn]);
-  const hasOnlyDays = timeColumns.every((column) => areDays(cellsOf(table, column)));
+  const hasOnlyDays = timeColumns.every((column) => areDatesWithoutTime(cellsOf(table, column)));
   const lacksZone = timeColumns.some((column) => hasCell(table, column, ENDS_WITHOUT_ZONE));
   // If only dates are read, look for a column with the time of day. If times without a zone are
   // read, look for a column with seconds, milliseconds or the zone.
   const overlookedColumn = unused.find((column) => {
     const name = nameOf(table, column);
     if (hasOnlyDays)
-      return CLOCK_NAME.test(name) || hasCell(table, column, STARTS_WITH_TIME_OF_DAY);
+      return TIME_OF_DAY_NAME.test(name) || hasCell(table, column, STARTS_WITH_TIME_OF_DAY);
     return lacksZone && SECONDS_OR_ZONE_NAME.test(name);
   });
   if (overlookedColumn === undefined) {
@@ -104,7 +105,7 @@ function timeOfDayColumn(
   const candidates = columnsExcept(table, [dateColumn]).filter((column) =>
     hasCell(table, column, STARTS_WITH_TIME_OF_DAY),
   );
-  const named = candidates.filter((column) => CLOCK_NAME.test(nameOf(table, column)));
+  const named = candidates.filter((column) => TIME_OF_DAY_NAME.test(nameOf(table, column)));
   if (named.length === 1) return named[0];
   const next = dateColumn + 1;
   if (!candidates.includes(next) || options.timeColumn !== undefined) return undefined;
@@ -123,7 +124,7 @@ function isPlainDate(cell: string): boolean {
  * Whether the cells are dates without a time of day. Spreadsheets and databases may write such a
  * date with the time 00:00.
  */
-function areDays(cells: readonly string[]): boolean {
+function areDatesWithoutTime(cells: readonly string[]): boolean {
   if (cells.every((cell) => MIDNIGHT.test(cell))) return true;
   return cells.some((cell) => isPlainDate(cell) || DAY_NUMBER.test(cell));
 }
@@ -133,6 +134,6 @@ function hasCell(table: Table, column: number, pattern: RegExp): boolean {
 }
 
 function columnsExcept({ first }: Table, used: readonly number[]): readonly number[] {
-  const all = Array.from({ length: widthOf(first) }, (_, column) => column);
+  const all = Array.from({ length: usedCellCount(first) }, (_, column) => column);
   return all.filter((column) => !used.includes(column));
 }

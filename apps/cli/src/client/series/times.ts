@@ -61,11 +61,11 @@ export function isDate(text: string): boolean {
 }
 
 /** An invalid time. The message tells the user how to fix it. */
-class BadTime extends Error {}
+class InvalidTimeError extends Error {}
 
 export class TimeReader {
   /** A warning about the first number that was read as milliseconds, but looks like something else. */
-  doubt: string | undefined;
+  doubtfulUnitWarning: string | undefined;
   /** Whether digits below a millisecond were dropped. */
   hasTruncated = false;
   readonly #options: TimeOptions;
@@ -99,13 +99,13 @@ export class TimeReader {
           ? this.#parseDateTime(this.#withSeparators(normalizeTimestamp(text.trim())))
           : this.#parseNumber(wholePart, fraction, inputLabel);
       if (instants[0] > 0 && instants[0] < Limits.seriesTimeEndMs) return instants;
-      throw new BadTime(
+      throw new InvalidTimeError(
         wholePart === undefined
           ? 'a series holds only times after 1970-01-01T00:00Z and before the year 10000'
           : `${FORMAT_HINT}, or name its unit with --time-unit${likelyUnitSuffix(wholePart)}`,
       );
     } catch (error) {
-      throw error instanceof BadTime
+      throw error instanceof InvalidTimeError
         ? new UsageError(`${inputLabel} is ${quoted(text)}: ${error.message}`)
         : error;
     }
@@ -130,7 +130,7 @@ export class TimeReader {
     const [, year, month, day, timeOfDay] = COMPACT_DATE_AND_TIME.exec(text) ?? [];
     if (timeOfDay === undefined) return text;
     if (this.#useOption('unit') !== 'date')
-      throw new BadTime('if it begins with YYYYMMDD, add --time-unit date');
+      throw new InvalidTimeError('if it begins with YYYYMMDD, add --time-unit date');
     const isCompact = /^(?:\d{4}|\d{6})$/.test(timeOfDay);
     return `${year}-${month}-${day} ${isCompact ? timeOfDay.replaceAll(/\d\d(?!$)/g, '$&:') : timeOfDay}`;
   }
@@ -138,7 +138,7 @@ export class TimeReader {
   #parseNumber(wholePart: string, fraction: string, inputLabel: string): Instants {
     const unit = this.#useOption('unit');
     if (unit === undefined) {
-      this.doubt ??= unitWarning(wholePart, inputLabel);
+      this.doubtfulUnitWarning ??= unitWarning(wholePart, inputLabel);
       // Without a unit, the number must be whole milliseconds. NaN makes `readInstants` reject it.
       return [Number(fraction) === 0 ? Number(wholePart) : NaN];
     }
@@ -151,7 +151,7 @@ export class TimeReader {
     const [, year, month, day, hour = '00', minute = '00', second = '00'] =
       COMPACT_DATE.exec(wholePart) ?? [];
     if (year === undefined || fraction !== '')
-      throw new BadTime('write YYYYMMDD or YYYYMMDDhhmmss');
+      throw new InvalidTimeError('write YYYYMMDD or YYYYMMDDhhmmss');
     return this.#parseDateTime(`${year}-${month}-${day} ${hour}:${minute}:${second}`);
   }
 
@@ -170,26 +170,26 @@ export class TimeReader {
   #parseDateTime(text: string): Instants {
     const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
     const timeOfDay = date && TIME_OF_DAY.exec(text.slice(date[0].length) || 'T00:00');
-    if (!timeOfDay) throw new BadTime(remedyFor(text));
+    if (!timeOfDay) throw new InvalidTimeError(remedyFor(text));
     const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = timeOfDay;
     if (minute === undefined && meridiem === undefined)
-      throw new BadTime('write the time of day with a colon, as in 13:00');
+      throw new InvalidTimeError('write the time of day with a colon, as in 13:00');
     const day = this.#formatDay(date.groups ?? {});
     // Parse the time as if it were UTC. The fraction of a second and the offset or zone are applied
     // below.
     const startOfSecondMs = parseTime(
-      `${day}T${padded(hourOf(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
+      `${day}T${padded(to24Hour(Number(hour), meridiem))}:${minute ?? '00'}:${second}Z`,
     );
     if (startOfSecondMs === undefined) {
       const isDay = parseTime(`${day}T00:00:00Z`) !== undefined;
-      throw new BadTime(
+      throw new InvalidTimeError(
         isDay ? 'there is no such time of day' : `the calendar has no day ${day} (year-month-day)`,
       );
     }
     const localAsUtcMs = startOfSecondMs + this.#shiftDecimal('0', fraction, DECIMAL_SHIFT_TO_MS.s);
     if (offset === '') return this.#resolveLocal(localAsUtcMs);
     if (OFFSET.test(offset)) return [localAsUtcMs - offsetMs(offset)];
-    throw new BadTime(
+    throw new InvalidTimeError(
       `${quoted(offset)} is not an offset such as Z or +01:00: replace it, or remove it and add --time-zone`,
     );
   }
@@ -207,7 +207,7 @@ export class TimeReader {
     if (separator !== undefined) {
       const order = this.#useOption('dateOrder') ?? (separator === '.' ? 'dmy' : undefined);
       if (order === undefined)
-        throw new BadTime(
+        throw new InvalidTimeError(
           'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
         );
       // The pattern captures the first number as `day`, but in this order that number is the month.
@@ -226,10 +226,12 @@ export class TimeReader {
     if (Number.isNaN(localAsUtcMs) || localAsUtcMs >= Limits.seriesTimeEndMs) return [NaN];
     const zone = this.#useOption('zone');
     if (zone === undefined)
-      throw new BadTime('it has no zone, so add --time-zone, such as UTC or Europe/Berlin');
+      throw new InvalidTimeError(
+        'it has no zone, so add --time-zone, such as UTC or Europe/Berlin',
+      );
     const [time, other] = zone.instantsOf(localAsUtcMs);
     if (time !== undefined) return [time, other];
-    throw new BadTime(
+    throw new InvalidTimeError(
       `the clocks of that zone skip this time, so correct it; if the input never uses summer time, use --time-zone ${zone.standardOffset(localAsUtcMs)}`,
     );
   }
@@ -283,7 +285,7 @@ function unitAdvice(number: string): string {
  * Converts an hour to the 24-hour clock. `meridiem` is the A of AM, or the P of PM. Returns NaN for
  * an hour such as 13 PM, so that the time fails to parse.
  */
-function hourOf(hour: number, meridiem: string | undefined): number {
+function to24Hour(hour: number, meridiem: string | undefined): number {
   if (meridiem === undefined) return hour;
   return hour > 12 ? NaN : (hour % 12) + (meridiem.toUpperCase() === 'P' ? 12 : 0);
 }

@@ -8,10 +8,16 @@
  *      backups or the other nodes.
  */
 import { join, resolve } from 'node:path';
-import { hashPasswordSync, invalidPassword } from '@kvstore/identity/password-hash';
+import { hashPasswordSync, whyPasswordIsInvalid } from '@kvstore/identity/password-hash';
 import { manualPage, shellWord } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
-import { openAuthority, issueCertificates, contentOf, replace, secret } from '../private-files.ts';
+import {
+  openAuthority,
+  issueCertificates,
+  readFileIfExists,
+  writePrivateFile,
+  readOrCreateSecret,
+} from '../private-files.ts';
 import { ADMIN, nodeOptions, serviceDropIn } from './node-files.ts';
 import { endpointsOf, type SecurePlan } from './plan.ts';
 
@@ -35,7 +41,7 @@ export function writeFolders(outputFolder: string, plan: SecurePlan, isNew: bool
   if (!isNew) requireSecrets(secrets);
   const passwordHash = passwordHashOf(join(secrets, PASSWORD));
   const shared = Object.entries(SHARED_SECRETS).map(
-    ([name, encoding]) => [name, secret(join(secrets, name), encoding)] as const,
+    ([name, encoding]) => [name, readOrCreateSecret(join(secrets, name), encoding)] as const,
   );
   const authority = openAuthority(join(secrets, 'tls'), plan.cluster);
   for (const host of plan.hosts) {
@@ -45,25 +51,25 @@ export function writeFolders(outputFolder: string, plan: SecurePlan, isNew: bool
       ['kvstore.yaml', nodeOptions(host, plan, passwordHash)],
       ['systemd.conf', serviceDropIn(plan)],
     ] as const;
-    for (const [name, content] of files) replace(join(outputFolder, host, name), content);
+    for (const [name, content] of files) writePrivateFile(join(outputFolder, host, name), content);
   }
-  replace(join(outputFolder, 'admin.env'), adminVariables(resolve(secrets), plan));
-  replace(join(outputFolder, 'cluster.json'), `${JSON.stringify(plan, undefined, 2)}\n`);
+  writePrivateFile(join(outputFolder, 'admin.env'), adminVariables(resolve(secrets), plan));
+  writePrivateFile(join(outputFolder, 'cluster.json'), `${JSON.stringify(plan, undefined, 2)}\n`);
   return instructionsText(outputFolder, plan, isNew);
 }
 
 function requireSecrets(folder: string): void {
   for (const name of [...Object.keys(SHARED_SECRETS), PASSWORD, 'tls/ca.key']) {
     const path = join(folder, name);
-    if (contentOf(path)) continue;
+    if (readFileIfExists(path)) continue;
     const source = name in SHARED_SECRETS ? 'the folder of any machine' : 'where you keep it';
     throw new CommandError(`${path} is missing or empty: copy it back from ${source}`);
   }
 }
 
 function passwordHashOf(path: string): string {
-  const password = secret(path);
-  const fault = invalidPassword(password);
+  const password = readOrCreateSecret(path);
+  const fault = whyPasswordIsInvalid(password);
   if (fault !== undefined) throw new CommandError(`the password in ${path} ${fault}`);
   return hashPasswordSync(password);
 }

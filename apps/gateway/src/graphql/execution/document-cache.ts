@@ -6,7 +6,7 @@
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
 import { Document } from './document.ts';
-import type { Prepared } from './execute.ts';
+import type { PreparedOperation } from './execute.ts';
 import type { Variables } from './plan.ts';
 
 export interface GraphqlCall {
@@ -40,7 +40,7 @@ export class DocumentCache {
   }
 
   /** Throws if the document or the variables are invalid. */
-  prepare({ document: text, variables, operationName }: GraphqlCall): Prepared {
+  prepare({ document: text, variables, operationName }: GraphqlCall): PreparedOperation {
     let document = this.#documents.get(text);
     if (document === undefined) {
       this.#misses++;

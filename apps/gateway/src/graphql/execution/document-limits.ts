@@ -57,8 +57,8 @@ interface Measure {
 
 interface MeasuredOperation extends Measure {
   /** The opening words of error messages about this operation. */
-  readonly what: string;
-  readonly defaults: Variables;
+  readonly messageStart: string;
+  readonly variableDefaults: Variables;
 }
 
 const EMPTY_MEASURE: Measure = { depth: 0, aliases: 0, fields: 0, fieldsPerEntry: new Map() };
@@ -75,7 +75,7 @@ const INTROSPECTION_ENTRIES = 100;
 export function parseWithinLimits(text: string): ParsedDocument {
   if (text.length > DocumentLimits.characters) {
     const hint = 'send long values as variables';
-    refuse('document has', text.length, 'characters', DocumentLimits.characters, hint);
+    refuseOverLimit('document has', text.length, 'characters', DocumentLimits.characters, hint);
   }
   const source = new Source(text, 'document');
   checkNesting(source);
@@ -91,7 +91,7 @@ export function parseWithinLimits(text: string): ParsedDocument {
 }
 
 function checkComplexity(operation: MeasuredOperation, given: Variables): void {
-  const variables = { ...operation.defaults, ...given };
+  const variables = { ...operation.variableDefaults, ...given };
   let complexity = operation.fields;
   for (const [rootField, fields] of operation.fieldsPerEntry) {
     // `operation.fields` already includes the first entry.
@@ -100,7 +100,13 @@ function checkComplexity(operation: MeasuredOperation, given: Variables): void {
   }
   if (complexity > DocumentLimits.complexity) {
     const hint = 'ask for fewer entries or fields';
-    refuse(operation.what, complexity, 'fields to answer', DocumentLimits.complexity, hint);
+    refuseOverLimit(
+      operation.messageStart,
+      complexity,
+      'fields to answer',
+      DocumentLimits.complexity,
+      hint,
+    );
   }
 }
 
@@ -125,14 +131,14 @@ function checkNesting(source: Source): void {
     }
   }
   if (deepest > DocumentLimits.nesting) {
-    refuse('document has', deepest, 'levels of nested brackets', DocumentLimits.nesting);
+    refuseOverLimit('document has', deepest, 'levels of nested brackets', DocumentLimits.nesting);
   }
 }
 
 function checkDefinitions({ definitions }: DocumentNode): void {
   const operations = definitions.filter(({ kind }) => kind === Kind.OPERATION_DEFINITION).length;
   if (operations > DocumentLimits.operations) {
-    refuse('document has', operations, 'operations', DocumentLimits.operations);
+    refuseOverLimit('document has', operations, 'operations', DocumentLimits.operations);
   }
   let selections = 0;
   const count = ({ selections: each }: SelectionSetNode): void => {
@@ -145,7 +151,7 @@ function checkDefinitions({ definitions }: DocumentNode): void {
     if ('selectionSet' in definition) count(definition.selectionSet);
   }
   if (selections > DocumentLimits.selections) {
-    refuse('document has', selections, 'fields', DocumentLimits.selections);
+    refuseOverLimit('document has', selections, 'fields', DocumentLimits.selections);
   }
 }
 
@@ -170,11 +176,12 @@ class DocumentMeasurer {
       const { depth, aliases } = measure;
       const name = operation.name === undefined ? 'operation' : `operation ${operation.name.value}`;
       const messageStart = `${name} has`;
-      if (depth > DocumentLimits.depth) refuse(messageStart, depth, 'levels', DocumentLimits.depth);
+      if (depth > DocumentLimits.depth)
+        refuseOverLimit(messageStart, depth, 'levels', DocumentLimits.depth);
       if (aliases > DocumentLimits.aliases) {
-        refuse(messageStart, aliases, 'aliases', DocumentLimits.aliases);
+        refuseOverLimit(messageStart, aliases, 'aliases', DocumentLimits.aliases);
       }
-      return { ...measure, what: messageStart, defaults: defaultsOf(operation) };
+      return { ...measure, messageStart, variableDefaults: defaultsOf(operation) };
     });
   }
 
@@ -222,7 +229,9 @@ class DocumentMeasurer {
     const start = this.#fragmentStack.indexOf(name);
     if (start !== -1) {
       const cycle = [...this.#fragmentStack.slice(start), name].map((each) => each.slice(0, 64));
-      throw invalid(`The fragments spread each other in a cycle: ${shortened(cycle).join(' → ')}.`);
+      throw invalidDocumentError(
+        `The fragments spread each other in a cycle: ${shortened(cycle).join(' → ')}.`,
+      );
     }
     this.#fragmentStack.push(name);
     const isRoot = ROOT_TYPES.includes(fragment.typeCondition.name.value);
@@ -268,7 +277,7 @@ function shortened(names: readonly string[]): readonly string[] {
   return names.length <= 8 ? names : [...names.slice(0, 4), '…', ...names.slice(-3)];
 }
 
-function refuse(
+function refuseOverLimit(
   messageStart: string,
   actual: number,
   unit: string,
@@ -276,12 +285,18 @@ function refuse(
   hint?: string,
 ): never {
   const hintSuffix = hint === undefined ? '' : `: ${hint}`;
-  throw invalid(`The ${messageStart} ${actual} ${unit}, the limit is ${limit}${hintSuffix}.`, {
-    actual,
-    limit,
-  });
+  throw invalidDocumentError(
+    `The ${messageStart} ${actual} ${unit}, the limit is ${limit}${hintSuffix}.`,
+    {
+      actual,
+      limit,
+    },
+  );
 }
 
-function invalid(detail: string, extra: Readonly<Record<string, number>> = {}): FailureException {
+function invalidDocumentError(
+  detail: string,
+  extra: Readonly<Record<string, number>> = {},
+): FailureException {
   return new FailureException(failure('INVALID_ARGUMENT', detail, { extra }));
 }

@@ -13,11 +13,11 @@ import {
   validate,
   visit,
 } from 'graphql';
-import { withPlainNumbers } from '../resolvers/json-scalar.ts';
+import { toPlainVariables } from '../resolvers/json-scalar.ts';
 import { parseWithinLimits } from './document-limits.ts';
-import type { Prepared } from './execute.ts';
+import type { PreparedOperation } from './execute.ts';
 import { type Fragments, type Plan, planOf, type Variables } from './plan.ts';
-import { repetitionCheck } from './repeated-variables.ts';
+import { createRepetitionCheck } from './repeated-variables.ts';
 
 /** Upper bounds for estimating a document's memory use. A test compares them with the actual heap usage. */
 const DOCUMENT_BYTES = 2_048;
@@ -63,7 +63,7 @@ export class Document {
     this.#schema = schema;
     this.#syntax = syntax;
     this.#checkComplexity = checkComplexity;
-    this.#checkRepetitions = repetitionCheck(schema, syntax);
+    this.#checkRepetitions = createRepetitionCheck(schema, syntax);
     this.#fragments = fragmentsOf(syntax);
     this.#conditionVariables = conditionVariablesOf(syntax);
     this.bytes = DOCUMENT_BYTES + textBytes(text) + countTokens(syntax) * TOKEN_BYTES;
@@ -73,12 +73,12 @@ export class Document {
    * Returns the plan and the coerced variables for one request. The limits depend on the variables,
    * so they are checked for every request. Throws as the constructor does.
    */
-  prepare(operationName: string | undefined, given: Variables): Prepared {
+  prepare(operationName: string | undefined, given: Variables): PreparedOperation {
     const operation = this.#operation(operationName);
     const definitions = operation.variableDefinitions ?? [];
     // The request's parser leaves exact numbers and unparsed JSON in the variables. Only the scalar
     // `JSON` accepts those, so convert them for all other types.
-    const variables = withPlainNumbers(this.#schema, definitions, given);
+    const variables = toPlainVariables(this.#schema, definitions, given);
     this.#checkComplexity(variables);
     const { coerced, errors } = getVariableValues(
       this.#schema,
@@ -105,7 +105,7 @@ export class Document {
     if (plan === undefined) {
       plan = planOf(this.#schema, operation, this.#fragments, variables);
       this.#plans.set(key, plan);
-      this.bytes += key.length * CHARACTER_BYTES + (plan.size + 1) * PLANNED_FIELD_BYTES;
+      this.bytes += key.length * CHARACTER_BYTES + (plan.fieldCount + 1) * PLANNED_FIELD_BYTES;
     }
     return plan;
   }

@@ -20,12 +20,12 @@ import {
 import type { Plan, PlannedField, Shape, Variables } from './plan.ts';
 
 /** An operation that is ready to run. Its variables are coerced. */
-export interface Prepared {
+export interface PreparedOperation {
   readonly plan: Plan;
   readonly variables: Variables;
 }
 
-export interface Executed {
+export interface ExecutionOutput {
   /** JSON text. */
   readonly data: string;
   readonly errors: readonly GraphQLError[];
@@ -78,11 +78,11 @@ const NO_ARGUMENTS: Variables = Object.freeze({});
 
 /** Never throws or rejects. */
 export function execute(
-  { plan, variables }: Prepared,
+  { plan, variables }: PreparedOperation,
   context: unknown,
   rootValue?: unknown,
   meter?: TextMeter,
-): Executed | Promise<Executed> {
+): ExecutionOutput | Promise<ExecutionOutput> {
   return new Execution(variables, context, meter).run(plan, rootValue);
 }
 
@@ -106,10 +106,13 @@ class Execution {
     this.#context = context;
   }
 
-  run({ operation, root: shape }: Plan, rootValue: unknown): Executed | Promise<Executed> {
+  run(
+    { operation, root: shape }: Plan,
+    rootValue: unknown,
+  ): ExecutionOutput | Promise<ExecutionOutput> {
     const errors = this.#errors;
-    const finished = (data: string): Executed => ({ data, errors });
-    const failed = (error: unknown): Executed => ({
+    const finished = (data: string): ExecutionOutput => ({ data, errors });
+    const failed = (error: unknown): ExecutionOutput => ({
       data: 'null',
       errors: [...errors, error as GraphQLError],
     });
@@ -130,7 +133,7 @@ class Execution {
   async #executeSerially(fields: readonly PlannedField[], rootValue: unknown): Promise<string> {
     let json = '{';
     for (const field of fields)
-      json += field.label + (await this.#executeField(field, rootValue, undefined));
+      json += field.jsonPrefix + (await this.#executeField(field, rootValue, undefined));
     return `${json}}`;
   }
 
@@ -143,7 +146,7 @@ class Execution {
     let json: Json = '{';
     try {
       for (const field of fields) {
-        json = concatJson(json, field.label, this.#executeField(field, source, position));
+        json = concatJson(json, field.jsonPrefix, this.#executeField(field, source, position));
       }
     } catch (error) {
       return failAfter(json, error);
@@ -159,7 +162,7 @@ class Execution {
         (error: unknown) => this.#nullOrThrow(error, field, field.shape, position),
       );
     }
-    this.#meter?.countCharacters(field.label.length);
+    this.#meter?.countCharacters(field.jsonPrefix.length);
     let value: unknown;
     try {
       value = field.resolve(source, argumentsOf(field, this.#variables), this.#context, field.info);
@@ -262,13 +265,13 @@ class Execution {
         );
       }
     } catch (error) {
-      return failAfter(withCommas(parts), error);
+      return failAfter(joinWithCommas(parts), error);
     }
     if (key < items.length) {
       const pause = this.#meter?.isFull ? this.#meter.waitForRoom() : this.#nextTurn();
       parts.push(pause.then(() => this.#completeItems(items, key, field, shape, parent)));
     }
-    return withCommas(parts);
+    return joinWithCommas(parts);
   }
 
   #mustPause(): boolean {
@@ -322,7 +325,7 @@ function concatJson(start: Json, between: string, end: Json): Json {
  * `join` makes one flat string, so the thousands of pieces of a listing can be garbage-collected
  * immediately.
  */
-function withCommas(parts: readonly Json[]): Json {
+function joinWithCommas(parts: readonly Json[]): Json {
   if (parts.every((part) => typeof part === 'string')) return parts.join(',');
   return Promise.all(parts.map((part) => Promise.resolve(part))).then((texts) => texts.join(','));
 }

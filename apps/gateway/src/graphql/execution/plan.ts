@@ -36,14 +36,14 @@ export interface Plan {
   readonly operation: OperationTypeNode;
   readonly root: ObjectShape;
   /** The number of fields at all levels, from which the memory of a cached plan is estimated. */
-  readonly size: number;
+  readonly fieldCount: number;
 }
 
 export interface PlannedField {
   /** The alias, or else the name of the field. */
   readonly name: string;
   /** The JSON before the value: `"name":`, after a comma unless it is the first field. */
-  readonly label: string;
+  readonly jsonPrefix: string;
   readonly definition: GraphQLField<unknown, unknown>;
   readonly resolve: Resolver;
   readonly info: FieldInfo;
@@ -80,7 +80,7 @@ type ObjectShape =
  * The selected fields of one object, by alias or name. A field that is selected several times has
  * several nodes.
  */
-type Collected = ReadonlyMap<string, readonly FieldNode[]>;
+type FieldNodesByName = ReadonlyMap<string, readonly FieldNode[]>;
 
 /** An error with its stack counts as this many fields in the plan size. */
 const ERROR_SIZE = 8;
@@ -103,7 +103,7 @@ export function planOf(
 ): Plan {
   let size = 0;
 
-  function fieldsOf(parentType: GraphQLObjectType, collected: Collected): PlannedField[] {
+  function fieldsOf(parentType: GraphQLObjectType, collected: FieldNodesByName): PlannedField[] {
     size += collected.size;
     return Array.from(collected, ([name, fieldNodes], at) => {
       const fieldName = (fieldNodes[0] as FieldNode).name.value;
@@ -111,7 +111,7 @@ export function planOf(
       assert(definition?.resolve !== undefined, 'a field has no resolver');
       return {
         name,
-        label: `${at === 0 ? '' : ','}"${name}":`,
+        jsonPrefix: `${at === 0 ? '' : ','}"${name}":`,
         definition,
         resolve: definition.resolve as Resolver,
         info: { schema, parentType, fieldName, fieldNodes, fragments },
@@ -138,9 +138,9 @@ export function planOf(
   function objectOf(
     type: GraphQLObjectType,
     isNullable: boolean,
-    collect: () => Collected,
+    collect: () => FieldNodesByName,
   ): ObjectShape {
-    let collected: Collected;
+    let collected: FieldNodesByName;
     try {
       collected = collect();
     } catch (error) {
@@ -155,5 +155,5 @@ export function planOf(
   const root = objectOf(rootType, /* isNullable */ true, () =>
     collectFields(schema, fragments, variables, rootType, operation.selectionSet),
   );
-  return { operation: operation.operation, root, size };
+  return { operation: operation.operation, root, fieldCount: size };
 }

@@ -22,7 +22,7 @@ const ITEM_BYTES = 16;
  * Returns a function that checks a request's coerced variables, and throws `FailureException` if
  * their copies exceed the limit.
  */
-export function repetitionCheck(
+export function createRepetitionCheck(
   schema: GraphQLSchema,
   syntax: DocumentNode,
 ): (variables: Variables) => void {

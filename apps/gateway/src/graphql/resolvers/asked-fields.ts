@@ -7,9 +7,9 @@ import type { FieldInfo, Fragments } from '../execution/plan.ts';
 
 interface SelectedFields {
   /** The directly selected fields. */
-  readonly own: readonly string[];
+  readonly directFields: readonly string[];
   /** The fields selected on the entries, if the field is a page. */
-  readonly ofEntries: readonly string[];
+  readonly entryFields: readonly string[];
 }
 
 const COUNT_ONLY_FIELDS = new Set(['totalCount', 'revision', '__typename']);
@@ -20,7 +20,7 @@ const COUNT_ONLY_FIELDS = new Set(['totalCount', 'revision', '__typename']);
  */
 const cache = new WeakMap<FieldInfo, SelectedFields>();
 
-export function askedFields(info: FieldInfo): SelectedFields {
+export function selectedFieldsOf(info: FieldInfo): SelectedFields {
   let selected = cache.get(info);
   if (selected === undefined) {
     selected = collect(info);
@@ -48,7 +48,7 @@ function collect({ fieldNodes, fragments }: FieldInfo): SelectedFields {
   const namesOf = (fields: readonly FieldNode[]) => [
     ...new Set(fields.map(({ name }) => name.value)),
   ];
-  return { own: namesOf(ownFields), ofEntries: namesOf(entryFields) };
+  return { directFields: namesOf(ownFields), entryFields: namesOf(entryFields) };
 }
 
 function fieldsIn(set: SelectionSetNode | undefined, fragments: Fragments): readonly FieldNode[] {

@@ -12,12 +12,12 @@ export interface Page {
   /** Called for each field that needs the entries. */
   readonly entries: () => readonly ListedEntry[];
   /** The store's cursor for the next page, if there is a next page. */
-  readonly next: string | null | undefined;
+  readonly nextCursor: string | null | undefined;
   /**
    * If true, `endCursor` points right after this page's last entry. Otherwise `endCursor` is
-   * `next`, which may point further ahead. The difference matters if each page is read at the
-   * latest revision: continuing at `next` would skip a key that was created between the last entry
-   * and `next`.
+   * `nextCursor`, which may point further ahead. The difference matters if each page is read at the
+   * latest revision: continuing at `nextCursor` would skip a key that was created between the last entry
+   * and `nextCursor`.
    */
   readonly endsAtLastEntry?: boolean;
 }
@@ -44,7 +44,7 @@ interface Edge {
  * begins after an entry.
  */
 export function connectionOf(
-  { entries, next, endsAtLastEntry }: Page,
+  { entries, nextCursor, endsAtLastEntry }: Page,
   request: { readonly namespace: string; readonly cursor: string },
   cursorAfter: (entry: ListedEntry) => string,
 ): Connection {
@@ -56,12 +56,12 @@ export function connectionOf(
     edges: () => nodes().map((node) => ({ cursor: () => cursorAfter(node), node })),
     nodes,
     pageInfo: {
-      hasNextPage: Boolean(next),
+      hasNextPage: Boolean(nextCursor),
       hasPreviousPage: request.cursor !== '',
       startCursor: () => cursorOf(entries()[0]),
       endCursor: () => {
-        if (next && !endsAtLastEntry) return next;
-        return cursorOf(entries().at(-1)) ?? next;
+        if (nextCursor && !endsAtLastEntry) return nextCursor;
+        return cursorOf(entries().at(-1)) ?? nextCursor;
       },
     },
   };

@@ -23,7 +23,7 @@ interface Identified extends KeyLocation {
 }
 
 /** Marks an entry that was read at a past revision. */
-export function asPast<Entry extends object>(entry: Entry): Entry {
+export function asPastVersion<Entry extends object>(entry: Entry): Entry {
   return { ...entry, isPast: true };
 }
 
@@ -51,7 +51,7 @@ export function parseEntryId(id: string): Readonly<Record<string, unknown>> {
  * Reads the entry that a mutation wrote at `revision`, even if the key has changed since. Returns
  * null if nothing was written. Session consistency avoids a round trip to the leader.
  */
-export function writtenEntry(
+export function readWrittenEntry(
   { namespace, key }: KeyLocation,
   revision: number | undefined,
   context: GraphqlContext,

@@ -1,13 +1,13 @@
 /** Resolvers for schema fields that have no direct counterpart in the reply messages. */
 import { isUtf8 } from 'node:buffer';
 import { Limits } from '@kvstore/contract';
-import { checksumOf, readStoredJson, pointerOf, valueAt } from '@kvstore/service';
+import { checksumOf, readStoredJson, parseJsonPointer, valueAt } from '@kvstore/service';
 import { parseExactJson } from '@kvstore/std';
 import type { GraphQLFieldResolver } from 'graphql';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { tagsOf } from '../messages.ts';
 import type { ValueRoom } from '../value-room.ts';
-import { asPast, entryId, type KeyLocation, writtenEntry } from './entry-identity.ts';
+import { asPastVersion, entryId, type KeyLocation, readWrittenEntry } from './entry-identity.ts';
 
 /**
  * The context that the value resolvers need:
@@ -53,7 +53,7 @@ const writtenEntryResolver =
     revisionOf: (result: WriteResult) => number | undefined,
   ): GraphQLFieldResolver<WriteResult, GraphqlContext> =>
   (result, _args, context, info) =>
-    writtenEntry(result, revisionOf(result), context, info);
+    readWrittenEntry(result, revisionOf(result), context, info);
 
 const errorOfItem = ({ status, code, detail, index }: ItemResult): object | null =>
   status === 'error' ? { code, detail, index } : null;
@@ -80,7 +80,7 @@ const valueFields = {
     { pointer }: { readonly pointer?: string | null },
     context: ValueContext,
   ) => {
-    const pointerPath = pointerOf(pointer ?? '', 'pointer');
+    const pointerPath = parseJsonPointer(pointer ?? '', 'pointer');
     if (value === undefined) return null;
     // Count the whole value even if `pointer` selects only a part, because the whole value is
     // parsed.
@@ -127,9 +127,9 @@ export const fieldResolvers = {
     left: ({ left = false }: { readonly left?: boolean }) => left,
     tags: ({ tags }: StoredValue) => tagsOf(tags),
     entryId,
-    // `asPast` marks the entry as an old version, so that its id differs from that of the current
+    // `asPastVersion` marks the entry as an old version, so that its id differs from that of the current
     // one.
-    previous: ({ previous }: { readonly previous?: object }) => previous && asPast(previous),
+    previous: ({ previous }: { readonly previous?: object }) => previous && asPastVersion(previous),
   },
   GraphNode: { name: ({ id }: { readonly id: string }) => id },
   Lock: valueFields,

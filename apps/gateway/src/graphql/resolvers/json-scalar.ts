@@ -3,7 +3,7 @@
  * A number that a double cannot represent is held as an `ExactNumber`, which `JSON.stringify`
  * writes verbatim.
  */
-import { FieldError, JsonSource, levelsIn, NESTING_MAX, storedJson } from '@kvstore/api';
+import { FieldError, JsonSource, nestingDepthOf, NESTING_MAX, storedJson } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
 import { isExactNumber } from '@kvstore/std';
 import {
@@ -37,7 +37,7 @@ export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   parseValue: (value) => inputOf(storedJson(value)),
   parseLiteral(node, variables) {
     const text = literalText(node, variables ?? {}) ?? 'null';
-    return inputOf(levelsIn(text) > NESTING_MAX ? undefined : text);
+    return inputOf(nestingDepthOf(text) > NESTING_MAX ? undefined : text);
   },
 });
 
@@ -101,7 +101,7 @@ function objectText(members: readonly (readonly [string, string | undefined])[])
  * `ExactNumber` or a `JsonSource` (JSON text that is not parsed yet). This function converts both
  * to plain values, except in inputs of the type `JSON`.
  */
-export function withPlainNumbers(
+export function toPlainVariables(
   schema: GraphQLSchema,
   definitions: readonly VariableDefinitionNode[],
   given: Variables,
@@ -123,7 +123,7 @@ function needsConversion(value: unknown, levels: number): boolean {
 }
 
 /** Parses the outer level of a value that is still text. Throws `FailureException`. */
-export function opened(value: unknown): unknown {
+export function parseOuterLevel(value: unknown): unknown {
   try {
     return value instanceof JsonSource ? value.open() : value;
   } catch (error) {
@@ -142,9 +142,9 @@ function toPlainValue(value: unknown, type: GraphQLType | undefined, levels: num
   if (named === undefined) return value;
   if (named.name === JsonScalar.name) {
     // For a list of `JSON`, parse the list, but leave its items unchanged.
-    return isListType(getNullableType(type)) ? opened(value) : value;
+    return isListType(getNullableType(type)) ? parseOuterLevel(value) : value;
   }
-  if (value instanceof JsonSource) return toPlainValue(opened(value), type, levels);
+  if (value instanceof JsonSource) return toPlainValue(parseOuterLevel(value), type, levels);
   if (isExactNumber(value)) return Number(value.rawJSON);
   if (Array.isArray(value)) return value.map((item) => toPlainValue(item, named, levels - 1));
   if (!isInputObjectType(named)) return value;

@@ -12,7 +12,7 @@
 import { FailureException, Limits, refuse } from '@kvstore/contract';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { limitOf, type ListedEntry } from './connection.ts';
-import { asPast } from './entry-identity.ts';
+import { asPastVersion } from './entry-identity.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 type Entries = readonly ListedEntry[];
@@ -38,14 +38,14 @@ export function pageArguments(
  * Returns a function that marks an entry of the page as past, unless it is the current version of
  * its key. `selected` lists the entry fields that the query selects.
  */
-export async function pastMarker(
+export async function createPastVersionMarker(
   page: { readonly entries?: Entries | null | undefined },
   args: Arguments,
   selected: readonly string[],
   readCurrent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   // A listing at an explicit revision reads history, so all its entries count as past.
-  if (args['revision']) return asPast;
+  if (args['revision']) return asPastVersion;
   // Entries are current on the first page, and with `present`. A query that does not select `id`
   // needs no marks either, because a mark changes only the id.
   if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
@@ -53,7 +53,7 @@ export async function pastMarker(
   const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfFailed);
   const currentRevisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
   return (entry) =>
-    currentRevisions.get(entry.key) === entry.mod_revision ? entry : asPast(entry);
+    currentRevisions.get(entry.key) === entry.mod_revision ? entry : asPastVersion(entry);
 }
 
 /**

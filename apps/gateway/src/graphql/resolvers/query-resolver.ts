@@ -9,10 +9,10 @@ import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
 import { requestOf } from '../messages.ts';
-import { askedFields, needsOnlyCount } from './asked-fields.ts';
+import { selectedFieldsOf, needsOnlyCount } from './asked-fields.ts';
 import { connectionOf, limitOf, type ListedEntry } from './connection.ts';
-import { asPast, parseEntryId } from './entry-identity.ts';
-import { pageArguments, pastMarker, currentVersionsInRange } from './later-pages.ts';
+import { asPastVersion, parseEntryId } from './entry-identity.ts';
+import { pageArguments, createPastVersionMarker, currentVersionsInRange } from './later-pages.ts';
 import { readEntry } from './read-entry.ts';
 import { StoredNodes } from './stored-nodes.ts';
 
@@ -30,10 +30,10 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
-    // An entry read at an earlier revision may be outdated. `asPast` makes the entry's GraphQL `id`
+    // An entry read at an earlier revision may be outdated. `asPastVersion` makes the entry's GraphQL `id`
     // include its revision, so that a client's cache does not take the entry for the current
     // version.
-    return entry && args['revision'] ? asPast(entry) : entry;
+    return entry && args['revision'] ? asPastVersion(entry) : entry;
   }
 
   @Query()
@@ -51,7 +51,7 @@ export class QueryResolver {
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
-    const { own: pageFields, ofEntries } = askedFields(info);
+    const { directFields: pageFields, entryFields } = selectedFieldsOf(info);
     // A cursor normally reads at the revision of the listing's first page. With the argument
     // `present: true`, `pageArguments` calls `unpinListCursor`, so that the cursor reads the latest
     // revision instead.
@@ -67,10 +67,10 @@ export class QueryResolver {
       const { count, revision } = await countAt(args['revision']);
       return { totalCount: count, revision };
     }
-    const keysOnly = ofEntries.every((name) => WITHOUT_VALUE.has(name));
+    const keysOnly = entryFields.every((name) => WITHOUT_VALUE.has(name));
     const page: ListMessage = await context.run('List', { ...pageArgs, keysOnly });
     // An outdated entry gets an id of its own, so that it cannot replace the current one in a cache.
-    const markPast = await pastMarker(page, args, ofEntries, (keys) =>
+    const markPast = await createPastVersionMarker(page, args, entryFields, (keys) =>
       currentVersionsInRange(keys, args, context),
     );
     const entries = () => page.entries?.map(markPast) ?? [];
@@ -80,14 +80,14 @@ export class QueryResolver {
     // must start right after the last entry.
     const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
     const connection = connectionOf(
-      { entries, next: page.next_cursor, endsAtLastEntry },
+      { entries, nextCursor: page.next_cursor, endsAtLastEntry },
       request,
       ({ key }) => cursorAfterKey(request, page, key ?? ''),
     );
     // `StoredNodes` is a fast path that encodes the stored records directly. It always writes the
     // id of a key's current version, which is wrong for a past version. A page may contain past
     // versions if it is read at a given revision, or after a cursor.
-    const mayHavePastIds = ofEntries.includes('id') && Boolean(args['revision'] || args['after']);
+    const mayHavePastIds = entryFields.includes('id') && Boolean(args['revision'] || args['after']);
     const stored = mayHavePastIds ? undefined : page.stored;
     return {
       ...connection,
@@ -118,7 +118,10 @@ export class QueryResolver {
     const cursorOf = ({ mod_revision: revision }: ListedEntry): string =>
       historyCursor(request, revision ?? 0);
     const { revision, oldest } = page;
-    const versions = { entries: () => page.entries?.map(asPast) ?? [], next: page.next_cursor };
+    const versions = {
+      entries: () => page.entries?.map(asPastVersion) ?? [],
+      nextCursor: page.next_cursor,
+    };
     return { ...connectionOf(versions, request, cursorOf), revision, oldest, prefixes: [] };
   }
 

@@ -2,7 +2,7 @@
 import type { ReplyOf } from '@kvstore/api';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import { askedFields } from './asked-fields.ts';
+import { selectedFieldsOf } from './asked-fields.ts';
 import { orNull } from './or-null.ts';
 
 const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text', 'json']);
@@ -13,6 +13,6 @@ export function readEntry(
   context: GraphqlContext,
   info: FieldInfo,
 ): Promise<ReplyOf<'Get'> | null> {
-  const needsValue = askedFields(info).own.some((name) => VALUE_FIELDS.has(name));
+  const needsValue = selectedFieldsOf(info).directFields.some((name) => VALUE_FIELDS.has(name));
   return orNull(context.run('Get', args, needsValue));
 }

@@ -8,7 +8,7 @@
  */
 import { isoTime, JsonWriter, literal } from '@kvstore/api';
 import { decodeKey, type StoredEntries } from '@kvstore/service';
-import { RangeItems } from '@kvstore/state-machine';
+import { RangeItemCursor } from '@kvstore/state-machine';
 import { EncodableList } from '../execution/execute.ts';
 import type { PlannedField } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
@@ -19,7 +19,7 @@ import { entryId } from './entry-identity.ts';
  * `record` if the listing read only keys. The writers of `text` and `value` return the size of the
  * value; all others return undefined.
  */
-type FieldWriter = (item: RangeItems, namespace: string) => number | undefined;
+type FieldWriter = (item: RangeItemCursor, namespace: string) => number | undefined;
 type ValueCounter = Pick<GraphqlContext, 'valueBytes' | 'countValue'>;
 
 /**
@@ -77,15 +77,15 @@ export class StoredNodes extends EncodableList {
     const storedBytes = parts.reduce((sum, { items }) => sum + items.length, 0);
     if (this.length === 0 || this.#counter.valueBytes + storedBytes > BYTES_MAX) return undefined;
     const columns = [];
-    for (const { label, info } of fields) {
+    for (const { jsonPrefix, info } of fields) {
       const writeField = WRITERS.get(info.fieldName);
       if (writeField === undefined) return undefined;
-      columns.push({ label: literal(label), write: writeField });
+      columns.push({ label: literal(jsonPrefix), write: writeField });
     }
     let valueBytes = 0;
     json.clear();
     for (const part of parts) {
-      for (const item = new RangeItems(part.items); item.nextEntry();) {
+      for (const item = new RangeItemCursor(part.items); item.nextEntry();) {
         json.literal(json.length === 0 ? FIRST_OBJECT : NEXT_OBJECT);
         for (const { label, write: writeField } of columns) {
           // The JSON can be much larger than the stored records, because of escapes, and because
@@ -102,21 +102,21 @@ export class StoredNodes extends EncodableList {
   }
 }
 
-function writeKey(item: RangeItems): undefined {
-  // The key lies in `item.bytes`, between `from` and `to`. `utf8` writes nothing and returns false
+function writeKey(item: RangeItemCursor): undefined {
+  // The key lies in `item.bytes`, between `from` and `to`. `tryUtf8` writes nothing and returns false
   // if the bytes are not valid UTF-8.
-  const wasWritten = json.utf8(item.bytes, item.from, item.to);
+  const wasWritten = json.tryUtf8(item.bytes, item.from, item.to);
   if (!wasWritten) json.text(decodeKey(item.key));
 }
 
-function writeValueAsText(item: RangeItems): number | undefined {
+function writeValueAsText(item: RangeItemCursor): number | undefined {
   const value = inlineValue(item);
   if (value === undefined) return writeNull();
-  const wasWritten = json.utf8(value, 0, value.length);
+  const wasWritten = json.tryUtf8(value, 0, value.length);
   return wasWritten ? value.length : writeNull();
 }
 
-function writeValueAsBase64(item: RangeItems): number | undefined {
+function writeValueAsBase64(item: RangeItemCursor): number | undefined {
   const value = inlineValue(item);
   if (value === undefined) return writeNull();
   json.base64(value);
@@ -124,7 +124,7 @@ function writeValueAsBase64(item: RangeItems): number | undefined {
 }
 
 /** A listing omits values that are stored in chunks. */
-function inlineValue({ record }: RangeItems): Uint8Array | undefined {
+function inlineValue({ record }: RangeItemCursor): Uint8Array | undefined {
   return record?.chunks === undefined ? record?.value : undefined;
 }
 

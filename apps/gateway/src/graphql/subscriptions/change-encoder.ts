@@ -14,11 +14,16 @@ import { hash } from 'node:crypto';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import { type Calls, entryOf, eventsOf } from '@kvstore/service';
 import { responseErrors, resultJson } from '../errors.ts';
-import { argumentsOf, execute, type Executed, type Prepared } from '../execution/execute.ts';
+import {
+  argumentsOf,
+  execute,
+  type ExecutionOutput,
+  type PreparedOperation,
+} from '../execution/execute.ts';
 import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
 import { ValueRoom } from '../value-room.ts';
 
-export interface Selection extends Prepared {
+export interface SubscriptionSelection extends PreparedOperation {
   /** Equal for subscriptions that get the same result for a change, whatever range they watch. */
   readonly fingerprint: string;
   readonly requestId: string;
@@ -26,25 +31,25 @@ export interface Selection extends Prepared {
 
 type MaybePromise<T> = T | Promise<T>;
 /** Undefined if the result has errors, and so cannot be shared. */
-type Shared = MaybePromise<Buffer | undefined>;
+type SharedResult = MaybePromise<Buffer | undefined>;
 
 export class ChangeEncoder {
   readonly #calls: Calls;
-  readonly #resultsByChange = new WeakMap<WatchedRevision, Map<string, Shared>>();
+  readonly #resultsByChange = new WeakMap<WatchedRevision, Map<string, SharedResult>>();
 
   constructor(calls: Calls) {
     this.#calls = calls;
   }
 
   /** The result as JSON. It must not be modified. */
-  encode(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
+  encode(change: WatchedRevision, selection: SubscriptionSelection): MaybePromise<Buffer> {
     return andThen(
       this.#sharedResult(change, selection),
       (shared) => shared ?? this.#unsharedResult(change, selection),
     );
   }
 
-  #sharedResult(change: WatchedRevision, selection: Selection): Shared {
+  #sharedResult(change: WatchedRevision, selection: SubscriptionSelection): SharedResult {
     const results = this.#resultsOf(change);
     const key = selection.fingerprint;
     if (!results.has(key)) {
@@ -60,14 +65,14 @@ export class ChangeEncoder {
    * Executes the selection again for one subscriber, because the shared attempt had errors
    * (invariant 2).
    */
-  #unsharedResult(change: WatchedRevision, selection: Selection): MaybePromise<Buffer> {
+  #unsharedResult(change: WatchedRevision, selection: SubscriptionSelection): MaybePromise<Buffer> {
     return andThen(executeChange(change, selection), ({ data, errors }) => {
       const formattedErrors = responseErrors(errors, this.#calls, selection.requestId);
       return Buffer.from(resultJson(formattedErrors, data));
     });
   }
 
-  #resultsOf(watched: WatchedRevision): Map<string, Shared> {
+  #resultsOf(watched: WatchedRevision): Map<string, SharedResult> {
     let results = this.#resultsByChange.get(watched);
     if (results === undefined) {
       results = new Map();
@@ -96,7 +101,10 @@ function outlineOf(shape: Shape, variables: Variables): unknown {
   ]);
 }
 
-function executeChange(change: WatchedRevision, selection: Selection): MaybePromise<Executed> {
+function executeChange(
+  change: WatchedRevision,
+  selection: SubscriptionSelection,
+): MaybePromise<ExecutionOutput> {
   const { revision, snapshot } = change;
   const watch = { revision, snapshot, events: () => eventsWithEntries(change) };
   // `{ watch }` supplies the value of the root field. `ValueRoom` limits the total size of the

@@ -24,10 +24,10 @@ import {
 import { GRAPHQL_PROTOCOL } from '../../http/websocket/web-sockets.ts';
 import { refusalErrors } from '../errors.ts';
 import type { DocumentCache } from '../execution/document-cache.ts';
-import type { Prepared } from '../execution/execute.ts';
+import type { PreparedOperation } from '../execution/execute.ts';
 import { hasCredentialParameter, withCredentials } from './connection-params.ts';
 import { Outbox } from './outbox.ts';
-import { type Subscriber, Subscription, type SubscriptionParts } from './subscription.ts';
+import { type Subscriber, Subscription, type SubscriptionDependencies } from './subscription.ts';
 
 export const SUBSCRIPTIONS_MAX = 1_000;
 const ID_LENGTH_MAX = 128;
@@ -46,9 +46,9 @@ export class GraphqlSocket implements SocketHandler {
    * The close code for a client that answers no pings, such as a sleeping laptop. The default,
    * 1008, would stop graphql-ws clients from reconnecting.
    */
-  readonly silenceCode = TRY_AGAIN_LATER;
+  readonly pingTimeoutCloseCode = TRY_AGAIN_LATER;
   readonly #socket: OpenSocket;
-  readonly #dependencies: SubscriptionParts;
+  readonly #dependencies: SubscriptionDependencies;
   readonly #documents: DocumentCache;
   readonly #outbox: Outbox;
   readonly #subscriptions = new Map<string, Subscription>();
@@ -57,7 +57,11 @@ export class GraphqlSocket implements SocketHandler {
   /** The client, with its credentials. Set once `connection_init` has been accepted. */
   #sender: Sender | undefined;
 
-  constructor(socket: OpenSocket, dependencies: SubscriptionParts, documents: DocumentCache) {
+  constructor(
+    socket: OpenSocket,
+    dependencies: SubscriptionDependencies,
+    documents: DocumentCache,
+  ) {
     this.#socket = socket;
     this.#dependencies = dependencies;
     this.#documents = documents;
@@ -85,7 +89,7 @@ export class GraphqlSocket implements SocketHandler {
     this.#outbox.flush();
   }
 
-  closed(): void {
+  onClosed(): void {
     clearTimeout(this.#initTimer);
     for (const id of this.#subscriptions.keys()) this.#unsubscribe(id);
   }
@@ -164,7 +168,7 @@ export class GraphqlSocket implements SocketHandler {
     }
   }
 
-  #prepare({ id, payload }: SubscribeMessage): Prepared {
+  #prepare({ id, payload }: SubscribeMessage): PreparedOperation {
     if (id.length > ID_LENGTH_MAX) refuse(`An id may have at most ${ID_LENGTH_MAX} characters.`);
     if (this.#subscriptions.size >= SUBSCRIPTIONS_MAX) {
       refuse(

@@ -8,9 +8,9 @@ import { isOutage } from '@kvstore/service';
 import type { HttpCall } from '../../http/http-call.ts';
 import { EventResponse } from '../../http/watch/event-response.ts';
 import { refusalErrors, resultJson } from '../errors.ts';
-import type { Prepared } from '../execution/execute.ts';
+import type { PreparedOperation } from '../execution/execute.ts';
 import { Outbox } from './outbox.ts';
-import { type Subscriber, Subscription, type SubscriptionParts } from './subscription.ts';
+import { type Subscriber, Subscription, type SubscriptionDependencies } from './subscription.ts';
 
 const NEXT = Buffer.from('event: next\ndata: ');
 const EVENT_END = Buffer.from('\n\n');
@@ -19,10 +19,10 @@ export class GraphqlStream implements Subscriber {
   /** The client's HTTP call, which opened this stream. */
   readonly sender: HttpCall;
   readonly outbox: Outbox;
-  readonly #dependencies: SubscriptionParts;
+  readonly #dependencies: SubscriptionDependencies;
   readonly #response: EventResponse;
 
-  constructor(call: HttpCall, parts: SubscriptionParts) {
+  constructor(call: HttpCall, parts: SubscriptionDependencies) {
     this.sender = call;
     this.#dependencies = parts;
     this.#response = new EventResponse(call.request, call.reply);
@@ -30,7 +30,7 @@ export class GraphqlStream implements Subscriber {
   }
 
   /** Throws only before anything is sent. */
-  async subscribe(prepared: Prepared, extensions: unknown): Promise<void> {
+  async subscribe(prepared: PreparedOperation, extensions: unknown): Promise<void> {
     const subscription = new Subscription(this.#dependencies, prepared, this);
     const caller = await this.#dependencies.service.calls.authenticateWatcher(
       this.sender.credentials,
@@ -72,8 +72,8 @@ export class GraphqlStream implements Subscriber {
     this.complete(
       resultJson(refusalErrors(cause, this.#dependencies.service.calls, this.sender.requestId)),
     ).catch((error: unknown) => {
-      // `failureOf` is called only to log an unexpected error.
-      this.#dependencies.service.calls.failureOf(error, this.sender.requestId);
+      // `handleException` is called only to log an unexpected error.
+      this.#dependencies.service.calls.handleException(error, this.sender.requestId);
       this.#response.disconnect();
     });
   }

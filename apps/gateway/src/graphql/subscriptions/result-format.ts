@@ -2,11 +2,11 @@
  * Computes an upper bound on the size of a subscription's results. With aliases, a query can select
  * the same part of an event many times. So the JSON size of each part is multiplied by how often
  * the part is selected. The parts are:
- *   - names, such as the key (`nameJson`)
- *   - values (`valueJson`)
- *   - tags and content types (`attributeJson`)
+ *   - names, such as the key (`nameJsonBytes`)
+ *   - values (`valueJsonBytes`)
+ *   - tags and content types (`attributeJsonBytes`)
  */
-import { type MessageFormat, pointerOf } from '@kvstore/service';
+import { type MessageFormat, parseJsonPointer } from '@kvstore/service';
 import { argumentsOf } from '../execution/execute.ts';
 import type { PlannedField, Shape, Variables } from '../execution/plan.ts';
 
@@ -23,11 +23,11 @@ const BASE64_GROWTH = 4 / 3;
  * only if it has at most this many copies.
  */
 const SHARED_COPIES_MAX = 2;
-/** The fields whose size `nameJson` bounds. */
+/** The fields whose size `nameJsonBytes` bounds. */
 const NAME_FIELDS: ReadonlySet<string> = new Set(['key', 'namespace', 'id', 'entryId', 'order']);
 
 /** Counts the copies that a selection makes of each part of an event, or of the key's previous version. */
-class Copies {
+class CopyCounts {
   /** The bytes of the field labels and scalars, which do not depend on the event. */
   fixedBytes = 0;
   names = 0;
@@ -46,14 +46,14 @@ export function resultFormat(
   variables: Variables,
   fingerprint: string,
 ): MessageFormat {
-  const eventCopies = new Copies();
-  const previous = new Copies();
+  const eventCopies = new CopyCounts();
+  const previous = new CopyCounts();
   // Adds the fields that `shape` selects to `copies`, recursively. Everything under the field
   // `previous` is counted separately, in `previous`.
-  const countCopies = (shape: Shape, copies: Copies): void => {
+  const countCopies = (shape: Shape, copies: CopyCounts): void => {
     for (const field of fieldsOf(shape)) {
       const { name } = field.definition;
-      copies.fixedBytes += field.label.length + SCALAR_BYTES;
+      copies.fixedBytes += field.jsonPrefix.length + SCALAR_BYTES;
       if (NAME_FIELDS.has(name)) copies.names += 1;
       else if (name === 'value') copies.values += BASE64_GROWTH;
       else if (name === 'json' && !hasValidPointer(field, variables)) copies.errors += 1;
@@ -69,7 +69,8 @@ export function resultFormat(
   // A subscription may select different fields of an event and of the key's previous version. But
   // `bytesOf` below receives only combined sizes, in which a previous version counts as one more
   // event. Multiplying them by the larger of the two counts gives an upper bound.
-  const largerCount = (name: keyof Copies): number => Math.max(eventCopies[name], previous[name]);
+  const largerCount = (name: keyof CopyCounts): number =>
+    Math.max(eventCopies[name], previous[name]);
   const eventBytes = largerCount('fixedBytes') + largerCount('errors') * ERROR_BYTES;
   const names = largerCount('names');
   const values = largerCount('values');
@@ -79,13 +80,13 @@ export function resultFormat(
     // Watches with the same format name share their results. Undefined disables sharing.
     name: isShareable ? fingerprint : undefined,
     // `rawBytes` is included, because previous values are held even if no field selects them.
-    bytesOf: ({ events, rawBytes, nameJson, valueJson, attributeJson }) =>
+    bytesOf: ({ events, rawBytes, nameJsonBytes, valueJsonBytes, attributeJsonBytes }) =>
       Math.ceil(
         rawBytes +
           events * eventBytes +
-          names * nameJson +
-          values * valueJson +
-          attributes * attributeJson,
+          names * nameJsonBytes +
+          values * valueJsonBytes +
+          attributes * attributeJsonBytes,
       ),
   };
 }
@@ -100,12 +101,15 @@ function fieldsOf(shape: Shape): readonly PlannedField[] {
  * repeated for every tag, which adds at most `label.length / TAG_BYTES_MIN` of a copy.
  */
 function tagCopiesOf({ shape }: PlannedField): number {
-  return fieldsOf(shape).reduce((sum, { label }) => sum + 1 + label.length / TAG_BYTES_MIN, 0);
+  return fieldsOf(shape).reduce(
+    (sum, { jsonPrefix }) => sum + 1 + jsonPrefix.length / TAG_BYTES_MIN,
+    0,
+  );
 }
 
 function hasValidPointer(field: PlannedField, variables: Variables): boolean {
   try {
-    pointerOf((argumentsOf(field, variables)['pointer'] ?? '') as string, 'pointer');
+    parseJsonPointer((argumentsOf(field, variables)['pointer'] ?? '') as string, 'pointer');
     return true;
   } catch {
     return false;

@@ -22,17 +22,17 @@ import {
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { locatedError } from 'graphql';
-import { argumentsOf, type Prepared } from '../execution/execute.ts';
+import { argumentsOf, type PreparedOperation } from '../execution/execute.ts';
 import type { Plan, PlannedField } from '../execution/plan.ts';
 import { watchRequestOf } from '../messages.ts';
-import { type ChangeEncoder, fingerprintOf, type Selection } from './change-encoder.ts';
+import { type ChangeEncoder, fingerprintOf, type SubscriptionSelection } from './change-encoder.ts';
 import type { Outbox, OutboxSender } from './outbox.ts';
 import { ResultBatch } from './result-batch.ts';
 import { resultFormat } from './result-format.ts';
 import { storeIn, withStore } from './store-extension.ts';
 
 /** The dependencies that all subscriptions of a gateway share. */
-export interface SubscriptionParts {
+export interface SubscriptionDependencies {
   readonly service: Service;
   readonly encoder: ChangeEncoder;
 }
@@ -59,10 +59,10 @@ const PROGRESS_MS = 30_000;
 export class Subscription implements WatchOutput, OutboxSender {
   readonly format: MessageFormat;
   readonly connection: WatchConnection;
-  readonly #parts: SubscriptionParts;
+  readonly #parts: SubscriptionDependencies;
   readonly #subscriber: Subscriber;
   readonly #field: PlannedField;
-  readonly #selection: Selection;
+  readonly #selection: SubscriptionSelection;
   readonly #queue: WatchedRevision[] = [];
   readonly #batch = new ResultBatch((results) => this.#sendBatch(results));
   #isPaused = false;
@@ -76,7 +76,11 @@ export class Subscription implements WatchOutput, OutboxSender {
   #storeIdToReport: string | undefined;
 
   /** Throws if the operation selects no watch. */
-  constructor(parts: SubscriptionParts, { plan, variables }: Prepared, subscriber: Subscriber) {
+  constructor(
+    parts: SubscriptionDependencies,
+    { plan, variables }: PreparedOperation,
+    subscriber: Subscriber,
+  ) {
     this.#parts = parts;
     this.#subscriber = subscriber;
     this.#field = rootFieldOf(plan);
@@ -200,8 +204,8 @@ export class Subscription implements WatchOutput, OutboxSender {
   }
 
   #stopOnError(error: unknown): void {
-    const why = this.#parts.service.calls.failureOf(error, this.#selection.requestId);
-    this.#watch?.stop(why);
+    const why = this.#parts.service.calls.handleException(error, this.#selection.requestId);
+    this.#watch?.endAtCurrentPosition(why);
   }
 }
 

@@ -7,7 +7,7 @@ import type { Failure } from '@kvstore/contract';
 import { writeProblem } from '@kvstore/nest-kit';
 import type { Calls, DeclaredName, Endpoint, InputOf } from '@kvstore/service';
 import { requireJson } from '../accept.ts';
-import { explainCondition, currentEntityTag } from '../conditions.ts';
+import { withWeakTagHint, currentEntityTag } from '../conditions.ts';
 import type { HttpCall } from '../http-call.ts';
 import { NodeExchange } from '../keys/key-exchange.ts';
 import { MERGE_PATCH_TYPE } from './patch-body.ts';
@@ -50,7 +50,7 @@ export function answerProblem(call: HttpCall, why: Failure, { path, method }: Ro
     KEY_PATHS.has(path) && why.code === 'CONDITION_FAILED' && why.http === undefined;
   const etag = isKeyConditionFailure ? currentEntityTag(why) : undefined;
   const isPatch = method === 'PATCH' && KEY_PATHS.has(path);
-  writeProblem(raw, isKeyConditionFailure ? explainCondition(call, why) : why, call.requestId, {
+  writeProblem(raw, isKeyConditionFailure ? withWeakTagHint(call, why) : why, call.requestId, {
     ...(etag && { etag }),
     ...(isPatch && { 'accept-patch': MERGE_PATCH_TYPE }),
   });

@@ -2,7 +2,7 @@
 import { operationOf, type Route } from '@kvstore/api';
 import type { Failure } from '@kvstore/contract';
 import type { Calls, Endpoint, InputOf } from '@kvstore/service';
-import { namedType } from '../accept.ts';
+import { preferredMediaType } from '../accept.ts';
 import type { HttpCall } from '../http-call.ts';
 import { answerProblem, declaredRoute } from './declared-route.ts';
 import { STREAM_TYPE, streamEntries } from './entry-stream.ts';
@@ -18,5 +18,5 @@ export function listRoute(calls: Calls, route: Route): Endpoint<HttpCall> {
 
 /** A client gets a stream only if its `Accept` names the stream type explicitly. */
 export function wantsStream(accept: string | undefined): boolean {
-  return namedType(accept, [STREAM_TYPE, 'application/json']) === STREAM_TYPE;
+  return preferredMediaType(accept, [STREAM_TYPE, 'application/json']) === STREAM_TYPE;
 }

@@ -22,7 +22,7 @@ import { takesValueForm } from './value-form.ts';
  * is carried out.
  */
 const ALWAYS_IN_QUERY: ReadonlySet<string> = new Set(['namespace', 'consistency', 'min_revision']);
-const SECONDS = '_seconds';
+const SECONDS_SUFFIX = '_seconds';
 const NOT_IN_QUERY: ReadonlySet<string> = new Set(['conditions', 'idempotency_key']);
 
 export interface QueryFields {
@@ -80,7 +80,9 @@ export function pathFields(path: string): ReadonlySet<string> {
 }
 
 function parameterOf({ name, type }: FieldSchema): string {
-  return type === 'int64' && name.endsWith(SECONDS) ? name.slice(0, -SECONDS.length) : name;
+  return type === 'int64' && name.endsWith(SECONDS_SUFFIX)
+    ? name.slice(0, -SECONDS_SUFFIX.length)
+    : name;
 }
 
 function valueOf(query: Query, name: string, field: FieldSchema): unknown {
@@ -96,10 +98,10 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   const { type } = field;
   if (type === 'text') return text;
   if (typeof type === 'object' && type.is === 'enum') {
-    return enumValue(type, text) ?? refuse(name, enumChoices(type));
+    return enumValue(type, text) ?? refuseParameter(name, enumChoices(type));
   }
   if (type === 'bool') {
-    if (text !== 'true' && text !== 'false') refuse(name, 'true or false');
+    if (text !== 'true' && text !== 'false') refuseParameter(name, 'true or false');
     return text === 'true';
   }
   // The names differ only for a duration, whose parameter omits the suffix `_seconds`.
@@ -109,7 +111,7 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   const { max, shown } = numberRange(type as 'uint64');
   const pattern = type === 'double' ? DECIMAL : INTEGER;
   const value = pattern.test(text) ? Number(text) : NaN;
-  return Math.abs(value) <= max ? value : refuse(name, shown);
+  return Math.abs(value) <= max ? value : refuseParameter(name, shown);
 }
 
 /** Parses a duration into seconds. `none` becomes 0, as the request message expects. */
@@ -117,7 +119,7 @@ function parseSeconds(text: string, name: string): number {
   if (text === 'none') return 0;
   const seconds = (parseDuration(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
-  return refuse(name, 'none, or a duration of whole seconds, <integer>(s|m|h|d)');
+  return refuseParameter(name, 'none, or a duration of whole seconds, <integer>(s|m|h|d)');
 }
 
 function refuseMissing(name: string, type: FieldSchema['type']): never {
@@ -126,7 +128,7 @@ function refuseMissing(name: string, type: FieldSchema['type']): never {
   throw new FailureException(failure('INVALID_ARGUMENT', detail));
 }
 
-function refuse(name: string, what: string): never {
+function refuseParameter(name: string, what: string): never {
   throw new FailureException(
     failure('INVALID_ARGUMENT', `The query parameter ${name} must be ${what}.`),
   );

@@ -3,7 +3,7 @@
  * is refused before it is parsed. Parsing a million brackets takes several hundred milliseconds,
  * during which nothing else is served. Throws `FieldError`.
  */
-import { FieldError, levelsIn, NESTING_MAX, parseJson } from '@kvstore/api';
+import { FieldError, nestingDepthOf, NESTING_MAX, parseJson } from '@kvstore/api';
 
 /**
  * Bodies up to this size skip the depth check: they parse quickly at any depth, and unknown fields
@@ -14,7 +14,7 @@ const UNCHECKED_BYTES_MAX = 64 * 1024;
 /** Numbers inside members named `exactMember` keep their full precision (see `parseJson`). */
 export function readJson(bytes: Uint8Array, exactMember?: string): unknown {
   if (bytes.length > UNCHECKED_BYTES_MAX) {
-    const levels = levelsIn(decodeForDepthCheck(bytes));
+    const levels = nestingDepthOf(decodeForDepthCheck(bytes));
     if (levels > NESTING_MAX) {
       throw new FieldError(
         `The body has ${levels} levels of nesting, the limit is ${NESTING_MAX}.`,

@@ -16,8 +16,8 @@ import { FailureException, orThrow, refuse } from '@kvstore/contract';
 import type { HttpRequest } from '@kvstore/nest-kit';
 import { checkIdempotencyKey } from '@kvstore/service';
 import type { Condition } from '@kvstore/state-machine';
-import { readSmall } from '../body.ts';
-import { refuseConditions, writeConditions } from '../conditions.ts';
+import { readSmallBody } from '../body.ts';
+import { refuseConditions, parseWriteConditions } from '../conditions.ts';
 import { refuseCoding } from '../content-coding.ts';
 import { digestsIn, verifyBody, verifyBodyAgainstHeaders } from '../digests.ts';
 import type { HttpCall } from '../http-call.ts';
@@ -65,10 +65,11 @@ export function requestDecoder<Message>(
       ...queryReader.read(query),
       ...headerValues(call, schema, query),
     };
-    if (route.body === 'patch') nonBodyFields['patch'] = patchIn(call, await bodyOf(request));
+    if (route.body === 'patch')
+      nonBodyFields['patch'] = patchIn(call, await readVerifiedBody(request));
     const message =
       route.body === '*'
-        ? decodeBody(await bodyOf(request), schema, nonBodyFields)
+        ? decodeBody(await readVerifiedBody(request), schema, nonBodyFields)
         : newMessage(schema);
     call.valueForm = valueFormOf(query.get('values'));
     call.timeoutMs = timeoutOf(query);
@@ -116,12 +117,13 @@ function pathValues(
   const values: MessageFields = {};
   for (const name of names) {
     if (name === wildcard?.field) values[name] = wildcard.value;
-    else values[name] = isNumber(schema, name) ? numberOf(params?.[name], name) : params?.[name];
+    else
+      values[name] = isUint64Field(schema, name) ? numberOf(params?.[name], name) : params?.[name];
   }
   return values;
 }
 
-function isNumber({ byName }: MessageSchema, name: string): boolean {
+function isUint64Field({ byName }: MessageSchema, name: string): boolean {
   return byName.get(name)?.type === 'uint64';
 }
 
@@ -158,7 +160,7 @@ function headerValues(headers: KeyFields, schema: MessageSchema, query: Query): 
   }
   if (schema.byName.has('conditions')) {
     values['conditions'] = toConditionsMessage(
-      writeConditions(headers, integerOf(query, 'if_version')),
+      parseWriteConditions(headers, integerOf(query, 'if_version')),
     );
   } else refuseConditions(headers);
   return values;
@@ -198,10 +200,10 @@ function normalizeBody(schema: MessageSchema, body: unknown): unknown {
 }
 
 /** Fastify has already read some bodies. Others are read here. */
-async function bodyOf(request: HttpRequest): Promise<Uint8Array> {
+async function readVerifiedBody(request: HttpRequest): Promise<Uint8Array> {
   refuseCoding(request.raw.headers['content-encoding']);
   const { body } = request as { readonly body?: unknown };
-  const bytes = Buffer.isBuffer(body) ? body : await readSmall(request.raw);
+  const bytes = Buffer.isBuffer(body) ? body : await readSmallBody(request.raw);
   if (!(bytes instanceof Uint8Array)) throw new FailureException(bytes);
   verifyBodyAgainstHeaders(request.raw.headers, bytes);
   verifyBodyAgainstHeaders(request.raw.trailers, bytes);

@@ -42,14 +42,14 @@ test.each([
 
 test('readiness depends on the cluster, and liveness does not', async () => {
   expect((await gateway.request('/readyz')).json()).toEqual({ status: 'ok' });
-  gateway.client.notReady = 'no leader elected yet';
+  gateway.client.notReadyReason = 'no leader elected yet';
   expect(problemOf(await gateway.request('/readyz'))).toMatchObject({
     status: 503,
     code: 'UNAVAILABLE',
     detail: 'cluster: no leader elected yet',
   });
   expect((await gateway.request('/livez')).status).toBe(200);
-  gateway.client.notReady = undefined;
+  gateway.client.notReadyReason = undefined;
 });
 
 test('an unfinished upgrade is noted in the readiness report, but does not fail it', async () => {

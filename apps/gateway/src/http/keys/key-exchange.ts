@@ -23,7 +23,7 @@ import {
   proxyOn,
 } from '../../proxy/forwarded.ts';
 import { connectionCredentials } from '../../tls/client-certificate.ts';
-import { readValue, type ReadValue } from '../body.ts';
+import { readValue, type BodyReadResult } from '../body.ts';
 import { DIGEST_FIELDS } from '../digests.ts';
 import { HttpCall } from '../http-call.ts';
 import { writeParts } from '../node-response.ts';
@@ -66,7 +66,7 @@ export interface KeyExchange extends TraceableCall {
   /** Whether `respondParts` has sent something, so that no other answer can follow. */
   readonly hasBegun: boolean;
   /** Reads the body. May be called once. */
-  readValue(): ReadValue | Promise<ReadValue>;
+  readValue(): BodyReadResult | Promise<BodyReadResult>;
   /**
    * Sends the answer. Called once. `headerLines` are complete header lines, each with CRLF, without
    * Content-Length. `body` is bytes, or text in which every character is one byte. If `body` is
@@ -96,7 +96,7 @@ export class NodeExchange extends HttpCall implements KeyExchange {
     return this.reply.raw.headersSent;
   }
 
-  readValue(): ReadValue | Promise<ReadValue> {
+  readValue(): BodyReadResult | Promise<BodyReadResult> {
     return readValue(this.request.raw);
   }
 
@@ -203,7 +203,7 @@ export class HotExchange implements KeyExchange {
   }
 
   setHeader(name: string, value: number): void {
-    this.#request.moreFields += `${name}: ${value}\r\n`;
+    this.#request.extraHeaderLines += `${name}: ${value}\r\n`;
   }
 
   spanAttributes(): SpanAttributes {
@@ -211,7 +211,7 @@ export class HotExchange implements KeyExchange {
   }
 
   setTraceResponse(value: string): void {
-    this.#request.moreFields += `${TRACE_RESPONSE}: ${value}\r\n`;
+    this.#request.extraHeaderLines += `${TRACE_RESPONSE}: ${value}\r\n`;
   }
 
   readValue(): Uint8Array {

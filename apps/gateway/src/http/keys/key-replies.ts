@@ -22,7 +22,7 @@ import {
 import type { Tag } from '@kvstore/state-machine';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import { ENTRY_TYPE } from '../accept.ts';
-import { entityTag, explainCondition, currentEntityTag } from '../conditions.ts';
+import { entityTag, withWeakTagHint, currentEntityTag } from '../conditions.ts';
 import { sendBytes, sendJson } from '../send-answer.ts';
 import type { KeyExchange } from './key-exchange.ts';
 import { shownType } from './shown-type.ts';
@@ -84,7 +84,7 @@ export function answerValue(
 }
 
 /** Sends a large value as it is stored. Propagates errors from reading the parts. */
-export async function answerParts(
+export async function answerValueInParts(
   exchange: KeyExchange,
   found: Found,
   value: OutgoingValue,
@@ -109,7 +109,7 @@ function encodingHeaderLines(coding: string | undefined): string {
  * Sends a value that is stored compressed. The value in `found` is already in an encoding that the
  * client accepts.
  */
-export function answerCodedValue(
+export function answerValueWithEncoding(
   exchange: KeyExchange,
   found: Found,
   memory: AnswerMemory,
@@ -142,7 +142,7 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
 
 /** A failed condition includes the current entity tag, so that the client can retry with it. */
 export function answerFailure(exchange: KeyExchange, found: Failure): void {
-  const failure = found.code === 'CONDITION_FAILED' ? explainCondition(exchange, found) : found;
+  const failure = found.code === 'CONDITION_FAILED' ? withWeakTagHint(exchange, found) : found;
   const etag = currentEntityTag(failure);
   answerProblem(exchange, failure, etag === undefined ? '' : `etag: ${etag}\r\n`);
 }

@@ -17,24 +17,24 @@ import {
   type OperationContext,
   type PutInput,
   TimeLeft,
-  valueInOnePiece,
-  valueInParts,
+  readWholeChunkedValue,
+  streamChunkedValue,
   WAIT,
 } from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
 import { wantsEntry } from '../accept.ts';
-import type { ReadValue } from '../body.ts';
-import { evaluateRead, readConditions, writeConditions } from '../conditions.ts';
+import type { BodyReadResult } from '../body.ts';
+import { evaluateRead, parseReadConditions, parseWriteConditions } from '../conditions.ts';
 import { codingOf, needsDecompression, decompressedFor } from '../content-coding.ts';
 import { digestsIn, verifiedParts, verifyBody } from '../digests.ts';
 import type { KeyExchange, KeyFields } from './key-exchange.ts';
 import {
-  answerCodedValue,
+  answerValueWithEncoding,
   answerDeleted,
   answerEntry,
   answerFailure,
   answerNotModified,
-  answerParts,
+  answerValueInParts,
   answerPut,
   answerValue,
 } from './key-replies.ts';
@@ -136,7 +136,7 @@ function decodePut(exchange: KeyExchange, principal: string): PutInput | Promise
   const digests = digestsIn(exchange);
   // Completes the put with the body, which is a whole value, a failure, or a large value that
   // arrives in parts.
-  const withValue = (value: ReadValue): PutInput => {
+  const withValue = (value: BodyReadResult): PutInput => {
     if (value instanceof Uint8Array) {
       if (digests !== undefined) verifyBody(value, digests);
       put.value = value;
@@ -167,7 +167,7 @@ function putAttributesOf(
     kind: 'put' as const,
     namespace: namespaceOf(query),
     key,
-    conditions: writeConditions(headers, integerOf(query, 'if_version')),
+    conditions: parseWriteConditions(headers, integerOf(query, 'if_version')),
     principal,
     idempotencyKey: headers.field('idempotency-key'),
     contentType: headers.field('content-type') ?? DEFAULT_CONTENT_TYPE,
@@ -184,7 +184,7 @@ function putAttributesOf(
 }
 
 interface HttpGet extends GetInput {
-  readonly conditions: ReturnType<typeof readConditions>;
+  readonly conditions: ReturnType<typeof parseReadConditions>;
   /** Whether the client wants the value and its metadata as JSON, instead of the raw value. */
   readonly isEntryView: boolean;
 }
@@ -199,15 +199,19 @@ function decodeGet(exchange: KeyExchange): HttpGet {
     minRevision,
     atRevision: revisionOf(query, 'revision'),
   };
-  const conditions = readConditions(exchange);
+  const conditions = parseReadConditions(exchange);
   const isEntryView = wantsEntry(exchange.field('accept'));
   const ms = waitMsOf(exchange, read, query);
-  // A long poll waits as long as `isKnown` says that the client already has the key's current
+  // A long poll waits as long as `clientHasRevision` says that the client already has the key's current
   // version.
   const wait: GetInput['wait'] =
     ms === 0
       ? undefined
-      : { ms, isKnown: (modRevision) => evaluateRead(conditions, modRevision) === 'not-modified' };
+      : {
+          ms,
+          clientHasRevision: (modRevision) =>
+            evaluateRead(conditions, modRevision) === 'not-modified',
+        };
   return { read, wait, conditions, isEntryView };
 }
 
@@ -229,7 +233,7 @@ function encodeGet(
   if (isCompressed && needsDecompression(exchange.field('accept-encoding'), entry))
     return answerDecompressed(exchange, found, context);
   if (isChunked(entry)) return answerChunked(exchange, found, context);
-  if (isCompressed) return answerCodedValue(exchange, found, context.memory);
+  if (isCompressed) return answerValueWithEncoding(exchange, found, context.memory);
   return answerValue(exchange, found, context.memory);
 }
 
@@ -240,7 +244,7 @@ async function answerDecompressed(
 ): Promise<void> {
   const { memory, timeoutMs } = context;
   const value = isChunked(found.entry)
-    ? orThrow(await valueInOnePiece(found, context))
+    ? orThrow(await readWholeChunkedValue(found, context))
     : found.entry.value;
   const timeLeft = new TimeLeft(timeoutMs);
   // Give up if the timeout has expired while waiting for the semaphore.
@@ -257,7 +261,7 @@ async function answerDecompressed(
       timeoutMs,
     ),
   );
-  return answerCodedValue(exchange, { ...found, entry }, memory);
+  return answerValueWithEncoding(exchange, { ...found, entry }, memory);
 }
 
 async function answerChunked(
@@ -266,8 +270,10 @@ async function answerChunked(
   context: OperationContext,
 ): Promise<void> {
   const isHead = exchange.method === 'HEAD';
-  const value = isHead ? lengthOnlyValue(found.entry) : orThrow(await valueInParts(found, context));
-  return answerParts(exchange, found, value);
+  const value = isHead
+    ? lengthOnlyValue(found.entry)
+    : orThrow(await streamChunkedValue(found, context));
+  return answerValueInParts(exchange, found, value);
 }
 
 const WAIT_MS_MAX = 60_000;
@@ -297,7 +303,7 @@ function decodeDelete(exchange: KeyExchange, principal: string): DeleteInput {
     kind: 'delete' as const,
     namespace: namespaceOf(query),
     key,
-    conditions: writeConditions(exchange, integerOf(query, 'if_version')),
+    conditions: parseWriteConditions(exchange, integerOf(query, 'if_version')),
     principal,
     idempotencyKey: exchange.field('idempotency-key'),
   };

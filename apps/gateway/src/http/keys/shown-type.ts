@@ -7,7 +7,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { KvEntry } from '@kvstore/cluster-client';
 import { DEFAULT_CONTENT_TYPE } from '@kvstore/service';
-import { isPageRequest } from '../accept.ts';
+import { isBrowserNavigation } from '../accept.ts';
 
 const GENERIC_TYPES: ReadonlySet<string> = new Set([
   DEFAULT_CONTENT_TYPE,
@@ -16,6 +16,6 @@ const GENERIC_TYPES: ReadonlySet<string> = new Set([
 ]);
 
 export function shownType(accept: string | undefined, { contentType, value }: KvEntry): string {
-  if (!isPageRequest(accept) || !GENERIC_TYPES.has(contentType)) return contentType;
+  if (!isBrowserNavigation(accept) || !GENERIC_TYPES.has(contentType)) return contentType;
   return isUtf8(value) ? 'text/plain; charset=utf-8' : contentType;
 }

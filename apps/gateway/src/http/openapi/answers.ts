@@ -106,7 +106,7 @@ export const problemComponents = {
   Problem: problemResponse('Any other problem, such as 429 or 503; `code` says which.'),
 };
 
-export function problems(statuses: readonly ProblemStatus[]): Schema {
+export function problemResponsesFor(statuses: readonly ProblemStatus[]): Schema {
   const own = statuses.map(
     (status) => [status, { $ref: `#/components/responses/Problem${status}` }] as const,
   );

@@ -30,7 +30,7 @@ import {
   headerComponents,
   PROBLEM,
   problemComponents,
-  problems,
+  problemResponsesFor,
   type ProblemStatus,
 } from './answers.ts';
 import { healthPaths } from './health-paths.ts';
@@ -133,7 +133,7 @@ function openApiOperationsOf(
   const [example = {}] = declarationTexts().examples[name] ?? [];
   const common = { tags: [tagOf(name)], ...summaryAndDescriptionOf(documentingName) };
   const path = pathParameters(route.path, example);
-  const errors = problems(errorStatusesOf(documentingName, route, request));
+  const errors = problemResponsesFor(errorStatusesOf(documentingName, route, request));
   const method = route.method.toLowerCase();
   // The "value operations" are `Put`, `Get`, `Head` and `Delete` of one key. `valueOperations`
   // spells out their query parameters (`table`), headers, bodies and responses.
@@ -251,7 +251,7 @@ function successResponseOf(name: OperationName, { path, answer }: Route, schemas
       ...(isSingleKey ? (['ETag'] as const) : []),
       ...(hasRevision ? (['KV-Revision'] as const) : []),
     ]),
-    content: { 'application/json': { schema: schemas.answer(bodyFieldSchema ?? reply) } },
+    content: { 'application/json': { schema: schemas.responseSchema(bodyFieldSchema ?? reply) } },
   };
 }
 

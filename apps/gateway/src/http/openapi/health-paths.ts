@@ -1,5 +1,5 @@
 /** `/livez` and `/readyz`, which nest-kit serves in every process. */
-import { answerHeaders, problems } from './answers.ts';
+import { answerHeaders, problemResponsesFor } from './answers.ts';
 import type { Schema } from './schemas.ts';
 
 const health = (operationId: string, summary: string): Schema => ({
@@ -33,7 +33,7 @@ const health = (operationId: string, summary: string): Schema => ({
           },
         },
       },
-      ...problems([]),
+      ...problemResponsesFor([]),
     },
   },
 });

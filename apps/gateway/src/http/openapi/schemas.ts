@@ -33,7 +33,7 @@ const REQUIRED_OVERRIDES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Responses that show unknown values as null instead of leaving them out. */
-const WITH_NULLS: ReadonlySet<string> = new Set([
+const RESPONSES_WITH_NULLS: ReadonlySet<string> = new Set([
   'StatusResponse',
   'GroupStatus',
   'MemberStatus',
@@ -41,7 +41,7 @@ const WITH_NULLS: ReadonlySet<string> = new Set([
   'Member',
 ]);
 
-/** Fields of `WITH_NULLS` responses that are still omitted instead of null. */
+/** Fields of `RESPONSES_WITH_NULLS` responses that are still omitted instead of null. */
 const OMITTED_FIELDS: ReadonlySet<string> = new Set(['Members.warning']);
 
 /**
@@ -74,7 +74,7 @@ export class Schemas {
   readonly #sides = new Map<string, Side>();
 
   /** Adds the component if it is missing, and returns a reference to it. */
-  answer(message: MessageSchema): Schema {
+  responseSchema(message: MessageSchema): Schema {
     return this.#reference(message, 'answer');
   }
 
@@ -182,7 +182,7 @@ const ENCODING: Schema = {
 function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: Side): boolean {
   // A lease grant may give `ttl` instead of `ttl_seconds`, so neither is required.
   if (side === 'request') return rule === 'required' && message.name !== 'LeaseGrantRequest';
-  if (WITH_NULLS.has(message.name)) return !OMITTED_FIELDS.has(`${message.name}.${name}`);
+  if (RESPONSES_WITH_NULLS.has(message.name)) return !OMITTED_FIELDS.has(`${message.name}.${name}`);
   return (
     REQUIRED_OVERRIDES[message.name]?.includes(name) ?? (rule !== 'optional' && rule !== 'map')
   );
@@ -193,7 +193,7 @@ function isRequired(message: MessageSchema, { name, rule }: FieldSchema, side: S
  * even where the field is not declared optional.
  */
 function showsNull({ name }: MessageSchema, { rule, name: field }: FieldSchema): boolean {
-  return WITH_NULLS.has(name) && (rule === 'optional' || field === 'cluster_id');
+  return RESPONSES_WITH_NULLS.has(name) && (rule === 'optional' || field === 'cluster_id');
 }
 
 function orNull(schema: Schema): Schema {

@@ -28,10 +28,10 @@ const CORE_TAGS = {
  * The operations in `TAG_OF`. The operation `Changes` belongs to a feature, but is listed so that
  * it appears next to `Watch`.
  */
-type Listed = Extract<OperationName, CoreHandlerName> | 'Watch' | 'Changes';
+type TaggedOperationName = Extract<OperationName, CoreHandlerName> | 'Watch' | 'Changes';
 
 /** There is no default: the build fails until a new operation of the core is listed here. */
-const TAG_OF: Readonly<Record<Listed, keyof typeof CORE_TAGS>> = {
+const TAG_OF: Readonly<Record<TaggedOperationName, keyof typeof CORE_TAGS>> = {
   Put: 'Keys',
   Get: 'Keys',
   Patch: 'Keys',
@@ -114,7 +114,7 @@ export function allTags(): readonly { readonly name: string; readonly descriptio
 }
 
 export function tagOf(operation: OperationName | 'Watch'): string {
-  if (operation in TAG_OF) return TAG_OF[operation as Listed];
+  if (operation in TAG_OF) return TAG_OF[operation as TaggedOperationName];
   const feature = API_FEATURES.find(({ handlers }) => operation in handlers);
   assert(feature !== undefined, `no feature handles ${operation}`);
   const { group } = feature.docs;

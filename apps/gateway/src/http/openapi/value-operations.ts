@@ -41,7 +41,7 @@ export function valueOperations(
   const written = (description: string): Schema => ({
     description,
     headers: answerHeaders(['ETag', 'KV-Revision']),
-    content: { 'application/json': { schema: schemas.answer(operationOf('Put').reply) } },
+    content: { 'application/json': { schema: schemas.responseSchema(operationOf('Put').reply) } },
   });
   const notModified = {
     description: 'Not modified: the `ETag` of the key matches `If-None-Match`.',

@@ -2,7 +2,7 @@
 import { declarationTexts, type Route, streamOf } from '@kvstore/api';
 import { EVENT_STREAM } from '../accept.ts';
 import { queryFields } from '../json/query-fields.ts';
-import { problems } from './answers.ts';
+import { problemResponsesFor } from './answers.ts';
 import { headerParameters, pathParameters, queryParameters } from './parameters.ts';
 import type { Schema, Schemas } from './schemas.ts';
 import { tagOf } from './tags.ts';
@@ -30,7 +30,7 @@ export function watchPath(schemas: Schemas): Readonly<Record<string, Schema>> {
     ],
     responses: {
       200: { description: EVENTS, content: { [EVENT_STREAM]: { schema: { type: 'string' } } } },
-      ...problems([400]),
+      ...problemResponsesFor([400]),
     },
   };
   // OpenAPI has no wildcard syntax for path parameters, so `{name=**}` becomes `{name}`.

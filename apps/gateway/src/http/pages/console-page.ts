@@ -13,16 +13,16 @@ import { gzip } from 'node:zlib';
 import type { GatewayIdentity } from '@kvstore/service';
 import { pagePolicy } from './page-policy.ts';
 
-export interface Compressible {
+export interface PrecompressedFile {
   readonly plain: Buffer;
   readonly gzipped: Buffer;
 }
 
 export interface ConsolePage {
-  readonly policy: string;
-  readonly html: Compressible;
-  readonly editor: Compressible;
-  readonly plot: Compressible;
+  readonly contentSecurityPolicy: string;
+  readonly html: PrecompressedFile;
+  readonly editor: PrecompressedFile;
+  readonly plot: PrecompressedFile;
 }
 
 const readBuiltFile = (file: string): Promise<string> =>
@@ -39,7 +39,7 @@ export async function consolePage({
     readBuiltFile('editor.js'),
     readBuiltFile('plot.js'),
   ]);
-  const html = await compressible(`<!doctype html>
+  const html = await precompress(`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -58,14 +58,14 @@ the <a href="readyz?verbose">readiness</a> and the <a href="openapi.json">descri
 </html>
 `);
   return {
-    policy: pagePolicy(style, script, editor, plot),
+    contentSecurityPolicy: pagePolicy(style, script, editor, plot),
     html,
-    editor: await compressible(editor),
-    plot: await compressible(plot),
+    editor: await precompress(editor),
+    plot: await precompress(plot),
   };
 }
 
-async function compressible(text: string): Promise<Compressible> {
+async function precompress(text: string): Promise<PrecompressedFile> {
   const plain = Buffer.from(text);
   return { plain, gzipped: await promisify(gzip)(plain) };
 }

@@ -7,8 +7,8 @@ import { type GatewayIdentity, Service } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { failure } from '@kvstore/contract';
 import { type HttpReply, type HttpRequest, ProblemException } from '@kvstore/nest-kit';
-import { acceptsToken, namedType } from '../accept.ts';
-import { type Compressible, type ConsolePage, consolePage } from './console-page.ts';
+import { acceptsToken, preferredMediaType } from '../accept.ts';
+import { type PrecompressedFile, type ConsolePage, consolePage } from './console-page.ts';
 import { answerBytes, answerDocument } from '../json-answer.ts';
 
 @Controller()
@@ -23,12 +23,12 @@ export class StartController {
 
   @Get('/')
   async start(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
-    switch (namedType(request.raw.headers.accept, ['text/html', 'application/json'])) {
+    switch (preferredMediaType(request.raw.headers.accept, ['text/html', 'application/json'])) {
       case 'text/html':
         this.#page ??= await consolePage(this.#identity);
         return answerFile(request, reply, this.#page.html, {
           'content-type': 'text/html; charset=utf-8',
-          'content-security-policy': this.#page.policy,
+          'content-security-policy': this.#page.contentSecurityPolicy,
           'referrer-policy': 'no-referrer',
           vary: 'Accept, Accept-Encoding',
         });
@@ -86,7 +86,7 @@ function startDocument({ cluster, gateway, version }: GatewayIdentity): object {
 function answerFile(
   request: HttpRequest,
   reply: HttpReply,
-  file: Compressible,
+  file: PrecompressedFile,
   fields: Readonly<Record<string, string>>,
 ): void {
   const isGzipped = acceptsToken(request.raw.headers['accept-encoding'], 'gzip');

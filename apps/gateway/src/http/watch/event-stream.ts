@@ -11,7 +11,12 @@ import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { type HttpReply, type HttpRequest, problemOf } from '@kvstore/nest-kit';
-import { asJson, JSON_FORMS, SMALL_MESSAGE_BYTES, type WatchOutput } from '@kvstore/service';
+import {
+  encodeRevisionJson,
+  JSON_FORMS,
+  SMALL_MESSAGE_BYTES,
+  type WatchOutput,
+} from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import { EventResponse } from './event-response.ts';
 
@@ -129,7 +134,7 @@ export class EventStream implements WatchOutput {
 function changeEvent(watched: WatchedRevision): Buffer {
   return Buffer.concat([
     Buffer.from(headOf('change', watched.revision)),
-    watched.renderCached(asJson),
+    watched.renderCached(encodeRevisionJson),
     EVENT_END,
   ]);
 }

@@ -16,7 +16,7 @@ const NOOP_HANDLER: SocketHandler = {
   isIdle: true,
   receive: () => undefined,
   onDrained: () => undefined,
-  closed: () => undefined,
+  onClosed: () => undefined,
 };
 
 export function refuseSocket(socket: OpenSocket, why: Failure): SocketHandler {

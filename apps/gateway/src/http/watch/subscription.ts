@@ -14,8 +14,8 @@ export type SubscriptionId = string | number;
 
 interface Owner {
   /** Queues the subscription. The owner must call its `tryResume` when the socket has room. */
-  waits(subscription: Subscription): void;
-  ended(subscription: Subscription): void;
+  onSubscriptionPaused(subscription: Subscription): void;
+  onSubscriptionEnded(subscription: Subscription): void;
 }
 
 export class Subscription implements WatchOutput {
@@ -38,7 +38,7 @@ export class Subscription implements WatchOutput {
   }
 
   /** Attaches the running watch, which must have been started with this subscription as its output. */
-  begin(watching: Watching): void {
+  attachWatch(watching: Watching): void {
     this.#watching = watching;
   }
 
@@ -70,7 +70,7 @@ export class Subscription implements WatchOutput {
     else this.#sendChange(revision);
     // Check again, because the change that was just sent may have filled the buffer.
     if (!this.connection.isFull) return true;
-    this.#owner.waits(this);
+    this.#owner.onSubscriptionPaused(this);
     return false;
   }
 
@@ -81,7 +81,7 @@ export class Subscription implements WatchOutput {
   }
 
   end(why: Failure, deliveredRevision: Revision | undefined): void {
-    this.#owner.ended(this);
+    this.#owner.onSubscriptionEnded(this);
     const op = why.code === 'REVISION_COMPACTED' ? 'compacted' : 'error';
     // Tell the client where to resume. If a revision is pending, `deliveredRevision` includes it
     // although it was never sent, so report the last sent revision instead.

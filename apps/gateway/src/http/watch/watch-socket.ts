@@ -56,18 +56,18 @@ export class WatchSocket implements SocketHandler {
     }
   }
 
-  closed(): void {
+  onClosed(): void {
     for (const subscription of this.#subscriptions.values()) subscription.close();
     this.#subscriptions.clear();
     this.#waiting.clear();
   }
 
   /** Called by a subscription that has paused because the socket is full. */
-  waits(subscription: Subscription): void {
+  onSubscriptionPaused(subscription: Subscription): void {
     this.#waiting.add(subscription);
   }
 
-  ended(subscription: Subscription): void {
+  onSubscriptionEnded(subscription: Subscription): void {
     this.#subscriptions.delete(subscription.id);
     this.#waiting.delete(subscription);
   }
@@ -86,7 +86,9 @@ export class WatchSocket implements SocketHandler {
       const hasEmptyKey = fields['key'] === '';
       const request = { ...decodeJson(requestSchema, fields), hasEmptyKey };
       const { sender } = this.#socket;
-      subscription.begin(this.#service.watches.watch('websocket', sender, request, subscription));
+      subscription.attachWatch(
+        this.#service.watches.watch('websocket', sender, request, subscription),
+      );
       this.#subscriptions.set(id, subscription);
     } catch (error) {
       this.#sendError(this.#failureOf(error), id);
@@ -101,7 +103,7 @@ export class WatchSocket implements SocketHandler {
     const subscription = this.#subscriptions.get(id);
     if (subscription !== undefined) {
       subscription.close();
-      this.ended(subscription);
+      this.onSubscriptionEnded(subscription);
     }
     this.#socket.send(JSON.stringify({ op: 'unsubscribed', id }));
   }
@@ -112,7 +114,7 @@ export class WatchSocket implements SocketHandler {
   }
 
   #failureOf(error: unknown): Failure {
-    const why = this.#service.calls.failureOf(error, this.#socket.requestId);
+    const why = this.#service.calls.handleException(error, this.#socket.requestId);
     if (!(error instanceof FieldError)) return why;
     // The JSON decoder words its errors for HTTP requests.
     return { ...why, detail: why.detail.replace('The body', 'The message') };

@@ -16,11 +16,11 @@ export interface SocketHandler {
   /** Called when the send buffer has drained. */
   onDrained(): void;
   /** Called when the socket has closed. No calls follow. */
-  closed(code: number, reason: string): void;
+  onClosed(code: number, reason: string): void;
   /** Whether the handler has no work in progress. */
   readonly isIdle: boolean;
   /** The close code for a peer that answers no ping. Default: 1008. */
-  readonly silenceCode?: number;
+  readonly pingTimeoutCloseCode?: number;
 }
 
 /** The close code for an outage. Clients reconnect after it. */
@@ -67,7 +67,7 @@ export class OpenSocket implements WatchConnection {
       // An error means an invalid frame. The library closes the socket with the right code.
       .on('error', () => undefined)
       .on('close', (code: number, reason: Buffer) =>
-        this.#callHandler((handler) => handler.closed(code, reason.toString())),
+        this.#callHandler((handler) => handler.onClosed(code, reason.toString())),
       );
     connection.on('drain', () => {
       this.#silentTicks = 0;
@@ -144,7 +144,7 @@ export class OpenSocket implements WatchConnection {
     if (this.#silentTicks > SILENT_TICKS_MAX) {
       // If the peer does not read the close frame, the library cuts the connection within half a
       // minute.
-      const code = this.#handler?.silenceCode ?? POLICY_VIOLATION;
+      const code = this.#handler?.pingTimeoutCloseCode ?? POLICY_VIOLATION;
       this.close(code, 'nothing was read or answered for about a minute');
       return;
     }

@@ -98,7 +98,7 @@ describe('with a short tick', () => {
     const handler = {
       receive: () => undefined,
       onDrained: () => undefined,
-      closed: () => undefined,
+      onClosed: () => undefined,
       get isIdle() {
         return isIdle;
       },

@@ -54,7 +54,7 @@ describe('the log', () => {
   test('a log is more up to date by its last term, then by its length (§3.6.1)', () => {
     const log = filled(logOf(1, 2, 2));
     const isUpToDate = (index: number, of: number): boolean =>
-      log.isUpToDate(logIndex(index), term(of));
+      log.isCandidateUpToDate(logIndex(index), term(of));
     expect(isUpToDate(3, 2)).toBe(true);
     expect(isUpToDate(4, 2)).toBe(true);
     expect(isUpToDate(2, 2)).toBe(false);
@@ -103,7 +103,7 @@ describe('the log', () => {
     const entry = log.appendNew(term(3), EntryKind.data, new Uint8Array(0));
     expect(log.entriesFrom(logIndex(3), 1_000)).toEqual([entry]);
     expect(log.termAt(logIndex(3))).toBe(3);
-    log.check();
+    log.checkInvariants();
   });
 
   test('truncation to before the first entry', () => {
@@ -140,30 +140,30 @@ describe('the log', () => {
     const entries = logOf(1, 1, 1, 1);
     const log = filled(entries, 2 * ENTRY_OVERHEAD_BYTES);
     settle(log);
-    log.trim();
+    log.evictSettledEntries();
     expect(log.entryAt(logIndex(2))).toBeUndefined();
     expect(log.entryAt(logIndex(3))).toBe(entries[2]);
     expect(log.chainAt(logIndex(2))).toBe(entries[1]?.chain);
     expect(log.chainAt(logIndex(1))).toBeUndefined();
-    log.check();
+    log.checkInvariants();
   });
 
   test('drops nothing that is not durable, not committed or not handed out', () => {
     const undurable = filled(logOf(1, 1), 0);
     undurable.commitTo(logIndex(2));
     undurable.takeCommitted();
-    undurable.trim();
+    undurable.evictSettledEntries();
     expect(undurable.entryAt(logIndex(1))).toBeDefined();
 
     const uncommitted = filled(logOf(1, 1), 0);
     uncommitted.takeAppend();
     uncommitted.markPersisted(logIndex(2), term(1));
-    uncommitted.trim();
+    uncommitted.evictSettledEntries();
     expect(uncommitted.entryAt(logIndex(1))).toBeDefined();
     uncommitted.commitTo(logIndex(2));
-    uncommitted.trim();
+    uncommitted.evictSettledEntries();
     expect(uncommitted.takeCommitted()).toHaveLength(2);
-    uncommitted.trim();
+    uncommitted.evictSettledEntries();
     expect(uncommitted.entryAt(logIndex(2))).toBeUndefined();
   });
 
@@ -172,8 +172,8 @@ describe('the log', () => {
     for (let i = 0; i < 5_000; i++) {
       log.appendNew(term(1), EntryKind.data, new Uint8Array(0));
       settle(log);
-      log.trim();
-      log.check();
+      log.evictSettledEntries();
+      log.checkInvariants();
     }
     expect(log.unsettledBytes).toBe(0);
     expect(log.entryAt(logIndex(4_990))).toBeUndefined();
@@ -241,9 +241,9 @@ describe('the log', () => {
             log.commitTo(logIndex(committed));
           } else {
             applied.push(...log.takeCommitted());
-            log.trim();
+            log.evictSettledEntries();
           }
-          log.check();
+          log.checkInvariants();
           expect(log.last.index).toBe(model.length);
           // Whatever is reported as durable must be on disk, and must survive the pending writes.
           const future = pending.reduce(

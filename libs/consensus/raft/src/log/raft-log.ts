@@ -16,7 +16,7 @@
  *   3. Nothing at or below the commit index is ever truncated.
  *   4. The chain of an entry continues that of the entry before it; callers of `append` have
  *      checked that.
- *   5. After `trim`, settled entries in memory take at most `tailBytesMax`.
+ *   5. After `evictSettledEntries`, settled entries in memory take at most `tailBytesMax`.
  *   6. `configurations` has the base's configuration, plus one per configuration entry still in the
  *      log.
  *
@@ -172,7 +172,7 @@ export class RaftLog {
    * one (thesis 3.6.1). Always false if the candidate's last term is below `#repairTerm`, because
    * the candidate may then lack entries that this replica has lost.
    */
-  isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
+  isCandidateUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     if (lastTerm < this.#repairTerm) return false;
     if (lastTerm !== this.#last.term) return lastTerm > this.#last.term;
     return lastIndex >= this.#last.index;
@@ -248,7 +248,7 @@ export class RaftLog {
     );
     const { configuration } = this.configurations.at(index);
     this.#base = { position, configuration, note };
-    if (index < this.#last.index) this.#termSpans.cut(position);
+    if (index < this.#last.index) this.#termSpans.compactTo(position);
     else this.#termSpans.reset(position);
     this.configurations.compactTo(index);
     while (this.#beforeTail.index < index) this.#evictOldest();
@@ -332,7 +332,7 @@ export class RaftLog {
     return entries;
   }
 
-  get hasCommitted(): boolean {
+  get hasNewlyCommitted(): boolean {
     return this.#commitTakenIndex < this.#commitIndex;
   }
 
@@ -347,7 +347,7 @@ export class RaftLog {
    * Evicts the oldest settled entries from memory, until the rest fit in `tailBytesMax`. An entry
    * stays until it has been handed out as committed.
    */
-  trim(): void {
+  evictSettledEntries(): void {
     const { tailBytesMax } = this.#options;
     while (this.#settledBytes > tailBytesMax && this.#beforeTail.index < this.#settledIndex) {
       if (this.#beforeTail.index >= this.#commitTakenIndex) break;
@@ -360,7 +360,7 @@ export class RaftLog {
   }
 
   /** Checks invariants 1 and 2, in constant time. */
-  check(): void {
+  checkInvariants(): void {
     assert(this.#base.position.index <= this.#beforeTail.index, 'the tail begins below the base');
     assert(this.#base.position.index <= this.#commitIndex, 'the base must be committed');
     assert(this.#beforeTail.index <= this.#last.index, 'the tail ends before it begins');

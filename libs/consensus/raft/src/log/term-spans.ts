@@ -54,7 +54,7 @@ export class TermSpans {
    * Forgets every entry at or below `base`, after the log was compacted up to it. `base` must be an
    * entry of the log.
    */
-  cut(base: TermBase): void {
+  compactTo(base: TermBase): void {
     const spanPosition = this.#findSpanPosition(base.index);
     const keptSpans = this.#spans.slice(Math.max(spanPosition, 0));
     const first = keptSpans[0];

@@ -100,7 +100,7 @@ export class Membership {
   }
 
   /** Returns the durable index that the storage of `node` last reported, or 0. */
-  storageOf(node: NodeId): LogIndex {
+  storageDurableIndexOf(node: NodeId): LogIndex {
     return this.#durableIndexes.get(node) ?? logIndex(0);
   }
 
@@ -143,7 +143,7 @@ export class Membership {
 
   /** The highest index that a quorum of the voters' storages holds durably. */
   #indexStoredBy(quorum: JointQuorum): number {
-    return quorum.reached((voter) => this.storageOf(voter));
+    return quorum.reached((voter) => this.storageDurableIndexOf(voter));
   }
 }
 

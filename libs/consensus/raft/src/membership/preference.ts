@@ -19,7 +19,7 @@ import { priorityOf } from './configuration.ts';
 /** Election timeouts between two attempts of a reluctant leader to hand over. */
 const HANDOVER_PAUSE_TIMEOUTS = 10;
 
-export class Preference {
+export class LeaderPreference {
   readonly #state: ReplicaState;
   readonly #tracker: Tracker;
   readonly #keepsUpSinceTick = new Map<NodeId, number>();

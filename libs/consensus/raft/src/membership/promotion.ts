@@ -17,10 +17,10 @@ import type { Tracker } from '../tracker/tracker.ts';
 
 interface Round {
   /** The leader's last index when the round began. */
-  readonly target: LogIndex;
+  readonly targetIndex: LogIndex;
   readonly beganAtTick: number;
   /** True if the previous round was short. Cleared once this round has lasted an election timeout. */
-  readonly followsShort: boolean;
+  readonly isLogCaughtUp: boolean;
 }
 
 export class Promotion {
@@ -47,7 +47,7 @@ export class Promotion {
 
   /** Why a learner was not ready at the last tick, or undefined if it may vote. */
   whyNotReady(node: NodeId): 'log-behind' | 'storage-behind' | undefined {
-    if (this.#rounds.get(node)?.followsShort !== true) return 'log-behind';
+    if (this.#rounds.get(node)?.isLogCaughtUp !== true) return 'log-behind';
     return this.#isStorageCaughtUp(node) ? undefined : 'storage-behind';
   }
 
@@ -60,23 +60,23 @@ export class Promotion {
     const matchIndex = this.#tracker.of(node)?.matchIndex ?? 0;
     const round = this.#rounds.get(node);
     const isShort = round !== undefined && tick - round.beganAtTick < config.electionTicks;
-    if (round === undefined || matchIndex >= round.target) {
+    if (round === undefined || matchIndex >= round.targetIndex) {
       // The learner must also have answered recently. While the log is idle, even a dead learner
       // would complete every round at once.
       const isLogCaughtUp = isShort && this.#tracker.isActive(node, tick);
       this.#rounds.set(node, {
-        target: log.last.index,
+        targetIndex: log.last.index,
         beganAtTick: tick,
-        followsShort: isLogCaughtUp,
+        isLogCaughtUp,
       });
       return isLogCaughtUp;
     }
-    if (!isShort) this.#rounds.set(node, { ...round, followsShort: false });
-    return round.followsShort && isShort;
+    if (!isShort) this.#rounds.set(node, { ...round, isLogCaughtUp: false });
+    return round.isLogCaughtUp && isShort;
   }
 
   #isStorageCaughtUp(node: NodeId): boolean {
     const { membership, log } = this.#state;
-    return membership.storageOf(node) >= membership.changePoint(log);
+    return membership.storageDurableIndexOf(node) >= membership.changePoint(log);
   }
 }

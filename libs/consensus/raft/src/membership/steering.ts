@@ -11,7 +11,7 @@
  */
 import { logIndex, type Term } from '@kvstore/std';
 import { EntryKind } from '../entry.ts';
-import type { ChangeProposed } from '../raft-status.ts';
+import type { MemberChangeResult } from '../raft-status.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import type { Tracker } from '../tracker/tracker.ts';
 import { withChanges, leaveJoint, promoteLearners, type Change } from './change.ts';
@@ -43,7 +43,7 @@ export class Steering {
     this.#propose(promoteLearners(this.#state.membership.configuration, ready));
   }
 
-  change(changes: readonly Change[]): ChangeProposed {
+  proposeChanges(changes: readonly Change[]): MemberChangeResult {
     const { configuration } = this.#state.membership;
     const next = withChanges(configuration, changes);
     const promotions = next === undefined ? [] : changes.filter(({ kind }) => kind === 'promote');
@@ -58,7 +58,7 @@ export class Steering {
   onCommit(): void {
     const { membership, log } = this.#state;
     const { index, configuration } = membership.latest;
-    if (isJoint(configuration) && index <= log.commitIndex && this.hasCommitted) {
+    if (isJoint(configuration) && index <= log.commitIndex && this.hasCommittedInTerm) {
       this.#append(leaveJoint(configuration));
     }
   }
@@ -73,7 +73,7 @@ export class Steering {
    * Whether an entry of this leader's term is committed. Until then, the leader's commit index may
    * be out of date.
    */
-  get hasCommitted(): boolean {
+  get hasCommittedInTerm(): boolean {
     const { log } = this.#state;
     return log.termAt(log.commitIndex) === this.#term;
   }
@@ -82,10 +82,10 @@ export class Steering {
    * Appends the configuration `next` to the log, unless an invariant forbids that now. `next` is
    * undefined if the requested changes are invalid.
    */
-  #propose(next: Configuration | undefined): ChangeProposed {
+  #propose(next: Configuration | undefined): MemberChangeResult {
     const { membership, log } = this.#state;
     const { index, configuration } = membership.latest;
-    if (!this.hasCommitted) return { kind: 'refused', reason: 'not-ready' };
+    if (!this.hasCommittedInTerm) return { kind: 'refused', reason: 'not-ready' };
     if (index > log.commitIndex || isJoint(configuration)) {
       return { kind: 'refused', reason: 'pending' };
     }
@@ -101,7 +101,7 @@ export class Steering {
 
   #append(configuration: Configuration) {
     const { config, log, membership } = this.#state;
-    const body = config.configurations.encode(configuration);
+    const body = config.configurationCodec.encode(configuration);
     const { index, term } = log.appendNew(this.#term, EntryKind.configuration, body);
     // A configuration takes effect when it is appended, so `membership.configuration` is already
     // the new one. Replication to a new member starts by probing at the next index.

@@ -21,17 +21,17 @@ import type { ReadGrant } from '../ready.ts';
 /** The maximum number of pending reads, including those of the current round. */
 export const WAITING_READS_MAX = 4096;
 
-interface Round {
+interface ReadRound {
   readonly index: LogIndex;
   /** The caller's opaque ids of the reads in this round. */
   readonly contexts: readonly number[];
   /** The number of the first heartbeat round sent after this read round started. */
-  readonly heartbeats: number;
+  readonly heartbeatRound: number;
 }
 
 export class ReadRounds {
   #waiting: number[] = [];
-  #round: Round | undefined;
+  #round: ReadRound | undefined;
 
   /** Returns false when too many reads wait already. */
   add(context: number): boolean {
@@ -55,7 +55,7 @@ export class ReadRounds {
    */
   start(heartbeats: number, index: LogIndex): void {
     assert(this.canStart, 'a read round must have reads, and must not start during another round');
-    this.#round = { index, contexts: this.#waiting, heartbeats };
+    this.#round = { index, contexts: this.#waiting, heartbeatRound: heartbeats };
     this.#waiting = [];
   }
 
@@ -65,7 +65,7 @@ export class ReadRounds {
    */
   confirm(confirmed: number): readonly ReadGrant[] {
     const round = this.#round;
-    if (round === undefined || confirmed < round.heartbeats) return [];
+    if (round === undefined || confirmed < round.heartbeatRound) return [];
     this.#round = undefined;
     return round.contexts.map((context) => ({ context, index: round.index }));
   }

@@ -80,21 +80,21 @@ describe('a follower that is probed', () => {
   test('is probed below the rejected index, at the highest index that may match', () => {
     const progress = probing(7);
     send(progress, 7, 8);
-    progress.rejected(logIndex(6), logIndex(3));
+    progress.recordRejection(logIndex(6), logIndex(3));
     expect([stateOf(progress), progress.nextIndex]).toEqual(['probe', 4]);
     expect(progress.wantsAppend(LAST)).toBe(true);
   });
 
   test('a rejection always makes progress, whatever it says', () => {
     const progress = probing(7);
-    progress.rejected(logIndex(6), logIndex(6));
+    progress.recordRejection(logIndex(6), logIndex(6));
     expect(progress.nextIndex).toBe(6);
   });
 
   test('rejections of any index but the probed one are stale', () => {
     const progress = probing(5);
-    progress.rejected(logIndex(6), logIndex(1));
-    progress.rejected(logIndex(3), logIndex(1));
+    progress.recordRejection(logIndex(6), logIndex(1));
+    progress.recordRejection(logIndex(3), logIndex(1));
     expect(progress.nextIndex).toBe(5);
   });
 });
@@ -155,7 +155,7 @@ describe('a follower that replicates', () => {
     const progress = replicating(2);
     send(progress, 3, 3);
     send(progress, 4, 4);
-    progress.rejected(logIndex(4), logIndex(1));
+    progress.recordRejection(logIndex(4), logIndex(1));
     expect([stateOf(progress), progress.nextIndex]).toEqual(['probe', 3]);
     expect(inflightBytesOf(progress)).toBe(0);
     progress.checkInvariants(LAST);
@@ -163,8 +163,8 @@ describe('a follower that replicates', () => {
 
   test('a stale rejection at or below match moves nothing', () => {
     const progress = replicating(5);
-    progress.rejected(logIndex(5), logIndex(1));
-    progress.rejected(logIndex(2), logIndex(1));
+    progress.recordRejection(logIndex(5), logIndex(1));
+    progress.recordRejection(logIndex(2), logIndex(1));
     expect([stateOf(progress), progress.matchIndex, progress.nextIndex]).toEqual([
       'replicate',
       5,
@@ -187,7 +187,7 @@ describe('a follower whose entries are loaded', () => {
     const progress = probing(5);
     progress.startLoading();
     expect(progress.finishLoading(logIndex(4))).toBe(false);
-    progress.rejected(logIndex(4), logIndex(1));
+    progress.recordRejection(logIndex(4), logIndex(1));
     expect(stateOf(progress)).toBe('probe');
     expect(progress.finishLoading(logIndex(5))).toBe(false);
   });

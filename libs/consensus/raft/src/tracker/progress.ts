@@ -54,7 +54,7 @@ export class Progress {
     return this.#nextIndex;
   }
 
-  get previous(): LogPosition | undefined {
+  get positionBeforeNext(): LogPosition | undefined {
     return this.#positionBeforeNext;
   }
 
@@ -129,7 +129,7 @@ export class Progress {
    * `agreedIndex` is the highest index at which the logs may still agree. A refusal of anything but
    * the current attempt is stale and ignored.
    */
-  rejected(rejectedIndex: LogIndex, agreedIndex: LogIndex): void {
+  recordRejection(rejectedIndex: LogIndex, agreedIndex: LogIndex): void {
     if (rejectedIndex <= this.#matchIndex || rejectedIndex >= this.#nextIndex) return;
     if (this.#mode === 'probe' && rejectedIndex !== this.#nextIndex - 1) return;
     // Probe again just after `agreedIndex`. Go back by at least one entry, but not into the entries
@@ -164,7 +164,7 @@ export class Progress {
    * The log was compacted up to `base`. Entries at or below it will not be loaded any more, so a
    * follower that waits for such a load is probed again.
    */
-  stopLoading(base: LogIndex): void {
+  cancelLoadIfCompacted(base: LogIndex): void {
     if (this.#loadingFrom === undefined || this.#loadingFrom > base) return;
     this.#becomeProbe(this.#nextIndex);
   }

@@ -51,7 +51,7 @@ export class Replication {
   /** The log was compacted. Entries below its new base will not be loaded any more. */
   onLogCompacted(): void {
     const { index } = this.#state.log.base.position;
-    for (const progress of this.#tracker.followers) progress.stopLoading(index);
+    for (const progress of this.#tracker.followers) progress.cancelLoadIfCompacted(index);
   }
 
   #replicateTo(progress: Progress): void {
@@ -63,7 +63,7 @@ export class Replication {
         return;
       }
       // `progress` has this position only if the last append determined it.
-      const previous = progress.previous ?? log.positionAt(logIndex(next - 1));
+      const previous = progress.positionBeforeNext ?? log.positionAt(logIndex(next - 1));
       // An append may be due even if there are no new entries, or the in-flight limits leave no
       // room. It is then sent empty.
       const wantsEntries = next <= log.last.index && progress.hasRoom;

@@ -29,7 +29,7 @@ class Leader implements Clock {
         return this.canStand;
       },
     },
-    wallsAheadMs: () => new Map([[self, this.wall - (this.majority?.() ?? this.wall)]]),
+    wallClockOffsetsMs: () => new Map([[self, this.wall - (this.majority?.() ?? this.wall)]]),
     hasClocksSince: () => this.hasClocksSince,
     confirmLeadership: () => new Promise((resolve) => void this.questions.push(resolve)),
     advance: () => this.win(),
@@ -73,10 +73,10 @@ describe('a single voter', () => {
   test('a jump is followed by an election before the next write, and reported once', () => {
     const leader = new Leader();
     leader.run(1_000);
-    expect(leader.watch.holdsWrites).toBe(false);
+    expect(leader.watch.mustDelayWrites).toBe(false);
     leader.wall += 2 * HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
-    expect(leader.watch.holdsWrites).toBe(false);
+    expect(leader.watch.mustDelayWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(false);
     expect(leader.clusterClock.now()).toBe(leader.wall);
     leader.run(10_000);
     expect(leader.elections).toBe(1);
@@ -87,7 +87,7 @@ describe('a single voter', () => {
     const leader = new Leader();
     for (const byMs of [59_000, -59_000, 500, -500]) {
       leader.wall += byMs;
-      expect(leader.watch.holdsWrites).toBe(false);
+      expect(leader.watch.mustDelayWrites).toBe(false);
       leader.run(1_000);
     }
     expect([leader.elections, leader.notices]).toEqual([0, []]);
@@ -97,7 +97,7 @@ describe('a single voter', () => {
     const leader = new Leader();
     leader.monotonic += HOUR;
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     expect(leader.clusterClock.now()).toBe(leader.wall);
     expect(leader.elections).toBe(1);
   });
@@ -158,7 +158,7 @@ describe('a single voter', () => {
     const leader = new Leader();
     leader.canStand = false;
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(false);
+    expect(leader.watch.mustDelayWrites).toBe(false);
     expect(leader.notices).toEqual([]);
   });
 });
@@ -169,11 +169,11 @@ describe('one of several voters', () => {
     const start = leader.wall;
     leader.majority = () => start + leader.monotonic;
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     leader.run(200);
-    expect([leader.watch.holdsWrites, leader.questions.length]).toEqual([true, 1]);
+    expect([leader.watch.mustDelayWrites, leader.questions.length]).toEqual([true, 1]);
     await leader.answer();
-    expect(leader.watch.holdsWrites).toBe(false);
+    expect(leader.watch.mustDelayWrites).toBe(false);
     leader.run(600_000);
     expect([leader.elections, leader.questions.length]).toEqual([0, 0]);
     expect(leader.notices).toEqual([{ kind: 'clock-skew', node: self, aheadMs: HOUR }]);
@@ -184,11 +184,11 @@ describe('one of several voters', () => {
     let others = leader.wall;
     leader.majority = () => others;
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     others = leader.wall;
     await leader.answer();
-    expect(leader.watch.holdsWrites).toBe(true);
-    expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
+    expect(leader.watch.mustDelayWrites).toBe(true);
+    expect([leader.elections, leader.watch.mustDelayWrites]).toEqual([1, false]);
     expect(leader.clusterClock.now()).toBe(leader.wall);
   });
 
@@ -197,12 +197,12 @@ describe('one of several voters', () => {
     let others = leader.wall;
     leader.majority = () => others;
     leader.wall -= 3 * HOUR;
-    expect(leader.watch.holdsWrites).toBe(false);
+    expect(leader.watch.mustDelayWrites).toBe(false);
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     others += HOUR;
     await leader.answer();
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     expect([leader.elections, leader.clusterClock.now()]).toEqual([1, others]);
   });
 
@@ -212,15 +212,15 @@ describe('one of several voters', () => {
     leader.majority = () => others;
     leader.wall += HOUR;
     for (let i = 0; i < 3; i++) {
-      expect(leader.watch.holdsWrites).toBe(true);
+      expect(leader.watch.mustDelayWrites).toBe(true);
       expect(leader.questions.length).toBe(1);
       await leader.answer(false);
     }
-    expect([leader.watch.holdsWrites, leader.notices]).toEqual([true, []]);
+    expect([leader.watch.mustDelayWrites, leader.notices]).toEqual([true, []]);
     others = leader.wall;
     await leader.answer();
-    expect(leader.watch.holdsWrites).toBe(true);
-    expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
+    expect(leader.watch.mustDelayWrites).toBe(true);
+    expect([leader.elections, leader.watch.mustDelayWrites]).toEqual([1, false]);
   });
 
   test('asks when it was elected by votes from before all machines slept', async () => {
@@ -229,11 +229,11 @@ describe('one of several voters', () => {
     leader.majority = () => others;
     leader.wall += HOUR;
     leader.win();
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     others = leader.wall;
     await leader.answer();
-    expect(leader.watch.holdsWrites).toBe(true);
-    expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
+    expect(leader.watch.mustDelayWrites).toBe(true);
+    expect([leader.elections, leader.watch.mustDelayWrites]).toEqual([1, false]);
   });
 
   test('waits briefly for the third clock, because the second may be the wrong one', async () => {
@@ -242,21 +242,21 @@ describe('one of several voters', () => {
     leader.majority = () => others;
     leader.hasClocksSince = false;
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     await leader.answer();
     leader.run(200);
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     others = leader.wall;
     leader.hasClocksSince = true;
     leader.run(100);
-    expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
+    expect([leader.elections, leader.watch.mustDelayWrites]).toEqual([1, false]);
 
     leader.hasClocksSince = false;
     leader.wall += HOUR;
-    expect(leader.watch.holdsWrites).toBe(true);
+    expect(leader.watch.mustDelayWrites).toBe(true);
     await leader.answer();
     leader.run(500);
-    expect([leader.elections, leader.watch.holdsWrites]).toEqual([1, false]);
+    expect([leader.elections, leader.watch.mustDelayWrites]).toEqual([1, false]);
   });
 
   test('a wrong clock that jumps about causes clock requests and no election', async () => {

@@ -32,7 +32,7 @@ const REPLY_TIMEOUT_MS = 500;
  */
 const UNCHECKED_MS_MAX = 2_000;
 
-export interface MonitoredClocks {
+export interface ClockMonitorOptions {
   readonly raft: Pick<RaftNode, 'campaignForNextTerm'>;
   /**
    * Provides log time, and tracks the "majority's time": the latest time that a majority of the
@@ -42,7 +42,7 @@ export interface MonitoredClocks {
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
   /** How far the wall clock of each member is ahead of the majority's time. */
-  wallsAheadMs(): ReadonlyMap<NodeId, number>;
+  wallClockOffsetsMs(): ReadonlyMap<NodeId, number>;
   /** Whether every other voter has sent its wall clock since `sinceMs`. */
   hasClocksSince(sinceMs: number): boolean;
   /** Resolves to whether a majority has answered, in time, a message that was sent after the call. */
@@ -53,7 +53,7 @@ export interface MonitoredClocks {
 }
 
 export class ClockMonitor {
-  readonly #options: MonitoredClocks;
+  readonly #options: ClockMonitorOptions;
   /**
    * Set while the other voters are being asked for their time. `isConfirmed` becomes true when a
    * majority has answered.
@@ -87,7 +87,7 @@ export class ClockMonitor {
   readonly #skew: ClockSkewMonitor;
   readonly #clientClocks = new ClientClocks();
 
-  constructor(options: MonitoredClocks) {
+  constructor(options: ClockMonitorOptions) {
     this.#options = options;
     this.#skew = new ClockSkewMonitor((node, aheadMs) => {
       options.onNotice({ kind: 'clock-skew', node, aheadMs });
@@ -116,7 +116,7 @@ export class ClockMonitor {
   /** How far the clock of each member, gateway and backup service is ahead of the majority's time. */
   get aheadMs(): ReadonlyMap<string, number> {
     const clients = this.#clientClocks.aheadMs(this.#options.clock.monotonicMs());
-    return new Map([...clients, ...this.#options.wallsAheadMs()]);
+    return new Map([...clients, ...this.#options.wallClockOffsetsMs()]);
   }
 
   get wrongClocks(): readonly WrongClock[] {
@@ -141,11 +141,11 @@ export class ClockMonitor {
   /** Log time, and how far log time is ahead of the majority's time. */
   get time(): ClusterTime {
     const { clusterClock } = this.#options;
-    return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.aheadMs };
+    return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.referenceAheadMs };
   }
 
   /** Whether writes have to wait for a moment. Called before each entry, so it usually reads only two clocks. */
-  get holdsWrites(): boolean {
+  get mustDelayWrites(): boolean {
     this.#closeTimeRequestIfDone();
     if (this.#timeRequest !== undefined) return true;
     const { clock } = this.#options;
@@ -168,9 +168,9 @@ export class ClockMonitor {
     const wallMs = clock.wallMs();
     this.#checkedAtMs = clock.monotonicMs();
     this.#wallMinusMonotonicMs = wallMs - this.#checkedAtMs;
-    const { aheadMs } = clusterClock;
-    if (aheadMs > JUMP_MS) return this.#followJump(aheadMs);
-    const behindMs = -aheadMs;
+    const { referenceAheadMs } = clusterClock;
+    if (referenceAheadMs > JUMP_MS) return this.#followJump(referenceAheadMs);
+    const behindMs = -referenceAheadMs;
     // The notice is rearmed only below half the threshold, so that a difference near the threshold
     // is not reported repeatedly.
     if (behindMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs });
@@ -216,7 +216,7 @@ export class ClockMonitor {
     clusterClock.now();
     const hasTimedOut = clock.monotonicMs() - askedAtMs >= REPLY_TIMEOUT_MS;
     const hasEnoughAnswers =
-      clusterClock.aheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
+      clusterClock.referenceAheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
     if (!hasEnoughAnswers && !hasTimedOut) return;
     this.#timeRequest = undefined;
     // Reset the baseline, so that the same jump does not cause another request. The next

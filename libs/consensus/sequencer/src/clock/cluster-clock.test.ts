@@ -71,11 +71,11 @@ describe('log time', () => {
     clock.startLeading();
     hand.pass(100);
     expect(clock.stamp()).toBe(5_100);
-    expect(clock.aheadMs).toBe(0);
+    expect(clock.referenceAheadMs).toBe(0);
     reference = 900_000;
     hand.pass(100);
     expect(clock.stamp()).toBe(5_210);
-    expect(clock.aheadMs).toBe(900_000 - 5_200);
+    expect(clock.referenceAheadMs).toBe(900_000 - 5_200);
     clock.startLeading();
     expect(clock.stamp()).toBe(900_000);
   });
@@ -86,7 +86,7 @@ describe('log time', () => {
     clock.startLeading();
     hand.pass(3_600_000);
     expect(clock.stamp()).toBe(1_000_000 + 33_000);
-    expect(clock.aheadMs).toBe(3_600_000 - 30_000);
+    expect(clock.referenceAheadMs).toBe(3_600_000 - 30_000);
   });
 
   test('stamps never decrease, whatever the clocks do', () => {

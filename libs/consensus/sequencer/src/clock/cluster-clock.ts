@@ -75,7 +75,7 @@ export class ClusterClock {
    * How far the reference was ahead of log time at the last read. Negative if it was behind, 0 if
    * unknown.
    */
-  get aheadMs(): number {
+  get referenceAheadMs(): number {
     return this.#referenceAheadMs;
   }
 

@@ -53,12 +53,12 @@ test('a service that does not know its position needs the last known one, or eve
 
 test('a silent service is absent until it reports or is released', () => {
   const needs = new BackupNeeds();
-  expect(needs.isAbsent(0)).toBe(false);
+  expect(needs.isServiceAbsent(0)).toBe(false);
   needs.recordReport('a', logIndex(5), 0);
-  expect(needs.isAbsent(HOUR)).toBe(false);
-  expect(needs.isAbsent(100 * HOUR)).toBe(true);
+  expect(needs.isServiceAbsent(HOUR)).toBe(false);
+  expect(needs.isServiceAbsent(100 * HOUR)).toBe(true);
   needs.recordReport('a', logIndex(6), 100 * HOUR);
-  expect(needs.isAbsent(100 * HOUR)).toBe(false);
+  expect(needs.isServiceAbsent(100 * HOUR)).toBe(false);
   needs.release();
-  expect(needs.isAbsent(200 * HOUR)).toBe(false);
+  expect(needs.isServiceAbsent(200 * HOUR)).toBe(false);
 });

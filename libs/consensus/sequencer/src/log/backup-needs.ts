@@ -30,7 +30,7 @@ export class BackupNeeds {
   #mayHaveService = false;
 
   /** Starts in the absent state, in which it is unknown whether a backup service exists. */
-  beginAbsent(): void {
+  assumeAbsentService(): void {
     this.#mayHaveService = true;
   }
 
@@ -38,7 +38,7 @@ export class BackupNeeds {
    * Whether a backup service may exist, although none holds the log at the moment. The caller then
    * keeps a larger reserve of log entries, in case the service comes back.
    */
-  isAbsent(nowMs: number): boolean {
+  isServiceAbsent(nowMs: number): boolean {
     return this.#mayHaveService && this.lowestNeededIndex(nowMs) === undefined;
   }
 

@@ -82,7 +82,7 @@ export class LogCutter {
     //   - If it is undefined (never stored), a service may exist, so treat it as absent.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
     if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
-    else if (wasHeld === undefined) this.#backups.beginAbsent();
+    else if (wasHeld === undefined) this.#backups.assumeAbsentService();
   }
 
   /** The first entry that the archive needs, as far as this node knows. 0 if there is no archive. */
@@ -103,7 +103,7 @@ export class LogCutter {
   /** Whether a backup service, even an absent one, may still need an entry up to `index`. */
   awaitsBackup(index: LogIndex, nowMs: number): boolean {
     const needs = this.#backups.lowestNeededIndex(nowMs);
-    if (needs === undefined) return this.#backups.isAbsent(nowMs);
+    if (needs === undefined) return this.#backups.isServiceAbsent(nowMs);
     return needs === 'everything' || needs <= index;
   }
 
@@ -144,7 +144,7 @@ export class LogCutter {
     const readers = this.#readers(nowMs);
     const limit = this.#highestDroppableIndex(commitIndex);
     const index =
-      cutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
+      chooseCutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
       this.#cutIndexInReserve(limit, readers, nowMs);
     // The log's first entry after this tick. `index` is undefined if nothing is cut.
     const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
@@ -165,7 +165,7 @@ export class LogCutter {
    * `#durableIndexAtBackupAbsence`.
    */
   #releaseAbsentBackupIfOvertaken(nowMs: number): void {
-    if (!this.#backups.isAbsent(nowMs)) {
+    if (!this.#backups.isServiceAbsent(nowMs)) {
       this.#durableIndexAtBackupAbsence = undefined;
       return;
     }
@@ -180,7 +180,7 @@ export class LogCutter {
    * nothing is stored.
    */
   #saveBackupHold(nowMs: number): void {
-    if (this.#backups.isAbsent(nowMs)) return;
+    if (this.#backups.isServiceAbsent(nowMs)) return;
     const { backupHold, onError } = this.#options;
     backupHold?.save(this.#backups.lowestNeededIndex(nowMs) !== undefined).catch(onError);
   }
@@ -190,7 +190,7 @@ export class LogCutter {
     const { config, log } = this.#options;
     // Do not fill the log, and so block writes, for a backup service that may not exist.
     const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL_FRACTION;
-    if (!this.#backups.isAbsent(nowMs) || isNearlyFull) return config;
+    if (!this.#backups.isServiceAbsent(nowMs) || isNearlyFull) return config;
     return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };
   }
 
@@ -203,7 +203,7 @@ export class LogCutter {
     readers: readonly LogReader[],
     nowMs: number,
   ): LogIndex | undefined {
-    if (this.#ignoreReserveUpTo === 0 || this.#backups.isAbsent(nowMs)) return undefined;
+    if (this.#ignoreReserveUpTo === 0 || this.#backups.isServiceAbsent(nowMs)) return undefined;
     const lastUnneeded = Math.min(
       limit,
       this.#ignoreReserveUpTo,
@@ -287,7 +287,7 @@ export class LogCutter {
  *   `sparingCut`  keeps the reserve, and every entry that a reader needs
  *   `forcedCut`   ignores the readers, and keeps `logLagBytesMax`, or the reserve if that is larger
  */
-export function cutIndex(
+export function chooseCutIndex(
   log: Pick<LogStore, 'findCutIndex'>,
   { logReserveBytes, logLagBytesMax }: SequencerConfig,
   limit: LogIndex,

@@ -18,7 +18,7 @@ export interface RecoveredLog {
    * The torn (partly written) tail that was truncated while opening, if any. The caller must report
    * it to the operator.
    */
-  readonly cut:
+  readonly truncatedTail:
     { readonly file: string; readonly offset: number; readonly bytes: number } | undefined;
   /** Describes the damage, if entries that had been durable were truncated. */
   readonly damage: string | undefined;

@@ -16,7 +16,7 @@ function coreThatListens(told: string[]): RaftNode {
       yieldTicks: 0,
       random: new SeededRandom(1),
       openingBody: () => new Uint8Array(0),
-      configurations: { encode: () => new Uint8Array(0), decode: () => undefined },
+      configurationCodec: { encode: () => new Uint8Array(0), decode: () => undefined },
       appendBytesMax: 1000,
       inflightAppendsMax: 1,
       inflightBytesMax: 1000,

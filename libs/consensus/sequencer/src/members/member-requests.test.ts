@@ -1,6 +1,6 @@
 import { STORAGES_BEHIND } from '@kvstore/contract';
 import { ManualTimers } from '@kvstore/testing';
-import { configurationOf, type RaftNode, type TransferStarted } from '@kvstore/raft';
+import { configurationOf, type RaftNode, type TransferResult } from '@kvstore/raft';
 import { logIndex, nodeId, type NodeId, term } from '@kvstore/std';
 import { MemberRequests } from './member-requests.ts';
 import { Members } from './members.ts';
@@ -12,7 +12,7 @@ const ADVANCES_MAX = 100;
 function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers']) {
   const at = { index: logIndex(0), configuration: configurationOf([n1, n2, n3]) };
   const members = new Members(at);
-  members.follow(at, logIndex(7));
+  members.update(at, logIndex(7));
   const timers = new ManualTimers();
   const status = {
     changePoint: logIndex(7),
@@ -23,7 +23,7 @@ function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers
     configuration: at,
     progress: [n1, n2, n3].map((node) => ({ node, recentlyActive: true, matchIndex: 0 })),
   };
-  const transferLeadership = (asked: NodeId): TransferStarted =>
+  const transferLeadership = (asked: NodeId): TransferResult =>
     asked === to ? 'started' : 'transferring';
   let advances = 0;
   let nowMs = 0;
@@ -35,7 +35,7 @@ function leading(to: NodeId | undefined, changeMembers?: RaftNode['changeMembers
     members,
     clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
     canStore: () => true,
-    confirm: () => Promise.resolve(true),
+    confirmLeadership: () => Promise.resolve(true),
     requestHello: () => Promise.resolve(undefined),
     advance: () => {
       advances += 1;

@@ -30,14 +30,14 @@ import {
 import type { Change, RaftNode } from '@kvstore/raft';
 import type { Clock, NodeId, Timers } from '@kvstore/std';
 import {
-  busy,
+  busyFailure,
   type ChangeRequest,
   memberList,
   refusalOf,
   refusalToTransfer,
   type Step,
-  stepTo,
-  storagesBehind,
+  nextMemberStep,
+  storagesBehindFailure,
 } from './member-steps.ts';
 import type { Members } from './members.ts';
 import type { YieldTime } from './succession.ts';
@@ -51,7 +51,7 @@ export interface MemberSequencer {
   /** The delay before leadership moves to a member of higher priority. */
   readonly config: YieldTime;
   /** Whether this node leads, confirmed by a round that begins now. False also when there is no answer in time. */
-  confirm(timeoutMs: number): Promise<boolean>;
+  confirmLeadership(timeoutMs: number): Promise<boolean>;
   /** False for a member whose disk has a fault, or whose log makes no progress. */
   readonly canStore: (node: NodeId) => boolean;
   /** Sends a hello request to the consensus process of `node`, and returns its reply. */
@@ -99,14 +99,14 @@ export class MemberRequests {
     const validationFailure = checkMemberRequest(request);
     if (validationFailure !== undefined) return validationFailure;
     if (this.#waitingCount >= WAITING_REQUESTS_MAX)
-      return busy('Too many membership requests are already waiting.');
+      return busyFailure('Too many membership requests are already waiting.');
     this.#waitingCount += 1;
     const { clock, timers } = this.#sequencer;
     const deadlineMs = clock.monotonicMs() + Math.min(Math.max(waitMs, 0), WAIT_MS_MAX);
     // Wake the request at its deadline. If no other event came, it would not notice its timeout.
     const deadlineTimer = timers.after(deadlineMs - clock.monotonicMs(), () => this.wake());
     try {
-      if (!(await this.#sequencer.confirm(deadlineMs - clock.monotonicMs())))
+      if (!(await this.#sequencer.confirmLeadership(deadlineMs - clock.monotonicMs())))
         return this.#notLeaderReply;
       if (request.kind === 'list') return this.#memberListReply();
       if (request.kind === 'transfer') return await this.#transfer(request.node, deadlineMs);
@@ -127,7 +127,7 @@ export class MemberRequests {
     let diskId: string | undefined;
     // The answer if the deadline passes before the change is appended. The loop updates it to name
     // the obstacle.
-    let timeoutFailure = busy('Another membership change is in progress.');
+    let timeoutFailure = busyFailure('Another membership change is in progress.');
     for (;;) {
       const step = this.#nextStep(request, diskId);
       if (step.kind === 'done') return this.#memberListReply();
@@ -144,7 +144,7 @@ export class MemberRequests {
         diskId = diskIdOrFailure;
         const isNodeStarting = diskId === undefined;
         if (isNodeStarting) {
-          timeoutFailure = busy(
+          timeoutFailure = busyFailure(
             `${request.node} has not reached any member yet: check its initial_cluster.`,
           );
           await this.#sleep(HELLO_RETRY_MS);
@@ -159,7 +159,7 @@ export class MemberRequests {
           continue;
         }
         if (outcome === 'storages-behind') {
-          timeoutFailure = storagesBehind(this.#sequencer.raft.status());
+          timeoutFailure = storagesBehindFailure(this.#sequencer.raft.status());
           await this.#waitForStorages();
           continue;
         }
@@ -191,7 +191,7 @@ export class MemberRequests {
     // Leave out members that answer but cannot store entries, so that they do not count toward the
     // majority of the new configuration.
     const progress = status.progress.filter(({ node }) => this.#sequencer.canStore(node));
-    return stepTo(request, settled.configuration, { ...status, progress }, diskId);
+    return nextMemberStep(request, settled.configuration, { ...status, progress }, diskId);
   }
 
   /**
@@ -250,7 +250,7 @@ export class MemberRequests {
       if (clock.monotonicMs() >= deadlineMs) {
         return hasStarted
           ? { kind: 'unsettled' }
-          : busy('A leadership transfer is already in progress.');
+          : busyFailure('A leadership transfer is already in progress.');
       }
       if (this.#isLeader && !hasStarted) {
         const refused = refusalToTransfer(to, status, this.#sequencer.canStore(to));

@@ -22,7 +22,7 @@ import {
   replicasOf,
 } from '@kvstore/raft';
 import { assertNever, type NodeId } from '@kvstore/std';
-import { type Prospect, prospects, type YieldTime } from './succession.ts';
+import { type Prospect, predictSuccession, type YieldTime } from './succession.ts';
 
 export type ChangeRequest = Exclude<MemberRequest, { kind: 'list' | 'transfer' }>;
 
@@ -42,7 +42,7 @@ const RETRY_AFTER_MS = 1_000;
  * Returns the next step for a request. The disk id is that of a node to be added, and is undefined
  * until the node has reported it.
  */
-export function stepTo(
+export function nextMemberStep(
   request: ChangeRequest,
   configuration: Configuration,
   status: RaftStatus,
@@ -147,11 +147,11 @@ function unknownMember(node: NodeId): Failure {
   return failure('INVALID_ARGUMENT', `${node} is not a member of this cluster.`);
 }
 
-export function busy(detail: string): Failure {
+export function busyFailure(detail: string): Failure {
   return failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS });
 }
 
-export function storagesBehind({ changePoint }: RaftStatus): Failure {
+export function storagesBehindFailure({ changePoint }: RaftStatus): Failure {
   return failure(
     'CONDITION_FAILED',
     `Too few storages of the resulting voters hold everything up to entry ${changePoint}.`,
@@ -179,7 +179,7 @@ export function refusalOf(
     case 'transferring':
       return 'later';
     case 'invalid':
-      // `stepTo` has ruled out the other causes of 'invalid', such as an unknown or removed node.
+      // `nextMemberStep` has ruled out the other causes of 'invalid', such as an unknown or removed node.
       return failure('INVALID_ARGUMENT', 'The cluster already has the maximum number of members.');
     case 'storages-behind':
       return reason;
@@ -207,7 +207,7 @@ export function memberList(
   const { index, configuration } = status.configuration;
   // For members with a higher priority than the leader: when they will take over, or what holds
   // them back.
-  const predictions = prospects(status, time);
+  const predictions = predictSuccession(status, time);
   const { voters, outgoing, joining } = configuration;
   return {
     kind: 'members',

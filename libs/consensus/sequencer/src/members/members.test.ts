@@ -36,15 +36,15 @@ test('a member that does not vote is not counted', () => {
 test('a configuration is settled when it is committed, simple and in force', () => {
   const members = new Members(at(0, three));
   expect(members.settled).toBeUndefined();
-  members.follow(undefined, logIndex(1));
+  members.update(undefined, logIndex(1));
   expect(members.settled?.configuration).toBe(three);
-  members.follow(at(5, joint), logIndex(4));
+  members.update(at(5, joint), logIndex(4));
   expect(members.settled).toBeUndefined();
   expect(members.committed?.configuration).toBe(three);
-  members.follow(undefined, logIndex(5));
+  members.update(undefined, logIndex(5));
   expect(members.settled).toBeUndefined();
   expect(members.committed?.configuration).toBe(joint);
-  members.follow(at(6, configurationOf([n3, n4, n5])), logIndex(6));
+  members.update(at(6, configurationOf([n3, n4, n5])), logIndex(6));
   expect(members.settled?.index).toBe(6);
 });
 

@@ -29,7 +29,7 @@ export class Members {
    * Called when a new configuration takes effect or the commit index advances. `inForce` is
    * undefined if the configuration has not changed.
    */
-  follow(inForce: ConfigurationAt | undefined, commitIndex: LogIndex): void {
+  update(inForce: ConfigurationAt | undefined, commitIndex: LogIndex): void {
     if (inForce !== undefined) {
       this.#inForce = inForce;
       this.#all = replicasOf(inForce.configuration);

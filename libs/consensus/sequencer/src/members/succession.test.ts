@@ -6,7 +6,7 @@ import { eventually } from '@kvstore/testing';
 import { Group, n1, n2, n3, nodes } from '../sequencer-group.test-support.ts';
 import type { SequencerNotice } from '../sequencer-report.ts';
 import { SuccessionMonitor } from '../monitors/succession-monitor.ts';
-import { type Prospect, prospects } from './succession.ts';
+import { type Prospect, predictSuccession } from './succession.ts';
 
 const TIME = { yieldTicks: 300, tickMs: 100 };
 const GOES = { kind: 'leads', inMs: 30_000 } as const;
@@ -66,7 +66,7 @@ test.each<[string, RaftStatus, Readonly<Record<string, Prospect>>]>([
     { [n2]: { kind: 'held-back', by: 'lags' }, [n3]: { kind: 'held-back', by: 'disk-full' } },
   ],
 ])('%s', (_, status, expected) => {
-  expect(Object.fromEntries(prospects(status, TIME))).toEqual(expected);
+  expect(Object.fromEntries(predictSuccession(status, TIME))).toEqual(expected);
 });
 
 test('a member that keeps falling behind is reported less and less often', () => {

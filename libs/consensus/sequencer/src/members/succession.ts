@@ -20,7 +20,7 @@ interface Candidate {
   readonly node: NodeId;
   readonly priority: number;
   /** How much longer the member must keep up with the log before it takes over. */
-  readonly leftTicks: number;
+  readonly remainingTicks: number;
 }
 
 /**
@@ -28,7 +28,7 @@ interface Candidate {
  * back, the one that takes over next, and the eligible one with the highest priority. Empty on
  * followers.
  */
-export function prospects(
+export function predictSuccession(
   { leader, progress, configuration: configurationAt }: RaftStatus,
   { yieldTicks, tickMs }: YieldTime,
 ): ReadonlyMap<NodeId, Prospect> {
@@ -43,24 +43,31 @@ export function prospects(
     const { node, keptUpTicks } = member;
     const priority = priorityOf(configuration, node);
     if (priority <= leaderPriority) continue;
-    const by = obstacle(member, configuration.voters);
+    const by = findObstacle(member, configuration.voters);
     if (by !== undefined) predictions.set(node, { kind: 'held-back', by });
-    else eligible.push({ node, priority, leftTicks: Math.max(yieldTicks - (keptUpTicks ?? 0), 0) });
+    else
+      eligible.push({
+        node,
+        priority,
+        remainingTicks: Math.max(yieldTicks - (keptUpTicks ?? 0), 0),
+      });
   }
-  const [next] = eligible.toSorted((a, b) => a.leftTicks - b.leftTicks || b.priority - a.priority);
+  const [next] = eligible.toSorted(
+    (a, b) => a.remainingTicks - b.remainingTicks || b.priority - a.priority,
+  );
   const [highest] = eligible.toSorted((a, b) => b.priority - a.priority);
   if (next === undefined || highest === undefined) return predictions;
-  predictions.set(next.node, { kind: 'leads', inMs: next.leftTicks * tickMs });
+  predictions.set(next.node, { kind: 'leads', inMs: next.remainingTicks * tickMs });
   if (highest.priority > next.priority) {
     // Leadership moves twice: `next` takes over first, and `highest` must then keep up with that
     // new leader for a full `yieldTicks`.
-    const inMs = (next.leftTicks + yieldTicks) * tickMs;
+    const inMs = (next.remainingTicks + yieldTicks) * tickMs;
     predictions.set(highest.node, { kind: 'leads', inMs });
   }
   return predictions;
 }
 
-function obstacle(member: MemberStatus, voters: readonly NodeId[]): HeldBack | undefined {
+function findObstacle(member: MemberStatus, voters: readonly NodeId[]): HeldBack | undefined {
   if (!member.recentlyActive) return 'silent';
   if (!voters.includes(member.node)) return 'learner';
   // A reluctant member should lead only when no other can, as with a full disk.

@@ -36,7 +36,7 @@ export class LeaderMonitor {
    * Whether the data lane, which carries entries, is disconnected. Always false for a single voter,
    * which needs no connection.
    */
-  get isCutOff(): boolean {
+  get isDataLaneDown(): boolean {
     return this.#hasOtherVoters && this.#options.lanes.data.status !== 'connected';
   }
 
@@ -82,7 +82,7 @@ export class LeaderMonitor {
 
   #checkCommits(): void {
     const { commitIndex, lastIndex } = this.#raft.status();
-    const action = this.#commitMonitor.tick(commitIndex, lastIndex, this.isCutOff);
+    const action = this.#commitMonitor.tick(commitIndex, lastIndex, this.isDataLaneDown);
     if (action === 'wait') return;
     const notice = { kind: 'commit-stalled', action } as const;
     if (action === 'resign') {

@@ -29,7 +29,7 @@ export interface ProgressMonitorOptions {
 interface Standstill {
   readonly index: number;
   /** The number of consecutive checks that found `index` unchanged. */
-  readonly looks: number;
+  readonly unchangedChecks: number;
 }
 
 /**
@@ -54,7 +54,7 @@ export class ProgressMonitor {
   }
 
   isStuck(part: MemberPart, node: NodeId): boolean {
-    return (this.#behind.get(`${part} ${node}`)?.looks ?? 0) >= CHECKS_MAX[part];
+    return (this.#behind.get(`${part} ${node}`)?.unchangedChecks ?? 0) >= CHECKS_MAX[part];
   }
 
   /** Called when leadership begins or ends. */
@@ -71,8 +71,8 @@ export class ProgressMonitor {
       const name = `${part} ${node}`;
       const previousStandstill = this.#behind.get(name);
       const unchangedChecks =
-        previousStandstill?.index === index ? previousStandstill.looks + 1 : 0;
-      if (index < commitIndex) nowBehind.set(name, { index, looks: unchangedChecks });
+        previousStandstill?.index === index ? previousStandstill.unchangedChecks + 1 : 0;
+      if (index < commitIndex) nowBehind.set(name, { index, unchangedChecks });
       if (unchangedChecks === CHECKS_MAX[part])
         this.#options.onNotice({ kind: 'stuck', node, part, index });
       else if (unchangedChecks === 0 && this.isStuck(part, node)) {

@@ -6,7 +6,7 @@
 import { type Configuration, priorityOf, type RaftStatus } from '@kvstore/raft';
 import { backoffMs, type NodeId } from '@kvstore/std';
 import type { SequencerNotice } from '../sequencer-report.ts';
-import { prospects, type YieldTime } from '../members/succession.ts';
+import { predictSuccession, type YieldTime } from '../members/succession.ts';
 
 /**
  * How long a state must hold before it is reported. Longer than a new leader takes to find out
@@ -20,19 +20,19 @@ const REPORT_BACKOFF = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
  * reason why it will not.
  */
 interface ObservedState {
-  readonly what: string;
+  readonly state: string;
   readonly sinceMs: number;
 }
 
 interface ReportedState {
-  readonly what: string;
+  readonly state: string;
   readonly atMs: number;
   /** The number of earlier reports, which determines the backoff before the next one. */
   readonly earlierReports: number;
 }
 
 export class SuccessionMonitor {
-  /** The timing settings from which `prospects` predicts when the leader will yield to another member. */
+  /** The timing settings from which `predictSuccession` predicts when the leader will yield to another member. */
   readonly #yieldTime: YieldTime;
   readonly #onNotice: ((notice: SequencerNotice) => void) | undefined;
   readonly #seen = new Map<NodeId, ObservedState>();
@@ -56,13 +56,13 @@ export class SuccessionMonitor {
     const { configuration } = status.configuration;
     if (configuration !== this.#configuration) this.reset();
     this.#configuration = configuration;
-    const predictions = prospects(status, this.#yieldTime);
+    const predictions = predictSuccession(status, this.#yieldTime);
     for (const node of this.#seen.keys()) if (!predictions.has(node)) this.#seen.delete(node);
     for (const [node, prospect] of predictions) {
       const state = prospect.kind === 'leads' ? prospect.kind : prospect.by;
       const seen = this.#seen.get(node);
-      if (seen?.what !== state) {
-        this.#seen.set(node, { what: state, sinceMs: nowMs });
+      if (seen?.state !== state) {
+        this.#seen.set(node, { state, sinceMs: nowMs });
         continue;
       }
       if (!this.#isReportDue(node, seen, nowMs)) continue;
@@ -84,13 +84,13 @@ export class SuccessionMonitor {
     if (nowMs - seen.sinceMs < SETTLED_MS) return false;
     const reported = this.#reported.get(node);
     if (reported === undefined) return true;
-    if (reported.what === seen.what) return false;
+    if (reported.state === seen.state) return false;
     return nowMs - reported.atMs >= backoffMs(REPORT_BACKOFF, reported.earlierReports);
   }
 
   #recordReport(node: NodeId, state: string, nowMs: number): void {
     const reported = this.#reported.get(node);
     const earlierReports = reported === undefined ? 0 : reported.earlierReports + 1;
-    this.#reported.set(node, { what: state, atMs: nowMs, earlierReports });
+    this.#reported.set(node, { state, atMs: nowMs, earlierReports });
   }
 }

@@ -3,12 +3,12 @@ import { type CommitTimes, RecentTimes } from '@kvstore/contract';
 import type { Clock, LogIndex } from '@kvstore/std';
 
 /**
- * The timings of one entry. It was proposed at `atMs`, after queueing for `waitMs`. `syncMs` and
- * `commitMs` are the times from `atMs` until it was locally durable and until it was committed.
+ * The timings of one entry. It was proposed at `proposedAtMs`, after queueing for `waitMs`. `syncMs` and
+ * `commitMs` are the times from `proposedAtMs` until it was locally durable and until it was committed.
  */
-interface Proposed {
+interface EntryTimings {
   readonly waitMs: number;
-  readonly atMs: number;
+  readonly proposedAtMs: number;
   syncMs?: number;
   commitMs?: number;
 }
@@ -17,7 +17,7 @@ export class CommitTimer {
   onCommitted: ((seconds: number) => void) | undefined;
   readonly #clock: Clock;
   /** Entries that are not yet both locally durable and committed, in log order. */
-  readonly #pending = new Map<LogIndex, Proposed>();
+  readonly #pending = new Map<LogIndex, EntryTimings>();
   readonly #recent = new RecentTimes<CommitTimes>();
 
   constructor(clock: Clock) {
@@ -27,14 +27,14 @@ export class CommitTimer {
   /** `arrivedMs` is when the entry's first batch was received. */
   recordProposed(index: LogIndex, arrivedMs: number): void {
     const proposedAtMs = this.#clock.monotonicMs();
-    this.#pending.set(index, { waitMs: proposedAtMs - arrivedMs, atMs: proposedAtMs });
+    this.#pending.set(index, { waitMs: proposedAtMs - arrivedMs, proposedAtMs });
   }
 
   /** Called when all entries up to `durableIndex` are on the local disk. */
   recordDurable(durableIndex: LogIndex): void {
     for (const [index, entry] of this.#pending) {
       if (index > durableIndex) return;
-      entry.syncMs ??= this.#clock.monotonicMs() - entry.atMs;
+      entry.syncMs ??= this.#clock.monotonicMs() - entry.proposedAtMs;
       this.#recordTimes(index, entry);
     }
   }
@@ -42,7 +42,7 @@ export class CommitTimer {
   recordCommitted(index: LogIndex): void {
     const entry = this.#pending.get(index);
     if (entry === undefined) return;
-    entry.commitMs = this.#clock.monotonicMs() - entry.atMs;
+    entry.commitMs = this.#clock.monotonicMs() - entry.proposedAtMs;
     this.onCommitted?.((entry.waitMs + entry.commitMs) / 1_000);
     this.#recordTimes(index, entry);
   }
@@ -53,10 +53,10 @@ export class CommitTimer {
   }
 
   timesOf(indexes: readonly number[]): readonly CommitTimes[] {
-    return this.#recent.of(indexes);
+    return this.#recent.getMany(indexes);
   }
 
-  #recordTimes(index: LogIndex, { waitMs, syncMs, commitMs }: Proposed): void {
+  #recordTimes(index: LogIndex, { waitMs, syncMs, commitMs }: EntryTimings): void {
     if (commitMs === undefined) return;
     // The followers can form a majority before the leader's own sync has finished. The entry then
     // stays pending, and is recorded again when `syncMs` is known.

@@ -37,11 +37,11 @@ describe('proposals', () => {
       proposal(100),
       proposal(2_000),
     ];
-    proposals.appended(logIndex(5), [committed.proposal]);
-    proposals.appended(logIndex(6), [abandoned.proposal]);
-    expect(proposals.committed(logIndex(4))).toEqual([]);
-    expect(proposals.committed(logIndex(5))).toEqual([route]);
-    expect(proposals.committed(logIndex(5))).toEqual([]);
+    proposals.recordAppended(logIndex(5), [committed.proposal]);
+    proposals.recordAppended(logIndex(6), [abandoned.proposal]);
+    expect(proposals.answerCommitted(logIndex(4))).toEqual([]);
+    expect(proposals.answerCommitted(logIndex(5))).toEqual([route]);
+    expect(proposals.answerCommitted(logIndex(5))).toEqual([]);
     proposals.abandon();
     proposals.enqueue(refused.proposal);
     proposals.refuseQueue(nodeId('node-2'));

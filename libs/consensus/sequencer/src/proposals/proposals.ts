@@ -7,8 +7,13 @@
  *   1. Every accepted batch is answered exactly once.
  *   2. The queue holds at most `queueBytesMax` bytes of batches.
  */
-import { cutEntry, type OutcomeRoute, type ProposeReply, RefusalReason } from '@kvstore/contract';
-import type { Proposed } from '@kvstore/raft';
+import {
+  countBatchesThatFit,
+  type OutcomeRoute,
+  type ProposeReply,
+  RefusalReason,
+} from '@kvstore/contract';
+import type { ProposeResult } from '@kvstore/raft';
 import { assertNever, type LogIndex, type NodeId } from '@kvstore/std';
 
 export interface Proposal {
@@ -55,8 +60,8 @@ export class Proposals {
     const entries: (readonly Proposal[])[] = [];
     let rest: readonly Proposal[] = this.#queue;
     while (rest.length > 0) {
-      // `cutEntry` returns how many of the leading batches fit into one entry.
-      const count = cutEntry(rest.map((proposal) => proposal.batch));
+      // `countBatchesThatFit` returns how many of the leading batches fit into one entry.
+      const count = countBatchesThatFit(rest.map((proposal) => proposal.batch));
       entries.push(rest.slice(0, count));
       rest = rest.slice(count);
     }
@@ -65,7 +70,7 @@ export class Proposals {
     return entries;
   }
 
-  appended(index: LogIndex, proposals: readonly Proposal[]): void {
+  recordAppended(index: LogIndex, proposals: readonly Proposal[]): void {
     this.#pending.set(index, proposals);
   }
 
@@ -73,7 +78,7 @@ export class Proposals {
    * Answers the proposers of the entry at `index`. Returns the routes of its batches, which tell
    * the storages where to send the outcomes.
    */
-  committed(index: LogIndex): readonly OutcomeRoute[] {
+  answerCommitted(index: LogIndex): readonly OutcomeRoute[] {
     const proposals = this.#pending.get(index);
     if (proposals === undefined) return [];
     this.#pending.delete(index);
@@ -103,7 +108,7 @@ export function answerAll(proposals: readonly Proposal[], reply: ProposeReply): 
  * Converts a refusal by the Raft core to a reply. During a leadership transfer, the gateway is
  * referred to the transfer's target, which is about to lead.
  */
-export function refusalOf(proposed: Exclude<Proposed, { kind: 'appended' }>): ProposeReply {
+export function refusalOf(proposed: Exclude<ProposeResult, { kind: 'appended' }>): ProposeReply {
   switch (proposed.kind) {
     case 'overloaded':
       return { kind: 'refused', reason: RefusalReason.overloaded };

@@ -2,7 +2,7 @@
  * Proposes what a leader puts into the log: the batches of gateways, clock entries (empty entries
  * that advance log time, so that keys expire), and entries that begin an epoch of the archived log.
  * Batches of one event-loop turn are grouped into one or a few entries, within the limits of
- * `cutEntry`. Commands stay opaque.
+ * `countBatchesThatFit`. Commands stay opaque.
  *
  * Invariants
  *   1. An entry is proposed only when the log certainly has room for it. So a full disk leads to a refusal, never to an
@@ -111,7 +111,7 @@ export class Proposer {
    */
   onCommitted(index: LogIndex): readonly OutcomeRoute[] {
     this.#sequencer.commitTimer.recordCommitted(index);
-    return this.#proposals.committed(index);
+    return this.#proposals.answerCommitted(index);
   }
 
   /**
@@ -202,7 +202,7 @@ export class Proposer {
       return;
     }
     const { clockMonitor } = this.#sequencer;
-    if (clockMonitor.holdsWrites || this.#room.shouldWaitForSpace(this.#proposals.queueBytes)) {
+    if (clockMonitor.mustDelayWrites || this.#room.shouldWaitForSpace(this.#proposals.queueBytes)) {
       this.#sequencer.timers.after(HOLD_POLL_MS, () => this.#proposeQueued());
       return;
     }
@@ -233,7 +233,7 @@ export class Proposer {
     const proposed = raft.propose(body);
     if (proposed.kind === 'appended') {
       counters.batchesProposed += proposals.length;
-      this.#proposals.appended(proposed.index, proposals);
+      this.#proposals.recordAppended(proposed.index, proposals);
       this.#sequencer.commitTimer.recordProposed(proposed.index, this.#queuedAtMs);
       return bytes;
     }
@@ -249,7 +249,7 @@ export class Proposer {
     if (refusal !== undefined) return refusal;
     // Backpressure: refuse if the storages are too far behind the commit index. `applied` is the
     // index that a majority of them has reached.
-    const applied = this.#sequencer.storages.medianApplied();
+    const applied = this.#sequencer.storages.majorityAppliedIndex();
     const unappliedEntries = applied === undefined ? 0 : this.#sequencer.commitIndex() - applied;
     return unappliedEntries > this.#sequencer.config.unappliedEntriesMax
       ? RefusalReason.overloaded

@@ -29,11 +29,11 @@ describe('the lease of a leader', () => {
 
   test('is on the board for as long as the core says, from when the heartbeats were sent', () => {
     answeredAfter(50);
-    expect(board.read()).toBe(1);
+    expect(board.readLeasedIndex()).toBe(1);
     nowMs += 129;
-    expect(board.read()).toBe(1);
+    expect(board.readLeasedIndex()).toBe(1);
     nowMs += 1;
-    expect(board.read()).toBeUndefined();
+    expect(board.readLeasedIndex()).toBeUndefined();
   });
 
   test('has expired when the machine was suspended between the heartbeats and their answers', () => {
@@ -41,35 +41,35 @@ describe('the lease of a leader', () => {
     sleptMs = 5_000;
     raft.lease = { sentAtMs: nowMs, durationMs: 180, index: logIndex(1) };
     keeper.publish();
-    expect(board.read()).toBeUndefined();
+    expect(board.readLeasedIndex()).toBeUndefined();
     nowMs += 100;
     answeredAfter(1);
-    expect(board.read()).toBe(1);
+    expect(board.readLeasedIndex()).toBe(1);
   });
 
   test('grows with the commit index, and is longer with each answered tick', () => {
     answeredAfter(1, 1);
     raft.lease = { ...(raft.lease as HeldLease), index: logIndex(9) };
     keeper.publish();
-    expect(board.read()).toBe(9);
+    expect(board.readLeasedIndex()).toBe(9);
     nowMs += 99;
     answeredAfter(1, 9);
     nowMs += 150;
-    expect(board.read()).toBe(9);
+    expect(board.readLeasedIndex()).toBe(9);
   });
 
   test('leaves the board as soon as the core has given it up', () => {
     answeredAfter(1);
     raft.lease = undefined;
     keeper.publish();
-    expect(board.read()).toBeUndefined();
+    expect(board.readLeasedIndex()).toBeUndefined();
   });
 
   test('is not inherited by the next consensus in the same process', () => {
     answeredAfter(1);
-    expect(board.read()).toBe(1);
+    expect(board.readLeasedIndex()).toBe(1);
     keeper = new LeaseKeeper(board, { lease: undefined }, 3);
-    expect(board.read()).toBeUndefined();
+    expect(board.readLeasedIndex()).toBeUndefined();
   });
 
   test('from an old tick has expired', () => {
@@ -77,6 +77,6 @@ describe('the lease of a leader', () => {
     for (let tick = 0; tick < 4; tick++) keeper.recordTick((nowMs += 1));
     raft.lease = { ...(raft.lease as HeldLease), index: logIndex(2) };
     keeper.publish();
-    expect(board.read()).toBeUndefined();
+    expect(board.readLeasedIndex()).toBeUndefined();
   });
 });

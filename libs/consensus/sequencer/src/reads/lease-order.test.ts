@@ -99,7 +99,7 @@ class Group {
       this.left.push({
         from,
         ...toldBy(payloadBytes(payload)),
-        readable: this.boards.get(from)!.read(),
+        readable: this.boards.get(from)!.readLeasedIndex(),
       });
     };
     return {
@@ -131,7 +131,7 @@ class Group {
   /** The node whose lease can be read, when there is one. */
   async holder(): Promise<NodeId> {
     for (let waited = 0; waited < 10_000; waited += 50) {
-      const found = nodes.find((node) => this.boards.get(node)!.read() !== undefined);
+      const found = nodes.find((node) => this.boards.get(node)!.readLeasedIndex() !== undefined);
       if (found !== undefined) return found;
       await this.pass(50);
     }
@@ -182,7 +182,7 @@ describe('the lease board of a leader', () => {
       { from: leader, readable: undefined },
     ]);
     // No time has passed, so the lease was withdrawn and did not simply expire.
-    expect(group.boards.get(leader)!.read()).toBeUndefined();
+    expect(group.boards.get(leader)!.readLeasedIndex()).toBeUndefined();
     while ((await group.holder()) !== next) await group.pass(50);
     await answered;
   });
@@ -190,7 +190,7 @@ describe('the lease board of a leader', () => {
   test('has no lease any more when the consensus stops', async () => {
     const leader = await group.holder();
     const stopped = group.sequencers.get(leader)!.stop();
-    expect(group.boards.get(leader)!.read()).toBeUndefined();
+    expect(group.boards.get(leader)!.readLeasedIndex()).toBeUndefined();
     await stopped;
   });
 });

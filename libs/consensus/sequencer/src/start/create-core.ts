@@ -43,7 +43,7 @@ export function createCore(
         clusterClock.startLeading();
         return encodeEntryBody(headers.nextHeader(), []);
       },
-      configurations: {
+      configurationCodec: {
         encode: (configuration) => encodeConfigurationEntry(headers.nextHeader(), configuration),
         decode: decodeConfigurationEntry,
       },

@@ -15,7 +15,7 @@
  *      under the same mark next time.
  *   3. A long-running process renews its mark periodically, so a copy made while it ran is detected too.
  */
-import type { DiskStart, OwnStart, StartMark } from '@kvstore/contract';
+import type { DiskStart, OwnStart, StartRecord } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 
 /**
@@ -26,21 +26,21 @@ export interface StartStore {
   /** The marks that this disk announces for the current start. */
   readonly ownStart: OwnStart;
   /** Whether evidence other than start marks shows that this disk has lost acknowledged log entries. */
-  readonly isDoubted: boolean;
+  readonly hasLostEntries: boolean;
   /** The last start that a member has announced. */
-  of(node: NodeId): StartMark | undefined;
-  recordMark(node: NodeId, mark: StartMark): Promise<void>;
+  lastStartOf(node: NodeId): StartRecord | undefined;
+  recordStartOf(node: NodeId, mark: StartRecord): Promise<void>;
   /** Gives this disk a mark later than the given one. Called before an older copy is repaired. */
-  advanceMarkPast(after: StartMark): Promise<void>;
+  advanceMarkPast(after: StartRecord): Promise<void>;
   /**
    * Records that this start is about to take part in Raft. The next start gets a new mark, and
-   * `isDoubted` is cleared.
+   * `hasLostEntries` is cleared.
    */
   recordParticipation(): Promise<void>;
   /** Renews the mark of a running member. */
   advanceMark(): Promise<void>;
-  /** Sets `isDoubted`. */
-  markDoubted(): Promise<void>;
+  /** Sets `hasLostEntries`. */
+  recordLostEntries(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -49,14 +49,14 @@ export interface StartStore {
  * start's mark. Otherwise records the announced start. The check is skipped if the member has
  * already recognised its disk as an older copy (`isRepaired`).
  */
-export async function answerStart(
+export async function checkAndRecordStart(
   starts: StartStore,
   start: DiskStart,
-): Promise<StartMark | undefined> {
-  const known = starts.of(start.node);
+): Promise<StartRecord | undefined> {
+  const known = starts.lastStartOf(start.node);
   if (known !== undefined && !start.isRepaired && isForgotten(known, start)) return known;
   if (known === undefined || !isSame(known, start.mark)) {
-    await starts.recordMark(start.node, start.mark);
+    await starts.recordStartOf(start.node, start.mark);
   }
   return undefined;
 }
@@ -66,7 +66,7 @@ export async function answerStart(
  * member has recorded for it. `mark` is the disk's current start, and `after` is its previous
  * start. A mark's `at` increases with each start on the same disk.
  */
-function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
+function isForgotten(known: StartRecord, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
   // There is no previous mark if the disk last ran an earlier release, which did not use marks.
   if (after === undefined) return known.at >= mark.at;
@@ -76,6 +76,6 @@ function isForgotten(known: StartMark, { mark, after }: OwnStart): boolean {
   return !isSame(known, after) && known.at >= after.at;
 }
 
-function isSame(one: StartMark, other: StartMark): boolean {
+function isSame(one: StartRecord, other: StartRecord): boolean {
   return one.at === other.at && one.token === other.token;
 }

@@ -33,7 +33,7 @@ export type Founders = Readonly<Record<NodeId, string>>;
  * The decision for an empty disk. `found` (as in "to found a cluster") means that this disk is one
  * of the founders. `reporter` is the node whose answer led to the decision.
  */
-export type Founding =
+export type FoundingDecision =
   | { readonly kind: 'found'; readonly founders: Founders }
   /** This disk was admitted by the log of a cluster that other disks have founded. */
   | { readonly kind: 'admitted'; readonly founders: Founders }
@@ -64,7 +64,7 @@ export function decideFounding(
   answers: ReadonlyMap<NodeId, MemberHello>,
   required: readonly NodeId[] = initial,
   mayFound = true,
-): Founding {
+): FoundingDecision {
   const fromMembers = [...answers].flatMap(([node, hello]) =>
     decideFromAnswer(self, disk, node, hello),
   );
@@ -92,7 +92,7 @@ function decideFromAnswer(
   disk: string,
   reporter: NodeId,
   { founders, admitted = {}, removed = [] }: MemberHello,
-): readonly Founding[] {
+): readonly FoundingDecision[] {
   if (founders === undefined) return [];
   if (founders[self] === disk) return [{ kind: 'found', founders }];
   if (admitted[self] === disk) return [{ kind: 'admitted', founders }];

@@ -18,12 +18,12 @@ import {
   FrameKind,
   type MemberHello,
   requestHello,
-  type StartMark,
+  type StartRecord,
   type Subjects,
 } from '@kvstore/contract';
 import { type Configuration, replicasOf } from '@kvstore/raft';
 import { type NodeId, term, type Timers } from '@kvstore/std';
-import { answerStart, type StartStore } from './disk-starts.ts';
+import { checkAndRecordStart, type StartStore } from './disk-starts.ts';
 import type { HardStateStore } from '../log/log-store.ts';
 
 export interface TakePartOptions {
@@ -64,7 +64,7 @@ const PAUSE_MS = 100;
 const REPORT_AFTER_MS = 3_000;
 
 /**
- * Gives a running replica a new start id (a `StartMark`, unrelated to the leader's marks), and
+ * Gives a running replica a new start id (a `StartRecord`, unrelated to the leader's marks), and
  * announces it. So a copy of the disk that was made during this run is detected too (see
  * `disk-starts.ts`). Members that miss the announcement learn of the next one.
  */
@@ -123,7 +123,7 @@ interface Answer {
   /** The member's term. Undefined if the member runs an earlier version, which does not report it. */
   readonly term: number | undefined;
   /** A start of this node that the member remembers but this disk does not. */
-  readonly forgotten: StartMark | undefined;
+  readonly forgotten: StartRecord | undefined;
 }
 
 /** The state of one handshake: the members to ask, and their answers so far. */
@@ -158,7 +158,7 @@ class StartHandshake {
     await Promise.all(this.#unansweredMembers.map((member) => this.#ask(member)));
     const reporter = [...this.#answers].find(([, { forgotten }]) => forgotten !== undefined)?.[0];
     const isAlone = [...voters, ...outgoing].every((voter) => voter === node);
-    const isOlderCopy = reporter !== undefined || starts.isDoubted;
+    const isOlderCopy = reporter !== undefined || starts.hasLostEntries;
     if (isOlderCopy && !this.#hasBegunRepair && !isAlone) {
       this.#reportOnce({ kind: 'older-copy', reporter });
       await this.#tryBeginRepair();
@@ -219,7 +219,7 @@ class StartHandshake {
     this.addMembers(Object.keys({ ...founders, ...admitted }) as NodeId[]);
     if (start === undefined) return;
     // Record the other member's start too, in case this node was down when it was announced.
-    await answerStart(starts, { ...start, node: member, clusterId, isRepaired: false });
+    await checkAndRecordStart(starts, { ...start, node: member, clusterId, isRepaired: false });
   }
 
   #reportIfDue(notice: StartNotice): void {

@@ -51,7 +51,7 @@ async function startNode(node: NodeId, hasStorage: boolean, tailBytesMax: number
     clock: time,
     timers: time,
     config: { tickMs: 100, tailBytesMax },
-    ...(hasStorage && { storageLanes: { near: into(own), far: into(far), gateway: node } }),
+    ...(hasStorage && { storageLanes: { local: into(own), remote: into(far), gateway: node } }),
     onFatal: (error) => {
       throw error;
     },

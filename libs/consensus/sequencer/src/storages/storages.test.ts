@@ -20,15 +20,15 @@ const beacon = (applied: number, nextDue?: number, over: Partial<Beacon> = {}): 
 describe('the state that storages report', () => {
   test('the median applied index is what a majority has applied', () => {
     const storages = new Storages(members);
-    expect(storages.medianApplied()).toBeUndefined();
+    expect(storages.majorityAppliedIndex()).toBeUndefined();
     storages.recordBeacon(nodes[0]!, beacon(50), 0);
-    expect(storages.medianApplied()).toBeUndefined();
+    expect(storages.majorityAppliedIndex()).toBeUndefined();
     storages.recordBeacon(nodes[1]!, beacon(40), 0);
-    expect(storages.medianApplied()).toBe(40);
+    expect(storages.majorityAppliedIndex()).toBe(40);
     storages.recordBeacon(nodes[2]!, beacon(10), 0);
-    expect(storages.medianApplied()).toBe(40);
+    expect(storages.majorityAppliedIndex()).toBe(40);
     storages.recordBeacon(nodeId('stranger'), beacon(0), 0);
-    expect(storages.medianApplied()).toBe(40);
+    expect(storages.majorityAppliedIndex()).toBe(40);
   });
 
   test('a clock entry is due when something has expired and the last one is applied', () => {
@@ -47,12 +47,12 @@ describe('the state that storages report', () => {
     const storages = new Storages(members);
     const fenced = beacon(9, undefined, { healthy: false });
     storages.recordBeacon(nodes[0]!, fenced, 0);
-    expect(storages.medianApplied()).toBeUndefined();
+    expect(storages.majorityAppliedIndex()).toBeUndefined();
     storages.recordBeacon(nodes[1]!, beacon(8), 0);
     storages.recordBeacon(nodes[2]!, beacon(7), 0);
-    expect(storages.medianApplied()).toBe(7);
+    expect(storages.majorityAppliedIndex()).toBe(7);
     storages.recordBeacon(nodes[1]!, fenced, 0);
-    expect(storages.medianApplied()).toBe(0);
+    expect(storages.majorityAppliedIndex()).toBe(0);
   });
 
   test('one wrong wall clock does not move the majority’s time', () => {

@@ -27,7 +27,7 @@ interface SnapshotHold {
   readonly needs: LogIndex;
   /** When the storage first reported that it needs this index. */
   readonly sinceMs: number;
-  readonly atMs: number;
+  readonly lastBeaconAtMs: number;
 }
 
 export class Storages {
@@ -83,8 +83,8 @@ export class Storages {
     for (const member of this.#members.all) {
       const hold = this.#holds.get(member);
       if (hold === undefined) continue;
-      const { needs, sinceMs, atMs } = hold;
-      if (isFresh(atMs, nowMs) && nowMs - sinceMs <= HOLD_MS_MAX) yield [member, needs];
+      const { needs, sinceMs, lastBeaconAtMs } = hold;
+      if (isFresh(lastBeaconAtMs, nowMs) && nowMs - sinceMs <= HOLD_MS_MAX) yield [member, needs];
     }
   }
 
@@ -102,7 +102,7 @@ export class Storages {
     // hold the log for ever.
     const sinceMs =
       previousHold === undefined || needs > previousHold.needs ? nowMs : previousHold.sinceMs;
-    this.#holds.set(node, { needs, sinceMs, atMs: nowMs });
+    this.#holds.set(node, { needs, sinceMs, lastBeaconAtMs: nowMs });
   }
 
   /**
@@ -126,7 +126,7 @@ export class Storages {
    * about to be replaced. If a majority does not serve, the storages therefore appear to lag, and
    * proposals wait. That is intended, because writes would get no outcomes.
    */
-  medianApplied(): LogIndex | undefined {
+  majorityAppliedIndex(): LogIndex | undefined {
     const majorityValue = this.#members.reachedByMajority((voter) => {
       const beacon = this.#lastBeacons.get(voter)?.beacon;
       return beacon?.healthy === false ? 0 : beacon?.applied;

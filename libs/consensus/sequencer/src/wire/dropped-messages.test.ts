@@ -91,7 +91,7 @@ function beacon(): void {
 }
 
 const counts = () => ({
-  former: sequencer.frames.refused.get('former') ?? 0,
+  former: sequencer.frames.refusalCounts.get('former') ?? 0,
   strangers: sequencer.droppedMessages.strangers,
   removed: sequencer.droppedMessages.removed,
 });

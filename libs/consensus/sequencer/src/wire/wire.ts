@@ -54,13 +54,13 @@ import type { SequencerOptions } from '../sequencer-options.ts';
 
 /** Receives decoded messages. Each `reply` callback is called once, synchronously or later. */
 export interface WireListener {
-  propose(propose: Propose, reply: (reply: ProposeReply) => void): void;
-  readIndex(gateway: string, isBusy: boolean, reply: (reply: ReadIndexReply) => void): void;
-  pull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
+  onPropose(propose: Propose, reply: (reply: ProposeReply) => void): void;
+  onReadIndex(gateway: string, isBusy: boolean, reply: (reply: ReadIndexReply) => void): void;
+  onPull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
   /** A beacon of the storage of `node`. */
-  beacon(node: NodeId, beacon: Beacon): void;
-  mark(mark: Mark): void;
-  raft(message: Message, envelope: ReceivedEnvelope): void;
+  onBeacon(node: NodeId, beacon: Beacon): void;
+  onMark(mark: Mark): void;
+  onRaftMessage(message: Message, envelope: ReceivedEnvelope): void;
   onCommitNotice(notice: CommitNotice, leaderTerm: Term): void;
   /** Called when a Raft message or mark from the process `name` belongs to a separately founded cluster. */
   onForeignCluster(name: string): void;
@@ -195,10 +195,10 @@ export class Wire {
   }
 
   /**
-   * Sends a committed entry to the storage of this process ('near'), or to those of other processes
-   * ('far').
+   * Sends a committed entry to the storage of this process ('local'), or to those of other processes
+   * ('remote').
    */
-  publishLive(to: 'near' | 'far', entry: Live['entry'], routes: Live['routes']): void {
+  publishLive(to: 'local' | 'remote', entry: Live['entry'], routes: Live['routes']): void {
     const live = { clusterTag: this.#clusterTag, entry, routes };
     const { storageLanes, lanes } = this.#options;
     const bus = storageLanes?.[to] ?? lanes.data;
@@ -211,7 +211,7 @@ export class Wire {
     this.#publish('data', subject, FrameKind.commitNotice, body);
   }
 
-  mark(mark: Omit<Mark, 'clusterTag'>): void {
+  publishMark(mark: Omit<Mark, 'clusterTag'>): void {
     const body = encodeMark({ clusterTag: this.#clusterTag, ...mark });
     this.#publish('control', this.#subjects.mark, FrameKind.mark, body);
   }
@@ -233,7 +233,7 @@ export class Wire {
   #onPropose(message: BusMessage, listener: WireListener): void {
     const propose = this.frames.unwrap(message.payload, PROPOSE)?.body;
     if (propose === undefined) return;
-    listener.propose(propose, (reply) => {
+    listener.onPropose(propose, (reply) => {
       message.respond(this.frames.wrap(PROPOSE_REPLY, this.#currentTerm(), reply));
     });
   }
@@ -245,7 +245,7 @@ export class Wire {
       decodeReadIndexRequest,
     );
     if (received === undefined) return;
-    listener.readIndex(received.frame.sender.name, received.body.isBusy, (reply) => {
+    listener.onReadIndex(received.frame.sender.name, received.body.isBusy, (reply) => {
       message.respond(this.#signedFrame(FrameKind.readIndexReply, encodeReadIndexReply(reply)));
     });
   }
@@ -254,7 +254,7 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.pull, decodePull);
     if (received === undefined) return;
     const { sender } = received.frame;
-    listener.pull(received.body, sender, (reply) => {
+    listener.onPull(received.body, sender, (reply) => {
       const body = encodePullReply({ clusterTag: this.#clusterTag, ...reply });
       message.respond(this.#signedFrame(FrameKind.pullReply, body));
     });
@@ -264,13 +264,13 @@ export class Wire {
     const received = this.frames.receive(message.payload, FrameKind.beacon, decodeBeacon);
     const node = received?.frame.sender.name;
     if (received === undefined || node === undefined || !isNodeId(node)) return;
-    if (this.#checkClusterTag(received.body)) listener.beacon(node, received.body);
+    if (this.#checkClusterTag(received.body)) listener.onBeacon(node, received.body);
   }
 
   #onMark(message: BusMessage, listener: WireListener): void {
     const received = this.frames.receive(message.payload, FrameKind.mark, decodeMark);
     if (received === undefined) return;
-    if (this.#checkClusterTag(received.body)) listener.mark(received.body);
+    if (this.#checkClusterTag(received.body)) listener.onMark(received.body);
     else listener.onForeignCluster(received.frame.sender.name);
   }
 
@@ -299,7 +299,7 @@ export class Wire {
       return;
     }
     const isResponse = isFollowerResponse(raftMessage);
-    listener.raft(raftMessage, {
+    listener.onRaftMessage(raftMessage, {
       wallMs,
       restMs: isResponse ? 0 : restField,
       disk:

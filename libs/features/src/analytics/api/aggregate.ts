@@ -12,17 +12,17 @@ import {
   entriesQuery,
   type Handler,
   type Pointer,
-  pointerOf,
-  readPoint,
+  parseJsonPointer,
+  decodeReadPoint,
   readStoredJson,
   Scan,
   Statistics,
   decodeKey,
   type Unreadable,
   valueAt,
-  writePoint,
+  encodeReadPoint,
 } from '@kvstore/service';
-import { RangeItems, type RangeResult } from '@kvstore/state-machine';
+import { RangeItemCursor, type RangeResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter } from '@kvstore/std';
 
 type Reason = Unreadable | 'no_field' | 'not_a_number' | 'no_group';
@@ -43,11 +43,11 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   do {
     const slice: RangeResult = await scan.readSlice({ ...query, at, resumeAt });
     ({ at, resumeAt } = slice);
-    const items = new RangeItems(slice.items);
+    const items = new RangeItemCursor(slice.items);
     while (items.nextEntry()) totals.add(items);
     slice.release();
   } while (resumeAt !== undefined && !shouldEndPage());
-  const position = resumeAt && writePoint(new ByteWriter(), at).bytes16(resumeAt).finish();
+  const position = resumeAt && encodeReadPoint(new ByteWriter(), at).bytes16(resumeAt).finish();
   const next_cursor = position && encodeCursor(cursorScope, position);
   return { ...totals.reply(), revision: at.revision, next_cursor };
 };
@@ -58,7 +58,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
  */
 function readPosition(bytes: Uint8Array) {
   const reader = new ByteReader(bytes);
-  const position = { at: readPoint(reader), resumeAt: reader.bytes16() };
+  const position = { at: decodeReadPoint(reader), resumeAt: reader.bytes16() };
   reader.end();
   return position;
 }
@@ -73,15 +73,15 @@ class Totals {
   readonly #skipped = new Map<Reason, { reason: Reason; keys: number; first_key: string }>();
 
   constructor({ field, group_by: groupBy }: AggregateRequest) {
-    this.#groupBy = groupBy === '' ? undefined : pointerOf(groupBy, 'group_by');
+    this.#groupBy = groupBy === '' ? undefined : parseJsonPointer(groupBy, 'group_by');
     // With `group_by`, an empty `field` asks only for counts. Without `group_by`, it is the JSON
     // pointer to the whole value.
     const onlyCounts = field === '' && groupBy !== '';
-    this.#field = onlyCounts ? undefined : pointerOf(field, 'field');
+    this.#field = onlyCounts ? undefined : parseJsonPointer(field, 'field');
   }
 
-  add(item: RangeItems): void {
-    const read = readStoredJson(item.record as NonNullable<RangeItems['record']>);
+  add(item: RangeItemCursor): void {
+    const read = readStoredJson(item.record as NonNullable<RangeItemCursor['record']>);
     const reason = typeof read === 'string' ? read : this.#count(read.json);
     if (reason === undefined) return;
     const skipped = this.#skipped.get(reason);

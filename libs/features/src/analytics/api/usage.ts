@@ -15,11 +15,11 @@ import {
   type Handler,
   validatedNamespace,
   limitOf,
-  pointOf,
-  readPoint,
+  requestedReadPoint,
+  decodeReadPoint,
   Scan,
   decodeKey,
-  writePoint,
+  encodeReadPoint,
 } from '@kvstore/service';
 import type { ReadPoint, UsageGroup, UsageQuery, UsageResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError, equalBytes } from '@kvstore/std';
@@ -104,7 +104,7 @@ function queryOf(request: UsageRequest): UsageQuery {
     namespace: validatedNamespace(request),
     prefix: boundOf(request, 'prefix'),
     delimiter: boundOf(request, 'delimiter'),
-    at: pointOf(request),
+    at: requestedReadPoint(request),
     resumeAt: undefined,
   };
 }
@@ -114,13 +114,13 @@ function queryOf(request: UsageRequest): UsageQuery {
  * name, key count and size.
  */
 function encodePosition({ at, resumeAt, openGroup }: Position): Uint8Array {
-  const writer = writePoint(new ByteWriter(), at).bytes16(resumeAt);
+  const writer = encodeReadPoint(new ByteWriter(), at).bytes16(resumeAt);
   return writer.bytes16(openGroup.name).u64(openGroup.keys).u64(openGroup.bytes).finish();
 }
 
 function decodePosition(bytes: Uint8Array): Position {
   const reader = new ByteReader(bytes);
-  const at = readPoint(reader);
+  const at = decodeReadPoint(reader);
   const resumeAt = reader.bytes16();
   const openGroup = { name: reader.bytes16(), keys: reader.u64(), bytes: reader.u64() };
   reader.end();

@@ -61,7 +61,7 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
    */
   let folder: Uint8Array | undefined;
   let [groupCount, groupKeys, groupBytes] = [0, 0, 0];
-  while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.next()) {
+  while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.nextLive()) {
     // `walk.key` is a buffer whose first `walk.keyLength` bytes are the stored key. The user key
     // decoded from it is shorter, so a buffer of the same capacity is enough.
     if (walk.keyLength > keyBuffer.length) keyBuffer = new Uint8Array(walk.key.length);
@@ -84,7 +84,7 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
       groupKeys = groupBytes = 0;
     }
     groupKeys += 1;
-    groupBytes += userKeyLength + readValueLength(walk.bytes, walk.recordAt);
+    groupBytes += userKeyLength + readValueLength(walk.bytes, walk.recordOffset);
   }
   if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
   writer.patchU32(groupCountOffset, groupCount);

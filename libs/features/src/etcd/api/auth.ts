@@ -5,7 +5,7 @@ import { EtcdErrors } from './errors.ts';
 import { historyOf } from './kv/history.ts';
 import type { AuthenticateRequest } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
-import type { Proof } from './tokens.ts';
+import type { LoginProof } from './tokens.ts';
 
 /**
  * From this feature level on, every gateway accepts tokens that contain a password id instead of
@@ -46,7 +46,7 @@ async function proofOf(
   login: AuthenticateRequest,
   { client }: OperationContext,
   { ldapSessions }: Authenticator,
-): Promise<Proof> {
+): Promise<LoginProof> {
   // `mapped` is set for a caller who is not a user of the store, and gets roles from groups.
   const { principal, passwordId, mapped } = client.caller;
   if (passwordId !== undefined) {

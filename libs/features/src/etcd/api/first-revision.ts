@@ -41,7 +41,7 @@ export class FirstRevision {
    * The reason why the port is not ready, while old or missing processes keep the cluster below
    * `ETCD_LEVEL`.
    */
-  get notReady(): string | undefined {
+  get notReadyReason(): string | undefined {
     const { featureLevel, upgradePending } = this.#client;
     if (featureLevel >= ETCD_LEVEL || upgradePending.length === 0) return undefined;
     return `etcd's API needs ${levelRequirement(upgradePending)}`;

@@ -134,7 +134,7 @@ function serveKeepAlive(registry: EtcdRegistry): void {
     let lastResponseSent = Promise.resolve();
     let pendingRenewals = 0;
     return {
-      message(request) {
+      onMessage(request) {
         const renewing = renew(request, stream);
         lastResponseSent = lastResponseSent.then(async () => {
           const response = await renewing;

@@ -1,7 +1,7 @@
 /** The methods that `kvstore import --from-etcd` needs beyond etcd's API. All are safe to retry. */
 import { levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract';
-import { needsOfWrite, type OperationContext, rejection } from '@kvstore/service';
+import { needsOfWrite, type OperationContext, failureOfRejection } from '@kvstore/service';
 import { LEASE_IMPORT_LEVEL, REVISIONS_AHEAD } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
 import { SINK_KIND } from '../../feed/apply/index.ts';
@@ -65,7 +65,9 @@ export function serveMigration(registry: EtcdRegistry): void {
     const revision = clampToSafeInteger(request.revision + REVISIONS_AHEAD) as Revision;
     const command = { ...keyspace.commandFields(context), ...jumpCommand(revision, storeRevision) };
     const { outcome } = orThrow(await context.client.write(command, context.timeoutMs));
-    return outcome.kind === 'rejected' ? rejection(outcome) : { header: keyspace.header(revision) };
+    return outcome.kind === 'rejected'
+      ? failureOfRejection(outcome)
+      : { header: keyspace.header(revision) };
   });
 
   registry.unary('LeaseImport', async ({ ID, TTL, grantedTTL }, context) => {

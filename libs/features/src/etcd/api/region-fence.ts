@@ -26,9 +26,9 @@ interface RegionFence {
    */
   readonly client: KvClient | undefined;
   /** Returns the failure with which streams are refused, if any. */
-  readonly refusal: () => Failure | undefined;
+  readonly streamRefusal: () => Failure | undefined;
   /** Returns the reason why the port is unhealthy, if it is. */
-  readonly problem: () => string | undefined;
+  readonly unhealthyReason: () => string | undefined;
 }
 
 export function regionFence(service: Service): RegionFence {
@@ -38,7 +38,7 @@ export function regionFence(service: Service): RegionFence {
     const isStandby = mirror?.follower.state?.role === 'standby';
     return refusal()?.detail ?? (isStandby ? STANDBY : undefined);
   };
-  return { client: failover?.client, refusal, problem: unhealthyReason };
+  return { client: failover?.client, streamRefusal: refusal, unhealthyReason };
 }
 
 /**

@@ -39,7 +39,7 @@ export interface EtcdStream<Response> {
 
 /** The methods are called one after another: the next call waits for the previous call's promise. */
 export interface StreamReceiver<Request> {
-  message(request: Request): Promise<void> | void;
+  onMessage(request: Request): Promise<void> | void;
   /** Called when the client has finished sending, but still receives. */
   onHalfClose(): Promise<void> | void;
 }
@@ -64,7 +64,7 @@ export interface EtcdRegistry {
    * Registers a unary method that may wait without a time limit. `signal` aborts when the call is
    * cancelled.
    */
-  waiting<Name extends MethodName>(
+  blockingUnary<Name extends MethodName>(
     name: Name,
     handler: (
       request: RequestOf<Name>,

@@ -16,7 +16,7 @@ export interface Field<Value = unknown> {
   /** The names of an enum's values, indexed by number. */
   readonly names?: readonly string[];
   /** The schema of a nested message. It is a function, because a transaction contains transactions. */
-  readonly of?: () => Schema;
+  readonly nestedSchema?: () => Schema;
   readonly value?: Value;
 }
 
@@ -62,7 +62,7 @@ export function nested<Message>(
   number: number,
   nestedSchema: () => Schema<Message>,
 ): Field<Message | undefined> {
-  return { number, kind: 'message', of: nestedSchema };
+  return { number, kind: 'message', nestedSchema: nestedSchema };
 }
 
 export function list<Value>(field: Field<Value>): Field<readonly NonNullable<Value>[]> {
@@ -95,7 +95,7 @@ const DEFAULTS = {
 const NO_ITEMS: readonly unknown[] = Object.freeze([]);
 
 /** The message with the default of every field. */
-export function blank<Message>({ fields }: Schema<Message>): Message {
+export function defaultMessage<Message>({ fields }: Schema<Message>): Message {
   const defaults = Object.entries(fields).map(([name, { kind, isList }]) => [
     name,
     isList ? NO_ITEMS : DEFAULTS[kind],

@@ -16,7 +16,11 @@
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import type { FrameSecret } from '@kvstore/contract';
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
-import { earlierLoginOf, ldapLoginOf, type LdapSession } from '@kvstore/service';
+import {
+  earlierLoginCredentials,
+  ldapSessionCredentials,
+  type LdapSession,
+} from '@kvstore/service';
 import { crash } from '@kvstore/std';
 import type { AuthenticateRequest } from './messages.ts';
 
@@ -54,7 +58,7 @@ interface TokenUse {
  * The evidence of a successful login that goes into a token: one variant for each of the three
  * forms above.
  */
-export type Proof =
+export type LoginProof =
   AuthenticateRequest | LdapSession | { readonly name: string; readonly passwordId: string };
 
 export class EtcdTokens {
@@ -75,7 +79,7 @@ export class EtcdTokens {
     });
   }
 
-  issue(proof: Proof, nowMs = Date.now()): string {
+  issue(proof: LoginProof, nowMs = Date.now()): string {
     const login = encodeProof(proof);
     const salt = randomBytes(SALT_BYTES);
     const cipher = createCipheriv('aes-256-gcm', keyOf(this.#secrets[0], salt), NONCE);
@@ -144,7 +148,7 @@ export class EtcdTokens {
   }
 }
 
-function encodeProof(proof: Proof): string {
+function encodeProof(proof: LoginProof): string {
   if ('password' in proof) return basicAuthorization(proof);
   if ('passwordId' in proof) return `User,${proof.passwordId},${proof.name}`;
   return `Ldap,${JSON.stringify(proof)}`;
@@ -156,9 +160,10 @@ function encodeProof(proof: Proof): string {
  * commas, so `firstField` is all of it.
  */
 function toAuthorization([firstField = '', ...fields]: readonly string[]): string {
-  if (firstField === 'Ldap') return ldapLoginOf(JSON.parse(fields.join()) as LdapSession);
+  if (firstField === 'Ldap')
+    return ldapSessionCredentials(JSON.parse(fields.join()) as LdapSession);
   const [passwordId = '', ...name] = fields;
-  return firstField === 'User' ? earlierLoginOf(name.join(), passwordId) : firstField;
+  return firstField === 'User' ? earlierLoginCredentials(name.join(), passwordId) : firstField;
 }
 
 function keyOf(secret: Uint8Array, salt: Uint8Array): Buffer {

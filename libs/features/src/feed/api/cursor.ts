@@ -34,13 +34,13 @@ interface Snapshot {
   /** The number of this snapshot's events that have been sent. The first event is `reset`. */
   readonly sent: number;
   /**
-   * The next key to read: `<namespace>/<key>` in base64url. Empty at the start, and `END` once all
+   * The next key to read: `<namespace>/<key>` in base64url. Empty at the start, and `SNAPSHOT_END` once all
    * keys have been read.
    */
   readonly next: string;
 }
 
-export const END = '~';
+export const SNAPSHOT_END = '~';
 /**
  * Captures the cluster and the revision, then either `n`, or `run`, `sent` and `next`. The `-<run>`
  * after `n` is ignored.
@@ -52,7 +52,7 @@ export function cursorAfter(revision: Revision): Cursor {
   return { revision, taken: 0 };
 }
 
-export function newRun(): string {
+export function newRunId(): string {
   return randomBytes(4).toString('hex');
 }
 
@@ -61,7 +61,7 @@ export function snapshotAt(revision: Revision, run: string): Cursor {
 }
 
 export function isInSnapshot({ snapshot }: Cursor): boolean {
-  return snapshot !== undefined && snapshot.next !== END;
+  return snapshot !== undefined && snapshot.next !== SNAPSHOT_END;
 }
 
 /**

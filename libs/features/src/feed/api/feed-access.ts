@@ -1,7 +1,7 @@
 /** Reading a feed needs the permissions to list and read its whole range. Keys are never filtered out silently. */
 import { type Caller, type GuardedClient, keysWithPrefix, type Stores } from '@kvstore/service';
 import type { ChangesQuery } from '@kvstore/state-machine';
-import type { FeedRange, Refusal } from './feed.ts';
+import type { FeedRange, AccessCheck } from './feed.ts';
 import type { Sink } from './sink.ts';
 
 /** A query that needs the permissions for the range, and returns only the current revision. */
@@ -28,7 +28,7 @@ export function ownerOf({ caller, claimValues }: GuardedClient): Sink['owner'] {
  * Returns a check that fails if the sink's owner (who added or last resumed it) may no longer read
  * the sink's range.
  */
-export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): Refusal {
+export function ownerAccessCheck(stores: Stores, { owner, settings }: Sink): AccessCheck {
   // Rebuild the caller from the stored identity. `claimValues` stands in for the owner's token: it
   // has the values of the claims that the owner's roles refer to.
   const claims = (name: string) => ({ value: owner.claimValues?.[name] });

@@ -13,13 +13,13 @@
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
  *   3. The feed ends where the store was demoted (stopped being the primary region). Keys still
  *      expire here afterwards, but may live on in the new primary, so those expiries are withheld.
- *      Expiries at revisions above `FeedParts.expiryLimit` are withheld too.
+ *      Expiries at revisions above `FeedDependencies.expiryLimit` are withheld too.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
 import { type DefinitionsClient, type FeedSource, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, FailureException, Limits, orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import {
   type Change,
   type ChangesResult,
@@ -29,7 +29,7 @@ import {
   writtenAt,
 } from '@kvstore/state-machine';
 import { type Clock, encodeUtf8, type Revision, sharesPrefix, type Timers } from '@kvstore/std';
-import { type Cursor, cursorAfter, END, isInSnapshot } from './cursor.ts';
+import { type Cursor, cursorAfter, SNAPSHOT_END, isInSnapshot } from './cursor.ts';
 
 export interface FeedRange {
   /** Empty for all namespaces, in which case the prefix is empty too. */
@@ -56,7 +56,7 @@ export interface Page {
   readonly isLast?: boolean;
 }
 
-export interface FeedParts {
+export interface FeedDependencies {
   readonly client: FeedSource & DefinitionsClient;
   /** Converts a change to a watch event. */
   readonly show: (change: Change) => Draft<ShownChange>;
@@ -73,7 +73,7 @@ export interface FeedParts {
 export type ExpiryLimit = (state: MirrorState) => Promise<number | undefined>;
 
 /** An access check. Resolves to a failure if the currently known access rules forbid reading the range. */
-export type Refusal = () => Promise<Failure | undefined>;
+export type AccessCheck = () => Promise<Failure | undefined>;
 
 /**
  * How long a read waits for a change. Kept short, because a storage that dies silently delays the
@@ -88,8 +88,8 @@ const NOTHING = new Uint8Array(0);
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class Feed {
-  readonly checkAccess: Refusal;
-  readonly #dependencies: FeedParts;
+  readonly checkAccess: AccessCheck;
+  readonly #dependencies: FeedDependencies;
   readonly #range: FeedRange;
   readonly #prefix: Uint8Array;
   readonly #idSuffix: string;
@@ -98,7 +98,12 @@ export class Feed {
    * `runId` is a random suffix for the event ids, which makes them differ from ids that were sent
    * before. A sink passes it after it has sent a snapshot, or when it sends earlier changes again.
    */
-  constructor(dependencies: FeedParts, range: FeedRange, checkAccess: Refusal, runId?: string) {
+  constructor(
+    dependencies: FeedDependencies,
+    range: FeedRange,
+    checkAccess: AccessCheck,
+    runId?: string,
+  ) {
     this.#idSuffix = runId === undefined ? '' : `-${runId}`;
     this.checkAccess = checkAccess;
     this.#dependencies = dependencies;
@@ -196,7 +201,7 @@ export class Feed {
    * instead names the last revision that was read completely, hence the + 1 and - 1.
    */
   #pageOf(from: Cursor, { changes, next }: ChangesResult, eventsMax: number): Page {
-    const cluster = clusterOf(this.#dependencies.client);
+    const cluster = requireStoreId(this.#dependencies.client);
     const events: FeedEvent[] = [];
     let revision = from.revision + 1;
     let { taken } = from;
@@ -233,7 +238,7 @@ export class Feed {
   async #readSnapshotPage(from: Cursor, eventsMax: number): Promise<Page> {
     // The run id makes the event ids of this snapshot unique. `sent` counts the events read so far,
     // and `encodedPlace` holds the next namespace and key. That place is empty at the start, and
-    // becomes `END` once all keys have been read.
+    // becomes `SNAPSHOT_END` once all keys have been read.
     const {
       run: runId,
       sent,
@@ -241,7 +246,7 @@ export class Feed {
     } = from.snapshot as NonNullable<Cursor['snapshot']>;
     const { namespace: onlyNamespace, prefix } = this.#range;
     const idOf = (n: number) =>
-      `${clusterOf(this.#dependencies.client)}:${from.revision}:${runId}.${n}`;
+      `${requireStoreId(this.#dependencies.client)}:${from.revision}:${runId}.${n}`;
     const page = (events: readonly FeedEvent[], next: string): Page => ({
       events,
       next: {
@@ -266,7 +271,7 @@ export class Feed {
       const resumeAt = namespace === '' ? undefined : { namespace, key };
       const found = await this.#query({ kind: 'namespaces', at, resumeAt });
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
-      if (nextNamespace === undefined) return page([], END);
+      if (nextNamespace === undefined) return page([], SNAPSHOT_END);
       namespace = nextNamespace;
       key = NOTHING;
     }
@@ -290,7 +295,7 @@ export class Feed {
     const isSnapshotComplete = resumeAt === undefined && onlyNamespace !== '';
     return page(
       events,
-      isSnapshotComplete ? END : encodePlace(namespace, resumeAt ?? AFTER_ALL_KEYS),
+      isSnapshotComplete ? SNAPSHOT_END : encodePlace(namespace, resumeAt ?? AFTER_ALL_KEYS),
     );
   }
 

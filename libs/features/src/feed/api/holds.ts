@@ -42,11 +42,11 @@ export interface NamedContact extends Contact {
   /** The name of the standby's sink. */
   readonly name: string;
   /** A warning, if the standby has stopped asking for changes. */
-  readonly silence: string | undefined;
+  readonly silenceWarning: string | undefined;
 }
 
 /** Returns the last revision that every standby has acknowledged, or undefined if there is no standby. */
-export async function heldCursor(client: HoldClient): Promise<number | undefined> {
+export async function lowestStandbyCursor(client: HoldClient): Promise<number | undefined> {
   const holds = [...(await holdsByName(client)).values()];
   // A hold in the mode 'restored' dates from before the store started over, so its cursor does not
   // count.
@@ -59,7 +59,7 @@ export async function contactsOf(client: HoldClient, lineage: number): Promise<N
   const holds = [...(await holdsByName(client))];
   return holds.flatMap(([name, hold]) =>
     hold.contact?.lineage === lineage
-      ? { ...hold.contact, name, silence: silentStandbyText(name, hold, client.logTimeMs) }
+      ? { ...hold.contact, name, silenceWarning: silentStandbyText(name, hold, client.logTimeMs) }
       : [],
   );
 }

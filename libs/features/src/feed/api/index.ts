@@ -5,25 +5,31 @@ export {
   type ExpiryLimit,
   Feed,
   type FeedEvent,
-  type FeedParts,
+  type FeedDependencies,
   type FeedRange,
   type Page,
-  type Refusal,
+  type AccessCheck,
 } from './feed.ts';
 export {
   type Contact,
   contactsOf,
-  heldCursor,
+  lowestStandbyCursor,
   type Hold,
   holdsByName,
   type NamedContact,
 } from './holds.ts';
-export { compacted, throwSinkNotFound, rangeOf, sinkName, SinkRequest } from './sink-request.ts';
+export {
+  throwCompacted,
+  throwSinkNotFound,
+  rangeOf,
+  validatedSinkName,
+  SinkRequest,
+} from './sink-request.ts';
 export { destinationsOf, SinkWorker } from './sink-worker.ts';
 export {
   decodeSink,
   encodeSink,
-  fromSnapshot,
+  restartedFromSnapshot,
   hasGap,
   isPausedByRollback,
   movedTo,

@@ -2,14 +2,14 @@
 import { Definitions, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
-  clusterOf,
+  requireStoreId,
   validatedNamespace,
   type OperationContext,
   refuseField,
   TimeLeft,
   watchBoundOf,
 } from '@kvstore/service';
-import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import type { FoundDefinition, RetentionStatus } from '@kvstore/state-machine';
 import { isNodeId, type Revision } from '@kvstore/std';
 import { type Cursor, parseCursor } from './cursor.ts';
 import type { FeedRange } from './feed.ts';
@@ -24,14 +24,14 @@ const CONFLICTS_MAX = 10;
 
 export class SinkRequest {
   /** The definitions, without access checks. */
-  readonly stored: Definitions;
+  readonly unguardedDefinitions: Definitions;
   readonly #context: OperationContext;
   readonly #time: TimeLeft;
 
   constructor(context: OperationContext) {
     this.#context = context;
     this.#time = new TimeLeft(context.timeoutMs);
-    this.stored = new Definitions(context.gateway.client, context.principal);
+    this.unguardedDefinitions = new Definitions(context.gateway.client, context.principal);
   }
 
   get logTimeMs(): number {
@@ -53,23 +53,28 @@ export class SinkRequest {
     return orThrow(await this.#context.client.query(query, LINEARIZABLE, this.leftMs)).revision;
   }
 
-  async readRetention(): Promise<Retained> {
+  async readRetention(): Promise<RetentionStatus> {
     const { client } = this.#context.gateway;
     return orThrow(await client.query({ kind: 'retention' }, LINEARIZABLE, this.leftMs)).result;
   }
 
-  cursor(after: string, currentRevision: Revision): Cursor {
-    return orThrow(parseCursor(after, clusterOf(this.#context.gateway.client), currentRevision));
+  parseCursor(after: string, currentRevision: Revision): Cursor {
+    return orThrow(
+      parseCursor(after, requireStoreId(this.#context.gateway.client), currentRevision),
+    );
   }
 
-  async find(name: string, definitions = this.stored): Promise<FoundDefinition | undefined> {
-    return orThrow(await definitions.get(sinkId(sinkName(name)), this.leftMs));
+  async find(
+    name: string,
+    definitions = this.unguardedDefinitions,
+  ): Promise<FoundDefinition | undefined> {
+    return orThrow(await definitions.get(sinkId(validatedSinkName(name)), this.leftMs));
   }
 
   /**
    * Updates the sink by compare-and-set. Nothing is written if `change` returns its argument. The
    * sink is read without access checks, and written through `definitions`: pass
-   * `guardedDefinitions` to check the caller's permissions, or else `stored`.
+   * `guardedDefinitions` to check the caller's permissions, or else `unguardedDefinitions`.
    */
   async update(
     name: string,
@@ -108,7 +113,7 @@ export function rangeOf(request: { only_namespace: string; prefix: string }): Fe
 }
 
 /** Validates the name of a sink, which has the same syntax as a node id. */
-export function sinkName(name: string): string {
+export function validatedSinkName(name: string): string {
   // `refuseField` puts "The field" before the text.
   return isNodeId(name)
     ? name
@@ -119,6 +124,6 @@ export function throwSinkNotFound(name: string): never {
   throw new FailureException(failure('KEY_NOT_FOUND', `There is no sink ${name}.`));
 }
 
-export function compacted(detail: string, oldest: Revision): never {
+export function throwCompacted(detail: string, oldest: Revision): never {
   throw new FailureException(failure('REVISION_COMPACTED', detail, { extra: { oldest } }));
 }

@@ -6,7 +6,7 @@
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
 import { decodeSinkBody, encodeSinkBody, SINK_KIND, type SinkBody } from '../apply/sink-body.ts';
-import { type Cursor, isAhead, newRun, snapshotAt } from './cursor.ts';
+import { type Cursor, isAhead, newRunId, snapshotAt } from './cursor.ts';
 import type { FeedRange } from './feed.ts';
 
 /** The destination name of a pull sink, whose cursor is moved by its reader. */
@@ -101,16 +101,16 @@ export function isPausedByRollback({ mode, isRolledBack }: Sink): boolean {
 }
 
 /** Restarts the sink with a `reset` event and a snapshot of the keys at `revision`. */
-export function fromSnapshot(sink: Sink, revision: Revision): Sink {
-  const run = newRun();
+export function restartedFromSnapshot(sink: Sink, revision: Revision): Sink {
+  const run = newRunId();
   return { ...sink, run, cursor: snapshotAt(revision, run) };
 }
 
 export function resynced(sink: Sink, revision: Revision, nowMs: number): Sink {
-  return { ...fromSnapshot(sink, revision), resyncedAt: Math.floor(nowMs) };
+  return { ...restartedFromSnapshot(sink, revision), resyncedAt: Math.floor(nowMs) };
 }
 
 /** Skips forward to `cursor`, or replays from it. */
 export function movedTo(sink: Sink, cursor: Cursor): Sink {
-  return { ...sink, cursor, run: isAhead(sink.cursor, cursor) ? newRun() : sink.run };
+  return { ...sink, cursor, run: isAhead(sink.cursor, cursor) ? newRunId() : sink.run };
 }

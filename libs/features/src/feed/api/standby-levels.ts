@@ -44,14 +44,14 @@ export function levelWarning(
   );
   if (unsupported === undefined) return undefined;
   const { id } = unsupported;
-  const what = `${DEFINITION_KINDS.of(id.kind).describe(id)} in the namespace ${id.namespace}`;
+  const what = `${DEFINITION_KINDS.byName(id.kind).describe(id)} in the namespace ${id.namespace}`;
   return `The standby ${name} stops copying: it has feature level ${level}, and ${what} needs ${levelOf(unsupported)}. Upgrade the standby, or remove that definition.`;
 }
 
 export function phaseOf({ id, state }: FoundDefinition): 'building' | 'ready' | 'failed' {
-  return DEFINITION_KINDS.of(id.kind).mirror.phase?.(state) ?? 'ready';
+  return DEFINITION_KINDS.byName(id.kind).mirror.phase?.(state) ?? 'ready';
 }
 
 function levelOf({ id, body }: FoundDefinition): number {
-  return DEFINITION_KINDS.of(id.kind).level(body);
+  return DEFINITION_KINDS.byName(id.kind).requiredLevel(body);
 }

@@ -36,14 +36,17 @@ export function encodeSinkBody({ mode, cursor, rest }: SinkBody): Uint8Array {
   return writer.u8(MODES.indexOf(mode)).u64(cursor).raw(rest).finish();
 }
 
-/** The body must have passed `invalidSink`. `rest` is a view. */
+/** The body must have passed `whySinkIsInvalid`. `rest` is a view. */
 export function decodeSinkBody(body: Uint8Array): SinkBody {
   const mode = MODES[body[0] as number] as SinkBody['mode'];
   return { mode, cursor: readU64(body, 1) as Revision, rest: body.subarray(HEADER_BYTES) };
 }
 
 /** Returns the rule that the sink violates, or undefined if it is valid. */
-export function invalidSink({ namespace }: DefinitionId, body: Uint8Array): string | undefined {
+export function whySinkIsInvalid(
+  { namespace }: DefinitionId,
+  body: Uint8Array,
+): string | undefined {
   if (namespace !== '') return 'the id of a sink has no namespace';
   const hasHeader = body.length >= HEADER_BYTES && (body[0] as number) < MODES.length;
   // The upper 32 bits of the cursor must be below 2^21, so that it is a safe integer (below 2^53).

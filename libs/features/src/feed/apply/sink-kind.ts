@@ -4,7 +4,7 @@ import { decodeUtf8 } from '@kvstore/std';
 import { isHoldName } from './hold-name.ts';
 import {
   decodeSinkBody,
-  invalidSink,
+  whySinkIsInvalid,
   restoredSink,
   SINK_CLAIM_MS,
   SINK_KIND,
@@ -19,15 +19,15 @@ const DELIVERY_SETTINGS = ['namespace', 'prefix', 'destination', 'reader', 'onGa
 
 export const sinkKind: DefinitionKind = {
   name: SINK_KIND,
-  level: () => SINKS_LEVEL,
-  invalidReason: invalidSink,
+  requiredLevel: () => SINKS_LEVEL,
+  invalidReason: whySinkIsInvalid,
   describe: ({ name }) => `the sink ${name}`,
   effects: undefined,
   restore: {
     pause: { pausedBody: restoredSink, claimMs: SINK_CLAIM_MS, warnings: pauseWarnings },
-    setting: undefined,
+    reportField: undefined,
     isEquivalent: hasSameDeliverySettings,
-    check: undefined,
+    findObstacle: undefined,
     remedies: {},
   },
   mirror: {
@@ -42,7 +42,7 @@ export const sinkKind: DefinitionKind = {
   },
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['name', 'prefix', 'destination', 'after', 'on_gap', 'reader'] },
-  status: undefined,
+  encodeStatus: undefined,
 };
 
 function hasSameDeliverySettings(inBackup: Uint8Array, inCluster: Uint8Array): boolean {

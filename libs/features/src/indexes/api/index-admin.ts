@@ -26,11 +26,11 @@ import {
   fieldText,
   INDEX_KIND,
   indexId,
-  invalidIndexSpec,
+  whyIndexSpecIsInvalid,
   parseField,
 } from '../apply/index-definition.ts';
 import { decodeIndexState, type IndexState } from '../apply/index-state.ts';
-import { indexName, indexNotFound, checkIndexKeyAccess } from './index-lookup.ts';
+import { validatedIndexName, indexNotFound, checkIndexKeyAccess } from './index-lookup.ts';
 
 const BUILD_POLL_MS = 50;
 
@@ -115,12 +115,12 @@ async function replyWithWarnings(definition: FoundDefinition, context: Operation
 }
 
 function idOf(request: RequestOf<'IndexGet'>): DefinitionId {
-  return indexId(validatedNamespace(request), indexName(request.name));
+  return indexId(validatedNamespace(request), validatedIndexName(request.name));
 }
 
 function specOf({ prefix, fields, unique }: RequestOf<'IndexAdd'>): IndexSpec {
   const spec = { prefix: bytesOf(prefix), fields: fields.map(fieldOf), isUnique: unique };
-  const specProblem = invalidIndexSpec(spec);
+  const specProblem = whyIndexSpecIsInvalid(spec);
   return specProblem === undefined
     ? spec
     : refuseField(`fields or prefix is invalid: ${specProblem}`);

@@ -8,7 +8,7 @@ import {
   decodeCursor,
   encodeCursor,
   validatedNamespace,
-  type Listing,
+  type ListingIdentity,
   unpinCursor,
 } from '@kvstore/service';
 import type { IndexQuery, ReadPoint } from '@kvstore/state-machine';
@@ -42,7 +42,7 @@ export function unpinIndexCursor(request: Request): string {
  * The request fields that a cursor is bound to, and that must stay the same between pages. The
  * prefix is not among them: a position is valid for any prefix, and older gateways ignore prefixes.
  */
-function listingOf(request: Request): Listing {
+function listingOf(request: Request): ListingIdentity {
   const { name, from, to, reverse, revision, eq } = request;
   return ['index', validatedNamespace(request), name, from, to, reverse, revision, ...eq];
 }

@@ -56,7 +56,12 @@ async function countMatches(run: QueryRun, query: IndexQuery): Promise<ReplyOf<'
   let { at: readPoint, resumeAt } = query;
   let count = 0;
   do {
-    const { page } = await askIndex(run, { ...query, at: readPoint, resumeAt, limit: COUNTED_MAX });
+    const { page } = await readIndexPage(run, {
+      ...query,
+      at: readPoint,
+      resumeAt,
+      limit: COUNTED_MAX,
+    });
     count += page.count;
     ({ at: readPoint, resumeAt } = page);
   } while (resumeAt !== undefined);
@@ -81,7 +86,7 @@ async function readReplyPage(
   let needsMore: boolean;
   do {
     const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
-    lastResult = await askIndex(
+    lastResult = await readIndexPage(
       run,
       { ...firstQuery, at: readPoint, resumeAt, limit, bytesMax },
       context.memory,
@@ -114,7 +119,7 @@ export function pageFootprint({ page }: IndexResult): number {
  * Sends one query to a storage, and reserves its page in `memory`. Throws `FailureException`,
  * including when the index was not ready at the revision.
  */
-export async function askIndex(
+export async function readIndexPage(
   run: QueryRun,
   query: IndexQuery,
   memory?: AnswerMemory,
@@ -144,7 +149,7 @@ export function prefixOf(request: { readonly prefix: string }): Uint8Array | und
   return request.prefix === '' ? undefined : boundOf(request, 'prefix');
 }
 
-export function indexName(name: string, field = 'name'): string {
+export function validatedIndexName(name: string, field = 'name'): string {
   // Index names follow the same rule as namespaces.
   const isValid = checkNamespace(name) === undefined;
   return isValid ? name : refuseField(`${field} must match [a-z0-9][a-z0-9._-]{0,62}`);
@@ -211,7 +216,7 @@ function queryOf(request: RequestOf<'IndexQuery'>): IndexQuery {
   return {
     kind: 'index',
     namespace: validatedNamespace(request),
-    name: indexName(request.name),
+    name: validatedIndexName(request.name),
     equal,
     from: from || undefined,
     to: to || undefined,

@@ -14,7 +14,7 @@ import {
 } from '@kvstore/state-machine';
 import { assert, sharesPrefix } from '@kvstore/std';
 import { TermReader } from '../apply/terms.ts';
-import { askIndex, checkValues, indexName } from './index-lookup.ts';
+import { readIndexPage, checkValues, validatedIndexName } from './index-lookup.ts';
 
 const CACHED_INDEXES_MAX = 64;
 
@@ -31,7 +31,7 @@ export function liveQueryResolver(): LiveQueryResolver {
   return async (live, client, timeoutMs) => {
     checkValues(live);
     const { namespace, prefix } = live;
-    const name = indexName(live.index, 'index');
+    const name = validatedIndexName(live.index, 'index');
     const query: IndexQuery = {
       kind: 'index',
       namespace,
@@ -47,7 +47,10 @@ export function liveQueryResolver(): LiveQueryResolver {
       at: undefined,
       resumeAt: undefined,
     };
-    const { spec, readyAt } = await askIndex(new QueryRun(client, LINEARIZABLE, timeoutMs), query);
+    const { spec, readyAt } = await readIndexPage(
+      new QueryRun(client, LINEARIZABLE, timeoutMs),
+      query,
+    );
     const index = indexOf({ namespace, name, body: encodeIndexSpec(spec), readyAt });
     // The range of terms (encoded field values) that the query matches. A string would be the
     // reason why the query does not fit the index.

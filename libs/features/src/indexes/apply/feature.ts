@@ -9,7 +9,7 @@ import { refusedByIndex } from './index-refusals.ts';
 import { stepIndexes } from './index-steps.ts';
 import { IndexTable } from './index-table.ts';
 import { removalWork, updateWork } from './index-work.ts';
-import { indexedOf } from './indexed-key.ts';
+import { indexStatesOf } from './indexed-key.ts';
 import { runIndexChanges, runIndexTerms } from './live-reads.ts';
 import { runIndexQuery } from './run-query.ts';
 
@@ -42,10 +42,10 @@ export const indexes: ApplyFeature = {
       derivedWork: updateWork,
       derivedRemovalWork: removalWork,
       lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
-      // Here `at` is the loaded key. `indexedOf` returns what `lookUpDerived` found for it: its
+      // Here `at` is the loaded key. `indexStatesOf` returns what `lookUpDerived` found for it: its
       // state in each index that covers it.
       updateDerived: (at, revision, content) =>
-        table.updateRows(indexedOf(at), at.key, revision, content),
+        table.updateRows(indexStatesOf(at), at.key, revision, content),
     };
   },
 };

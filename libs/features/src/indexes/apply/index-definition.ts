@@ -70,7 +70,7 @@ export function levelOfIndex(body: Uint8Array): number {
 }
 
 /** Returns the rule that the spec violates, or undefined if it is valid. */
-export function invalidIndexSpec({ prefix, fields }: IndexSpec): string | undefined {
+export function whyIndexSpecIsInvalid({ prefix, fields }: IndexSpec): string | undefined {
   if (prefix.length > 0 && !isKey(prefix)) return 'the prefix of an index has at most 1024 bytes';
   if (fields.length === 0 || fields.length > FIELDS_MAX) {
     return `an index has 1 to ${FIELDS_MAX} fields`;
@@ -81,11 +81,11 @@ export function invalidIndexSpec({ prefix, fields }: IndexSpec): string | undefi
   if (fields.filter(({ isArray }) => isArray).length > 1) {
     return 'only one field of an index can have each:';
   }
-  return fields.map(invalidField).find((reason) => reason !== undefined);
+  return fields.map(whyFieldIsInvalid).find((reason) => reason !== undefined);
 }
 
 /** Returns the rule that the field violates, or undefined if it is valid. */
-function invalidField({ type, path, isArray, ignoresCase }: IndexField): string | undefined {
+function whyFieldIsInvalid({ type, path, isArray, ignoresCase }: IndexField): string | undefined {
   // An option written after the type, as in `number:each:/scores`, was parsed as part of the path.
   if (OPTIONS.test(path)) {
     return 'each: and nocase: come before the type, as in each:number:/scores';
@@ -111,13 +111,13 @@ function invalidField({ type, path, isArray, ignoresCase }: IndexField): string 
  * Returns the rule that the id or the encoded spec violates, or why the spec cannot be decoded.
  * Returns undefined if both are valid.
  */
-export function invalidIndex(id: DefinitionId, body: Uint8Array): string | undefined {
+export function whyIndexIsInvalid(id: DefinitionId, body: Uint8Array): string | undefined {
   // The name of an index has the same syntax as a namespace.
   if (id.namespace === '' || !isNamespace(id.name)) {
     return 'an index has a namespace, and a name that matches [a-z0-9][a-z0-9._-]{0,62}';
   }
   try {
-    return invalidIndexSpec(decodeIndexSpec(body));
+    return whyIndexSpecIsInvalid(decodeIndexSpec(body));
   } catch (error) {
     if (error instanceof DecodeError) return `the definition of an index: ${error.message}`;
     throw error;

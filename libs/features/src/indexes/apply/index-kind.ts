@@ -9,7 +9,7 @@ import { equalBytes } from '@kvstore/std';
 import {
   INDEX_KIND,
   INDEXES_PER_NAMESPACE_MAX,
-  invalidIndex,
+  whyIndexIsInvalid,
   levelOfIndex,
 } from './index-definition.ts';
 import { decodeIndexState } from './index-state.ts';
@@ -24,24 +24,24 @@ export const indexKind: DefinitionKind = {
   name: INDEX_KIND,
   // The feature level that this index needs. Without a body, the lowest level that supports
   // indexes.
-  level: (body) => (body === undefined ? INDEXES_LEVEL : levelOfIndex(body)),
-  invalidReason: invalidIndex,
+  requiredLevel: (body) => (body === undefined ? INDEXES_LEVEL : levelOfIndex(body)),
+  invalidReason: whyIndexIsInvalid,
   describe: ({ name }) => `the index ${name}`,
   effects: {
     fullReason(keyspace, { namespace }) {
-      if (keyspace.table(IndexTable).hasRoom(namespace)) return undefined;
+      if (keyspace.featureTable(IndexTable).hasRoom(namespace)) return undefined;
       return `a namespace has at most ${INDEXES_PER_NAMESPACE_MAX} indexes`;
     },
     set: setIndex,
-    delete: (keyspace, id) => keyspace.table(IndexTable).delete(id),
+    delete: (keyspace, id) => keyspace.featureTable(IndexTable).delete(id),
   },
   restore: {
     // Indexes are not paused: they stay in force during a restore.
     pause: undefined,
     // The field of `RestoredSettings` in which a restore reports what it did with the indexes.
-    setting: 'indexes',
+    reportField: 'indexes',
     isEquivalent: equalBytes,
-    check: checkIndexable,
+    findObstacle: checkIndexable,
     remedies: {
       [RejectCode.uniqueViolation]: RESTORE_REMEDY,
       [RejectCode.notIndexable]: RESTORE_REMEDY,
@@ -57,5 +57,5 @@ export const indexKind: DefinitionKind = {
   // Reading these definitions needs `cluster:read`, and changing them needs `cluster:write`.
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace', 'name', 'prefix', 'fields'] },
-  status: (keyspace, id) => keyspace.table(IndexTable).storedState(id),
+  encodeStatus: (keyspace, id) => keyspace.featureTable(IndexTable).storedState(id),
 };

@@ -15,7 +15,7 @@ import {
 import { termsOnlyIn } from './index-rows.ts';
 import type { Index } from './index-state.ts';
 import { IndexTable } from './index-table.ts';
-import { indexedOf } from './indexed-key.ts';
+import { indexStatesOf } from './indexed-key.ts';
 
 /**
  * Checks writes of one namespace that share a revision. Only their combined result counts, so two
@@ -34,13 +34,13 @@ export function refusedByIndex(
     // Skip deletes, and operations that write nothing.
     if (write?.content === undefined) continue;
     const where = namesOperations ? `operation ${position}: ` : '';
-    // `write.at` is the key's state before the write. The loop visits each index that covers the
+    // `write.loadedKey` is the key's state before the write. The loop visits each index that covers the
     // key.
-    for (const indexed of indexedOf(write.at)) {
+    for (const indexed of indexStatesOf(write.loadedKey)) {
       const { index } = indexed;
       // The key's rows after the write. Undefined if the new value has no term. A string is the
       // reason why the value cannot be indexed.
-      const row = indexed.nextRowOrProblem(write.content);
+      const row = indexed.rowsAfterWriteOrProblem(write.content);
       if (typeof row === 'string') {
         const detail = `${where}the index ${index.name} covers this key, and ${row}`;
         return rejected(RejectCode.notIndexable, keyspace.revision, detail);
@@ -50,11 +50,11 @@ export function refusedByIndex(
       // A duplicate can come from an earlier write of this command, or from a stored key that the
       // command does not write. Stored keys are searched only for the terms that this key did not
       // have before.
-      const newTerms = termsOnlyIn(row, indexed.row);
+      const newTerms = termsOnlyIn(row, indexed.currentRows);
       const isTakenByEarlierWrite =
         writes.length > 1 && !claimTerms(claimedTerms, index, row.terms);
       const isTakenByOtherKey = (term: Uint8Array) =>
-        holderOf(keyspace, index, term, written) !== undefined;
+        findOtherKeyWithTerm(keyspace, index, term, written) !== undefined;
       if (isTakenByEarlierWrite || newTerms.some(isTakenByOtherKey)) {
         // Keep the index name at the end of this text: `violatedIndex` parses it from there.
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
@@ -82,7 +82,7 @@ function claimTerms(
   terms: readonly Uint8Array[],
 ): boolean {
   for (const term of terms) {
-    const claim = `${name} ${termText(term)}`;
+    const claim = `${name} ${bytesToMapKey(term)}`;
     if (claimedTerms.has(claim)) return false;
     claimedTerms.add(claim);
   }
@@ -90,7 +90,7 @@ function claimTerms(
 }
 
 /** Converts bytes to a string that can be the key of a set or map. */
-export function termText(term: Uint8Array): string {
+export function bytesToMapKey(term: Uint8Array): string {
   return String.fromCharCode(...term);
 }
 
@@ -101,16 +101,16 @@ export function termText(term: Uint8Array): string {
  * The lookup asks for `written.count + 1` keys, because up to `written.count` of them are filtered
  * out.
  */
-export function holderOf(
+export function findOtherKeyWithTerm(
   keyspace: Keyspace,
   index: Index,
   term: Uint8Array,
   written = new WrittenKeys([]),
 ): Uint8Array | undefined {
   const { revision } = keyspace;
-  const indexes = keyspace.table(IndexTable);
+  const indexes = keyspace.featureTable(IndexTable);
   return indexes.rows
-    .keysWithTerm(index.rows, term, revision, written.count + 1)
+    .keysWithTerm(index.rowNamespace, term, revision, written.count + 1)
     .filter((key) => !written.has(key))
     .find((key) => keyspace.loadForWrite(index.namespace, key).live !== undefined);
 }
@@ -132,7 +132,9 @@ class WrittenKeys {
   }
 
   has(key: Uint8Array): boolean {
-    this.#keys ??= new Set(this.#writes.map((write) => write && termText(write.at.key)));
-    return this.#keys.has(termText(key));
+    this.#keys ??= new Set(
+      this.#writes.map((write) => write && bytesToMapKey(write.loadedKey.key)),
+    );
+    return this.#keys.has(bytesToMapKey(key));
   }
 }

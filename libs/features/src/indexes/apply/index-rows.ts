@@ -22,7 +22,7 @@ import {
   namespacePrefix,
   newestVersionKey,
   type OrderedStore,
-  RESERVED,
+  RESERVED_NAMESPACE_PREFIX,
   Scratch,
   setRevision,
   Slice,
@@ -43,10 +43,10 @@ import {
 import { reverseWork, rowsWork } from './row-prices.ts';
 
 /** All the rows that one key has in one index: a row for each term, and possibly a reverse row. */
-export interface Row {
+export interface KeyRows {
   /** At least one, distinct and ascending. Each is stored as a row. */
   readonly terms: readonly Uint8Array[];
-  readonly hasReverse: boolean;
+  readonly hasReverseRow: boolean;
 }
 
 /**
@@ -63,7 +63,7 @@ const REVERSE_ROW_MARKER = Uint8Array.of(0xff);
 /** The record format requires a write time, which rows do not use. */
 const NO_TIME = 0 as LogTimeMs;
 
-export function needsReverse(valueLength: number): boolean {
+export function needsReverseRow(valueLength: number): boolean {
   return valueLength > SMALL_VALUE_BYTES_MAX;
 }
 
@@ -72,8 +72,8 @@ export function needsReverse(valueLength: number): boolean {
  * continues where the search for the previous term stopped.
  */
 export function termsOnlyIn(
-  keyRows: Row | undefined,
-  otherRows: Row | undefined,
+  keyRows: KeyRows | undefined,
+  otherRows: KeyRows | undefined,
 ): readonly Uint8Array[] {
   if (keyRows === undefined || otherRows === undefined) return keyRows?.terms ?? [];
   let otherIndex = 0;
@@ -87,7 +87,7 @@ export function termsOnlyIn(
 }
 
 export function rowsNamespace(id: number): string {
-  return `${RESERVED}${id.toString(36)}`;
+  return `${RESERVED_NAMESPACE_PREFIX}${id.toString(36)}`;
 }
 
 /**
@@ -114,7 +114,13 @@ export class IndexRows {
    * Replaces a key's rows at the revision `at`, writing only the differences. `before` is undefined
    * if the key was not in the index, and `after` is undefined if it is no longer in the index.
    */
-  replace(rowNamespace: string, key: Uint8Array, at: Revision, before?: Row, after?: Row): void {
+  replace(
+    rowNamespace: string,
+    key: Uint8Array,
+    at: Revision,
+    before?: KeyRows,
+    after?: KeyRows,
+  ): void {
     const removed = termsOnlyIn(before, after);
     const added = termsOnlyIn(after, before);
     this.#work.spend(rowsWork(rowNamespace, key, removed) + rowsWork(rowNamespace, key, added));
@@ -129,10 +135,10 @@ export class IndexRows {
         Uint8Array.of(length >> 8, length & 0xff),
       );
     }
-    const hadReverse = before?.hasReverse === true;
-    if (hadReverse || after?.hasReverse === true)
+    const hadReverse = before?.hasReverseRow === true;
+    if (hadReverse || after?.hasReverseRow === true)
       this.#work.spend(reverseWork(rowNamespace, key, after?.terms));
-    if (after?.hasReverse === true) {
+    if (after?.hasReverseRow === true) {
       const isUpToDate = hadReverse && removed.length === 0 && added.length === 0;
       if (!isUpToDate)
         this.#put(
@@ -284,7 +290,7 @@ export class RowWalk {
 
   /** False at the end, or when the slice's work budget is used up. */
   next(): boolean {
-    return this.#walk.next();
+    return this.#walk.nextLive();
   }
 
   /** A copy of the current row's own key: the term, followed by the user's key. */

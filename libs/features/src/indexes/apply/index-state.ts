@@ -30,8 +30,8 @@ export interface Index {
   readonly spec: IndexSpec;
   readonly state: IndexState;
   /** The name of the reserved namespace that stores the index's rows. */
-  readonly rows: string;
-  readonly terms: TermReader;
+  readonly rowNamespace: string;
+  readonly termReader: TermReader;
 }
 
 export interface IndexState {

@@ -13,16 +13,16 @@ import {
   decodeRecord,
   type DefinitionId,
   type Keyspace,
-  leasedWork,
-  limitText,
+  leasedKeyRemovalWork,
+  workLimitText,
 } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
-import { holderOf, termText } from './index-refusals.ts';
-import { type Row, rowsNamespace } from './index-rows.ts';
+import { findOtherKeyWithTerm, bytesToMapKey } from './index-refusals.ts';
+import { type KeyRows, rowsNamespace } from './index-rows.ts';
 import type { Index, IndexState } from './index-state.ts';
 import { IndexTable } from './index-table.ts';
 import { lookupWork, replacementWork } from './index-work.ts';
-import { rowFor } from './indexed-key.ts';
+import { rowsOfValue } from './indexed-key.ts';
 
 /**
  * The maximum keys or rows in one step. A unique build takes fewer, because it also searches for
@@ -43,7 +43,7 @@ const NO_KEY = new Uint8Array(0);
 type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 
 interface Page {
-  readonly rows: { readonly key: Uint8Array; readonly row: Row }[];
+  readonly rows: { readonly key: Uint8Array; readonly row: KeyRows }[];
   readonly expired: Uint8Array[];
   /**
    * The leased keys. `work` is the cost of removing the key when its lease ends, including the
@@ -53,7 +53,7 @@ interface Page {
   /** The number of live keys that get no row, for example because their value lacks an indexed field. */
   leftOut: number;
   /** The build failure for the first value that cannot be indexed. */
-  unreadable: BuildFailure | undefined;
+  firstUnindexable: BuildFailure | undefined;
   /** The first key of the next page. Undefined if this is the last page. */
   next: Uint8Array | undefined;
 }
@@ -65,7 +65,7 @@ export function setIndex(
   body: Uint8Array,
   version: number,
 ): void {
-  const index = keyspace.table(IndexTable).set(id, body, version, keyspace.featureLevel);
+  const index = keyspace.featureTable(IndexTable).set(id, body, version, keyspace.featureLevel);
   if (index !== undefined) runBuildStep(keyspace, index);
 }
 
@@ -74,7 +74,7 @@ export function setIndex(
  * builds.
  */
 export function stepIndexes(keyspace: Keyspace): void {
-  const indexes = keyspace.table(IndexTable);
+  const indexes = keyspace.featureTable(IndexTable);
   if (!indexes.hasWork) return;
   const { nextToBuild: index, nextToDrop: dropped } = indexes;
   if (index !== undefined) runBuildStep(keyspace, index);
@@ -110,27 +110,20 @@ function runBuildStep(keyspace: Keyspace, index: Index): void {
  *   4. Moves the build's cursor (`key`) to the next page, or marks the index as ready.
  */
 function buildPage(keyspace: Keyspace, index: Index): void {
-  const indexes = keyspace.table(IndexTable);
-  const {
-    rows,
-    expired,
-    leased,
-    leftOut,
-    unreadable: firstUnindexable,
-    next,
-  } = readPage(keyspace, index);
+  const indexes = keyspace.featureTable(IndexTable);
+  const { rows, expired, leased, leftOut, firstUnindexable, next } = readPage(keyspace, index);
   // `loadForWrite` removes a key that has expired.
   for (const key of expired) keyspace.loadForWrite(index.namespace, key);
   const buildFailure = isMirroredIndex(keyspace, index)
     ? undefined
     : (firstUnindexable ??
       firstDuplicate(keyspace, index, rows) ??
-      overloadedLease(keyspace, index, leased));
+      findOverloadedLease(keyspace, index, leased));
   if (buildFailure !== undefined)
     return indexes.update(index, { phase: 'failed', ...buildFailure });
   const revision = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
   // `undefined` says that the key had no rows before.
-  for (const { key, row } of rows) indexes.write(index, key, revision, undefined, row);
+  for (const { key, row } of rows) indexes.replaceRows(index, key, revision, undefined, row);
   indexes.countLeftOut(index, leftOut);
   for (const { key, lease, work } of leased) {
     keyspace.leases.setWorkOfKey(lease, { namespace: index.namespace, key }, work);
@@ -151,14 +144,14 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     expired: [],
     leased: [],
     leftOut: 0,
-    unreadable: undefined,
+    firstUnindexable: undefined,
     next: undefined,
   };
   let keysLeft: number = isUnique ? StepMax.uniqueBuild : StepMax.build;
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
     const { key } = stored;
-    if (keysLeft <= 0 || (page.leased.length > 0 && keyspace.work.isStepBudgetSpent))
+    if (keysLeft <= 0 || (page.leased.length > 0 && keyspace.work.mustDeferFurtherWork))
       return { ...page, next: key };
     keysLeft -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
     const record = stored.record && decodeRecord(stored.record);
@@ -167,23 +160,23 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       page.expired.push(key);
       continue;
     }
-    // `rowFor` returns the key's rows, undefined if the value has no term, or a string that says
+    // `rowsOfValue` returns the key's rows, undefined if the value has no term, or a string that says
     // why the value cannot be indexed.
-    const row = rowFor(index, record, keyspace.work);
+    const row = rowsOfValue(index, record, keyspace.work);
     if (typeof row === 'object') {
       page.rows.push({ key, row });
       keysLeft -= row.terms.length - 1;
     } else {
       page.leftOut += 1;
-      if (row !== undefined) page.unreadable ??= { key, otherKey: NO_KEY, problem: row };
+      if (row !== undefined) page.firstUnindexable ??= { key, otherKey: NO_KEY, problem: row };
     }
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
     // The cost of removing this key later: the deletion itself, finding its terms in this index,
     // and removing its rows.
     const work =
-      leasedWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
+      leasedKeyRemovalWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
       lookupWork(record.value.length) +
-      (typeof row === 'object' ? replacementWork(index.rows, key, row) : 0);
+      (typeof row === 'object' ? replacementWork(index.rowNamespace, key, row) : 0);
     page.leased.push({ key, lease: record.lease, work });
   }
   return page;
@@ -191,7 +184,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
 
 /**
  * For a unique index, returns a failure for the first term that another key also has, either in
- * this page or in the stored rows (`holderOf`).
+ * this page or in the stored rows (`findOtherKeyWithTerm`).
  */
 function firstDuplicate(
   keyspace: Keyspace,
@@ -202,8 +195,8 @@ function firstDuplicate(
   const keyByTermInPage = new Map<string, Uint8Array>();
   for (const { key, row } of rows) {
     for (const term of row.terms) {
-      const text = termText(term);
-      const otherKey = keyByTermInPage.get(text) ?? holderOf(keyspace, index, term);
+      const text = bytesToMapKey(term);
+      const otherKey = keyByTermInPage.get(text) ?? findOtherKeyWithTerm(keyspace, index, term);
       if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };
       keyByTermInPage.set(text, key);
     }
@@ -215,7 +208,7 @@ function firstDuplicate(
  * Returns a failure if the new rows would make a lease too costly to end. All keys of a lease are
  * removed in one revision, so removing their rows must fit the work limit.
  */
-function overloadedLease(
+function findOverloadedLease(
   keyspace: Keyspace,
   { namespace }: Index,
   leased: Page['leased'],
@@ -227,7 +220,7 @@ function overloadedLease(
       (addedWorkByLease.get(lease) ?? 0) + work - leases.workOfKey(lease, { namespace, key });
     addedWorkByLease.set(lease, addedWork);
     if (leases.hasRoomFor(lease, addedWork, keyspace.work.limit.bytes)) continue;
-    const problem = `deleting the keys of its lease together would exceed ${limitText(keyspace)}: spread them over more leases, or raise the limit`;
+    const problem = `deleting the keys of its lease together would exceed ${workLimitText(keyspace)}: spread them over more leases, or raise the limit`;
     return { key, otherKey: NO_KEY, problem };
   }
   return undefined;
@@ -251,6 +244,6 @@ function runDropStep(keyspace: Keyspace, id: number, from: Uint8Array): void {
     if (isLive) liveKeys.push(key);
   }
   const revision = liveKeys.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
-  for (const key of liveKeys) keyspace.table(IndexTable).rows.remove(rows, key, revision);
-  keyspace.table(IndexTable).recordDropProgress(id, next);
+  for (const key of liveKeys) keyspace.featureTable(IndexTable).rows.remove(rows, key, revision);
+  keyspace.featureTable(IndexTable).recordDropProgress(id, next);
 }

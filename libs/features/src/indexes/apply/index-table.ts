@@ -29,7 +29,7 @@ import {
 } from '@kvstore/state-machine';
 import { assert, compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
 import { INDEX_KIND, INDEXES_PER_NAMESPACE_MAX } from './index-definition.ts';
-import { IndexRows, needsReverse, type Row, rowsNamespace } from './index-rows.ts';
+import { IndexRows, needsReverseRow, type KeyRows, rowsNamespace } from './index-rows.ts';
 import { decodeIndexState, encodeIndexState, type Index, type IndexState } from './index-state.ts';
 import { IndexedKey, type LookedUpKey } from './indexed-key.ts';
 import { DROPPED_ROWS, droppedRowsKey, indexStateKey } from './system-keys.ts';
@@ -215,7 +215,7 @@ export class IndexTable {
         rows: this.rows,
         work: this.#workMeter,
         key,
-        record: currentRecord && heldRecord(currentRecord),
+        record: currentRecord && copyIfSmall(currentRecord),
       };
       indexedKeys ??= [];
       indexedKeys.push(new IndexedKey(index, isMaintained, sharedLookup));
@@ -235,8 +235,8 @@ export class IndexTable {
   ): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
-      const newRows = each.nextRow(newValue);
-      this.write(each.index, key, revision, each.row, newRows);
+      const newRows = each.rowsAfterWrite(newValue);
+      this.replaceRows(each.index, key, revision, each.currentRows, newRows);
       const isLeftOut = newValue !== undefined && newRows === undefined;
       if (isLeftOut !== each.isLeftOut) this.countLeftOut(each.index, isLeftOut ? 1 : -1);
     }
@@ -246,8 +246,14 @@ export class IndexTable {
    * Replaces a key's rows in one index, and updates the count of keys that have rows. `before` or
    * `after` is undefined if the key has no rows at that point.
    */
-  write(index: Index, key: Uint8Array, revision: Revision, before?: Row, after?: Row): void {
-    this.rows.replace(index.rows, key, revision, before, after);
+  replaceRows(
+    index: Index,
+    key: Uint8Array,
+    revision: Revision,
+    before?: KeyRows,
+    after?: KeyRows,
+  ): void {
+    this.rows.replace(index.rowNamespace, key, revision, before, after);
     const hadRows = before !== undefined;
     const hasRows = after !== undefined;
     if (hadRows === hasRows) return;
@@ -281,7 +287,15 @@ export class IndexTable {
     const spec = decodeIndexSpec(body);
     const namespaceOfRows = rowsNamespace(state.id);
     const terms = new TermReader(spec.fields);
-    const index: Index = { namespace, name, body, spec, state, rows: namespaceOfRows, terms };
+    const index: Index = {
+      namespace,
+      name,
+      body,
+      spec,
+      state,
+      rowNamespace: namespaceOfRows,
+      termReader: terms,
+    };
     const all = [...this.#indexesIn(namespace), index].toSorted((a, b) =>
       a.name < b.name ? -1 : 1,
     );
@@ -293,9 +307,9 @@ export class IndexTable {
 
 /**
  * Copies a small record, so that its terms can be computed later. For a large value
- * (`needsReverse`), returns only 'large': its terms are stored separately, and can be looked up by
+ * (`needsReverseRow`), returns only 'large': its terms are stored separately, and can be looked up by
  * key.
  */
-function heldRecord(view: Uint8Array): LookedUpKey['record'] {
-  return needsReverse(readValueLength(view)) ? 'large' : new Uint8Array(view);
+function copyIfSmall(view: Uint8Array): LookedUpKey['record'] {
+  return needsReverseRow(readValueLength(view)) ? 'large' : new Uint8Array(view);
 }

@@ -7,8 +7,8 @@
  * checked, and no rows are written.
  */
 import { type LoadedKey, scanWork } from '@kvstore/state-machine';
-import { needsReverse, type Row, termsOnlyIn } from './index-rows.ts';
-import { indexedOf } from './indexed-key.ts';
+import { needsReverseRow, type KeyRows, termsOnlyIn } from './index-rows.ts';
+import { indexStatesOf } from './indexed-key.ts';
 import { reverseWork, rowsWork, termsWork } from './row-prices.ts';
 import type { Indexable } from './terms.ts';
 
@@ -17,15 +17,15 @@ const LOOKUP_WORK = 64;
 
 /**
  * The work of writing `content` to the key, or of removing the key if `content` is undefined.
- * `indexedOf` gives the key's state in each index that covers it.
+ * `indexStatesOf` gives the key's state in each index that covers it.
  */
 export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
-  for (const keyInIndex of indexedOf(loadedKey)) {
-    const after = keyInIndex.nextRow(content);
+  for (const keyInIndex of indexStatesOf(loadedKey)) {
+    const after = keyInIndex.rowsAfterWrite(content);
     work += keyInIndex.isMaintained
       ? lookupWork(loadedKey.live?.valueLength) +
-        replacementWork(keyInIndex.index.rows, loadedKey.key, keyInIndex.row, after)
+        replacementWork(keyInIndex.index.rowNamespace, loadedKey.key, keyInIndex.currentRows, after)
       : termsWork(after?.terms);
   }
   return work;
@@ -37,13 +37,13 @@ export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined)
  */
 export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
-  for (const keyInIndex of indexedOf(loadedKey)) {
+  for (const keyInIndex of indexStatesOf(loadedKey)) {
     if (!keyInIndex.isMaintained) continue;
     work += lookupWork(content ? content.value.length : loadedKey.live?.valueLength);
     work += replacementWork(
-      keyInIndex.index.rows,
+      keyInIndex.index.rowNamespace,
       loadedKey.key,
-      content ? keyInIndex.nextRow(content) : keyInIndex.row,
+      content ? keyInIndex.rowsAfterWrite(content) : keyInIndex.currentRows,
     );
   }
   return work;
@@ -56,7 +56,7 @@ export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined
  */
 export function lookupWork(valueLength: number | undefined): number {
   if (valueLength === undefined) return 0;
-  return LOOKUP_WORK + (needsReverse(valueLength) ? 0 : scanWork(valueLength));
+  return LOOKUP_WORK + (needsReverseRow(valueLength) ? 0 : scanWork(valueLength));
 }
 
 /**
@@ -66,10 +66,10 @@ export function lookupWork(valueLength: number | undefined): number {
 export function replacementWork(
   rowNamespace: string,
   key: Uint8Array,
-  before?: Row,
-  after?: Row,
+  before?: KeyRows,
+  after?: KeyRows,
 ): number {
-  const hasReverse = before?.hasReverse === true || after?.hasReverse === true;
+  const hasReverse = before?.hasReverseRow === true || after?.hasReverseRow === true;
   return (
     termsWork(before?.terms) +
     termsWork(after?.terms) +

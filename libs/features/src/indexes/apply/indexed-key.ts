@@ -7,7 +7,7 @@
  */
 import { decodeRecord, type LoadedKey, scanWork, type WorkMeter } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
-import { type IndexRows, needsReverse, type Row } from './index-rows.ts';
+import { type IndexRows, needsReverseRow, type KeyRows } from './index-rows.ts';
 import type { Index } from './index-state.ts';
 import { termsWork } from './row-prices.ts';
 import type { Indexable } from './terms.ts';
@@ -33,12 +33,13 @@ export class IndexedKey {
    */
   readonly isMaintained: boolean;
   readonly #lookup: LookedUpKey;
-  #currentRows: Row | undefined | 'unread' = 'unread';
+  #currentRows: KeyRows | undefined | 'unread' = 'unread';
   /**
    * The last new value whose terms were computed, with the result. Validating a write and
    * performing it both need those terms, and share this one computation.
    */
-  #next: { readonly content: Indexable; readonly row: Row | string | undefined } | undefined;
+  #next:
+    { readonly content: Indexable; readonly currentRows: KeyRows | string | undefined } | undefined;
 
   constructor(index: Index, isMaintained: boolean, lookup: LookedUpKey) {
     this.index = index;
@@ -47,7 +48,7 @@ export class IndexedKey {
   }
 
   /** The key's rows before the write. Must be read before the key's index rows are changed. */
-  get row(): Row | undefined {
+  get currentRows(): KeyRows | undefined {
     if (this.#currentRows === 'unread') this.#currentRows = this.#readCurrentRows();
     return this.#currentRows;
   }
@@ -57,40 +58,40 @@ export class IndexedKey {
    * not exist, or `isMaintained` is false.
    */
   get isLeftOut(): boolean {
-    return this.isMaintained && this.#lookup.record !== undefined && this.row === undefined;
+    return this.isMaintained && this.#lookup.record !== undefined && this.currentRows === undefined;
   }
 
   /**
    * Returns the rows for a new value of the key, undefined if the value has no term, or a string
    * that says why it cannot be indexed.
    */
-  nextRowOrProblem(content: Indexable): Row | string | undefined {
+  rowsAfterWriteOrProblem(content: Indexable): KeyRows | string | undefined {
     if (this.#next?.content !== content) {
-      this.#next = { content, row: rowFor(this.index, content, this.#lookup.work) };
+      this.#next = { content, currentRows: rowsOfValue(this.index, content, this.#lookup.work) };
     }
-    return this.#next.row;
+    return this.#next.currentRows;
   }
 
   /**
    * The key's rows after `content` is written. Undefined `content` means that the key is removed. A
    * value that cannot be indexed has no row.
    */
-  nextRow(content: Indexable | undefined): Row | undefined {
-    const row = content && this.nextRowOrProblem(content);
+  rowsAfterWrite(content: Indexable | undefined): KeyRows | undefined {
+    const row = content && this.rowsAfterWriteOrProblem(content);
     return typeof row === 'string' ? undefined : row;
   }
 
-  #readCurrentRows(): Row | undefined {
+  #readCurrentRows(): KeyRows | undefined {
     const { rows, work, key, record } = this.#lookup;
     if (!this.isMaintained || record === undefined) return undefined;
     if (record === 'large') {
-      const terms = rows.readReverseRow(this.index.rows, key);
+      const terms = rows.readReverseRow(this.index.rowNamespace, key);
       work.spend(termsWork(terms));
-      return terms && { terms, hasReverse: true };
+      return terms && { terms, hasReverseRow: true };
     }
     const value = decodeRecord(record);
     assert(value.kind === 'value', 'a live key must have a value');
-    const row = rowFor(this.index, value, work);
+    const row = rowsOfValue(this.index, value, work);
     return typeof row === 'string' ? undefined : row;
   }
 }
@@ -99,20 +100,20 @@ export class IndexedKey {
  * Returns the key's state in each index that covers it. `IndexTable.lookUp` builds this list, which
  * the state machine carries untyped in `derived`.
  */
-export function indexedOf({ derived }: LoadedKey): readonly IndexedKey[] {
+export function indexStatesOf({ derived }: LoadedKey): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }
 
 /** Returns the rows of a value, undefined if it has no term, or the reason why it cannot be indexed. */
-export function rowFor(
+export function rowsOfValue(
   index: Index,
   content: Indexable,
   work: WorkMeter,
-): Row | string | undefined {
-  const terms = index.terms.termsOf(content);
+): KeyRows | string | undefined {
+  const terms = index.termReader.termsOf(content);
   work.spend(scanWork(content.value.length));
   if (typeof terms === 'string') return terms;
   if (terms.length === 0) return undefined;
   work.spend(termsWork(terms));
-  return { terms, hasReverse: needsReverse(content.chunks?.bytes ?? content.value.length) };
+  return { terms, hasReverseRow: needsReverseRow(content.chunks?.bytes ?? content.value.length) };
 }

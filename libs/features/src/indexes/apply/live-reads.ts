@@ -26,7 +26,7 @@ import {
   versionPrefixLength,
 } from '@kvstore/state-machine';
 import { compareBytes, equalBytes, type Revision, sharesPrefix } from '@kvstore/std';
-import { termText } from './index-refusals.ts';
+import { bytesToMapKey } from './index-refusals.ts';
 import { keysEverIn } from './index-rows.ts';
 import type { Index } from './index-state.ts';
 import type { IndexTable } from './index-table.ts';
@@ -119,10 +119,10 @@ function changeFilter(
     if (shouldLoadCandidates) {
       // The candidates are the keys that had a term in the range at any readable revision. `keys`
       // is undefined if the range has too many rows, and every change is then tested directly.
-      const keys = keysEverIn(store, index.rows, range, CANDIDATE_ROWS_MAX);
-      candidates = keys && new Set(keys.map(termText));
+      const keys = keysEverIn(store, index.rowNamespace, range, CANDIDATE_ROWS_MAX);
+      candidates = keys && new Set(keys.map(bytesToMapKey));
     }
-    if (candidates?.has(termText(key)) === false) return false;
+    if (candidates?.has(bytesToMapKey(key)) === false) return false;
     return hadTermInRange(key, revision) || hadTermInRange(key, (revision - 1) as Revision);
   };
 }
@@ -142,7 +142,7 @@ function termsAt(
   const lookupKey = newestVersionKey(index.namespace, key);
   setRevision(lookupKey, revision);
   const stored = store.newest(lookupKey, versionPrefixLength(lookupKey));
-  const terms = stored === undefined ? [] : index.terms.termsOfRecord(decodeRecord(stored));
+  const terms = stored === undefined ? [] : index.termReader.termsOfRecord(decodeRecord(stored));
   slice.spend(readSteps(stored?.length ?? 0) + terms.length);
   return terms;
 }

@@ -22,7 +22,7 @@ import {
   versionPrefixLength,
 } from '@kvstore/state-machine';
 import { assert, compareBytes, type Revision, sharesPrefix } from '@kvstore/std';
-import { termText } from './index-refusals.ts';
+import { bytesToMapKey } from './index-refusals.ts';
 import { type RowBounds, RowWalk } from './index-rows.ts';
 import type { Index } from './index-state.ts';
 
@@ -56,7 +56,7 @@ export class MatchWalk {
   constructor(store: OrderedStore, index: Index, selection: Selection, slice: Slice) {
     this.rows = new RowWalk(
       store,
-      index.rows,
+      index.rowNamespace,
       remainingBounds(selection),
       selection.at.revision,
       slice,
@@ -74,8 +74,8 @@ export class MatchWalk {
     while (this.rows.next()) {
       const { key } = this.rows;
       if (!sharesPrefix(key, prefix, prefix.length)) continue;
-      if (this.#seen?.has(termText(key))) continue;
-      this.#seen?.add(termText(key));
+      if (this.#seen?.has(bytesToMapKey(key))) continue;
+      this.#seen?.add(bytesToMapKey(key));
       const record = recordAt(this.#store, this.#index.namespace, key, at.revision);
       this.#slice.spend(readSteps(record.length));
       // If the read point has no log time, no key counts as expired.
@@ -91,7 +91,7 @@ export class MatchWalk {
    * tell, because it covers only this page.
    */
   #isFirstRowOf(record: Uint8Array): boolean {
-    const terms = this.#index.terms.termsOf(decodeRecord(record) as ValueRecord);
+    const terms = this.#index.termReader.termsOf(decodeRecord(record) as ValueRecord);
     // `termsOf` returns a string if the value cannot be indexed.
     assert(typeof terms !== 'string', 'an index has a row for a value that it cannot read');
     this.#slice.spend(terms.length);

@@ -43,7 +43,7 @@ import {
 import {
   decodeIdentity,
   identityOf,
-  isSameKey,
+  isSameUserKey,
   VERSIONS_START,
 } from '../../../../model/state-machine/src/ordered-keys.ts';
 import { checkStore } from '../../../../model/state-machine/src/store-check.test-support.ts';
@@ -121,7 +121,7 @@ class World {
 
   removeIndexes(): void {
     this.#apply(NAMES.map(removeIndex));
-    while (this.steady.machine.isBehind) this.#apply(undefined);
+    while (this.steady.machine.hasBackgroundWork) this.#apply(undefined);
   }
 
   #apply(commands: readonly Command[] | undefined): void {
@@ -342,7 +342,7 @@ function sumOf(store: MemoryStore, at: SumPoint, first = STATE_START): string {
     const sum: StateSum = new StateSum(store, from, at, { pairs: Infinity, bytes: Infinity });
     sum.run(() => false);
     sums.push(sum.pairs, sum.hash);
-    from = sum.next;
+    from = sum.nextSliceStart;
   }
   return sums.join();
 }
@@ -350,7 +350,7 @@ function sumOf(store: MemoryStore, at: SumPoint, first = STATE_START): string {
 function liveRows(store: MemoryStore): number {
   const versions = store.pairs().filter(({ key }) => key[0] === Space.versions);
   return versions.filter(({ key, value }, n) => {
-    const isNewest = n === 0 || !isSameKey(key, versions[n - 1]?.key as Uint8Array);
+    const isNewest = n === 0 || !isSameUserKey(key, versions[n - 1]?.key as Uint8Array);
     return (
       isNewest && /^~./.test(decodeIdentity(identityOf(key)).namespace) && isValueRecord(value)
     );

@@ -7,7 +7,7 @@ import {
   type RestorePreview,
 } from '@kvstore/state-machine';
 import { sharesPrefix, xxh32 } from '@kvstore/std';
-import { termText } from './index-refusals.ts';
+import { bytesToMapKey } from './index-refusals.ts';
 import { decodeIndexState } from './index-state.ts';
 import { TermReader } from './terms.ts';
 
@@ -65,8 +65,8 @@ async function conflictWith(
       if (!isUnique) continue;
       for (const term of keyTerms) {
         if (xxh32(term, 0) % passes !== pass) continue;
-        if (terms.has(termText(term))) return 'two keys have the same value';
-        terms.add(termText(term));
+        if (terms.has(bytesToMapKey(term))) return 'two keys have the same value';
+        terms.add(bytesToMapKey(term));
       }
     }
     if (terms.size === 0) continue;
@@ -75,7 +75,7 @@ async function conflictWith(
       if (!present.stays) continue;
       const existingTerms = reader.termsOf(present.record);
       if (typeof existingTerms === 'string') continue;
-      if (existingTerms.some((term) => terms.has(termText(term)))) {
+      if (existingTerms.some((term) => terms.has(bytesToMapKey(term)))) {
         return 'its value belongs to a key that stays, outside the restored range or with a lease';
       }
     }

@@ -34,7 +34,7 @@ export function runIndexQuery(
   const { phase, readyAt, leftOut } = index.state;
   if (phase !== 'ready') return writeRefusal(writer, index, phase);
   if (at.revision < readyAt) return writeRefusal(writer, index, 'too-early');
-  const range = index.terms.rangeOf(query);
+  const range = index.termReader.rangeOf(query);
   // A string says why the query is invalid.
   if (typeof range === 'string') return writeRefusal(writer, index, 'invalid', range);
   const bounds = { from: range.from, to: range.to, reverse: query.reverse };
@@ -44,7 +44,7 @@ export function runIndexQuery(
   const isPartial = excludesKeys(query, index.spec);
   writeIndexResultHead(writer, {
     status: 'found',
-    body: index.body,
+    encodedSpec: index.body,
     readyAt,
     detail: '',
     leftOut: isPartial ? undefined : leftOut,
@@ -81,7 +81,7 @@ function writeRefusal(
 ): void {
   writeIndexResultHead(writer, {
     status,
-    body: index?.body ?? NONE,
+    encodedSpec: index?.body ?? NONE,
     readyAt: index?.state.readyAt ?? (0 as Revision),
     detail,
     leftOut: undefined,

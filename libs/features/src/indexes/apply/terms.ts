@@ -77,7 +77,7 @@ interface ArrayField {
   readonly path: string;
   readonly elements: ArrayElements;
   /** The position of the array's JSON pointer among those that the scanner looks for. */
-  readonly place: number;
+  readonly pointerIndex: number;
 }
 
 /**
@@ -98,7 +98,11 @@ export class TermReader {
     const pointers: string[] = [];
     for (const { type, path, isArray } of fields) {
       if (isArray) {
-        this.#arrayField = { path, elements: new ArrayElements(path), place: pointers.length };
+        this.#arrayField = {
+          path,
+          elements: new ArrayElements(path),
+          pointerIndex: pointers.length,
+        };
         pointers.push(this.#arrayField.elements.pointer);
       } else if (type !== 'tag') pointers.push(path);
     }
@@ -173,7 +177,7 @@ export class TermReader {
   }
 
   #elementsOf(
-    { path, elements, place: position }: ArrayField,
+    { path, elements, pointerIndex: position }: ArrayField,
     value: Uint8Array,
   ): readonly Uint8Array[] | string {
     const from = this.#scanner?.starts[position] as number;

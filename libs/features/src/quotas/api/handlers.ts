@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
 import { failure, isFailure } from '@kvstore/contract';
 import {
-  count,
+  checkedCount,
   type Handlers,
   validatedNamespace,
   type OperationContext,
@@ -44,8 +44,11 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     if (keys === undefined && bytes === undefined) {
       refuseField('keys or bytes is required: to remove both limits, delete the quota');
     }
-    // `count` refuses a number that is too large. An unset limit and a limit of 0 pass unchanged.
-    const limits = { keys: keys && count(keys, 'keys'), bytes: bytes && count(bytes, 'bytes') };
+    // `checkedCount` refuses a number that is too large. An unset limit and a limit of 0 pass unchanged.
+    const limits = {
+      keys: keys && checkedCount(keys, 'keys'),
+      bytes: bytes && checkedCount(bytes, 'bytes'),
+    };
     const definitions = definitionsOf(context);
     const time = new TimeLeft(context.timeoutMs);
     // No expected version is passed, so any existing quota is replaced.

@@ -3,27 +3,27 @@
  * small batch, so that no command waits long. The leader appends clock entries (entries without
  * commands) until all keys are counted.
  */
-import { type Keyspace, readVersion } from '@kvstore/state-machine';
+import { type Keyspace, readLiveVersion } from '@kvstore/state-machine';
 import { QuotaTable } from './quota-table.ts';
 import type { QuotaLimits } from './quota.ts';
 
 /** How many keys one step counts. */
-const StepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
+const KeysPerStepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
 /**
  * Against the limit of a step, a record counts as one extra key per this many bytes, because its
  * bytes are read along with the key.
  */
-const BYTES_PER_KEY = 4_096;
+const BYTES_PER_EXTRA_KEY = 4_096;
 
 /** A new quota takes its first step at once, so in a small namespace it is enforced from the next command on. */
 export function setQuota(keyspace: Keyspace, namespace: string, limits: QuotaLimits): void {
-  const quotas = keyspace.table(QuotaTable);
+  const quotas = keyspace.featureTable(QuotaTable);
   const isNew = !quotas.has(namespace);
   quotas.set(namespace, limits);
   if (!isNew) return;
   // Uploads that are already in progress count towards the quota too.
   quotas.addUploadBytes(namespace, keyspace.uploads.chargeIn(namespace));
-  countNextKeys(keyspace, quotas, namespace, StepMax.otherwise);
+  countNextKeys(keyspace, quotas, namespace, KeysPerStepMax.otherwise);
 }
 
 /** Runs this log entry's counting step, if a namespace is being counted. */
@@ -34,7 +34,7 @@ export function countUsage(keyspace: Keyspace, quotas: QuotaTable, hasCommands: 
     keyspace,
     quotas,
     namespace,
-    hasCommands ? StepMax.entryWithCommands : StepMax.otherwise,
+    hasCommands ? KeysPerStepMax.entryWithCommands : KeysPerStepMax.otherwise,
   );
 }
 
@@ -54,8 +54,8 @@ function countNextKeys(
       next = key;
       break;
     }
-    work += 1 + Math.floor((record?.length ?? 0) / BYTES_PER_KEY);
-    const version = record && readVersion(record);
+    work += 1 + Math.floor((record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
+    const version = record && readLiveVersion(record);
     // A removed key takes work to read, but uses no quota.
     if (version === undefined) continue;
     keys += 1;

@@ -3,23 +3,23 @@ import { type DefinitionKind, DEFINITIONS_LEVEL, RejectCode } from '@kvstore/sta
 import { equalBytes } from '@kvstore/std';
 import { setQuota } from './counting.ts';
 import { QuotaTable } from './quota-table.ts';
-import { decodeQuotaLimits, invalidQuota, QUOTA_KIND } from './quota.ts';
+import { decodeQuotaLimits, whyQuotaIsInvalid, QUOTA_KIND } from './quota.ts';
 import { checkFitsQuota } from './restore-check.ts';
 
 export const quotaKind: DefinitionKind = {
   name: QUOTA_KIND,
-  level: () => DEFINITIONS_LEVEL,
-  invalidReason: invalidQuota,
+  requiredLevel: () => DEFINITIONS_LEVEL,
+  invalidReason: whyQuotaIsInvalid,
   describe: () => 'the quota',
   effects: {
     set: (keyspace, { namespace }, body) => setQuota(keyspace, namespace, decodeQuotaLimits(body)),
-    delete: (keyspace, { namespace }) => keyspace.table(QuotaTable).delete(namespace),
+    delete: (keyspace, { namespace }) => keyspace.featureTable(QuotaTable).delete(namespace),
   },
   restore: {
     pause: undefined,
-    setting: 'quotas',
+    reportField: 'quotas',
     isEquivalent: equalBytes,
-    check: checkFitsQuota,
+    findObstacle: checkFitsQuota,
     remedies: {
       [RejectCode.quotaExceeded]:
         'Raise the quota with `kvstore quota set`, or delete it, and restore again with `replace`.',
@@ -33,5 +33,6 @@ export const quotaKind: DefinitionKind = {
   },
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace'] },
-  status: (keyspace, { namespace }) => keyspace.table(QuotaTable).storedUsage(namespace),
+  encodeStatus: (keyspace, { namespace }) =>
+    keyspace.featureTable(QuotaTable).storedUsage(namespace),
 };

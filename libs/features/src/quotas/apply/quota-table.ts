@@ -7,7 +7,7 @@
  *   1. `keys` and `bytes` cover exactly the keys below the counting cursor, or all keys if there is
  *      no cursor. A key counts if its newest version is a value, so an expired key counts until it
  *      is removed.
- *   2. `uploadBytes` is the sum of `chargeOf` over the staged uploads of the namespace.
+ *   2. `uploadBytes` is the sum of `quotaChargeOf` over the staged uploads of the namespace.
  *   3. Between log entries, the stored state equals the state in memory.
  */
 import {
@@ -137,7 +137,7 @@ export class QuotaTable {
 
   /**
    * Adds `bytes`, which may be negative, to the usage of unfinished uploads. Each upload counts
-   * with its size minus the size of the value that it replaces (`chargeOf`).
+   * with its size minus the size of the value that it replaces (`quotaChargeOf`).
    */
   addUploadBytes(namespace: string, bytes: number): void {
     const entry = this.#entries.get(namespace);

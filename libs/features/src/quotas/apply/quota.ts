@@ -67,7 +67,7 @@ export function decodeQuotaLimits(body: Uint8Array): QuotaLimits {
  * Returns the rule that the quota definition violates, or the decoding error of its limits. Returns
  * undefined if the definition is valid.
  */
-export function invalidQuota(id: DefinitionId, body: Uint8Array): string | undefined {
+export function whyQuotaIsInvalid(id: DefinitionId, body: Uint8Array): string | undefined {
   if (id.namespace === '' || id.name !== '') return 'a quota has a namespace and no name';
   try {
     decodeQuotaLimits(body);

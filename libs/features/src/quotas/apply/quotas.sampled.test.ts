@@ -2,7 +2,7 @@ import {
   type Command,
   type Operation,
   type Outcome,
-  readVersion,
+  readLiveVersion,
   RejectCode,
   Space,
   System,
@@ -23,7 +23,7 @@ import {
 import {
   decodeIdentity,
   identityOf,
-  isSameKey,
+  isSameUserKey,
 } from '../../../../model/state-machine/src/ordered-keys.ts';
 import { decodeUpload } from '../../../../model/state-machine/src/upload-table.ts';
 import { QuotaTable } from './quota-table.ts';
@@ -103,10 +103,10 @@ test('a large namespace is counted by clock entries, and nothing is refused unti
   const outcomes = machine.run([quota({ keys: 1 }), put('a', '')], { stamp: 1_000 });
   expect(outcomes).toMatchObject([{}, { kind: 'put' }]);
   for (let step = 0; step < 2; step++) {
-    expect(machine.machine).toMatchObject({ isBehind: true, nextDue: 1_000 });
+    expect(machine.machine).toMatchObject({ hasBackgroundWork: true, nextDue: 1_000 });
     machine.clock(1_000);
   }
-  expect(machine.machine.isBehind).toBe(false);
+  expect(machine.machine.hasBackgroundWork).toBe(false);
   expect(machine.machine.table(QuotaTable).all).toMatchObject([{ keys: 2_501, isCounting: false }]);
   expect(machine.run([put('b', '')])).toMatchObject([EXCEEDED]);
 });
@@ -120,9 +120,9 @@ function recount({ store }: TestMachine, namespace: string) {
       const { namespace: of, bytes, replaces = 0 } = decodeUpload(0, pair.value);
       if (of === namespace) used.uploadBytes += Math.max(0, bytes - replaces);
     }
-    if (pair.key[0] !== Space.versions || (newest && isSameKey(newest, pair.key))) continue;
+    if (pair.key[0] !== Space.versions || (newest && isSameUserKey(newest, pair.key))) continue;
     newest = pair.key;
-    const [id, version] = [decodeIdentity(identityOf(pair.key)), readVersion(pair.value)];
+    const [id, version] = [decodeIdentity(identityOf(pair.key)), readLiveVersion(pair.value)];
     if (id.namespace !== namespace || version === undefined) continue;
     used.keys += 1;
     used.bytes += id.key.length + version.valueLength;

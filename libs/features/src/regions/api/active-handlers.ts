@@ -13,7 +13,7 @@ import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { addActive, removeActive } from '../worker/active/admin.ts';
 import { activeDocument } from '../worker/active/document.ts';
 import { readActivePage } from '../worker/active/source.ts';
-import { PageRoom } from '../worker/source/page-room.ts';
+import { PageReservation } from '../worker/source/page-room.ts';
 import { linkOf } from './mirror-handlers.ts';
 import { regionOf } from './region-worker.ts';
 
@@ -28,7 +28,7 @@ export const list: Handler<'ActiveList'> = async (_request, context) => {
   const { states } = orThrow(
     await client.query(allNamespacesQuery, LINEARIZABLE, timeoutMs),
   ).result;
-  const skewWarning = regionOf(context).mirror?.follower.active.skew.warning;
+  const skewWarning = regionOf(context).mirror?.follower.activeExchange.skew.warning;
   return {
     namespaces: states.map((state) => activeDocument(state, client.logTimeMs, skewWarning)),
   };
@@ -56,7 +56,7 @@ export const read: Handler<'ActiveRead'> = async (request, context) => {
   // Validate the format of the cluster id by reusing the check for hold names, which embed such an
   // id. (A hold is a sink that retains history for another region.)
   if (!isHoldName(holdName(request.cluster))) refuseField('cluster is not the id of a cluster');
-  const pageMemory = new PageRoom(context.memory, context.timeoutMs);
+  const pageMemory = new PageReservation(context.memory, context.timeoutMs);
   const page = await readActivePage(context.gateway.client, { ...request, ...range }, pageMemory);
   // Check access again: the read may have waited, and the access rules may have changed meanwhile.
   orThrow(await context.client.refusalOfQuery(currentRevisionQuery(range)));

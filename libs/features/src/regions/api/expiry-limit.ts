@@ -25,7 +25,7 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     // (there is no `refusal`). Otherwise the store must have asked the other region recently.
     const isRoleConfirmed = failover
       ? failover.refusal === undefined
-      : mirror.follower.monitor.isConfirmed(state);
+      : mirror.follower.monitor.isRoleConfirmed(state);
     return isRoleConfirmed ? Infinity : undefined;
   };
 }
@@ -49,7 +49,7 @@ export function expiryLimitOfWatches({
     const { state, monitor } = mirror.follower;
     if (state === undefined) return undefined;
     if (state.role === 'demoted') return limitAfterDemotion(state);
-    return state.role !== 'primary' || monitor.isConfirmed(state) ? Infinity : undefined;
+    return state.role !== 'primary' || monitor.isRoleConfirmed(state) ? Infinity : undefined;
   };
 }
 

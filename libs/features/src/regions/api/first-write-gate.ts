@@ -30,8 +30,8 @@ export function gateFirstWrites(
     init: (...call) => client.init(...call),
     members: (...call) => client.members(...call),
     backups: (...call) => client.backups(...call),
-    get notReady() {
-      return client.notReady;
+    get notReadyReason() {
+      return client.notReadyReason;
     },
     definitionKinds: client.definitionKinds,
     get featureLevel() {

@@ -12,7 +12,7 @@
 import type { MirrorPlan } from '@kvstore/api';
 import { type Failure, failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import {
-  clusterOf,
+  requireStoreId,
   decodeDocument,
   type Handler,
   NO_DOCUMENT,
@@ -30,13 +30,13 @@ import {
 } from '../../feed/api/index.ts';
 import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { mirrorDocument, withWarnings } from '../worker/mirror/document.ts';
-import { knownPeer } from '../worker/mirror/known-peer.ts';
+import { readKnownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
-import { demote, follow, mirrorState, promote } from '../worker/mirror/roles.ts';
+import { demote, follow, readMirrorState, promote } from '../worker/mirror/roles.ts';
 import { sharedRevision } from '../worker/mirror/shared-revision.ts';
 import { catchFailure } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
-import { PageRoom } from '../worker/source/page-room.ts';
+import { PageReservation } from '../worker/source/page-room.ts';
 import { readPage } from '../worker/source/read-page.ts';
 import { standbyWarnings } from '../worker/source/standby-warnings.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
@@ -44,7 +44,7 @@ import { switchOver } from '../worker/switch/switch-over.ts';
 import { regionOf } from './region-worker.ts';
 
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
-  const read = () => mirrorState(context.client, context.timeoutMs);
+  const read = () => readMirrorState(context.client, context.timeoutMs);
   const state = orThrow(await read());
   // `checkBeforeStatus` may ask the peer, whose answer can demote this store. If the peer was
   // asked, read the state again.
@@ -81,7 +81,7 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
   const { failover } = regionOf(context);
   const options = { skipsSinks, timeoutMs };
   if (request.dry_run) {
-    const state = orThrow(await mirrorState(client, timeoutMs));
+    const state = orThrow(await readMirrorState(client, timeoutMs));
     const plan = force
       ? planForced(gateway.client, state, {
           allowsIncomplete: incomplete,
@@ -109,7 +109,7 @@ export const demoteStore: Handler<'MirrorDemote'> = async (
 ) => {
   const { client, gateway, timeoutMs } = context;
   orThrow(await client.refusalOfClusterWrite(timeoutMs));
-  const cluster = clusterOf(gateway.client);
+  const cluster = requireStoreId(gateway.client);
   if (expectedCluster !== '' && expectedCluster !== cluster) {
     throw new FailureException(
       failure('CONDITION_FAILED', `Nothing was changed: this is the cluster ${cluster}.`),
@@ -145,10 +145,10 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   // other region may have taken over, and this store's keys may be stale. So edges are refused,
   // because they would treat those keys as current.
   const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
-  if (leaseRefusal && orThrow(await mirrorState(gateway.client, timeoutMs)).role === 'primary')
+  if (leaseRefusal && orThrow(await readMirrorState(gateway.client, timeoutMs)).role === 'primary')
     return leaseRefusal;
   // Reserves the gateway's memory for the page.
-  const pageMemory = new PageRoom(context.memory, timeoutMs);
+  const pageMemory = new PageReservation(context.memory, timeoutMs);
   const page = await readPage(gateway.client, request, range, ownerOf(client), pageMemory);
   orThrow(await checkPermissions());
   // `needs_protection` says that this store requires credentials although it has no users. Copying
@@ -166,7 +166,7 @@ export function linkOf(context: OperationContext): MirrorLink {
 /** The dry run of `MirrorFollow`. */
 async function dryRunFollow(context: OperationContext) {
   const { client, gateway, timeoutMs } = context;
-  const state = orThrow(await mirrorState(client, timeoutMs));
+  const state = orThrow(await readMirrorState(client, timeoutMs));
   if (state.role !== 'demoted') {
     throw new FailureException(
       failure(
@@ -236,11 +236,11 @@ async function mirrorReply(
   const document = withWarnings(
     mirrorDocument(
       stateWithProblem,
-      clusterOf(gateway.client),
+      requireStoreId(gateway.client),
       gateway.client.logTimeMs,
       lastCommonRevision,
     ),
     warnings,
   );
-  return { mirror: { ...document, known_peer: await knownPeer(gateway.client, state), plan } };
+  return { mirror: { ...document, known_peer: await readKnownPeer(gateway.client, state), plan } };
 }

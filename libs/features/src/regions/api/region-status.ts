@@ -25,11 +25,12 @@ async function documentsOf(context: OperationContext): Promise<ReplyOf<'Status'>
   const follower = regionOf(context).mirror?.follower;
   if (follower === undefined) return {};
   // `refusalOfStatus` is set if the caller lacks the permission `cluster:read`.
-  const mayRead = client.refusalOfStatus === undefined && gateway.client.notReady === undefined;
+  const mayRead =
+    client.refusalOfStatus === undefined && gateway.client.notReadyReason === undefined;
   if (mayRead) {
     const timeout = delay(Math.min(timeoutMs, QUORUM_WAIT_MS), undefined, { ref: false });
     const fresh = await Promise.race([follower.readDocuments(), timeout]);
     if (fresh !== undefined && !isFailure(fresh)) return fresh;
   }
-  return { mirror: follower.document, active: follower.active.documents };
+  return { mirror: follower.document, active: follower.activeExchange.documents };
 }

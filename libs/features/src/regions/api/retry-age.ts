@@ -8,7 +8,7 @@
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
-import { mirrorState } from '../worker/mirror/roles.ts';
+import { readMirrorState } from '../worker/mirror/roles.ts';
 import { regionOf } from './region-worker.ts';
 
 /** Covers the time that the retry itself spent in transit. */
@@ -21,7 +21,7 @@ export async function refusalOfRetry(
   if (!/^\d{1,12}$/.test(age)) {
     return failure('INVALID_ARGUMENT', 'KV-Retry-Age must be a whole number of milliseconds.');
   }
-  const state = await mirrorState(context.gateway.client, context.timeoutMs);
+  const state = await readMirrorState(context.gateway.client, context.timeoutMs);
   if (isFailure(state)) return state;
   // This store has not copied from another one.
   if (state.source === '') return undefined;

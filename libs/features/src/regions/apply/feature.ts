@@ -39,7 +39,7 @@ export const regions: ApplyFeature = {
       },
       beginEntry(hasCommands) {
         // An entry without commands spends its remaining work budget on the backlog.
-        if (!hasCommands && !work.isStepBudgetSpent) continueBacklog(keyspace);
+        if (!hasCommands && !work.mustDeferFurtherWork) continueBacklog(keyspace);
       },
       endEntry: (hasCommands) => active.endEntry(hasCommands),
       hasWork: () => active.hasWork || mirror.hasBacklog,

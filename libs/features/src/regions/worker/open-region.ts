@@ -58,7 +58,7 @@ export async function openRegion(
   const failover = openFailover(config, {
     client,
     link,
-    hasActiveNamespaces: () => follower.active.documents.length > 0,
+    hasActiveNamespaces: () => follower.activeExchange.documents.length > 0,
     metrics,
     clock,
     timers,

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WriteResult } from '@kvstore/cluster-client';
 import { failure, isFailure } from '@kvstore/contract';
 import { RejectCode } from '@kvstore/state-machine';
-import { until } from './validator.ts';
+import { withDeadline } from './validator.ts';
 
 const WAITING_MAX = 1_000;
 /**
@@ -35,10 +35,10 @@ interface Queue {
    * Resolves when all patches in the queue have ended, and never rejects. The value is an empty
    * placeholder, which `isFailure` can tell from a timeout.
    */
-  last: Promise<object>;
+  allEnded: Promise<object>;
   /** The number of patches in the queue, including the running one. */
-  waiting: number;
-  turns: number;
+  patchCount: number;
+  consecutiveTurns: number;
   /** The duration of the latest attempt. */
   attemptMs: number;
 }
@@ -49,28 +49,28 @@ export class PatchTurns {
   /** Repeats `attempt` while it conflicts. `endMs` is the deadline on the `performance.now()` clock. */
   async run(key: string, endMs: number, attempt: () => Promise<WriteResult>): Promise<WriteResult> {
     const queue = this.#queues.get(key) ?? {
-      last: Promise.resolve({}),
-      waiting: 0,
-      turns: 0,
+      allEnded: Promise.resolve({}),
+      patchCount: 0,
+      consecutiveTurns: 0,
       attemptMs: 0,
     };
-    if (queue.waiting >= WAITING_MAX) return CONTENDED;
+    if (queue.patchCount >= WAITING_MAX) return CONTENDED;
     this.#queues.set(key, queue);
-    const earlier = queue.last;
+    const earlier = queue.allEnded;
     const ended = Promise.withResolvers<object>();
-    queue.last = earlier.then(() => ended.promise);
-    queue.waiting++;
+    queue.allEnded = earlier.then(() => ended.promise);
+    queue.patchCount++;
     try {
-      // Wait for the earlier patches. `until` returns a failure if the deadline comes first.
-      if (isFailure(await until(endMs, earlier))) return CONTENDED;
+      // Wait for the earlier patches. `withDeadline` returns a failure if the deadline comes first.
+      if (isFailure(await withDeadline(endMs, earlier))) return CONTENDED;
       return await takeTurn(queue, endMs, attempt);
     } finally {
       ended.resolve({});
       // Keep the queue a little longer: a sequential client's next patch arrives only after this
       // one ends, and must count as a consecutive turn.
       setImmediate(() => {
-        queue.waiting--;
-        if (queue.waiting === 0) this.#queues.delete(key);
+        queue.patchCount--;
+        if (queue.patchCount === 0) this.#queues.delete(key);
       });
     }
   }
@@ -81,8 +81,8 @@ async function takeTurn(
   endMs: number,
   attempt: () => Promise<WriteResult>,
 ): Promise<WriteResult> {
-  queue.turns++;
-  if (queue.turns % TURNS_IN_A_ROW === 0) {
+  queue.consecutiveTurns++;
+  if (queue.consecutiveTurns % TURNS_IN_A_ROW === 0) {
     await sleep(Math.min(PAUSE_TURNS * queue.attemptMs, PAUSE_MS_MAX));
   }
   while (performance.now() < endMs) {

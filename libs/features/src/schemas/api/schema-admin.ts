@@ -10,9 +10,9 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
-import { heldCursor } from '../../feed/api/index.ts';
+import { lowestStandbyCursor } from '../../feed/api/index.ts';
 import { SCHEMA_KIND } from '../apply/schema-digests.ts';
-import { type Accepted, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
+import { type AcceptedSchema, COMPATIBILITIES, type VetTask } from '../worker/task.ts';
 import { SchemaGate } from './schema-gate.ts';
 import {
   decodeVersions,
@@ -44,7 +44,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
   const needs = [{ service: 'cluster', verb: 'write' }] as const;
   const denied = await context.client.refusalOfNeeds(needs, context.timeoutMs);
   if (denied !== undefined) return denied;
-  const id = idOf(request);
+  const id = requestedSchemaId(request);
   const requestedRule = COMPATIBILITIES.find((each) => each === request.compatibility);
   if (requestedRule === undefined && request.compatibility !== '') {
     refuseField(`compatibility must be one of ${COMPATIBILITIES.join(', ')}`);
@@ -108,7 +108,7 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
 };
 
 export const get: Handler<'SchemaGet'> = async (request, context) => {
-  const id = idOf(request);
+  const id = requestedSchemaId(request);
   const versions = await storedVersions(id, context);
   // Version 0 asks for the newest version, which comes first.
   const wanted = versions.find(
@@ -134,7 +134,7 @@ export const list: Handler<'SchemaList'> = async (request, context) => {
 
 export const remove: Handler<'SchemaDelete'> = async (request, context) => {
   const writeResult = await definitionsOf(context).delete(
-    idOf(request),
+    requestedSchemaId(request),
     undefined,
     context.timeoutMs,
   );
@@ -142,7 +142,7 @@ export const remove: Handler<'SchemaDelete'> = async (request, context) => {
 };
 
 /** Throws `FailureException`. */
-export function idOf(request: {
+export function requestedSchemaId(request: {
   readonly namespace: string;
   readonly prefix: string;
 }): DefinitionId {
@@ -173,10 +173,10 @@ export async function validateSchema(
   task: Omit<VetTask, 'kind'>,
   { featureState }: OperationContext,
   timeLeft: TimeLeft,
-): Promise<Accepted> {
+): Promise<AcceptedSchema> {
   if (task.schema.length > SOURCE_LENGTH_MAX) refuse(TOO_LARGE);
   const { validator } = await featureState.get(SchemaGate).open();
-  const result = orThrow(await validator.vet(task, performance.now() + timeLeft.ms));
+  const result = orThrow(await validator.vetSchema(task, performance.now() + timeLeft.ms));
   if (result.kind === 'accepted') {
     return Buffer.byteLength(result.schema) > SCHEMA_BYTES_MAX ? refuse(TOO_LARGE) : result;
   }
@@ -194,10 +194,10 @@ async function warningsOfChange(
   const hadRule = before !== undefined && before.compatibility !== 'none';
   if (hadRule && next.compatibility === 'none') warnings.push(RULE_NONE_PERSISTS_WARNING);
   // Release 0.2.0 enforces only dialect 1 of the schema language. So warn about a newer dialect if
-  // a standby follows this store, because the standby may run that release. `heldCursor` returns
+  // a standby follows this store, because the standby may run that release. `lowestStandbyCursor` returns
   // undefined if there is no standby.
   const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
-  if (raisesDialect && (await heldCursor(gateway.client)) !== undefined) {
+  if (raisesDialect && (await lowestStandbyCursor(gateway.client)) !== undefined) {
     warnings.push(OLD_STANDBY_WARNING);
   }
   return warnings;

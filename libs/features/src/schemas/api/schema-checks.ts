@@ -18,7 +18,7 @@ import {
   TimeLeft,
 } from '@kvstore/service';
 import type { RangeQuery, ValueRecord } from '@kvstore/state-machine';
-import { idOf, storedVersions, validateSchema } from './schema-admin.ts';
+import { requestedSchemaId, storedVersions, validateSchema } from './schema-admin.ts';
 import { SchemaGate } from './schema-gate.ts';
 import type { SchemaVersion } from './stored-schema.ts';
 import type { Verdict } from './validator.ts';
@@ -39,7 +39,7 @@ const CHECKING_SHARE = 0.5;
 export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const { client, timeoutMs } = context;
   const time = new TimeLeft(timeoutMs);
-  const id = idOf(request);
+  const id = requestedSchemaId(request);
   const { namespace, name: prefix } = id;
   const cursorScope = ['schema-check', namespace, prefix];
   const from =
@@ -82,7 +82,7 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     if (contentEncoding !== undefined) return COMPRESSED;
     // Use the validator's thread for slow jobs, so that the validation of writes is not delayed.
     // `flow` normally identifies the sender of a write, and is left empty here.
-    return validator.validateOnSlowThread({ schema, value, endMs, flow: '' });
+    return validator.validateOnSlowThread({ schema, value, deadlineMs: endMs, flow: '' });
   };
   const violations: Violation[] = [];
   let [checked, revision] = [0, 0];

@@ -82,7 +82,7 @@ export function currentSchema(found: FoundDefinition): CurrentSchema {
   return { ...newest, prefix, prefixBytes: Buffer.from(prefix) };
 }
 
-export function covers({ prefixBytes }: CurrentSchema, key: Uint8Array): boolean {
+export function coversKey({ prefixBytes }: CurrentSchema, key: Uint8Array): boolean {
   for (let at = 0; at < prefixBytes.length; at++) if (key[at] !== prefixBytes[at]) return false;
   return true;
 }

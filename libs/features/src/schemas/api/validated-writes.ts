@@ -12,7 +12,7 @@
  *
  * The client gets the violation only if the reported digest equals the cached one.
  *
- * A validation returns a `Stage`. If the validation is quick, the result is in `now`. Otherwise
+ * A validation returns a `NowOrLater`. If the validation is quick, the result is in `now`. Otherwise
  * `later` has a promise of the result, and writes of other keys may overtake this write.
  *
  * Invariant: a write carries a digest only if its values are valid under the schemas that the
@@ -32,16 +32,16 @@ import {
   mergePatch,
   needsSchemaDigest,
   NO_SCHEMAS,
-  partsOf,
-  type Uploaded,
+  flattenBranch,
+  type UploadReference,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
 import { SCHEMA_KIND, schemaDigest } from '../apply/schema-digests.ts';
 import { PatchTurns } from './patch-turns.ts';
 import { hasStaleSchemas, type StaleSchemas } from './stale-schemas.ts';
-import { covers, type CurrentSchema, currentSchema } from './stored-schema.ts';
-import { VALIDATION_TIMED_OUT, until, Validator, type Verdict } from './validator.ts';
+import { coversKey, type CurrentSchema, currentSchema } from './stored-schema.ts';
+import { VALIDATION_TIMED_OUT, withDeadline, Validator, type Verdict } from './validator.ts';
 import {
   ADDITION,
   COMPRESSED,
@@ -50,7 +50,7 @@ import {
   violationFailure,
   violationOf,
 } from './violation.ts';
-import { type Stage, WriteOrder } from './write-order.ts';
+import { type NowOrLater, WriteOrder } from './write-order.ts';
 
 /** The schemas of one namespace. */
 interface NamespaceSchemas {
@@ -72,7 +72,7 @@ interface ValidationResult {
   readonly digest: number;
   readonly finding: Finding;
   /** Set for a patch whose validation is deferred: the schemas to validate it against (see `deferPatch`). */
-  readonly deferred?: NamespaceSchemas;
+  readonly deferredSchemas?: NamespaceSchemas;
 }
 
 /** Limits the retries after a change of schemas. Such changes are rare. */
@@ -196,11 +196,13 @@ export class ValidatedWrites {
         : this.#validateValues(request, valueWritesOf(request), namespaceSchemas, deadlineMs);
     return new Promise((resolve, reject) => {
       const send = (validationResult: ValidationResult): Promise<void> | void => {
-        if (request.kind === 'patch' && validationResult.deferred !== undefined) {
-          return this.#patchInTurn(request, validationResult.deferred, deadlineMs, allowedBy).then(
-            resolve,
-            reject,
-          );
+        if (request.kind === 'patch' && validationResult.deferredSchemas !== undefined) {
+          return this.#patchInTurn(
+            request,
+            validationResult.deferredSchemas,
+            deadlineMs,
+            allowedBy,
+          ).then(resolve, reject);
         }
         return resolve(this.#send(request, validationResult, deadlineMs, allowedBy));
       };
@@ -273,10 +275,10 @@ export class ValidatedWrites {
     values: readonly ValueWrite[],
     schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
     deadlineMs: number,
-  ): Promise<Stage<ValidationResult>> {
+  ): Promise<NowOrLater<ValidationResult>> {
     const namespaceSchemas = isLoaded(schemasOrPromise)
       ? schemasOrPromise
-      : await until(deadlineMs, schemasOrPromise);
+      : await withDeadline(deadlineMs, schemasOrPromise);
     if (isFailure(namespaceSchemas))
       return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
     const pairs = writeSchemaPairs(namespaceSchemas, values);
@@ -291,7 +293,7 @@ export class ValidatedWrites {
       return { ...namespaceSchemas, finding };
     };
     const stages = await Promise.all(
-      pairs.map(async ([toStore, schema]): Promise<Stage<Verdict>> => {
+      pairs.map(async ([toStore, schema]): Promise<NowOrLater<Verdict>> => {
         // Increments, large uploads and compressed values cannot be validated. Each gets a fixed
         // violation.
         if (toStore.kind !== 'put') return { now: toStore.kind === 'add' ? ADDITION : TOO_LARGE };
@@ -300,7 +302,7 @@ export class ValidatedWrites {
         return this.validator.validate({
           schema,
           value,
-          endMs: deadlineMs,
+          deadlineMs,
           flow: senderKeyOf(request),
         });
       }),
@@ -309,7 +311,7 @@ export class ValidatedWrites {
       return { now: validationResult(stages.map(({ now }) => now)) };
     const verdicts = stages.map(async (stage) => ('now' in stage ? stage.now : stage.later));
     return {
-      later: until(deadlineMs, Promise.all(verdicts)).then((all) =>
+      later: withDeadline(deadlineMs, Promise.all(verdicts)).then((all) =>
         validationResult(isFailure(all) ? [all] : all),
       ),
     };
@@ -375,18 +377,18 @@ async function deferPatch(
   { key }: PatchRequest,
   schemasOrPromise: NamespaceSchemas | Promise<NamespaceSchemas | Failure>,
   deadlineMs: number,
-): Promise<Stage<ValidationResult>> {
+): Promise<NowOrLater<ValidationResult>> {
   const namespaceSchemas = isLoaded(schemasOrPromise)
     ? schemasOrPromise
-    : await until(deadlineMs, schemasOrPromise);
+    : await withDeadline(deadlineMs, schemasOrPromise);
   if (isFailure(namespaceSchemas))
     return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
   const validationResult = { digest: namespaceSchemas.digest, finding: undefined };
-  if (!namespaceSchemas.schemas.some((schema) => covers(schema, key)))
+  if (!namespaceSchemas.schemas.some((schema) => coversKey(schema, key)))
     return { now: validationResult };
   // The result is ready, but is returned in `later`. That makes `WriteOrder` hold back further
   // writes of the key until the patch has finished.
-  return { later: Promise.resolve({ ...validationResult, deferred: namespaceSchemas }) };
+  return { later: Promise.resolve({ ...validationResult, deferredSchemas: namespaceSchemas }) };
 }
 
 function isLoaded(
@@ -404,13 +406,13 @@ function valueWritesOf(request: WriteRequest): readonly ValueWrite[] {
   if (request.kind === 'transaction') {
     const operations = [...request.success, ...request.failure];
     return operations.flatMap((each) => {
-      if (each.kind === 'put') return putOf(each);
+      if (each.kind === 'put') return valueWriteOfPut(each);
       return each.kind === 'add' ? each : [];
     });
   }
   if (request.kind === 'nested-transaction') {
-    return partsOf(request).leaves.flatMap((each) =>
-      each.kind === 'put' && !each.keepsValue ? putOf(each) : [],
+    return flattenBranch(request).leaves.flatMap((each) =>
+      each.kind === 'put' && !each.keepsValue ? valueWriteOfPut(each) : [],
     );
   }
   const { kind } = request;
@@ -424,8 +426,8 @@ function valueWritesOf(request: WriteRequest): readonly ValueWrite[] {
  * Returns what to validate for a put in a transaction. A value that was uploaded beforehand can be
  * validated only if it is small and the gateway still holds it (`whole`).
  */
-function putOf(
-  put: Extract<ValueWrite, { kind: 'put' }> & { readonly uploaded?: Uploaded },
+function valueWriteOfPut(
+  put: Extract<ValueWrite, { kind: 'put' }> & { readonly uploaded?: UploadReference },
 ): ValueWrite {
   if (put.uploaded === undefined) return put;
   const { whole: value } = put.uploaded;
@@ -442,7 +444,7 @@ function writeSchemaPairs(
 ): readonly (readonly [ValueWrite, CurrentSchema])[] {
   const pairs: [ValueWrite, CurrentSchema][] = [];
   for (const each of toStore) {
-    for (const schema of schemas) if (covers(schema, each.key)) pairs.push([each, schema]);
+    for (const schema of schemas) if (coversKey(schema, each.key)) pairs.push([each, schema]);
   }
   return pairs;
 }

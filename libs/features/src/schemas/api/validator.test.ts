@@ -7,7 +7,12 @@ const validator = new Validator();
 afterAll(() => validator.close());
 
 function validate(flow: string, text: string, endMs = Infinity) {
-  return validator.validate({ schema, value: Buffer.from(JSON.stringify(text)), endMs, flow });
+  return validator.validate({
+    schema,
+    value: Buffer.from(JSON.stringify(text)),
+    deadlineMs: endMs,
+    flow,
+  });
 }
 
 test('a flood of slow values moves only its sender to the slow thread', async () => {

@@ -14,15 +14,22 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { type Failure, failure } from '@kvstore/contract';
 import { crash } from '@kvstore/std';
-import type { Mismatch, SchemaSource, Task, Validated, Vetted, VetTask } from '../worker/task.ts';
-import type { Stage } from './write-order.ts';
+import type {
+  Mismatch,
+  SchemaSource,
+  Task,
+  ValidateReply,
+  VetReply,
+  VetTask,
+} from '../worker/task.ts';
+import type { NowOrLater } from './write-order.ts';
 
 export interface Job {
   /** If several jobs of a batch have the same schema object, the schema is sent to the thread only once. */
   readonly schema: SchemaSource;
   readonly value: Uint8Array;
   /** The request's deadline, on the `performance.now()` clock. */
-  readonly endMs: number;
+  readonly deadlineMs: number;
   /** Identifies the sender. */
   readonly flow: string;
 }
@@ -71,7 +78,7 @@ export class Validator {
    * Returns `{ now }` with the quick thread's verdict, or `{ later }` with a promise of the verdict
    * if the value has moved to the slow thread.
    */
-  async validate(job: Job): Promise<Stage<Verdict>> {
+  async validate(job: Job): Promise<NowOrLater<Verdict>> {
     const verdict = await this.#quickThread.validate(job);
     // A value that the quick thread has not finished, or not tried, moves to the slow thread.
     if (verdict !== 'overrun' && verdict !== 'declined') return { now: verdict };
@@ -90,10 +97,10 @@ export class Validator {
   }
 
   /** Checks on the slow thread whether a schema may be used, and may replace the previous one. */
-  async vet(task: Omit<VetTask, 'kind'>, deadlineMs: number): Promise<Vetted | Failure> {
-    const vetted = await until(
+  async vetSchema(task: Omit<VetTask, 'kind'>, deadlineMs: number): Promise<VetReply | Failure> {
+    const vetted = await withDeadline(
       deadlineMs,
-      this.#slowThread.run<Vetted>({ kind: 'vet', ...task }, deadlineMs),
+      this.#slowThread.run<VetReply>({ kind: 'vet', ...task }, deadlineMs),
     );
     // No result means that the thread ran out of memory.
     return vetted ?? { kind: 'invalid', why: `it needs more than ${HEAP_MB} MB to compile` };
@@ -111,7 +118,7 @@ export class Validator {
 }
 
 /** The result of `work`, or `VALIDATION_TIMED_OUT` if the deadline comes first. */
-export async function until<Result>(
+export async function withDeadline<Result>(
   deadlineMs: number,
   work: Promise<Result>,
 ): Promise<Result | Failure> {
@@ -132,7 +139,7 @@ export async function until<Result>(
  */
 type ThreadVerdict = Verdict | 'overrun' | 'declined';
 
-interface Queued extends Job {
+interface QueuedJob extends Job {
   readonly settle: (verdict: ThreadVerdict) => void;
   readonly fail: (error: unknown) => void;
 }
@@ -145,7 +152,7 @@ class ValidationThread {
   readonly #limitMs: number;
   readonly #admits: (job: Job) => boolean;
   readonly #onOverrun: (job: Job) => void;
-  #queue: Queued[] = [];
+  #queue: QueuedJob[] = [];
   #isDraining = false;
   #isClosed = false;
   #worker: Worker | undefined;
@@ -204,7 +211,7 @@ class ValidationThread {
       if (batch.length === 0) continue;
       try {
         // Without a deadline, `run` never returns a `Failure`.
-        const reply = (await this.run(taskOf(batch, this.#limitMs))) as Validated | undefined;
+        const reply = (await this.run(taskOf(batch, this.#limitMs))) as ValidateReply | undefined;
         if (reply === undefined && batch.length > 1) singleValueBatchesLeft = batch.length;
         // No reply means that the thread ran out of memory. If the batch had one value, that value
         // is the cause, and counts as an overrun. In a larger batch the cause is unknown, so no job
@@ -214,7 +221,7 @@ class ValidationThread {
         // without a verdict are queued again.
         const verdicts = reply ?? (batch.length > 1 ? [] : (['overrun'] as const));
         for (const [at, verdict] of verdicts.entries()) {
-          const job = batch[at] as Queued;
+          const job = batch[at] as QueuedJob;
           if (verdict === 'overrun') this.#onOverrun(job);
           job.settle(verdict);
         }
@@ -230,14 +237,14 @@ class ValidationThread {
    * Removes the next batch from the queue. Jobs that have timed out or are declined are settled on
    * the way, so the batch may be empty.
    */
-  #takeBatch(valuesMax: number): readonly Queued[] {
-    const batch: Queued[] = [];
+  #takeBatch(valuesMax: number): readonly QueuedJob[] {
+    const batch: QueuedJob[] = [];
     const nowMs = performance.now();
     let [taken, bytes] = [0, 0];
     for (const job of this.#queue) {
       if (batch.length === valuesMax || bytes >= BATCH.bytes) break;
       taken += 1;
-      if (job.endMs <= nowMs || this.#isClosed) job.settle(VALIDATION_TIMED_OUT);
+      if (job.deadlineMs <= nowMs || this.#isClosed) job.settle(VALIDATION_TIMED_OUT);
       else if (!this.#admits(job)) job.settle('declined');
       else {
         batch.push(job);

@@ -1,7 +1,7 @@
 /** Describes schema violations, including values that are rejected without being parsed. */
 import { failure, type Failure, Limits } from '@kvstore/contract';
 import { decodeKey } from '@kvstore/service';
-import { shortName } from '../worker/json.ts';
+import { truncateText } from '../worker/json.ts';
 import type { Mismatch } from '../worker/task.ts';
 import type { CurrentSchema } from './stored-schema.ts';
 
@@ -37,7 +37,7 @@ export function violationFailure({ key, prefix, version, pointer, detail }: Viol
   const schema = `version ${version} of the schema of ${JSON.stringify(prefix)}`;
   return failure(
     'SCHEMA_VIOLATION',
-    `Nothing was changed: ${JSON.stringify(shortName(key))} does not match ${schema}: ${detail}.`,
+    `Nothing was changed: ${JSON.stringify(truncateText(key))} does not match ${schema}: ${detail}.`,
     { extra: { key, prefix, schema_version: version, pointer } },
   );
 }

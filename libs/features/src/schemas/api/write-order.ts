@@ -15,7 +15,7 @@ import { crash } from '@kvstore/std';
  * A quick validation gives its result in `now`. A slow one gives a promise in `later`, and its
  * write is set aside. Later writes wait until it is known whether the validation is quick or slow.
  */
-export type Stage<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
+export type NowOrLater<Result> = { readonly now: Result } | { readonly later: Promise<Result> };
 
 /**
  * The placeholder key of a write that names no single key, such as a range delete. It conflicts
@@ -44,7 +44,7 @@ export class WriteOrder {
    */
   async sendInOrder<Result>(
     request: WriteRequest,
-    validation: Promise<Stage<Result>>,
+    validation: Promise<NowOrLater<Result>>,
     send: (result: Result) => Promise<void> | void,
   ): Promise<void> {
     const previousTurn = this.#lastTurn;

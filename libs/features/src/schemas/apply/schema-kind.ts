@@ -8,19 +8,19 @@ import { levelOfSchema, SCHEMA_KIND, SchemaDigests } from './schema-digests.ts';
 
 export const schemaKind: DefinitionKind = {
   name: SCHEMA_KIND,
-  level: levelOfSchema,
+  requiredLevel: levelOfSchema,
   // The state machine accepts any body, because only gateways can compile a schema.
   invalidReason: () => undefined,
   describe: ({ name }) => `the schema for ${JSON.stringify(name)}`,
   effects: {
-    set: (keyspace, id, body) => keyspace.table(SchemaDigests).onSchemaChanged(id, body),
-    delete: (keyspace, id) => keyspace.table(SchemaDigests).onSchemaChanged(id, undefined),
+    set: (keyspace, id, body) => keyspace.featureTable(SchemaDigests).onSchemaChanged(id, body),
+    delete: (keyspace, id) => keyspace.featureTable(SchemaDigests).onSchemaChanged(id, undefined),
   },
   restore: {
     pause: undefined,
-    setting: 'schemas',
+    reportField: 'schemas',
     isEquivalent: (a, b) => isSameJson(enforcedSchema(a), enforcedSchema(b)),
-    check: undefined,
+    findObstacle: undefined,
     remedies: {},
   },
   mirror: {
@@ -32,7 +32,7 @@ export const schemaKind: DefinitionKind = {
   // Reading a schema needs `cluster:read`, and changing one needs `cluster:write`.
   permissions: { read: 'read', change: 'write' },
   audit: { textFields: ['namespace', 'prefix', 'compatibility'] },
-  status: undefined,
+  encodeStatus: undefined,
 };
 
 /**

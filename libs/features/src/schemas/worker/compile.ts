@@ -8,12 +8,12 @@ import { isExactNumber } from '@kvstore/std';
 import type { Options, ValidateFunction } from 'ajv';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import {
-  below,
+  appendToPointer,
   type Json,
   type JsonNumber,
   type JsonObject,
-  parseStored,
-  shortName,
+  parseStoredSchema,
+  truncateText,
   shortPointer,
 } from './json.ts';
 import { boundCheck, BOUNDS } from './keywords/bounds.ts';
@@ -23,7 +23,7 @@ import { isMultiple } from './keywords/multiple-of.ts';
 import { compilePattern } from './keywords/pattern.ts';
 import { type Fault, type Place, replaceKeyword } from './keywords/replace-keyword.ts';
 import { Unevaluated } from './keywords/unevaluated.ts';
-import { comparable, rounded } from './large-integers.ts';
+import { toComparableNumber, roundLargeIntegers } from './large-integers.ts';
 import type { NormalForm } from './normalize/normal-form.ts';
 import { normalize } from './normalize/normalize.ts';
 import type { Dialect, Mismatch, SchemaSource } from './task.ts';
@@ -65,7 +65,7 @@ const OPTIONS: Options = {
  */
 export function compileStored({ schema, dialect }: SchemaSource): Compiled {
   try {
-    const normalForm = normalize(parseStored({ schema, dialect }), dialect);
+    const normalForm = normalize(parseStoredSchema({ schema, dialect }), dialect);
     const characters = Math.max(schema.length, JSON.stringify([...normalForm.definitions]).length);
     return { validate: compile(normalForm, dialect), characters };
   } catch (error) {
@@ -97,7 +97,7 @@ export function compile({ root, definitions }: NormalForm, dialect: Dialect): Va
 }
 
 export function messageOf(error: unknown): string {
-  return shortName((error as Error).message, ERROR_SHOWN_MAX);
+  return truncateText((error as Error).message, ERROR_SHOWN_MAX);
 }
 
 /**
@@ -120,7 +120,7 @@ function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 
   }
   replaceKeyword(ajv, { keyword: 'enum', schemaType: 'array' }, (schema) => {
     const check = enumCheck(schema.enum ?? []);
-    return comparesExactly ? check : (value) => check(rounded(value));
+    return comparesExactly ? check : (value) => check(roundLargeIntegers(value));
   });
   replaceKeyword(ajv, { keyword: 'uniqueItems', schemaType: 'boolean' }, ({ uniqueItems }) =>
     uniqueItems === true ? duplicateIn : () => undefined,
@@ -137,9 +137,10 @@ function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 
       const fault = { message: `must be multiple of ${JSON.stringify(multipleOf)}` };
       // In dialects 1 and 2, a divisor of 2^53 or more may have been rounded when it was stored.
       // The value is then rounded too.
-      const mayBeRounded = !comparesExactly && comparable(multipleOf) > Number.MAX_SAFE_INTEGER;
+      const mayBeRounded =
+        !comparesExactly && toComparableNumber(multipleOf) > Number.MAX_SAFE_INTEGER;
       return (value) =>
-        isMultiple((mayBeRounded ? rounded(value) : value) as JsonNumber, multipleOf)
+        isMultiple((mayBeRounded ? roundLargeIntegers(value) : value) as JsonNumber, multipleOf)
           ? undefined
           : fault;
     },
@@ -167,7 +168,7 @@ function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
   const artificialParent: Partial<Place> | undefined = isExactNumber(value)
     ? { parentData: [value], parentDataProperty: 0 }
     : undefined;
-  return validate(rounded(value), artificialParent as Place | undefined)
+  return validate(roundLargeIntegers(value), artificialParent as Place | undefined)
     ? undefined
     : (validate.errors?.at(-1) ?? {});
 }
@@ -179,10 +180,10 @@ function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }
   let path = instancePath;
   let why = message;
   if (typeof missing === 'string') {
-    path = below(path, missing);
+    path = appendToPointer(path, missing);
     why = 'is required';
   } else if (typeof unexpected === 'string') {
-    path = below(path, unexpected);
+    path = appendToPointer(path, unexpected);
     why = 'is not allowed';
   } else if (message === 'boolean schema is false') {
     why = 'is not allowed';
@@ -190,5 +191,5 @@ function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }
   const hint = FORMAT_HINTS.get(faultParams['format']);
   if (hint !== undefined) why += ` (${hint})`;
   const pointer = shortPointer(path);
-  return { pointer, detail: `${pointer || 'the value'} ${shortName(why, TEXT_SHOWN_MAX)}` };
+  return { pointer, detail: `${pointer || 'the value'} ${truncateText(why, TEXT_SHOWN_MAX)}` };
 }

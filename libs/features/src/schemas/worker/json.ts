@@ -2,7 +2,7 @@
  * Reads JSON strictly. Input that parsers disagree about is refused, so that every reader sees the
  * value that was validated.
  */
-import { repeatedName } from '@kvstore/api';
+import { findDuplicateMemberName } from '@kvstore/api';
 import { type ExactNumber, isExactNumber, parseJsonText } from '@kvstore/std';
 import { withLargeIntegers } from './large-integers.ts';
 import type { Mismatch, SchemaSource } from './task.ts';
@@ -32,7 +32,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
   }
   const excess = exceededLimit(json, DEPTH_MAX);
   if (excess !== undefined) return refusal(excess);
-  const repeated = repeatedName(text);
+  const repeated = findDuplicateMemberName(text);
   if (repeated === undefined) return { json: withLargeIntegers(json, text) };
   return refusal(`has ${quoted(repeated)} twice in one object`);
 }
@@ -41,7 +41,7 @@ export function readJson(bytes: Uint8Array, what: string): { readonly json: Json
  * Parses a stored schema. Its dialect is the version of the rules by which it is interpreted. Only
  * dialect 3 keeps integers of 2^53 and above exact; earlier dialects round them.
  */
-export function parseStored({ schema, dialect }: SchemaSource): Json {
+export function parseStoredSchema({ schema, dialect }: SchemaSource): Json {
   const json = parseJsonText(schema) as Json;
   return dialect === 3 ? withLargeIntegers(json, schema) : json;
 }
@@ -51,23 +51,23 @@ export function isObject(json: Json | undefined): json is JsonObject {
 }
 
 /** Appends a member name or array index to a JSON pointer (RFC 6901). */
-export function below(pointer: string, name: string | number): string {
+export function appendToPointer(pointer: string, name: string | number): string {
   return `${pointer}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`;
 }
 
 /** Truncates a name, because it may be as long as a value, and an error must fit in a gRPC header. */
-export function shortName(name: string, lengthMax = NAME_SHOWN_MAX): string {
+export function truncateText(name: string, lengthMax = NAME_SHOWN_MAX): string {
   const short = name.length > lengthMax ? `${name.slice(0, lengthMax)}…` : name;
   // The round trip replaces a lone surrogate, which has no UTF-8 form.
   return Buffer.from(short).toString();
 }
 
 export function quoted(name: string): string {
-  return JSON.stringify(shortName(name));
+  return JSON.stringify(truncateText(name));
 }
 
 export function shortPointer(pointer: string): string {
-  return shortName(pointer, POINTER_SHOWN_MAX);
+  return truncateText(pointer, POINTER_SHOWN_MAX);
 }
 
 /** Whether an object at any depth has a member whose name passes the test. */

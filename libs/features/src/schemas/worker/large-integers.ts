@@ -23,11 +23,13 @@ const exactTwins = new WeakMap<object, unknown>();
  * `parseJsonText(text)`, and must have finite numbers and a limited depth.
  */
 export function withLargeIntegers<Value>(parsed: Value, text: string): Value {
-  return LONG_INTEGER.test(text) ? (restored(parsed, parseExactJson(text)) as Value) : parsed;
+  return LONG_INTEGER.test(text)
+    ? (restoreLargeIntegers(parsed, parseExactJson(text)) as Value)
+    : parsed;
 }
 
 /** Returns the rounded twin of a result of `withLargeIntegers`, or of a part of such a result. */
-export function rounded<Value>(json: Value): Value {
+export function roundLargeIntegers<Value>(json: Value): Value {
   if (typeof json !== 'object' || json === null) return json;
   return (isExactNumber(json) ? Number(json.rawJSON) : (roundedTwins.get(json) ?? json)) as Value;
 }
@@ -36,7 +38,7 @@ export function rounded<Value>(json: Value): Value {
  * Returns the exact original of the rounded value `json`, which is `parent[name]`. A number cannot
  * be a `WeakMap` key, so its original is read from the parent's exact twin.
  */
-export function unrounded<Value>(
+export function exactOriginalOf<Value>(
   json: Value,
   parent: object | undefined,
   name: string | number,
@@ -50,7 +52,7 @@ export function unrounded<Value>(
  * Converts a number so that `<` and `>` between converted numbers are exact. A large double becomes
  * the integer that it prints as.
  */
-export function comparable(number: number | ExactNumber): number | bigint {
+export function toComparableNumber(number: number | ExactNumber): number | bigint {
   if (typeof number === 'number' && Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
   const { digits, exponent } = decimalOf(number);
   return digits * 10n ** BigInt(exponent);
@@ -68,12 +70,12 @@ export function hasLargeInteger(json: unknown): boolean {
  * them as in the text. Returns `parsed` with its large integers made exact, and records the twins
  * of each container that changed.
  */
-function restored(parsed: unknown, written: unknown): unknown {
+function restoreLargeIntegers(parsed: unknown, written: unknown): unknown {
   if (isExactNumber(written)) {
     const [, digits] = INTEGER.exec(written.rawJSON) ?? [];
     // Keep the plain number if the text is not a long integer, or if the double prints as that same
     // integer.
-    if (digits === undefined || BigInt(digits) === BigInt(comparable(parsed as number)))
+    if (digits === undefined || BigInt(digits) === BigInt(toComparableNumber(parsed as number)))
       return parsed;
     // Drop a trailing `.0`, so that the integer has only one representation.
     return digits === written.rawJSON ? written : parseExactJson(digits);
@@ -81,7 +83,8 @@ function restored(parsed: unknown, written: unknown): unknown {
   if (typeof parsed !== 'object' || parsed === null) return parsed;
   const before = Object.entries(parsed);
   const after = before.map(
-    ([name, each]) => [name, restored(each, Reflect.get(written as object, name))] as const,
+    ([name, each]) =>
+      [name, restoreLargeIntegers(each, Reflect.get(written as object, name))] as const,
   );
   if (after.every(([, each], i) => each === before[i]?.[1])) return parsed;
   const exact = Array.isArray(parsed) ? after.map(([, each]) => each) : Object.fromEntries(after);

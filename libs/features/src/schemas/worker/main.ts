@@ -10,7 +10,7 @@ import { createContext, Script } from 'node:vm';
 import { parentPort } from 'node:worker_threads';
 import { type Compiled, compileStored, type Validate } from './compile.ts';
 import { readJson } from './json.ts';
-import type { SchemaSource, Task, Validated, ValidateTask, Vetted, VetTask } from './task.ts';
+import type { SchemaSource, Task, ValidateReply, ValidateTask, VetReply, VetTask } from './task.ts';
 import { vet } from './vet.ts';
 
 /**
@@ -40,9 +40,9 @@ parentPort?.on('message', (task: Task) => {
  * `values`, and has `limitMs` to be validated. Throughout the loop, `verdicts.length` is the index
  * of the next item.
  */
-function validate({ limitMs, schemas, values, items }: ValidateTask): Validated {
+function validate({ limitMs, schemas, values, items }: ValidateTask): ValidateReply {
   const validators = schemas.map(compiledFor);
-  const verdicts: Validated[number][] = [];
+  const verdicts: ValidateReply[number][] = [];
   /**
    * The value whose validation was most recently interrupted: its index in `items` (-1 for none),
    * the attempts made, and their total CPU time.
@@ -76,9 +76,9 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): Validated 
 }
 
 /** Checks that a new schema is valid, and compatible with the previous one. */
-function vetWithTimeout(task: VetTask): Vetted {
+function vetWithTimeout(task: VetTask): VetReply {
   // This result stands if `vet` is interrupted.
-  let vetted: Vetted = {
+  let vetted: VetReply = {
     kind: 'invalid',
     why: `it takes more than ${VET_MS} ms to compile and to compare`,
   };

@@ -45,7 +45,7 @@ export interface ValidateTask {
  * One result per item, up to the first item that exceeded its time limit, whose result is
  * 'overrun'. Undefined means that the value matches.
  */
-export type Validated = readonly (Mismatch | 'overrun' | undefined)[];
+export type ValidateReply = readonly (Mismatch | 'overrun' | undefined)[];
 
 /** Asks whether a new schema is valid, and compatible with the previous one. */
 export interface VetTask {
@@ -55,11 +55,12 @@ export interface VetTask {
   readonly previous?: (SchemaSource & { readonly compatibility: Compatibility }) | undefined;
 }
 
-export interface Accepted extends SchemaSource {
+export interface AcceptedSchema extends SchemaSource {
   readonly kind: 'accepted';
   readonly warnings: readonly string[];
 }
 
-export type Vetted = Accepted | { readonly kind: 'invalid' | 'incompatible'; readonly why: string };
+export type VetReply =
+  AcceptedSchema | { readonly kind: 'invalid' | 'incompatible'; readonly why: string };
 
 export type Task = ValidateTask | VetTask;

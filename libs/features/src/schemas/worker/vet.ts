@@ -3,22 +3,22 @@
  * its author.
  *
  * A dialect is a version of the rules for interpreting a schema. Dialect 2 has the standard rules,
- * and dialect 3 adds exact integers of 2^53 and above. `rounded` returns a schema with such
+ * and dialect 3 adds exact integers of 2^53 and above. `roundLargeIntegers` returns a schema with such
  * integers rounded to doubles.
  */
-import { compare } from './compatibility/compatibility.ts';
+import { checkCompatibility } from './compatibility/compatibility.ts';
 import { compile, messageOf } from './compile.ts';
 import { lowestDialect } from './dialect.ts';
-import { parseStored, readJson, shortPointer } from './json.ts';
-import { rounded } from './large-integers.ts';
+import { parseStoredSchema, readJson, shortPointer } from './json.ts';
+import { roundLargeIntegers } from './large-integers.ts';
 import { checkSyntax } from './normalize/drafts.ts';
 import { normalize, type Normalized } from './normalize/normalize.ts';
-import type { Vetted, VetTask } from './task.ts';
+import type { VetReply, VetTask } from './task.ts';
 
 const WARNINGS_MAX = 50;
 const PLACES_SHOWN_MAX = 3;
 
-export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
+export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): VetReply {
   // Error messages refer to the schema as "it".
   const read = readJson(Buffer.from(text), 'it');
   if (!('json' in read)) return { kind: 'invalid', why: read.detail };
@@ -34,7 +34,7 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
         warnings: warningsOf(normalize(read.json, dialect), []),
       };
     }
-    checkSyntax(rounded(read.json));
+    checkSyntax(roundLargeIntegers(read.json));
     // A new schema is read as dialect 2, and stored with the lowest dialect that can represent it.
     const next = normalize(read.json, 2);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
@@ -45,7 +45,7 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
     // dialect, a bound such as `minimum` may have been stored rounded. Round the new schema too for
     // the comparison, so that an unchanged bound does not count as stricter.
     const compared =
-      dialect === 3 && previous?.dialect !== 3 ? normalize(rounded(read.json), 2) : next;
+      dialect === 3 && previous?.dialect !== 3 ? normalize(roundLargeIntegers(read.json), 2) : next;
     // `loss` says why the schemas are incompatible, if they are. The comparison may assume that
     // values lack certain optional properties, and `assumed` has a warning for each such
     // assumption.
@@ -57,10 +57,13 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): Vetted {
   }
 }
 
-function compareWith(previous: VetTask['previous'], next: Normalized): ReturnType<typeof compare> {
+function compareWith(
+  previous: VetTask['previous'],
+  next: Normalized,
+): ReturnType<typeof checkCompatibility> {
   if (previous === undefined || previous.compatibility === 'none') return { assumed: [] };
-  const before = normalize(parseStored(previous), previous.dialect);
-  return compare(before, next, previous.compatibility);
+  const before = normalize(parseStoredSchema(previous), previous.dialect);
+  return checkCompatibility(before, next, previous.compatibility);
 }
 
 function warningsOf({ ignored }: Normalized, assumed: readonly string[]): readonly string[] {

@@ -7,14 +7,14 @@ import { randomUUID } from 'node:crypto';
 import { isFailure, Limits, refuse } from '@kvstore/contract';
 import { bytesOf, type Handler, namespaceOf, refuseField } from '@kvstore/service';
 import type { Operation } from '@kvstore/state-machine';
-import { blockKey, HOUR_MS, prefixOf, spanOf, TIME_END_MS } from './block-key.ts';
+import { blockKey, HOUR_MS, seriesKeyPrefix, spanOf, TIME_END_MS } from './block-key.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { appendRefusal } from './refusal.ts';
 import { samplesWarning } from './seconds.ts';
 
 export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, timeoutMs }) => {
   const { samples, retention_seconds: retention } = request;
-  const prefix = prefixOf(request.name);
+  const prefix = seriesKeyPrefix(request.name);
   checkSamples(samples);
   if (retention < 0 || retention * 1_000 > Limits.ttlMsMax) {
     refuseField(
@@ -33,7 +33,7 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   // serves as the salt. So repeating an append with the same samples and retention gives the same
   // keys, and overwrites the earlier blocks.
   const repeatableSalt = retention;
-  const puts = byHour(replacing).map((hour) => putOf(prefix, hour, retention, repeatableSalt));
+  const puts = groupByHour(replacing).map((hour) => putOf(prefix, hour, retention, repeatableSalt));
   if (keeping.length > 0) {
     checkDistinct(keeping);
     // Samples with `keep_others` are stored in addition to earlier ones of the same time. So their
@@ -44,7 +44,7 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
       `${principal} ${request.idempotency_key || randomUUID()}`,
       /* keepsOthers */ true,
     );
-    puts.push(...byHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
+    puts.push(...groupByHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }
   const outcome = await kv.write(
     {
@@ -85,7 +85,7 @@ function checkDistinct(samples: readonly Sample[]): void {
 }
 
 /** Groups samples by hour, in ascending order. Among samples with the same time, the last one wins. */
-function byHour(samples: readonly Sample[]): readonly (readonly Sample[])[] {
+function groupByHour(samples: readonly Sample[]): readonly (readonly Sample[])[] {
   const sorted = samples.toSorted((a, b) => a.time_ms - b.time_ms);
   const hours: Sample[][] = [];
   let hourEnd = 0;

@@ -41,7 +41,7 @@ interface Span {
 }
 
 /** Returns the common prefix of the keys of a series. Throws `FailureException`. */
-export function prefixOf(name: string): string {
+export function seriesKeyPrefix(name: string): string {
   const bytes = Buffer.byteLength(name);
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
     refuseField(`name has ${bytes} bytes: a series name must have 1 to ${NAME_BYTES_MAX}`);

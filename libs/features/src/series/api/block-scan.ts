@@ -6,7 +6,7 @@
  */
 import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
-  RangeItems,
+  RangeItemCursor,
   type RangeQuery,
   type RangeResult,
   type ReadPoint,
@@ -25,7 +25,7 @@ export interface StoredBlock extends Block {
 
 interface BlockSlice {
   readonly blocks: Iterable<StoredBlock>;
-  readonly isLate: boolean;
+  readonly isUnfinishedNearDeadline: boolean;
 }
 
 export class BlockScan {
@@ -49,13 +49,13 @@ export class BlockScan {
     return this.#readPoint;
   }
 
-  get isLate(): boolean {
+  get isNearDeadline(): boolean {
     return this.#scan.isNearDeadline;
   }
 
   /** Reports how many bytes the caller still holds, for memory accounting. Call it after each slice. */
-  retain(bytes: number): void {
-    this.#scan.retain(bytes);
+  reportHeldBytes(bytes: number): void {
+    this.#scan.setHeldBytes(bytes);
   }
 
   /** The blocks that may have samples in the range, ordered by the start of their period. */
@@ -70,7 +70,7 @@ export class BlockScan {
    * has no blocks. Reads backwards, and stops at the first slice that has blocks, even if it has
    * fewer than `limit`.
    */
-  async startOfLast(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
+  async startOfLastBlocks(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
     // One query spans all key ranges, from the first bound to the last. An empty bound means
     // unbounded.
     const bounds = keyRanges(this.#prefix, from, to).flat();
@@ -99,7 +99,10 @@ export class BlockScan {
       this.#readPoint = slice.at;
       ({ resumeAt } = slice);
       try {
-        yield { blocks: this.#blocks(slice), isLate: resumeAt !== undefined && this.isLate };
+        yield {
+          blocks: this.#blocks(slice),
+          isUnfinishedNearDeadline: resumeAt !== undefined && this.isNearDeadline,
+        };
       } finally {
         slice.release();
       }
@@ -107,7 +110,7 @@ export class BlockScan {
   }
 
   *#blocks(slice: RangeResult): Generator<StoredBlock, void> {
-    for (const items = new RangeItems(slice.items); items.nextEntry();) {
+    for (const items = new RangeItemCursor(slice.items); items.nextEntry();) {
       yield blockOf(this.#prefix, items);
     }
   }
@@ -122,9 +125,9 @@ function footprintOf({ items, count }: RangeResult): number {
  * Decodes a block. A block's key is derived from its value (the period and a hash), so a changed
  * value can be detected. Throws `FailureException` if the key does not match the value.
  */
-function blockOf(prefix: string, item: RangeItems): StoredBlock {
+function blockOf(prefix: string, item: RangeItemCursor): StoredBlock {
   const key = decodeKey(item.key);
-  const record = item.record as NonNullable<RangeItems['record']>;
+  const record = item.record as NonNullable<RangeItemCursor['record']>;
   // Why a copy: a view would keep the whole slice in memory.
   const value = new Uint8Array(record.value);
   try {

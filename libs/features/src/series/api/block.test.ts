@@ -3,7 +3,7 @@ import { hostileBytes } from '@kvstore/testing';
 import fc from 'fast-check';
 import { blockKey } from './block-key.ts';
 import { BlockReader, encodeBlock, type Sample } from './block.ts';
-import { Merge } from './merge.ts';
+import { SampleMerger } from './merge.ts';
 
 const HOUR = Date.UTC(2026, 11, 27, 12);
 const stamp = { logTime: 1, revision: 1 };
@@ -63,7 +63,7 @@ test('stored blocks and their keys keep their format', () => {
 
 test('a merge breaks a tie of stamps independently of the order of the blocks', () => {
   const winners = ['12', '21'].map((keys) => {
-    const merge = new Merge();
+    const merge = new SampleMerger();
     for (const key of keys) {
       const samples = new BlockReader(encodeBlock(regular([Number(key)]), 0));
       merge.add({ key, stamp, bytes: 1, samples }, 0);
@@ -75,7 +75,7 @@ test('a merge breaks a tie of stamps independently of the order of the blocks', 
 
 test('a merge refuses to hold more than its bound, and frees what it has read', () => {
   const bytes = encodeBlock(regular([1]), 0);
-  const merge = new Merge();
+  const merge = new SampleMerger();
   const add = () =>
     merge.add({ key: 'k', stamp, bytes: 20_000_000, samples: new BlockReader(bytes) }, 0);
   add();

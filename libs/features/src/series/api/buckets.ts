@@ -20,9 +20,9 @@ export function bucketStart(time: number, stepMs: number): number {
 
 export class Buckets {
   /** The completed buckets. Each bucket's `time_ms` is its start. */
-  readonly closed: Sample[] = [];
+  readonly completed: Sample[] = [];
   /** The start time of the bucket being filled, or -1 before the first sample. */
-  openAt = -1;
+  openBucketStart = -1;
   readonly #stepMs: number;
   readonly #aggregate: Aggregate;
   readonly #limit: number;
@@ -41,13 +41,13 @@ export class Buckets {
    * becomes the first one of the next page.
    */
   get isFull(): boolean {
-    return this.closed.length === this.#limit;
+    return this.completed.length === this.#limit;
   }
 
   add(time: number, value: number): void {
-    if (this.openAt < 0 || time - this.openAt >= this.#stepMs) {
+    if (this.openBucketStart < 0 || time - this.openBucketStart >= this.#stepMs) {
       this.close();
-      this.openAt = bucketStart(time, this.#stepMs);
+      this.openBucketStart = bucketStart(time, this.#stepMs);
       this.#firstValue = value;
     }
     this.#openBucketStats.add(value);
@@ -56,7 +56,7 @@ export class Buckets {
 
   close(): void {
     if (this.#openBucketStats.count === 0) return;
-    this.closed.push({ time_ms: this.openAt, value: this.#value() });
+    this.completed.push({ time_ms: this.openBucketStart, value: this.#value() });
     this.#openBucketStats = new Statistics();
   }
 
@@ -93,6 +93,6 @@ export class LastBuckets extends Buckets {
   override close(): void {
     super.close();
     // Drop old buckets `count` at a time, to avoid shifting the array for each one.
-    if (this.closed.length === 2 * this.#count) this.closed.splice(0, this.#count);
+    if (this.completed.length === 2 * this.#count) this.completed.splice(0, this.#count);
   }
 }

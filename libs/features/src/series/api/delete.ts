@@ -35,7 +35,7 @@ import {
   type Stamp,
   stampTags,
 } from '@kvstore/state-machine';
-import { blockKey, HOUR_MS, prefixOf, spanOf } from './block-key.ts';
+import { blockKey, HOUR_MS, seriesKeyPrefix, spanOf } from './block-key.ts';
 import { BlockScan, type StoredBlock } from './block-scan.ts';
 import { BLOCK_CONTENT_TYPE, encodeBlock, type Sample, uniqueSalt } from './block.ts';
 import { BLOCK_BYTES, HELD_BYTES_MAX, nextSample } from './merge.ts';
@@ -112,7 +112,7 @@ class Deletion {
 
   constructor(request: SeriesDeleteRequest, context: OperationContext) {
     this.#namespace = namespaceOf(request);
-    this.#prefix = prefixOf(request.name);
+    this.#prefix = seriesKeyPrefix(request.name);
     this.#range = rangeOf(request);
     this.#context = context;
     this.#timeLeft = new TimeLeft(context.timeoutMs);
@@ -177,10 +177,10 @@ class Deletion {
         lastHour = hour;
       }
       // Keep the uncommitted changes counted against the request's memory budget.
-      scan.retain(uncommittedBytes);
+      scan.reportHeldBytes(uncommittedBytes);
     }
     await this.#commitInStampOrder(uncommitted);
-    scan.retain(0);
+    scan.reportHeldBytes(0);
   }
 
   /** Returns undefined if the block has no sample in the range. */

@@ -1,6 +1,11 @@
 /** Time series in the public API. */
 import type { RequestOf } from '@kvstore/api';
-import { type ApiFeature, DEFAULT_NAMESPACE, objectOf, type Subject } from '@kvstore/service';
+import {
+  type ApiFeature,
+  DEFAULT_NAMESPACE,
+  objectUnlessEmpty,
+  type Subject,
+} from '@kvstore/service';
 import { seriesHandlers } from './handlers.ts';
 
 export const seriesApi = {
@@ -22,5 +27,9 @@ export const seriesApi = {
 function subjectOf(input: object): Subject {
   const { namespace, name, from, to, revision } = input as RequestOf<'SeriesGet'>;
   const given = Object.entries({ from, to, revision }).filter(([, value]) => value);
-  return { namespace: namespace || DEFAULT_NAMESPACE, keys: [name], parameters: objectOf(given) };
+  return {
+    namespace: namespace || DEFAULT_NAMESPACE,
+    keys: [name],
+    parameters: objectUnlessEmpty(given),
+  };
 }

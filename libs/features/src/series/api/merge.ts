@@ -23,12 +23,12 @@ export const HELD_BYTES_MAX = 32 * 1024 * 1024;
 /** The estimated memory overhead of a block. */
 export const BLOCK_BYTES = 640;
 
-export class Merge {
+export class SampleMerger {
   /** The time and value of the current sample. `next` sets them. */
   time = -1;
   value = 0;
   /** The number of decoded samples, including skipped ones. The caller may reset it. */
-  work = 0;
+  decodedCount = 0;
   /** A binary heap. The first block has the earliest sample. */
   readonly #heap: Block[] = [];
   /**
@@ -110,7 +110,7 @@ export class Merge {
   }
 
   #advance(block: Block): boolean {
-    this.work += 1;
+    this.decodedCount += 1;
     return nextSample(block);
   }
 }

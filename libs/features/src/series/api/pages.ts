@@ -16,11 +16,11 @@ import { periodStart } from './block-key.ts';
 import type { BlockScan } from './block-scan.ts';
 import type { Sample } from './block.ts';
 import { type Bucketing, Buckets, bucketStart, LastBuckets } from './buckets.ts';
-import { Merge } from './merge.ts';
+import { SampleMerger } from './merge.ts';
 import type { TimeRange } from './time-range.ts';
 
 /** How many samples to decode before yielding to other requests. */
-const WORK_PER_TURN = 20_000;
+const SAMPLES_PER_TURN = 20_000;
 /** The memory of a decoded sample. */
 const DECODED_SAMPLE_BYTES = 64;
 const WINDOW_BLOCKS_MIN = 2;
@@ -51,9 +51,12 @@ export async function ascendingPage(
     buckets,
     scan,
     range,
-    () => buckets.closed.length > 0 && buckets.openAt > range.from,
+    () => buckets.completed.length > 0 && buckets.openBucketStart > range.from,
   );
-  return { samples: buckets.closed, next: hasReadWholeRange ? undefined : buckets.openAt };
+  return {
+    samples: buckets.completed,
+    next: hasReadWholeRange ? undefined : buckets.openBucketStart,
+  };
 }
 
 export async function descendingPage(
@@ -70,10 +73,10 @@ export async function descendingPage(
   let { to } = range;
   let blocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
-    if (scan.isLate && hasMadeProgress()) return { samples: pageBuckets, next: to - 1 };
+    if (scan.isNearDeadline && hasMadeProgress()) return { samples: pageBuckets, next: to - 1 };
     // The window ends at `to`, and `blocks` is its length in blocks. The window is extended back to
     // the start of a bucket, so that no bucket is split between two windows.
-    const start = await scan.startOfLast(blocks, { from: range.from, to });
+    const start = await scan.startOfLastBlocks(blocks, { from: range.from, to });
     if (start === undefined) break;
     const from = Math.max(bucketStart(start, stepMs), range.from);
     // Only the window's latest buckets are needed. One more than `limit` shows whether there is a
@@ -81,7 +84,7 @@ export async function descendingPage(
     const buckets = new LastBuckets(bucketing, limit + 1);
     const hasReadWholeWindow = await fillBuckets(buckets, scan, { from, to }, hasMadeProgress);
     if (!hasReadWholeWindow) return { samples: pageBuckets, next: to - 1 };
-    pageBuckets = pageBuckets.concat(buckets.closed.toReversed());
+    pageBuckets = pageBuckets.concat(buckets.completed.toReversed());
     // A bucket beyond the limit belongs to the next page, which begins at that bucket's last
     // millisecond.
     const firstOfNextPage = pageBuckets[limit];
@@ -109,8 +112,8 @@ async function fillBuckets(
 ): Promise<boolean> {
   const { from, to } = range;
   // Yields the samples of overlapping blocks in time order.
-  const mergedSamples = new Merge();
-  for await (const { blocks, isLate } of scan.slices(range)) {
+  const mergedSamples = new SampleMerger();
+  for await (const { blocks, isUnfinishedNearDeadline } of scan.slices(range)) {
     for (const block of blocks) {
       // All samples before this block's period have arrived, so move them into buckets.
       while (!tryMoveIntoBuckets(mergedSamples, buckets, periodStart(block.samples)))
@@ -118,8 +121,8 @@ async function fillBuckets(
       if (buckets.isFull) return false;
       if (block.samples.last >= from && block.samples.first < to) mergedSamples.add(block, from);
     }
-    scan.retain(mergedSamples.heldBytes + buckets.closed.length * DECODED_SAMPLE_BYTES);
-    if (isLate && hasMadeProgress()) return false;
+    scan.reportHeldBytes(mergedSamples.heldBytes + buckets.completed.length * DECODED_SAMPLE_BYTES);
+    if (isUnfinishedNearDeadline && hasMadeProgress()) return false;
   }
   while (!tryMoveIntoBuckets(mergedSamples, buckets, to)) await nextTurn();
   if (buckets.isFull) return false;
@@ -131,11 +134,11 @@ async function fillBuckets(
  * Moves the samples before `end` into buckets. Returns false if it must be called again after
  * yielding to the event loop.
  */
-function tryMoveIntoBuckets(mergedSamples: Merge, buckets: Buckets, end: number): boolean {
-  while (mergedSamples.work < WORK_PER_TURN) {
+function tryMoveIntoBuckets(mergedSamples: SampleMerger, buckets: Buckets, end: number): boolean {
+  while (mergedSamples.decodedCount < SAMPLES_PER_TURN) {
     if (buckets.isFull || !mergedSamples.next(end)) return true;
     buckets.add(mergedSamples.time, mergedSamples.value);
   }
-  mergedSamples.work = 0;
+  mergedSamples.decodedCount = 0;
   return false;
 }

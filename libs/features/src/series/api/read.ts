@@ -14,14 +14,14 @@ import {
   entriesQuery,
   type Handler,
   limitOf,
-  readPoint,
+  decodeReadPoint,
   refuseField,
   Scan,
-  writePoint,
+  encodeReadPoint,
 } from '@kvstore/service';
 import type { ReadPoint } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
-import { prefixOf, TIME_END_MS } from './block-key.ts';
+import { seriesKeyPrefix, TIME_END_MS } from './block-key.ts';
 import { BlockScan } from './block-scan.ts';
 import type { Sample } from './block.ts';
 import type { Bucketing } from './buckets.ts';
@@ -35,7 +35,7 @@ const POINTS_MAX = 10_000;
 /** Where a page begins. */
 interface Position {
   /** The revision and log time at which all pages read the store. */
-  readonly at: ReadPoint;
+  readonly readPoint: ReadPoint;
   readonly time: number;
   /**
    * The number of samples at `time` that earlier pages have returned. Several samples can have the
@@ -49,7 +49,7 @@ interface Position {
 
 export const read: Handler<'SeriesGet'> = async (request, context) => {
   const { name, step, aggregate, revision, cursor, reverse } = request;
-  const prefix = prefixOf(name);
+  const prefix = seriesKeyPrefix(name);
   const query = entriesQuery({ ...request, prefix });
   const range = rangeOf(request);
   const limit = limitOf(request.limit, POINTS_DEFAULT, POINTS_MAX);
@@ -70,19 +70,19 @@ export const read: Handler<'SeriesGet'> = async (request, context) => {
     cursor === ''
       ? undefined
       : decodeCursor(cursor, cursorScope, (bytes) => decodePosition(bytes, range, reverse));
-  const { at = query.at, skip = 0 } = position ?? {};
+  const { readPoint = query.at, skip = 0 } = position ?? {};
   const remainingRange =
     position === undefined ? range : remainingRangeOf(range, position.time, reverse);
 
   // The last argument is advice for the error message if the scan exceeds the request's timeout.
   const scan = new Scan(request, context, 'raise it, or ask for a shorter step');
-  const blocks = new BlockScan(scan, prefix, { ...query, at });
+  const blocks = new BlockScan(scan, prefix, { ...query, at: readPoint });
   const readPage = reverse ? descendingPage : ascendingPage;
   // The first `skip` samples are read again, and left out of the answer. `next` is the time at
   // which the next page begins.
   const { samples, next } = await readPage(blocks, remainingRange, bucketing, skip + limit);
   // Report to the memory accounting that no blocks are held any more.
-  scan.retain(0);
+  scan.setHeldBytes(0);
   const { readPoint: blocksReadAt } = blocks;
   return {
     samples: samples.slice(skip),
@@ -125,17 +125,17 @@ function bucketingOf({ step, aggregate }: SeriesGetRequest): Bucketing {
  * Layout: read point · u64 time · u16 skip (omitted if 0)
  */
 function encodePosition(at: ReadPoint, time: number, page: readonly Sample[]): Uint8Array {
-  const writer = writePoint(new ByteWriter(), at).u64(time);
+  const writer = encodeReadPoint(new ByteWriter(), at).u64(time);
   const skip = page.filter((sample) => sample.time_ms === time).length;
   return (skip === 0 ? writer : writer.u16(skip)).finish();
 }
 
 function decodePosition(bytes: Uint8Array, range: TimeRange, reverse: boolean): Position {
   const reader = new ByteReader(bytes);
-  const [at, time] = [readPoint(reader), reader.u64()];
+  const [at, time] = [decodeReadPoint(reader), reader.u64()];
   const skip = reader.remaining > 0 ? reader.u16() : 0;
   reader.end();
   if (time >= TIME_END_MS) throw new DecodeError('a time beyond all samples');
   if (reverse && time < range.from) throw new DecodeError('a time before the range');
-  return { at, time, skip };
+  return { readPoint: at, time, skip };
 }

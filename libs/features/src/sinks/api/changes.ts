@@ -13,18 +13,18 @@ import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
-  clusterOf,
+  requireStoreId,
   eventOf,
   footprint,
   type Handler,
   type OperationContext,
   refuseField,
   TimeLeft,
-  valueInOnePiece,
+  readWholeChunkedValue,
 } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import {
-  compacted,
+  throwCompacted,
   type Cursor,
   cursorAfter,
   cursorText,
@@ -40,7 +40,7 @@ import {
   currentRevisionQuery,
   PULL,
   rangeOf,
-  type Refusal,
+  type AccessCheck,
   ownerAccessCheck,
   resynced,
   type Sink,
@@ -74,7 +74,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
-  const requestedCursor = after === '' ? undefined : sinkRequest.cursor(after, currentRevision);
+  const requestedCursor =
+    after === '' ? undefined : sinkRequest.parseCursor(after, currentRevision);
   // Without a cursor in the request, the page begins at the sink's stored cursor. If there is no
   // sink either, only future changes are read.
   const start =
@@ -111,7 +112,7 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const isSinkDrained = sink !== undefined && firstEvent === undefined && !more;
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
-  const next = cursorText(clusterOf(client), page.next);
+  const next = cursorText(requireStoreId(client), page.next);
   // `large_value` requires a limit of 1, so `firstEvent` is then the only event.
   const events =
     request.large_value && firstEvent ? [await withValue(firstEvent, context)] : page.events;
@@ -133,7 +134,7 @@ function createAccessCheck(
   range: FeedRange,
   sink: Sink | undefined,
   { client, gateway }: OperationContext,
-): Refusal {
+): AccessCheck {
   const checkOwner = sink && ownerAccessCheck(gateway.stores, sink);
   return async () => (await client.refusalOfQuery(currentRevisionQuery(range))) ?? checkOwner?.();
 }
@@ -199,7 +200,7 @@ async function withValue(event: FeedEvent, context: OperationContext): Promise<F
     await gateway.client.get({ ...LINEARIZABLE, namespace, key, atRevision }, timeoutMs),
   );
   if (found.kind !== 'found') return event;
-  return { ...otherFields, value: orThrow(await valueInOnePiece(found, context)) };
+  return { ...otherFields, value: orThrow(await readWholeChunkedValue(found, context)) };
 }
 
 async function authorizedPullSink(
@@ -231,12 +232,12 @@ async function authorizedPullSink(
 
 /**
  * Moves the cursor of the sink forward, never back. Returns where the page begins, and the sink's
- * `run`. The write goes through `sinkRequest.stored`, which skips access checks, because the caller
+ * `run`. The write goes through `sinkRequest.unguardedDefinitions`, which skips access checks, because the caller
  * is already authorized.
  */
 async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
   const { oldest, revision } = await sinkRequest.readRetention();
-  const found = await sinkRequest.update(name, sinkRequest.stored, (storedSink) => {
+  const found = await sinkRequest.update(name, sinkRequest.unguardedDefinitions, (storedSink) => {
     if (storedSink.mode !== 'active') {
       throw new FailureException(
         failure('CONDITION_FAILED', `The sink ${name} is paused: see \`kvstore sink list\`.`),
@@ -245,11 +246,11 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
     const advancesCursor = after !== undefined && isAhead(after, storedSink.cursor);
     const sink = advancesCursor ? { ...storedSink, cursor: after } : storedSink;
     // A gap means that changes after the cursor have been dropped from history. With the setting
-    // 'resync', the sink then starts a new snapshot. Otherwise `compacted` throws
+    // 'resync', the sink then starts a new snapshot. Otherwise `throwCompacted` throws
     // REVISION_COMPACTED.
     if (!hasGap(sink, oldest)) return sink;
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
-    return compacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
+    return throwCompacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);
   });
   await recordRead(found, sinkRequest);
   const { cursor, run } = decodeSink(found);

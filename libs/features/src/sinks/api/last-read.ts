@@ -27,7 +27,12 @@ export async function recordRead(found: FoundDefinition, sinkRequest: SinkReques
   const body = encodeSink({ ...sink, readAt: nowMs });
   // The write's timeout is a quarter of the request's remaining time, which leaves the rest for the
   // read.
-  await sinkRequest.stored.set(found.id, body, found.version, Math.ceil(sinkRequest.leftMs / 4));
+  await sinkRequest.unguardedDefinitions.set(
+    found.id,
+    body,
+    found.version,
+    Math.ceil(sinkRequest.leftMs / 4),
+  );
 }
 
 /**

@@ -3,7 +3,7 @@
  * definition of a sink. The gateway that delivers the sink reads the new definition from the store.
  *
  * `sinkRequest.guardedDefinitions` accesses sinks with the caller's permissions.
- * `sinkRequest.stored` accesses them without a permission check.
+ * `sinkRequest.unguardedDefinitions` accesses them without a permission check.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';
@@ -11,13 +11,13 @@ import { failure, FailureException, isFailure, orThrow } from '@kvstore/contract
 import { type Handler, type OperationContext, refuseField } from '@kvstore/service';
 import type { FoundDefinition } from '@kvstore/state-machine';
 import {
-  compacted,
+  throwCompacted,
   type Cursor,
   cursorAfter,
   decodeSink,
   destinationsOf,
   encodeSink,
-  fromSnapshot,
+  restartedFromSnapshot,
   hasGap,
   isPausedByRollback,
   movedTo,
@@ -28,7 +28,7 @@ import {
   resynced,
   type Sink,
   sinkId,
-  sinkName,
+  validatedSinkName,
   SinkRequest,
 } from '../../feed/api/index.ts';
 import { SINK_KIND } from '../../feed/apply/index.ts';
@@ -44,10 +44,12 @@ const READER_LENGTH_MAX = 255;
  */
 export const add: Handler<'SinkAdd'> = async (request, context) => {
   const sinkRequest = await authorizeChange(context);
-  const id = sinkId(sinkName(request.name));
+  const id = sinkId(validatedSinkName(request.name));
   const settings = settingsOf(request, destinationsOf(context));
   const currentRevision = await sinkRequest.authorizeAndReadRevision(settings);
-  const definitions = orThrow(await sinkRequest.stored.list(SINK_KIND, sinkRequest.leftMs));
+  const definitions = orThrow(
+    await sinkRequest.unguardedDefinitions.list(SINK_KIND, sinkRequest.leftMs),
+  );
   let definition = definitions.find((each) => each.id.name === id.name);
   if (definition === undefined) {
     if (definitions.length >= SINKS_MAX) {
@@ -59,7 +61,7 @@ export const add: Handler<'SinkAdd'> = async (request, context) => {
     const cursor =
       after === '' ? cursorAfter(currentRevision) : await readableCursor(sinkRequest, after);
     const sink: Sink = { mode: 'active', cursor, settings, owner: ownerOf(context.client) };
-    const body = encodeSink(snapshot ? fromSnapshot(sink, currentRevision) : sink);
+    const body = encodeSink(snapshot ? restartedFromSnapshot(sink, currentRevision) : sink);
     // The expected version 0 means that the sink must not exist yet. If a concurrent request has
     // created it (CONDITION_FAILED), this request still succeeds, provided that the settings are
     // equal.
@@ -116,7 +118,7 @@ export const pause: Handler<'SinkPause'> = async ({ name }, context) => {
  *   2. With `resync`, from a new snapshot of its range.
  *   3. After a rollback (the store has lost writes), the request fails.
  *   4. If there is a gap (changes after the cursor are no longer in the history), the sink resyncs
- *      if its `onGap` says so. Otherwise `compacted` throws REVISION_COMPACTED.
+ *      if its `onGap` says so. Otherwise `throwCompacted` throws REVISION_COMPACTED.
  *   5. Otherwise, at its cursor.
  */
 export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, context) => {
@@ -142,7 +144,7 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
       if (!resync && !hasGap(sink, oldest)) return sink;
       if (resync || sink.settings.onGap === 'resync')
         return resynced(sink, currentRevision, Date.now());
-      return compacted(gapText(name, sink, oldest), oldest);
+      return throwCompacted(gapText(name, sink, oldest), oldest);
     },
   );
   return startedSinkReply(definition, sinkRequest, context);
@@ -151,7 +153,7 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
 export const remove: Handler<'SinkRemove'> = async ({ name }, context) => {
   const { guardedDefinitions, leftMs } = new SinkRequest(context);
   const { existed } = orThrow(
-    await guardedDefinitions.delete(sinkId(sinkName(name)), undefined, leftMs),
+    await guardedDefinitions.delete(sinkId(validatedSinkName(name)), undefined, leftMs),
   );
   return { existed };
 };
@@ -186,10 +188,10 @@ function settingsOf(
  */
 async function readableCursor(sinkRequest: SinkRequest, after: string): Promise<Cursor> {
   const { revision, oldest } = await sinkRequest.readRetention();
-  const cursor = sinkRequest.cursor(after, revision);
+  const cursor = sinkRequest.parseCursor(after, revision);
   if (cursor.snapshot !== undefined) refuseField('after is within a snapshot: use resync');
   if (!hasGap({ cursor }, oldest)) return cursor;
-  return compacted(
+  return throwCompacted(
     `The changes up to revision ${oldest} are gone: after must be that revision or later.`,
     oldest,
   );

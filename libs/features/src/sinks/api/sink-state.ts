@@ -4,7 +4,7 @@
  */
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
-import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import type { FoundDefinition, RetentionStatus } from '@kvstore/state-machine';
 import {
   decodeSink,
   hasGap,
@@ -22,7 +22,7 @@ type State = Pick<Draft<Shown>, 'state' | 'detail'>;
 
 export async function sinkDocument(
   found: FoundDefinition,
-  history: Retained,
+  history: RetentionStatus,
   stores: Stores,
   logTimeMs: number,
 ): Promise<Draft<Shown>> {
@@ -70,7 +70,7 @@ export function rollbackText(name: string): string {
  * The mode `restored` means that the store itself has paused the sink, for example after a restore.
  * `isHoldName` recognises a sink that retains history until a standby has copied it.
  */
-function stoppedState(name: string, sink: Sink, { oldest }: Retained): State | undefined {
+function stoppedState(name: string, sink: Sink, { oldest }: RetentionStatus): State | undefined {
   const { mode, settings } = sink;
   if (mode === 'restored' && isHoldName(name)) {
     const detail =

@@ -122,7 +122,7 @@ export class Delivery {
   #dropPages(): void {
     this.#pagesDroppedController.abort();
     this.#queuedPages.length = 0;
-    this.#memory.close();
+    this.#memory.releaseAll();
     this.#wakeLoops();
   }
 

@@ -8,15 +8,15 @@ import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { AnswerBudget } from '@kvstore/service';
-import type { FoundDefinition, Retained } from '@kvstore/state-machine';
+import type { FoundDefinition, RetentionStatus } from '@kvstore/state-machine';
 import { crashIfInvariant } from '@kvstore/std';
 import {
   decodeSink,
   encodeSink,
   Feed,
-  type FeedParts,
+  type FeedDependencies,
   hasGap,
-  type Refusal,
+  type AccessCheck,
   resynced,
   type Sink,
 } from '../../feed/api/index.ts';
@@ -26,13 +26,13 @@ import type { Destination } from './destinations/destination.ts';
 import { type SinkPools, sinkPoolsOf } from './page-memory.ts';
 import { sleep } from './sleep.ts';
 
-export interface DispatcherParts extends FeedParts {
+export interface DispatcherParts extends FeedDependencies {
   /** The names of the gateway and of the cluster. */
   readonly gateway: string;
   readonly cluster: string;
   readonly destinations: ReadonlyMap<string, Destination>;
   /** Returns a function that checks whether the sink's owner may read the sink's keys. */
-  readonly refusalOf: (sink: Sink) => Refusal;
+  readonly ownerAccessCheckOf: (sink: Sink) => AccessCheck;
   readonly answers: AnswerBudget;
   readonly metrics: MetricRegistry;
   readonly log: EventLog;
@@ -45,7 +45,7 @@ interface TrackedSink {
   /** When `version` was first seen. */
   sinceMs: number;
   /** The delivery that runs while this gateway holds the claim. */
-  turn?: { readonly delivery: Delivery; readonly ended: Promise<void> } | undefined;
+  running?: { readonly delivery: Delivery; readonly ended: Promise<void> } | undefined;
   /** Whether undelivered changes were compacted away. Remembered so that the error is logged once. */
   isLost?: boolean;
 }
@@ -84,10 +84,8 @@ export class Dispatcher {
     };
     observe('events_total', 'Events that a receiver has acknowledged.', (k) => k.counts.events);
     observe('failures_total', 'Failed delivery attempts.', (k) => k.counts.failures);
-    observe(
-      'failing',
-      '1 while this gateway has the sink and cannot deliver.',
-      ({ turn: running }) => Number(running?.delivery.isFailing === true),
+    observe('failing', '1 while this gateway has the sink and cannot deliver.', ({ running }) =>
+      Number(running?.delivery.isFailing === true),
     );
     this.#polling = this.#pollLoop();
   }
@@ -96,7 +94,7 @@ export class Dispatcher {
   async stop(): Promise<void> {
     this.#stopController.abort();
     const runningDeliveries = [...this.#trackedSinks.values()].flatMap(
-      ({ turn: running }) => running ?? [],
+      ({ running }) => running ?? [],
     );
     for (const { delivery } of runningDeliveries) delivery.stop();
     await Promise.all([this.#polling, ...runningDeliveries.map(({ ended }) => ended)]);
@@ -116,7 +114,7 @@ export class Dispatcher {
     if (isFailure(found)) return;
     // Forget the sinks that were deleted. A running delivery is stopped first, and a later poll
     // forgets its sink.
-    for (const [name, { turn: running }] of this.#trackedSinks) {
+    for (const [name, { running }] of this.#trackedSinks) {
       if (found.some(({ id }) => id.name === name)) continue;
       if (running === undefined) this.#trackedSinks.delete(name);
       else running.delivery.stop();
@@ -132,7 +130,7 @@ export class Dispatcher {
    * changes that it needs were compacted away. Otherwise, unless some gateway is already
    * delivering, this gateway claims the sink and starts a delivery.
    */
-  async #reconcile(found: FoundDefinition, retention: Retained): Promise<void> {
+  async #reconcile(found: FoundDefinition, retention: RetentionStatus): Promise<void> {
     const { destinations, gateway, clock } = this.#parts;
     const { id, version, claim } = found;
     const sink = decodeSink(found);
@@ -145,7 +143,7 @@ export class Dispatcher {
     if (isLost && tracked.isLost !== true) this.#logLost(id.name, sink);
     tracked.isLost = isLost;
     if (isLost || sink.mode !== 'active') {
-      tracked.turn?.delivery.stop();
+      tracked.running?.delivery.stop();
       if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
       // The sink is lost, and is configured to resync from the current keys. A later poll starts
       // the delivery, or repeats this write if it has failed.
@@ -157,7 +155,7 @@ export class Dispatcher {
     const isOtherClaimValid = isHeldByOther && claim.expiresAt > clock.wallMs();
     const isHolderSilent = clock.monotonicMs() - tracked.sinceMs >= HOLDER_SILENT_MS;
     if (isOtherClaimValid && !isHolderSilent) return;
-    if (tracked.turn !== undefined || this.#stopController.signal.aborted) return;
+    if (tracked.running !== undefined || this.#stopController.signal.aborted) return;
     const claimed = await this.#definitions.claim(
       id,
       gateway,
@@ -166,7 +164,12 @@ export class Dispatcher {
       version,
     );
     if (isFailure(claimed) || this.#stopController.signal.aborted) return;
-    const feed = new Feed(this.#parts, sink.settings, this.#parts.refusalOf(sink), sink.run);
+    const feed = new Feed(
+      this.#parts,
+      sink.settings,
+      this.#parts.ownerAccessCheckOf(sink),
+      sink.run,
+    );
     const delivery = new Delivery(
       {
         ...this.#parts,
@@ -183,8 +186,8 @@ export class Dispatcher {
     const ended = delivery
       .run()
       .catch((error: unknown) => this.#logBug(error))
-      .finally(() => (tracked.turn = undefined));
-    tracked.turn = { delivery, ended };
+      .finally(() => (tracked.running = undefined));
+    tracked.running = { delivery, ended };
   }
 
   #logLost(name: string, sink: Sink): void {

@@ -14,7 +14,7 @@ import {
   cursorAfter,
   decodeSink,
   encodeSink,
-  fromSnapshot,
+  restartedFromSnapshot,
   resynced,
   type Sink,
   sinkId,
@@ -75,7 +75,7 @@ class World {
     };
     const owner = { principal: 'test' };
     const sink: Sink = { mode: 'active', cursor: cursorAfter(present), settings, owner };
-    this.set(name, snapshot ? fromSnapshot(sink, present) : sink);
+    this.set(name, snapshot ? restartedFromSnapshot(sink, present) : sink);
   }
 
   get(name: Name): Sink {
@@ -128,7 +128,7 @@ class World {
       timers: store.time,
       clock: { monotonicMs: () => store.time.nowMs, wallMs: () => store.wallMs },
       destinations: new Map([['d', this.#destination(life)]]),
-      refusalOf: () => async () => undefined,
+      ownerAccessCheckOf: () => async () => undefined,
       // The sinks of a gateway with little memory take turns.
       answers: new AnswerBudget(this.#dice.pick([100_000, undefined])),
       metrics: new MetricRegistry(),
@@ -182,7 +182,7 @@ class World {
         if (isCut) throw new Error('cut');
       },
     });
-    return { place: 'receiver', open };
+    return { displayAddress: 'receiver', open };
   }
 }
 

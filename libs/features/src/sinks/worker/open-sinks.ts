@@ -35,12 +35,15 @@ export async function openSinks(
           destinations,
           answers: host.answers,
           show: eventOf,
-          refusalOf: (sink) => ownerAccessCheck(host.stores, sink),
+          ownerAccessCheckOf: (sink) => ownerAccessCheck(host.stores, sink),
           expiryLimit: expiryLimitOfSinks(regionOf(host)),
         }),
   );
   const plainTraffic = [...destinations.values()]
-    .filter(({ isPlain }) => isPlain)
-    .map(({ place }) => ({ what: `changes to ${place}`, remedy: 'use TLS in sinks.destinations' }));
+    .filter(({ isUnencrypted }) => isUnencrypted)
+    .map(({ displayAddress }) => ({
+      what: `changes to ${displayAddress}`,
+      remedy: 'use TLS in sinks.destinations',
+    }));
   return { worker, plainTraffic };
 }

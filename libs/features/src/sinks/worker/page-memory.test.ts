@@ -18,7 +18,7 @@ test('a sink that fails hands its memory to one that waits, and failing sinks ar
   await second.waitForRoom();
   expect(second.tryReserve(PAGE, false)).toBeDefined();
   expect(second.moveToFailingPool()).toBe(false);
-  first.close();
-  second.close();
+  first.releaseAll();
+  second.releaseAll();
   expect(budget.heldBytes).toBe(0);
 });

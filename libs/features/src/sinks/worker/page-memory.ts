@@ -20,8 +20,8 @@ const JSON_COPIES = 2;
 
 export function sinkPoolsOf(budget: AnswerBudget): SinkPools {
   return {
-    working: new MemoryPool(budget, budget.bytesMax / 4),
-    failing: new MemoryPool(budget, budget.bytesMax / 16),
+    working: new MemoryPool(budget, budget.bytesPerThread / 4),
+    failing: new MemoryPool(budget, budget.bytesPerThread / 16),
   };
 }
 
@@ -80,7 +80,7 @@ export class PageMemory {
    */
   moveToFailingPool(): boolean {
     const pages = [...this.#held];
-    this.close();
+    this.releaseAll();
     for (const [page, { bytes }] of pages)
       this.#held.set(page, { hold: this.#pools.failing.hold(bytes), bytes });
     return [...this.#held.values()].every(({ hold }) => hold.isGranted);
@@ -92,7 +92,7 @@ export class PageMemory {
     this.#pendingHold = undefined;
   }
 
-  close(): void {
+  releaseAll(): void {
     this.cancelWait();
     for (const page of this.#held.keys()) this.release(page);
   }

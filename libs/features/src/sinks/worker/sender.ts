@@ -4,7 +4,7 @@
  */
 import { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from '@kvstore/outbound';
 import { backoffMs, type Timers } from '@kvstore/std';
-import { type FeedEvent, isCursor, type Problem, type Refusal } from '../../feed/api/index.ts';
+import { type FeedEvent, isCursor, type Problem, type AccessCheck } from '../../feed/api/index.ts';
 import { cloudEventOf, withoutValue } from './cloud-event.ts';
 import type { Connection, Destination, SinkEvent } from './destinations/destination.ts';
 import { sleep } from './sleep.ts';
@@ -15,7 +15,7 @@ export interface SenderParts {
   readonly cluster: string;
   readonly destination: Destination;
   /** Resolves to a failure if the sink's owner may not read the sink's range. */
-  readonly checkAccess: Refusal;
+  readonly checkAccess: AccessCheck;
   readonly timers: Timers;
   readonly signal: AbortSignal;
   readonly onSent: (events: number) => void;
@@ -97,13 +97,13 @@ export class Sender {
   #problemOf({ reason, refusal }: BatchFailure, { id }: FeedEvent): Problem {
     const { sink, destination } = this.#parts;
     if (refusal === undefined)
-      return { state: 'failing', detail: `${destination.place}: ${reason}` };
+      return { state: 'failing', detail: `${destination.displayAddress}: ${reason}` };
     // Only the id of a change can serve as a cursor. An event of a snapshot cannot be skipped this
     // way.
     const skip = isCursor(id)
       ? `, or skip it with \`kvstore sink resume ${sink} --after ${id}\``
       : '';
-    const detail = `${destination.place} refuses the event ${id}: ${reason}. Fix the receiver${skip}.`;
+    const detail = `${destination.displayAddress} refuses the event ${id}: ${reason}. Fix the receiver${skip}.`;
     return { state: 'blocked', detail };
   }
 

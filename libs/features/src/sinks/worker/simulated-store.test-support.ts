@@ -10,7 +10,7 @@ import {
   type Command,
   decodeCommand,
   decodeResult,
-  type Encodable,
+  type EncodableCommand,
   encodeCommand,
   FEATURE_LEVEL,
   type Outcome,
@@ -49,7 +49,7 @@ export class SimulatedStore {
     return this.time.nowMs + this.skippedMs;
   }
 
-  apply(request: Encodable): Outcome {
+  apply(request: EncodableCommand): Outcome {
     const writer = new ByteWriter();
     encodeCommand(writer, request);
     const commands: Command[] = [decodeCommand(writer.finish())];

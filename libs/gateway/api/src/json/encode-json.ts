@@ -1,6 +1,6 @@
 /**
  * Writes messages as JSON: fields under their proto names, in the order in which the handler set
- * them; 64-bit numbers as numbers, times in ISO 8601. Undefined fields are omitted, and null is
+ * them; 64-bit numbers, times in ISO 8601. Undefined fields are omitted, and null is
  * written as null.
  *
  * A page can have a thousand entries with a dozen members each, so the writer of each member is
@@ -25,7 +25,7 @@ type Write = (value: unknown, encoding: Encoding, form: ValueForm) => string;
 
 interface MemberWriter {
   /** The member's name as JSON, followed by a colon. */
-  readonly head: string;
+  readonly nameWithColon: string;
   readonly isBytes: boolean;
   readonly write: Write;
   /** Writes one item, if the member is a list. */
@@ -37,7 +37,7 @@ interface MemberWriter {
  * `ValueForm` 'json', this member replaces the string in `value`.
  */
 const INLINE_JSON_MEMBER: MemberWriter = {
-  head: `"${JSON_MEMBER}":`,
+  nameWithColon: `"${JSON_MEMBER}":`,
   isBytes: false,
   write: (value) => onOneLine(textOfBytes(value as Uint8Array, 'utf8')),
   writeItem: undefined,
@@ -70,15 +70,15 @@ export function* jsonParts<M>(
   for (const [name, value] of Object.entries(message)) {
     if (value === undefined) continue;
     if (name === JSON_MEMBER) {
-      yield separator + INLINE_JSON_MEMBER.head;
+      yield separator + INLINE_JSON_MEMBER.nameWithColon;
       separator = ',';
       for (const text of textSlices(value as Uint8Array, 'utf8')) yield onOneLine(text);
       continue;
     }
     const field = schema.byName.get(name);
     assert(field !== undefined, `${schema.name} has no field ${name}`);
-    const { head, isBytes, write, writeItem } = memberWriterOf(field);
-    yield separator + head;
+    const { nameWithColon, isBytes, write, writeItem } = memberWriterOf(field);
+    yield separator + nameWithColon;
     separator = ',';
     if (value === null) yield 'null';
     else if (writeItem !== undefined)
@@ -149,7 +149,7 @@ function objectWriter(schema: MessageSchema): Write {
       const member = members.get(name);
       assert(member !== undefined, `${schema.name} has no field ${name}`);
       if (text !== '{') text += ',';
-      text += member.head;
+      text += member.nameWithColon;
       text += field === null ? 'null' : member.write(field, encoding, form);
       if (isEncodingMemberDone || !member.isBytes || field === null) continue;
       text += `,"${ENCODING}":"${encoding}"`;
@@ -171,7 +171,7 @@ function memberWriterOf({ name, type, rule }: FieldSchema): MemberWriter {
   const write = rule === 'map' ? (value: unknown) => JSON.stringify(value) : writerOfType(type);
   const isList = rule === 'list';
   return {
-    head: `"${name}":`,
+    nameWithColon: `"${name}":`,
     isBytes: type === 'bytes',
     write: isList ? listWriter(write) : write,
     writeItem: isList ? write : undefined,
@@ -194,7 +194,7 @@ function writerOfType(type: FieldSchema['type']): Write {
     // Look up the writer lazily, because message types may be recursive.
     if (type.is === 'message')
       return (value, encoding, form) => writerOf(type)(value, encoding, form);
-    return (value) => `"${shownName(value as string)}"`;
+    return (value) => `"${enumJsonName(value as string)}"`;
   }
   switch (type) {
     case 'time':
@@ -222,6 +222,6 @@ function quoted(text: string): string {
 }
 
 /** Returns the JSON name of an enum value. */
-export function shownName(name: string): string {
+export function enumJsonName(name: string): string {
   return name.toLowerCase();
 }

@@ -26,10 +26,10 @@ export function putInt(view: DataView, at: number, value: number): number {
   for (let bound = 10; bound <= value; bound *= 10) end++;
   let rest = value | 0;
   for (let pairAt = end - 2; rest >= 100; pairAt -= 2) {
-    putPair(view, pairAt, rest % 100);
+    putTwoDigits(view, pairAt, rest % 100);
     rest = (rest / 100) | 0;
   }
-  if (rest >= 10) putPair(view, at, rest);
+  if (rest >= 10) putTwoDigits(view, at, rest);
   else view.setUint8(at, ZERO + rest);
   return end;
 }
@@ -45,21 +45,21 @@ export function putTime(view: DataView, at: number, timeMs: number): number {
   const minutes = (seconds / 60) | 0;
   const hours = (minutes / 60) | 0;
   const tenths = (msOfDay / 100) | 0;
-  const date = dateOf(day);
-  putPair(view, at + 1, date >> 24);
-  putPair(view, at + 3, (date >> 16) & 0xff);
-  putPair(view, at + 6, (date >> 8) & 0xff);
-  putPair(view, at + 9, date & 0xff);
-  putPair(view, at + 12, hours);
-  putPair(view, at + 15, minutes - 60 * hours);
-  putPair(view, at + 18, seconds - 60 * minutes);
+  const date = packedDateOf(day);
+  putTwoDigits(view, at + 1, date >> 24);
+  putTwoDigits(view, at + 3, (date >> 16) & 0xff);
+  putTwoDigits(view, at + 6, (date >> 8) & 0xff);
+  putTwoDigits(view, at + 9, date & 0xff);
+  putTwoDigits(view, at + 12, hours);
+  putTwoDigits(view, at + 15, minutes - 60 * hours);
+  putTwoDigits(view, at + 18, seconds - 60 * minutes);
   // The three digits of the milliseconds are written as one digit (tenths of a second) and a pair.
   view.setUint8(at + 21, ZERO + tenths - 10 * seconds);
-  putPair(view, at + 22, msOfDay - 100 * tenths);
+  putTwoDigits(view, at + 22, msOfDay - 100 * tenths);
   return end;
 }
 
-function putPair(view: DataView, at: number, value: number): void {
+function putTwoDigits(view: DataView, at: number, value: number): void {
   view.setUint16(at, PAIRS[value] as number, true);
 }
 
@@ -74,7 +74,7 @@ const cachedDays = new Int32Array(DATE_CACHE_SIZE).fill(-1);
 const cachedDates = new Int32Array(DATE_CACHE_SIZE);
 
 /** Converts a day since 1970 to century, year of the century, month and day, packed as one byte each. */
-function dateOf(day: number): number {
+function packedDateOf(day: number): number {
   const slot = day & (DATE_CACHE_SIZE - 1);
   if (cachedDays[slot] !== day) {
     cachedDays[slot] = day;

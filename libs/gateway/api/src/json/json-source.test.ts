@@ -3,7 +3,7 @@ import { forSeeds, jsonLike } from '@kvstore/testing';
 import { JsonSource } from './json-source.ts';
 import { checkJsonSyntax } from './json-syntax.ts';
 import { storedJson } from './json-value.ts';
-import { parseJson, repeatedName } from './parse-json.ts';
+import { parseJson, findDuplicateMemberName } from './parse-json.ts';
 
 const tiny = (count: number): string => `[${'{},'.repeat(count)}1.0]`;
 
@@ -21,7 +21,7 @@ test('a text is accepted, opened and stored exactly as its parsed tree would be'
     const text = `[${jsonLike(dice).toString()}]`;
     const isJson = accepts(JSON.parse, text);
     expect(accepts(checkJsonSyntax, text)).toBe(isJson);
-    if (!isJson || repeatedName(text) !== undefined) return;
+    if (!isJson || findDuplicateMemberName(text) !== undefined) return;
     const body = `{"plain":${text},"json":${text}}`;
     const lazy = JsonSource.parse(body, 'json') as Record<string, unknown>;
     const tree = parseExactJson(body, 'json') as Record<string, unknown>;

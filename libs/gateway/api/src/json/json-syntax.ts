@@ -11,7 +11,7 @@ const [QUOTE, COMMA, BACKSLASH, OPEN_ARRAY, OPEN_OBJECT] = [0x22, 0x2c, 0x5c, 0x
  * Returns an upper bound on the number of object members and array items, at all depths. The text
  * need not be valid JSON.
  */
-export function itemsIn(text: string): number {
+export function itemCountUpperBound(text: string): number {
   let items = 0;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);

@@ -66,7 +66,7 @@ export class JsonWriter {
     for (let i = 0; i < length; i++) {
       const code = text.charCodeAt(i);
       // The offset has not advanced yet, so `raw` overwrites what this loop has written.
-      if (!isPlain(code)) return this.raw(JSON.stringify(text));
+      if (!isPlainAscii(code)) return this.raw(JSON.stringify(text));
       into[at++] = code;
     }
     into[at++] = QUOTE;
@@ -80,7 +80,7 @@ export class JsonWriter {
    * Plain ASCII is copied. The first non-ASCII byte triggers one UTF-8 check of all remaining
    * bytes. Control characters, quotes and backslashes are escaped.
    */
-  utf8(bytes: Uint8Array, from: number, to: number): boolean {
+  tryUtf8(bytes: Uint8Array, from: number, to: number): boolean {
     const start = this.#offset;
     this.#ensureCapacity(to - from + 2);
     let into = this.#buffer;
@@ -93,7 +93,7 @@ export class JsonWriter {
     let at = start + 1 + plainLength;
     for (let i = from + plainLength; i < to; i++) {
       const byte = bytes[i] as number;
-      if (isPlain(byte)) {
+      if (isPlainAscii(byte)) {
         into[at++] = byte;
       } else if (byte >= 0x80) {
         if (!isUtf8Checked && !isUtf8(bytes.subarray(i, to))) {
@@ -190,12 +190,12 @@ const ESCAPES = Array.from({ length: BACKSLASH + 1 }, (_, code) =>
 );
 
 /** Whether the code is ASCII that needs no escaping in a string. */
-function isPlain(code: number): boolean {
+function isPlainAscii(code: number): boolean {
   return code >= 0x20 && code < 0x80 && code !== QUOTE && code !== BACKSLASH;
 }
 
 /**
- * Tests four bytes at once. If any of them fails `isPlain`, some byte of the result has its high
+ * Tests four bytes at once. If any of them fails `isPlainAscii`, some byte of the result has its high
  * bit set. Subtracting 0x20 sets the high bit of a control character. XOR turns a quote or
  * backslash into 0, and subtracting 1 then sets its high bit. A non-ASCII byte has that bit set
  * already.

@@ -6,7 +6,7 @@
 import { DecodeError, decodeText, parseExactJson, skipJsonString } from '@kvstore/std';
 import { FieldError } from '../field-error.ts';
 import { JsonSource } from './json-source.ts';
-import { checkJsonSyntax, itemsIn } from './json-syntax.ts';
+import { checkJsonSyntax, itemCountUpperBound } from './json-syntax.ts';
 
 /** The request member that holds a key's value as inline JSON, in place of the member `value`. */
 export const JSON_MEMBER = 'json';
@@ -34,7 +34,7 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
     const why = FILE_NAME.test(text) ? fileHint(text) : positionHint(String(error));
     throw new FieldError(`The body is not JSON${why}.`);
   }
-  const repeated = repeatedName(text);
+  const repeated = findDuplicateMemberName(text);
   if (repeated === undefined) return value;
   throw new FieldError(
     `The body has ${JSON.stringify(repeated.slice(0, 64))} twice in one object.`,
@@ -48,7 +48,7 @@ export function parseJson(bytes: Uint8Array, exactMember = JSON_MEMBER): unknown
 function isDense(text: string): boolean {
   if (text.length < DENSE.charsMin) return false;
   const itemsMax = Math.min(DENSE.items, text.length / DENSE.charsPerItem);
-  return itemsIn(text) > itemsMax && levelsIn(text) <= NESTING_MAX;
+  return itemCountUpperBound(text) > itemsMax && nestingDepthOf(text) <= NESTING_MAX;
 }
 
 function parseDense(text: string, exactMember: string): unknown {
@@ -85,7 +85,7 @@ const [OPEN_OBJECT, CLOSE_OBJECT] = [0x7b, 0x7d];
 const [OPEN_ARRAY, CLOSE_ARRAY] = [0x5b, 0x5d];
 
 /** Returns the first member name that occurs twice in one object. The text must be valid JSON. */
-export function repeatedName(text: string): string | undefined {
+export function findDuplicateMemberName(text: string): string | undefined {
   /** The names seen in each open object, and undefined for each open array. */
   const open: (Set<string> | undefined)[] = [];
   for (let at = 0; at < text.length; at++) {
@@ -118,7 +118,7 @@ function isFollowedByColon(text: string, end: number): boolean {
 export const NESTING_MAX = 64;
 
 /** The deepest nesting of objects and arrays. The text need not be JSON. */
-export function levelsIn(text: string): number {
+export function nestingDepthOf(text: string): number {
   let open = 0;
   let deepest = 0;
   let isInString = false;

@@ -9,7 +9,7 @@
 import { isUtf8 } from 'node:buffer';
 import { textOfBytes } from './encoding.ts';
 import { checkJsonSyntax } from './json-syntax.ts';
-import { levelsIn, NESTING_MAX } from './parse-json.ts';
+import { nestingDepthOf, NESTING_MAX } from './parse-json.ts';
 
 /** How an answer shows a value whose content type is JSON. */
 export type ValueForm = 'text' | 'json';
@@ -37,7 +37,7 @@ export function onOneLine(json: string): string {
 function isJson(bytes: Uint8Array): boolean {
   if (!isUtf8(bytes)) return false;
   const text = textOfBytes(bytes, 'utf8');
-  if (levelsIn(text) > NESTING_MAX) return false;
+  if (nestingDepthOf(text) > NESTING_MAX) return false;
   try {
     checkJsonSyntax(text);
     return true;

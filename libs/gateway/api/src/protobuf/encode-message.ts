@@ -19,6 +19,6 @@ export function encodeMessage<M>(
 ): Buffer {
   sharedWriter.clear();
   writeFirst?.(sharedWriter);
-  writers.of(schema)(sharedWriter, message);
+  writers.writerFor(schema)(sharedWriter, message);
   return sharedWriter.finish();
 }

@@ -111,7 +111,7 @@ const everyOperation = Object.values({ ...operations, ...streams });
 test.each(everyOperation)('$name: generated functions write what the schema says', (operation) => {
   const bySchema = new SchemaWriters({});
   for (const schema of [operation.request, operation.reply] as MessageSchema[]) {
-    const write = bySchema.of(schema);
+    const write = bySchema.writerFor(schema);
     fc.assert(
       fc.property(draftOf(schema), (message) => {
         const writer = new ProtoWriter();

@@ -17,9 +17,9 @@ const CONTINUATION_BITS = 0x8080_8080 | 0;
  * the rest.
  */
 export function putVarint(view: DataView, at: number, value: number): number {
-  if (value < TWO_28) return putShort(view, at, value | 0);
-  view.setInt32(at, spread(value | 0) | CONTINUATION_BITS, true);
-  return putShort(view, at + 4, (value / TWO_28) | 0);
+  if (value < TWO_28) return putVarint28(view, at, value | 0);
+  view.setInt32(at, spreadSevenBitGroups(value | 0) | CONTINUATION_BITS, true);
+  return putVarint28(view, at + 4, (value / TWO_28) | 0);
 }
 
 /** Writes a negative integer as 64-bit two's complement. */
@@ -55,18 +55,18 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
 }
 
 /** Writes an integer below 2^28 with a single 32-bit store. */
-function putShort(view: DataView, at: number, value: number): number {
+function putVarint28(view: DataView, at: number, value: number): number {
   // `| 1` gives the value 0 a length of one byte.
   const significantBits = 32 - Math.clz32(value | 1);
   // Each byte holds 7 bits. Adding 6 rounds the division up.
   const length = ((significantBits + 6) / 7) | 0;
   // The shifted mask sets the continuation bit in every byte of the varint except the last.
-  view.setInt32(at, spread(value) | (0x80_8080 >> (32 - 8 * length)), true);
+  view.setInt32(at, spreadSevenBitGroups(value) | (0x80_8080 >> (32 - 8 * length)), true);
   return at + length;
 }
 
 /** Spreads the lowest 28 bits over four bytes, seven bits each. */
-function spread(value: number): number {
+function spreadSevenBitGroups(value: number): number {
   const halves = (value & 0x3fff) | ((value & 0xfff_c000) << 2);
   return (halves & 0x007f_007f) | ((halves & 0x3f80_3f80) << 1);
 }

@@ -200,7 +200,7 @@ export class ProtoWriter {
    * Writes `bytes[from, to)` as a string field. Invalid UTF-8 is replaced, because a decoder would
    * otherwise refuse the whole message.
    */
-  shortText(field: number, bytes: Uint8Array, from: number, to: number): this {
+  textFromBytes(field: number, bytes: Uint8Array, from: number, to: number): this {
     if (from === to) return this;
     const start = this.#offset;
     this.#beginLengthDelimitedField(field, to - from);

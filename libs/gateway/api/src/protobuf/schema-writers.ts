@@ -27,7 +27,7 @@ export class SchemaWriters {
     this.#generated = generated;
   }
 
-  of(schema: MessageSchema): Write {
+  writerFor(schema: MessageSchema): Write {
     let write = this.#writers.get(schema);
     if (write === undefined) {
       write = (this.#generated[schema.name] as Write | undefined) ?? this.#messageWriter(schema);
@@ -81,7 +81,7 @@ export class SchemaWriters {
     if (type.is === 'enum') {
       return (writer, value) => writer.entryInt(number, type.numbers.get(value as string) ?? 0);
     }
-    const write = this.of(type);
+    const write = this.writerFor(type);
     return (writer, value) => writer.entryMessage(number, write, value);
   }
 }

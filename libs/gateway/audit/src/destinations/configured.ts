@@ -6,14 +6,20 @@ import { isIP } from 'node:net';
 import { format, parse, resolve } from 'node:path';
 import { type ConfigSources, Fields, TLS_FIELDS } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
-import { refusedAddress, refusedIp, reloading, type ReloadLog, targetOf } from '@kvstore/outbound';
+import {
+  refusedAddress,
+  refusedIp,
+  reloadingTlsFiles,
+  type ReloadLog,
+  targetOf,
+} from '@kvstore/outbound';
 import { manualPage } from '@kvstore/std';
 import type { Destination } from './destination.ts';
 import { FileDestination } from './file.ts';
 import { SyslogDestination } from './syslog.ts';
 import { WebhookDestination } from './webhook.ts';
 
-export interface Configured {
+export interface ConfiguredDestination {
   /**
    * The name in records and metrics: the destination's type, plus a number for all but the first of
    * that type.
@@ -23,7 +29,7 @@ export interface Configured {
   readonly queueBytesMax: number;
 }
 
-export interface Surroundings extends Pick<ConfigSources, 'env' | 'exists'> {
+export interface DestinationContext extends Pick<ConfigSources, 'env' | 'exists'> {
   readonly gateway: string;
   /** False if other gateways may share this configuration and disk. */
   readonly isAlone: boolean;
@@ -48,8 +54,8 @@ const SEVERITIES = 'emerg alert crit err warning notice info debug'.split(' ');
 /** Throws `StartError`, whose message never includes headers or URLs, as they may hold secrets. */
 export function configuredDestinations(
   list: readonly Mapping[],
-  context: Surroundings,
-): readonly Configured[] {
+  context: DestinationContext,
+): readonly ConfiguredDestination[] {
   if (list.length === 0 || list.length > DESTINATIONS_MAX) {
     throw new StartError(
       'CONFIGURATION',
@@ -73,7 +79,7 @@ export function configuredDestinations(
   });
 }
 
-function fileDestination(fields: Fields, { gateway, isAlone }: Surroundings): Destination {
+function fileDestination(fields: Fields, { gateway, isAlone }: DestinationContext): Destination {
   const given = fields.path('path');
   if (given.endsWith('/')) fields.refuse('path is a folder: add the name of a file');
   const { dir, name, ext } = parse(given);
@@ -89,7 +95,7 @@ function fileDestination(fields: Fields, { gateway, isAlone }: Surroundings): De
   });
 }
 
-function syslogDestination(fields: Fields, { log }: Surroundings): Destination {
+function syslogDestination(fields: Fields, { log }: DestinationContext): Destination {
   const address = fields.text('address', 'udp://127.0.0.1:514');
   const target = /^(udp|tcp|tls):\/\/[^/?#@]+\/?$/.test(address) ? targetOf(address) : undefined;
   if (target === undefined || target.port === '0') {
@@ -112,17 +118,21 @@ function syslogDestination(fields: Fields, { log }: Surroundings): Destination {
     port: Number(target.port || (transport === 'tls' ? 6514 : 514)),
     priority:
       numberOf('facility', FACILITIES, 'auth') * 8 + numberOf('severity', SEVERITIES, 'info'),
-    tls: reloading((read) => fields.tlsFiles(transport === 'tls', read), fields.origin, log),
+    tls: reloadingTlsFiles(
+      (read) => fields.tlsFiles(transport === 'tls', read),
+      fields.origin,
+      log,
+    ),
   });
 }
 
-function webhookDestination(fields: Fields, { log }: Surroundings): Destination {
+function webhookDestination(fields: Fields, { log }: DestinationContext): Destination {
   const address = fields.text('url');
   const refusal = refusedAddress(address, ['https', 'http']);
   if (refusal !== undefined) fields.refuse(`url ${refusal}`);
   const url = new URL(address);
   const headers = fields.headers('headers');
-  const tls = reloading(
+  const tls = reloadingTlsFiles(
     (read) => fields.tlsFiles(url.protocol === 'https:', read),
     fields.origin,
     log,

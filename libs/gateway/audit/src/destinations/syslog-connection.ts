@@ -15,7 +15,7 @@ const KEEP_ALIVE_MS = 10_000;
  */
 export const REFUSAL_AGE_MS_MAX = { reset: 300_000, close: 20_000 } as const;
 
-export interface Time {
+export interface ClockAndTimers {
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -24,11 +24,11 @@ export class SyslogConnection {
   readonly closed: Promise<void>;
   readonly #socket: Socket;
   readonly #hasTls: boolean;
-  readonly #time: Time;
+  readonly #time: ClockAndTimers;
   readonly #dialedMs: number;
   #error: NodeJS.ErrnoException | undefined;
 
-  constructor(socket: Socket, time: Time) {
+  constructor(socket: Socket, time: ClockAndTimers) {
     this.#socket = socket;
     this.#hasTls = 'encrypted' in socket;
     this.#time = time;
@@ -69,7 +69,7 @@ export class SyslogConnection {
   }
 
   /** Describes the disconnect as a refusal, with a remedy. */
-  get refusal(): string {
+  get refusalReason(): string {
     const cause = this.hasTlsAlert ? ` (${this.#error?.code})` : '';
     const check = this.#hasTls ? 'the certificate in cert_file' : 'this sender without TLS';
     return `it has closed the new connection${cause}: check that it accepts ${check}`;

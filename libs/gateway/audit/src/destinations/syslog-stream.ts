@@ -18,7 +18,7 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { crash } from '@kvstore/std';
-import { REFUSAL_AGE_MS_MAX, SyslogConnection, type Time } from './syslog-connection.ts';
+import { REFUSAL_AGE_MS_MAX, SyslogConnection, type ClockAndTimers } from './syslog-connection.ts';
 
 /**
  * How long a new connection must stay open before its first write succeeds. An administrative
@@ -38,7 +38,7 @@ export class SyslogStream {
    */
   onRefused: (() => void) | undefined;
   readonly #dial: () => Socket;
-  readonly #time: Time;
+  readonly #time: ClockAndTimers;
   #connection: SyslogConnection | undefined;
   /**
    * A connection is in `probation` until its first write has succeeded. It is then `unproven`, and
@@ -59,7 +59,7 @@ export class SyslogStream {
    */
   #suspectedRefusal: { readonly reason: string; readonly untilAgeMs: number } | undefined;
 
-  constructor(dial: () => Socket, time: Time) {
+  constructor(dial: () => Socket, time: ClockAndTimers) {
     this.#dial = dial;
     this.#time = time;
   }
@@ -120,7 +120,7 @@ export class SyslogStream {
     await connection.closeOnAbort(signal, connection.write(frames));
     const probationMs = this.#wasRefused ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
     this.#wasRefused = !(await connection.staysOpenFor(probationMs));
-    if (this.#wasRefused) throw new Error(connection.refusal);
+    if (this.#wasRefused) throw new Error(connection.refusalReason);
   }
 
   #onClosed(connection: SyslogConnection): void {
@@ -133,7 +133,7 @@ export class SyslogStream {
     // Report the refusal until a new connection has lasted twice as long as this one. That time is
     // capped at the age after which an orderly close no longer suggests a refusal.
     const untilAgeMs = Math.min(2 * connection.ageMs, REFUSAL_AGE_MS_MAX.close);
-    this.#suspectedRefusal = { reason: connection.refusal, untilAgeMs };
+    this.#suspectedRefusal = { reason: connection.refusalReason, untilAgeMs };
     this.onRefused?.();
   }
 

@@ -88,7 +88,7 @@ export class SyslogDestination implements Destination {
   async #sendDatagrams(messages: readonly string[]): Promise<void> {
     const { host, port } = this.#options;
     // `isLocal: false` allows a server on another machine.
-    const addresses = await checkedAddresses(host, { isLocal: false });
+    const addresses = await checkedAddresses(host, { isLoopbackOnly: false });
     const { address, family } = addresses.find((each) => each.family === 4) ?? addresses[0];
     const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
     let refusal: Error | undefined;
@@ -112,7 +112,7 @@ export class SyslogDestination implements Destination {
 
   #connect(): Socket {
     const { transport, host, port, tls } = this.#options;
-    const to = { host, port, ...checkedDialOptions({ isLocal: false }) };
+    const to = { host, port, ...checkedDialOptions({ isLoopbackOnly: false }) };
     return transport === 'tcp' ? connect(to) : connectTls(to, tls());
   }
 }

@@ -45,25 +45,25 @@ export class BidiCall extends StreamCall implements MessageSink {
 
   /** A request that ends in the middle of a message aborts the call with an error status. */
   override onRequestEnd(): void {
-    if (this.#reader.hasPartialMessage) this.cut(WRONG_MESSAGE_COUNT);
+    if (this.#reader.hasPartialMessage) this.terminate(WRONG_MESSAGE_COUNT);
     else if (!this.isEnded) this.runGuarded(() => this.#receiver?.onHalfClose());
   }
 
   /** Called by `#reader` with each complete message. */
-  message(received: Buffer): void {
+  onMessage(received: Buffer): void {
     const bytes = this.#reader.isCompressed
       ? decompressSync(received, this.metadata.get('grpc-encoding'), this.#bytesMax)
       : received;
     // `decompressSync` returns an error status instead of bytes if it fails.
-    if (!Buffer.isBuffer(bytes)) return this.refused(bytes);
+    if (!Buffer.isBuffer(bytes)) return this.refuse(bytes);
     this.runGuarded(() => this.#receiver?.message(bytes));
     // Give the bytes of the delivered message back to the memory budget.
     if (!this.isEnded) this.#reader.release();
   }
 
   /** Aborts the call, because a message cannot be accepted. */
-  refused(status: Status): void {
-    this.cut(status);
+  refuse(status: Status): void {
+    this.terminate(status);
   }
 
   protected override onReleased(): void {

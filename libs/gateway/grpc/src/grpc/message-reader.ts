@@ -14,9 +14,9 @@ export interface MessageSink {
   readonly mustBufferMessage: boolean;
   /** A message of this length is about to be collected. */
   onLengthAnnounced?(length: number): void;
-  message(bytes: Buffer): void;
+  onMessage(bytes: Buffer): void;
   /** Called when a message is refused. Nothing is delivered afterwards. */
-  refused(status: Status): void;
+  refuse(status: Status): void;
 }
 
 /** A limit for the collected bytes of all calls. */
@@ -133,7 +133,7 @@ export class MessageReader {
     const canDeliverView =
       end - at >= this.#messageLength && !this.isCompressed && !this.#sink.mustBufferMessage;
     if (this.#messageLength === 0 || canDeliverView) {
-      this.#sink.message(bytes.subarray(at, at + this.#messageLength));
+      this.#sink.onMessage(bytes.subarray(at, at + this.#messageLength));
       return at + this.#messageLength;
     }
     this.#messageBytesReceived = 0;
@@ -154,7 +154,7 @@ export class MessageReader {
     if (this.#messageBytesReceived === this.#messageLength) {
       const message = messageBuffer.subarray(0, this.#messageLength);
       this.#messageBuffer = undefined;
-      this.#sink.message(message);
+      this.#sink.onMessage(message);
     }
     return at + count;
   }
@@ -181,7 +181,7 @@ export class MessageReader {
 
   #refuse(status: Status): void {
     this.stop();
-    this.#sink.refused(status);
+    this.#sink.refuse(status);
   }
 }
 

@@ -181,7 +181,7 @@ function refuseStream(stream: Http2Stream, answer: Buffer): StreamReceiver {
 
 /** The receiver of a call that was refused at once. */
 const IGNORING_RECEIVER: StreamReceiver = {
-  endsSoon: true,
+  hasRequestTimeLimit: true,
   data: () => undefined,
   onRequestEnd: () => undefined,
   onReset: () => false,

@@ -56,7 +56,7 @@ export class StreamCall implements StreamReceiver {
    * Whether the peer is expected to finish its request soon. If false, the time limit for sending a
    * whole request does not apply.
    */
-  readonly endsSoon: boolean = false;
+  readonly hasRequestTimeLimit: boolean = false;
   /**
    * Called after `write` has returned `false`, when the peer has read enough and `write` may be
    * called again.
@@ -95,7 +95,7 @@ export class StreamCall implements StreamReceiver {
     if (timeoutMs !== undefined && timeoutMs <= TIMER_MS_MAX) {
       const leftMs = Math.max(timeoutMs - (performance.now() - stream.arrivedMs), 1);
       this.#deadlineTimer = setTimeout(
-        () => this.cut(DEADLINE_PASSED, ErrorCode.cancel),
+        () => this.terminate(DEADLINE_PASSED, ErrorCode.cancel),
         leftMs,
       ).unref();
     }
@@ -146,11 +146,11 @@ export class StreamCall implements StreamReceiver {
     const stream = this.#stream;
     const { responseBytesMax } = this.#limits;
     if (message.length > responseBytesMax) {
-      this.cut(tooLarge('response', message.length, responseBytesMax));
+      this.terminate(tooLarge('response', message.length, responseBytesMax));
       return false;
     }
     if (stream.queuedBytes > HIGH_WATER_BYTES && this.#isQueueOverfull()) {
-      this.cut(TOO_SLOW);
+      this.terminate(TOO_SLOW);
       return false;
     }
     return this.#send(messagePrefix(message.length), message);
@@ -189,9 +189,9 @@ export class StreamCall implements StreamReceiver {
     this.#headersSent = true;
     stream.sendMessage(prefix, bytes);
     if (stream.queuedBytes <= HIGH_WATER_BYTES) return true;
-    // The queue is full. Setting `roomBelow` asks the stream to call `onSendRoom` once.
+    // The queue is full. Setting `sendRoomThreshold` asks the stream to call `onSendRoom` once.
     this.#awaitsDrain = true;
-    stream.roomBelow = LOW_WATER_BYTES;
+    stream.sendRoomThreshold = LOW_WATER_BYTES;
     return false;
   }
 
@@ -246,12 +246,12 @@ export class StreamCall implements StreamReceiver {
     this.runGuarded(this.onEnd);
   }
 
-  /** Called when the send queue has shrunk to `roomBelow` bytes. */
+  /** Called when the send queue has shrunk to `sendRoomThreshold` bytes. */
   onSendRoom(): void {
     if (!this.#awaitsDrain || this.#isEnded) return;
     // The queue has grown again since it shrank. The stream notifies only once, so ask again.
     if (this.#stream.queuedBytes > LOW_WATER_BYTES) {
-      this.#stream.roomBelow = LOW_WATER_BYTES;
+      this.#stream.sendRoomThreshold = LOW_WATER_BYTES;
       return;
     }
     this.#awaitsDrain = false;
@@ -263,7 +263,7 @@ export class StreamCall implements StreamReceiver {
    * stream is reset with `code`, which drops the queued messages, and clients derive the status
    * from that code (gRPC, PROTOCOL-HTTP2.md). The default code means RESOURCE_EXHAUSTED.
    */
-  protected cut(status: Status, code: ErrorCode = ErrorCode.enhanceYourCalm): void {
+  protected terminate(status: Status, code: ErrorCode = ErrorCode.enhanceYourCalm): void {
     if (this.#isEnded) return;
     // Aborting leads to `onReset`, which marks the call as ended and calls `onEnd`.
     if (this.#stream.queuedBytes > 0) return this.#stream.abort(code);
@@ -276,9 +276,9 @@ export class StreamCall implements StreamReceiver {
     // Nothing is kept here.
   }
 
-  /** Whether too many bytes are queued, on the whole connection (`overfull`) or on this stream. */
+  /** Whether too many bytes are queued, on the whole connection (`isConnectionOverfull`) or on this stream. */
   #isQueueOverfull(): boolean {
-    return this.#stream.overfull || this.#stream.queuedBytes > CUT_OFF_BYTES;
+    return this.#stream.isConnectionOverfull || this.#stream.queuedBytes > CUT_OFF_BYTES;
   }
 
   #markEnded(): void {

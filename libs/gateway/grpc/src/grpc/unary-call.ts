@@ -42,9 +42,9 @@ export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
  */
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   /** The request is a single message, so a peer that does not finish it in time is cut off. */
-  readonly endsSoon = true;
+  readonly hasRequestTimeLimit = true;
   /** Trailing metadata, which `respond` and `fail` send with the status. */
-  trailing: ResponseMetadata | undefined;
+  trailingMetadata: ResponseMetadata | undefined;
   readonly #stream: Http2Stream;
   readonly #details: CallDetails;
   readonly #handler: UnaryHandler;
@@ -118,16 +118,16 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     }
     this.#markAnswered();
     const prefix = messagePrefix(message.length);
-    const { trailing: metadata } = this;
+    const { trailingMetadata: metadata } = this;
     const trailerBlock = metadata
       ? trailers({ code: StatusCode.ok, message: '', metadata })
       : OK_TRAILERS;
-    this.#stream.answer(this.#responseHeaders, prefix, message, trailerBlock);
+    this.#stream.sendResponse(this.#responseHeaders, prefix, message, trailerBlock);
   }
 
   fail(status: Status): void {
     this.#markAnswered();
-    const metadata = { ...status.metadata, ...this.trailing };
+    const metadata = { ...status.metadata, ...this.trailingMetadata };
     this.#stream.sendHeaders(onlyTrailers({ ...status, metadata }), /* endStream */ true);
   }
 
@@ -177,10 +177,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
    * has only one.
    */
   onLengthAnnounced(length: number): void {
-    if (this.#requestMessage !== undefined) return this.refused(WRONG_MESSAGE_COUNT);
+    if (this.#requestMessage !== undefined) return this.refuse(WRONG_MESSAGE_COUNT);
     if (PREFIX_BYTES + length <= FIRST_WINDOW_BYTES) return;
     this.#memoryPermit = this.#limits.largeMessages.acquire(length, () => this.#stream.resume());
-    if (this.#memoryPermit === undefined) this.refused(NO_ROOM);
+    if (this.#memoryPermit === undefined) this.refuse(NO_ROOM);
     else this.#stream.isPaused = !this.#memoryPermit.isGranted;
   }
 
@@ -188,7 +188,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     if (this.#answered) return;
     const message = this.#requestMessage;
     if (message === undefined || this.#reader?.hasPartialMessage === true)
-      return this.refused(WRONG_MESSAGE_COUNT);
+      return this.refuse(WRONG_MESSAGE_COUNT);
     // The decompressor reads `coding` and `compressed`, and then calls `onDecompressed`.
     if (this.#reader?.isCompressed === true) this.#limits.decompressor.add(this);
     else this.#invokeHandler(message);
@@ -203,7 +203,7 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   onDecompressed(result: Buffer | Status): void {
-    if (!Buffer.isBuffer(result)) return this.refused(result);
+    if (!Buffer.isBuffer(result)) return this.refuse(result);
     this.#decompressedBytes = result.length;
     this.#invokeHandler(result);
   }
@@ -239,13 +239,13 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   }
 
   /** Called by the `MessageReader` with a complete request message. */
-  message(bytes: Buffer): void {
+  onMessage(bytes: Buffer): void {
     if (this.#requestMessage === undefined) this.#requestMessage = bytes;
-    else this.refused(WRONG_MESSAGE_COUNT);
+    else this.refuse(WRONG_MESSAGE_COUNT);
   }
 
   /** Rejects the request with `status`, unless the call has been answered already. */
-  refused(status: Status): void {
+  refuse(status: Status): void {
     if (!this.#answered) this.fail(status);
   }
 

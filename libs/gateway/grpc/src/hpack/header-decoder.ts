@@ -69,7 +69,7 @@ export class HeaderDecoder {
    * Decodes the complete fields in one part of a block. Returns the offset of the first byte that
    * was not decoded, where an incomplete field may begin.
    */
-  add(bytes: Buffer): number {
+  decodePart(bytes: Buffer): number {
     try {
       this.#decodeFields(bytes, 0, bytes.length);
     } catch (error) {

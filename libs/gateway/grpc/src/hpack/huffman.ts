@@ -37,7 +37,7 @@ const { children, endsWell } = buildTree();
  * Each element has the decoded symbol or `NO_SYMBOL` in its low 9 bits, and the next state above
  * them.
  */
-const steps = buildSteps();
+const transitions = buildTransitions();
 
 /**
  * Decodes into `out` from its start, and returns the number of octets. `out` must hold at least 8/5
@@ -53,9 +53,9 @@ export function decodeHuffman(
   let length = 0;
   for (let at = start; at < end; at++) {
     const octet = bytes[at] as number;
-    const high = steps[(state << 4) | (octet >> 4)] as number;
+    const high = transitions[(state << 4) | (octet >> 4)] as number;
     if ((high & SYMBOL_MASK) !== NO_SYMBOL) out[length++] = high & SYMBOL_MASK;
-    const low = steps[((high >>> 9) << 4) | (octet & 0xf)] as number;
+    const low = transitions[((high >>> 9) << 4) | (octet & 0xf)] as number;
     if ((low & SYMBOL_MASK) !== NO_SYMBOL) out[length++] = low & SYMBOL_MASK;
     state = low >>> 9;
   }
@@ -100,16 +100,17 @@ function buildTree(): { readonly children: Int32Array; readonly endsWell: Uint8A
   return { children, endsWell };
 }
 
-function buildSteps(): Uint32Array {
+function buildTransitions(): Uint32Array {
   const table = new Uint32Array((NODES + 1) * 16);
   for (let state = 0; state < NODES; state++) {
-    for (let nibble = 0; nibble < 16; nibble++) table[(state << 4) | nibble] = step(state, nibble);
+    for (let nibble = 0; nibble < 16; nibble++)
+      table[(state << 4) | nibble] = computeTransition(state, nibble);
   }
   return table.fill((FAILED << 9) | NO_SYMBOL, NODES << 4);
 }
 
-/** Computes one element of `steps`, by following the nibble's four bits through the tree. */
-function step(state: number, nibble: number): number {
+/** Computes one element of `transitions`, by following the nibble's four bits through the tree. */
+function computeTransition(state: number, nibble: number): number {
   let node = state;
   let symbol = NO_SYMBOL;
   for (let bit = 3; bit >= 0; bit--) {

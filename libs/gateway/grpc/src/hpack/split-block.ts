@@ -37,7 +37,7 @@ export class SplitBlock {
     const rest = part.subarray(skipped);
     const bytes =
       this.#partialField.length === 0 ? rest : Buffer.concat([this.#partialField, rest]);
-    const consumedBytes = this.#decoder.add(bytes);
+    const consumedBytes = this.#decoder.decodePart(bytes);
     const incompleteField = bytes.subarray(consumedBytes);
     if (incompleteField.length <= HELD_BYTES_MAX) {
       this.#partialField = Buffer.from(incompleteField);

@@ -425,7 +425,7 @@ describe('floods end with ENHANCE_YOUR_CALM', () => {
     ['GOAWAY', repeat(frame(FrameType.goaway, 0, 0, EIGHT))],
   ])('%s', async (_what, frames) => {
     // With these limits, even a slow read cannot earn enough budget.
-    await restart({ resetsPerSecond: 1, idleFramesPerSecond: 1 });
+    await restart({ resetsPerSecond: 1, uselessFramesPerSecond: 1 });
     const peer = client().greet();
     peer.send(...frames);
     expect(await peer.goaway()).toBe(ErrorCode.enhanceYourCalm);

@@ -18,7 +18,7 @@ import { HeaderBlock } from './header-block.ts';
 import { firstWindowOf, type Http2Limits } from './limits.ts';
 import type { Output } from './output.ts';
 import { ConnectionError, ErrorCode, Flag, FrameType, WINDOW_MAX } from './protocol.ts';
-import { type Head, RequestHeads } from './request-heads.ts';
+import { type Head, RequestHeadDecoder } from './request-heads.ts';
 import { Sender, type SenderHost } from './sender.ts';
 import { PeerSettings } from './settings.ts';
 import { Http2Stream, type StreamReceiver } from './stream.ts';
@@ -48,7 +48,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #handler: RequestHandler<Request>;
   readonly #output: Output;
   readonly #sender: Sender;
-  readonly #headDecoder: RequestHeads<Request>;
+  readonly #headDecoder: RequestHeadDecoder<Request>;
   readonly #partialBlock: HeaderBlock;
   readonly #peerSettings = new PeerSettings();
   readonly #streams = new Map<number, Http2Stream>();
@@ -92,14 +92,14 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.nowMs = nowMs;
     this.idleSinceMs = nowMs;
     this.#sender = new Sender(options.output, this, limits.queuedBytesMax);
-    this.#headDecoder = new RequestHeads(limits.headerListBytesMax, (fields) =>
+    this.#headDecoder = new RequestHeadDecoder(limits.headerListBytesMax, (fields) =>
       handler.interpretHeaders(fields),
     );
-    this.#partialBlock = new HeaderBlock(limits, this.#headDecoder.split);
+    this.#partialBlock = new HeaderBlock(limits, this.#headDecoder.splitBlock);
     this.#resetBudget = new TokenBucket(limits.resetBurst, limits.resetsPerSecond, nowMs);
     this.#uselessFrameBudget = new TokenBucket(
-      limits.idleFrameBurst,
-      limits.idleFramesPerSecond,
+      limits.uselessFrameBurst,
+      limits.uselessFramesPerSecond,
       nowMs,
     );
     this.#initialStreamWindow = firstWindowOf(limits);
@@ -180,8 +180,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   /** Called when the stream's handler has finished. May be called more than once. */
   onWorkEnd(stream: Http2Stream): void {
-    if (!stream.working) return;
-    stream.working = false;
+    if (!stream.isHandlerRunning) return;
+    stream.isHandlerRunning = false;
     this.#runningHandlerCount--;
   }
 
@@ -210,7 +210,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   dropStalled(): void {
     const beforeMs = this.nowMs - this.#limits.stalledMsMax;
     for (const stream of this.#streams.values()) {
-      const awaitsRequestEnd = stream.remoteOpen && stream.receiver?.endsSoon === true;
+      const awaitsRequestEnd = stream.remoteOpen && stream.receiver?.hasRequestTimeLimit === true;
       if (awaitsRequestEnd && stream.arrivedMs < beforeMs)
         this.resetStream(stream, ErrorCode.cancel);
     }

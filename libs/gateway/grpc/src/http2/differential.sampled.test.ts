@@ -203,7 +203,7 @@ function ourSide() {
     open: ({ id }, fields) => {
       let body = '';
       return {
-        endsSoon: false,
+        hasRequestTimeLimit: false,
         data: (bytes, start, end) => (body += bytes.toString('hex', start, end)),
         onRequestEnd: () => taken.push({ id, fields: fields as string[], body }),
         onReset: () => false,

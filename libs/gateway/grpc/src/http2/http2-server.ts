@@ -104,7 +104,7 @@ export class Http2Server implements SessionOwner {
     if (this.#toFlush.length === 1) setImmediate(this.#flush);
   }
 
-  closed(session: Http2Session): void {
+  onSessionClosed(session: Http2Session): void {
     this.#sessions.delete(session);
     if (this.#sessions.size > 0) return;
     clearInterval(this.#ticker);

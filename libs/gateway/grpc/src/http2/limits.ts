@@ -31,8 +31,8 @@ export interface Http2Limits {
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
   /** Burst size and rate for frames that advance no request, such as PING and SETTINGS. */
-  readonly idleFrameBurst: number;
-  readonly idleFramesPerSecond: number;
+  readonly uselessFrameBurst: number;
+  readonly uselessFramesPerSecond: number;
   /** Time from the accepted socket to the peer's SETTINGS. */
   readonly handshakeMsMax: number;
   /**
@@ -74,8 +74,8 @@ export const HTTP2_LIMITS: Http2Limits = {
   queuedBytesMax: 64 * 1024 * 1024,
   resetBurst: 2_048,
   resetsPerSecond: 2_000,
-  idleFrameBurst: 1_000,
-  idleFramesPerSecond: 100,
+  uselessFrameBurst: 1_000,
+  uselessFramesPerSecond: 100,
   handshakeMsMax: 10_000,
   keepaliveMs: 60_000,
   keepaliveTimeoutMs: 20_000,

@@ -23,7 +23,7 @@ export type Head<Request> =
       readonly contentLength: number | undefined;
     };
 
-interface Memo<Request> {
+interface CachedHead<Request> {
   readonly block: Buffer;
   readonly tableVersion: number;
   readonly head: Head<Request>;
@@ -33,18 +33,18 @@ const CACHE_SLOTS = 16;
 const CACHED_BLOCK_BYTES_MAX = 512;
 const HASH_PRIME = 0x0100_0193;
 
-export class RequestHeads<Request> {
+export class RequestHeadDecoder<Request> {
   /** Decodes blocks that arrive in parts. The resulting lists are passed to `fromHeaderList` or `areValidTrailers`. */
-  readonly split: SplitBlock;
+  readonly splitBlock: SplitBlock;
   readonly #decoder: HeaderDecoder;
   readonly #interpret: (fields: readonly HeaderField[]) => Request;
-  readonly #cache: (Memo<Request> | undefined)[] = new Array<undefined>(CACHE_SLOTS).fill(
+  readonly #cache: (CachedHead<Request> | undefined)[] = new Array<undefined>(CACHE_SLOTS).fill(
     undefined,
   );
 
   constructor(listBytesMax: number, interpret: (fields: readonly HeaderField[]) => Request) {
     this.#decoder = new HeaderDecoder({ tableBytesMax: HEADER_TABLE_BYTES, listBytesMax });
-    this.split = new SplitBlock(this.#decoder);
+    this.splitBlock = new SplitBlock(this.#decoder);
     this.#interpret = interpret;
   }
 

@@ -191,7 +191,7 @@ export class Sender implements StreamSender {
 
   /** Returns the streams whose queue last made progress before the time `beforeMs`. */
   stalledStreams(beforeMs: number): readonly Http2Stream[] {
-    return [...this.#queuedStreams].filter(({ movedMs }) => movedMs < beforeMs);
+    return [...this.#queuedStreams].filter(({ lastProgressMs }) => lastProgressMs < beforeMs);
   }
 
   /**
@@ -230,7 +230,7 @@ export class Sender implements StreamSender {
   #enqueue(stream: Http2Stream, prefix: Buffer, message: Uint8Array): void {
     if (stream.queue === undefined) {
       stream.queue = new SendQueue();
-      stream.movedMs = this.#host.nowMs;
+      stream.lastProgressMs = this.#host.nowMs;
       this.#queuedStreams.add(stream);
     }
     stream.queue.push(prefix);
@@ -254,11 +254,11 @@ export class Sender implements StreamSender {
     this.#connectionWindow -= length;
     this.#queuedBytes -= length;
     stream.sendWindow -= length;
-    stream.movedMs = this.#host.nowMs;
-    // When the queue shrinks to `roomBelow` bytes, the receiver gets a single notification. -1
+    stream.lastProgressMs = this.#host.nowMs;
+    // When the queue shrinks to `sendRoomThreshold` bytes, the receiver gets a single notification. -1
     // disables the notification.
-    if (queue.length <= stream.roomBelow) {
-      stream.roomBelow = -1;
+    if (queue.length <= stream.sendRoomThreshold) {
+      stream.sendRoomThreshold = -1;
       this.#streamsWithRoom.push(stream);
     }
     if (queue.length === 0) this.#onQueueEmptied(stream);

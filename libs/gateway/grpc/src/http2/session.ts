@@ -33,7 +33,7 @@ export interface SessionOwner {
   scheduleFlush(session: Http2Session): void;
   /** Called with an unexpected exception, after which the session ends. */
   onError(error: unknown): void;
-  closed(session: Http2Session): void;
+  onSessionClosed(session: Http2Session): void;
 }
 
 type State = 'open' | 'draining' | 'ended' | 'closed';
@@ -248,7 +248,7 @@ export class Http2Session {
     this.#state = 'closed';
     this.#parser.stop();
     this.#connection.dropAll();
-    this.#owner.closed(this);
+    this.#owner.onSessionClosed(this);
   }
 
   #sendGoaway(lastId: number, code: ErrorCode, message: string): void {

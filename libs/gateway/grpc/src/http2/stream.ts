@@ -17,7 +17,7 @@ import type { SendQueue } from './send-queue.ts';
  */
 export interface StreamReceiver {
   /** True if the request is a single message. A peer that does not end such a request in time is cut off. */
-  readonly endsSoon: boolean;
+  readonly hasRequestTimeLimit: boolean;
   /** A part of the body. */
   data(bytes: Buffer, start: number, end: number): void;
   /** The peer has sent the whole request. */
@@ -30,7 +30,7 @@ export interface StreamReceiver {
   onReset(): boolean;
   /** Called when the server closes. A call that would stay open until the peer ends it must end now. */
   onServerClose(): void;
-  /** Called when the stream's queue has shrunk to `roomBelow` bytes or fewer. */
+  /** Called when the stream's queue has shrunk to `sendRoomThreshold` bytes or fewer. */
   onSendRoom(): void;
 }
 
@@ -68,7 +68,7 @@ export class Http2Stream {
    * Whether the request is still being handled. Such a stream counts against the connection's
    * stream limit, even after a reset.
    */
-  working = true;
+  isHandlerRunning = true;
   /** True until the stream is closed or reset. */
   alive = true;
   /**
@@ -84,11 +84,11 @@ export class Http2Stream {
   /** Called once when the queue is sent or dropped. */
   onQueueEnd: (() => void) | undefined;
   /** The receiver's `onSendRoom` is called once when the queue shrinks to this many bytes. -1 disables the call. */
-  roomBelow = -1;
+  sendRoomThreshold = -1;
   /** Sent when the queue is empty. */
   trailers: Uint8Array | undefined;
   /** The timestamp at which the queue last made progress. */
-  movedMs = 0;
+  lastProgressMs = 0;
   readonly #sender: StreamSender;
   readonly #replenishReceiveWindow: (stream: Http2Stream) => void;
 
@@ -118,7 +118,7 @@ export class Http2Stream {
   }
 
   /** Sends a whole response. `prefix` is copied. The stream takes ownership of `message`. */
-  answer(headers: Buffer, prefix: Buffer, message: Uint8Array, trailers: Buffer): void {
+  sendResponse(headers: Buffer, prefix: Buffer, message: Uint8Array, trailers: Buffer): void {
     this.#sender.sendResponse(this, headers, prefix, message, trailers);
   }
 
@@ -162,7 +162,7 @@ export class Http2Stream {
    * Whether the connection holds too many bytes. Then streams that hold more than their share
    * should end.
    */
-  get overfull(): boolean {
+  get isConnectionOverfull(): boolean {
     return this.#sender.isOverfull;
   }
 }

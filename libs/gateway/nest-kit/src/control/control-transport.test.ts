@@ -3,7 +3,13 @@ import 'reflect-metadata';
 import { Controller, Module } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
 import { MemoryBus } from '@kvstore/bus';
-import { askControl, FrameCodec, type Hello, type HelloRequest, Subjects } from '@kvstore/contract';
+import {
+  tryRequestControl,
+  FrameCodec,
+  type Hello,
+  type HelloRequest,
+  Subjects,
+} from '@kvstore/contract';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { eventually, ManualTimers } from '@kvstore/testing';
 import { ServiceApp } from '../service-app.ts';
@@ -59,7 +65,13 @@ describe('the control plane', () => {
   });
 
   const hello = (frames: FrameCodec, process = 'asker'): Promise<Hello | undefined> =>
-    askControl(bus, frames, subjects.control('storage', 'node-1', 'hello'), { process }, 100);
+    tryRequestControl(
+      bus,
+      frames,
+      subjects.control('storage', 'node-1', 'hello'),
+      { process },
+      100,
+    );
 
   test('answers with the identity of a process', async () => {
     const self = new Self('storage', 'node-1');
@@ -82,14 +94,14 @@ describe('the control plane', () => {
     expect(await hello(codec('node-2', 2))).toBeUndefined();
     bus.publish(subjects.control('storage', 'node-1', 'hello'), Buffer.from('random bytes'));
     expect(await hello(codec('node-2'))).toBeDefined();
-    expect(Object.fromEntries(frames.refused)).toMatchObject({ mac: 1 });
-    expect([...frames.refused.values()].reduce((a, b) => a + b, 0)).toBe(2);
+    expect(Object.fromEntries(frames.refusalCounts)).toMatchObject({ mac: 1 });
+    expect([...frames.refusalCounts.values()].reduce((a, b) => a + b, 0)).toBe(2);
   });
 
   test('a handler that fails gives no answer and one log line, and other handlers keep working', async () => {
     apps.push(await start(bus, new Self('storage', 'node-1')));
     const status = subjects.control('storage', 'node-1', 'status');
-    expect(await askControl(bus, codec('node-2'), status, {}, 50)).toBeUndefined();
+    expect(await tryRequestControl(bus, codec('node-2'), status, {}, 50)).toBeUndefined();
     expect(logged.filter((line) => line.includes('control request failed'))).toHaveLength(1);
     expect(await hello(codec('node-2'))).toBeDefined();
   });

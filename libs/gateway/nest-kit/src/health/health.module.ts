@@ -5,7 +5,7 @@
 import { Controller, Get, Inject, Module, Req, type DynamicModule } from '@nestjs/common';
 import { failure, FailureException } from '@kvstore/contract';
 import type { HttpRequest } from '../http/http-types.ts';
-import { HealthRegistry, reasonIn, type CheckResult } from '@kvstore/process';
+import { HealthRegistry, unhealthyReason, type CheckResult } from '@kvstore/process';
 
 interface Healthy {
   readonly status: 'ok';
@@ -31,7 +31,10 @@ export class HealthController {
     // A verbose request also runs the slower checks that query other processes.
     const inquires = hasQueryParameter(request, 'verbose');
     const awaitsCatchUp = hasQueryParameter(request, 'caught-up');
-    return answer(await this.#health.answer({ kind: 'ready', inquires, awaitsCatchUp }), request);
+    return answer(
+      await this.#health.answer({ kind: 'ready', includesAsyncNotes: inquires, awaitsCatchUp }),
+      request,
+    );
   }
 }
 
@@ -52,7 +55,7 @@ function answer(results: readonly CheckResult[], request: HttpRequest): Healthy 
   const checks = Object.fromEntries(
     results.map(({ name, failing: reason }) => [name, reason ?? 'ok']),
   );
-  const detail = reasonIn(results);
+  const detail = unhealthyReason(results);
   if (detail !== undefined) {
     throw new FailureException(failure('UNAVAILABLE', detail, verbose ? { extra: checks } : {}));
   }

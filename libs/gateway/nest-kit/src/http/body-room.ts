@@ -24,7 +24,7 @@ const SMALL_SHARE = 1 / 4;
 const READ_AHEAD_BYTES = 128 * 1024;
 const WAITING_MIN = 64;
 
-export class BodyRoom {
+export class BodyMemoryLimiter {
   readonly #options: BodyMemoryLimiterOptions;
   readonly #small: ByteSemaphore;
   readonly #large: ByteSemaphore;

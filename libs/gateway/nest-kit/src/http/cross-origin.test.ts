@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { CrossOrigin } from './cross-origin.ts';
+import { CorsPolicy } from './cross-origin.ts';
 
 const PAGE = 'http://127.0.0.1:3000';
 const KEY = '/api/v1/keys/a';
@@ -9,7 +9,7 @@ function request(method: string, url: string, headers: Record<string, string>): 
 }
 
 function allowed(origins: readonly string[], origin: string, target = KEY): string | undefined {
-  const fields = new CrossOrigin(origins).fieldsFor(origin, target);
+  const fields = new CorsPolicy(origins).fieldsFor(origin, target);
   const at = fields.indexOf('access-control-allow-origin');
   return at === -1 ? undefined : fields[at + 1];
 }
@@ -38,16 +38,16 @@ test('* opens keys, whatever they are called', () => {
 });
 
 test('responses have Vary: Origin, even if the request has no origin', () => {
-  expect(new CrossOrigin([PAGE]).fieldsFor(undefined, KEY)).toEqual(['vary', 'Origin']);
-  expect(new CrossOrigin(['*']).fieldsFor(undefined, KEY)).toEqual([]);
-  expect(new CrossOrigin([]).fieldsFor(PAGE, KEY)).toEqual([]);
+  expect(new CorsPolicy([PAGE]).fieldsFor(undefined, KEY)).toEqual(['vary', 'Origin']);
+  expect(new CorsPolicy(['*']).fieldsFor(undefined, KEY)).toEqual([]);
+  expect(new CorsPolicy([]).fieldsFor(PAGE, KEY)).toEqual([]);
 });
 
 test('a POST that a browser sends without a preflight is refused, unless its origin is allowed', () => {
   const leader = '/api/v1/admin/leader';
   const headers = { origin: PAGE, 'sec-fetch-site': 'same-site' };
   for (const origins of [[], ['*'], ['http://127.0.0.1:3001']]) {
-    const crossOrigin = new CrossOrigin(origins);
+    const crossOrigin = new CorsPolicy(origins);
     expect(crossOrigin.refusalOf(request('POST', leader, headers))?.code).toBe('PERMISSION_DENIED');
     for (const site of ['same-origin', 'none']) {
       const own = { ...headers, 'sec-fetch-site': site };
@@ -55,5 +55,5 @@ test('a POST that a browser sends without a preflight is refused, unless its ori
     }
     expect(crossOrigin.refusalOf(request('POST', leader, {}))).toBeUndefined();
   }
-  expect(new CrossOrigin([PAGE]).refusalOf(request('POST', leader, headers))).toBeUndefined();
+  expect(new CorsPolicy([PAGE]).refusalOf(request('POST', leader, headers))).toBeUndefined();
 });

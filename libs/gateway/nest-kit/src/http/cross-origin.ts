@@ -33,7 +33,7 @@ const PREFLIGHT_SECONDS = '600';
 /** Header fields as alternating names and values. */
 type FlatFields = readonly string[];
 
-export class CrossOrigin {
+export class CorsPolicy {
   readonly #exactOrigins: ReadonlySet<string>;
   /** Each origin with a wildcard, split at its `*`. */
   readonly #patterns: readonly (readonly string[])[];
@@ -99,7 +99,7 @@ export class CrossOrigin {
   }
 
   /** Refuses WebSockets from disallowed origins. Browsers let any page open a WebSocket and read from it. */
-  refusalOfSocket({ headers, url = '' }: IncomingMessage): Failure | undefined {
+  refusalOfWebSocket({ headers, url = '' }: IncomingMessage): Failure | undefined {
     const { origin, host, 'sec-fetch-site': site } = headers;
     // Allow non-browser clients, which send no `Origin`, and same-origin pages. `Sec-Fetch-Site` is
     // preferred, because a proxy may rewrite `Host`. Not every browser sends it with a WebSocket,
@@ -156,7 +156,7 @@ function isAdministrative(target: string): boolean {
 type Fields = OutgoingHttpHeaders | OutgoingHttpHeader[];
 
 /** Returns a response class that adds the CORS headers to every response, whichever code writes it. */
-export function responseClass(crossOrigin: CrossOrigin): typeof ServerResponse {
+export function corsResponseClass(crossOrigin: CorsPolicy): typeof ServerResponse {
   return class<R extends IncomingMessage = IncomingMessage> extends ServerResponse<R> {
     override writeHead(
       status: number,

@@ -56,7 +56,7 @@ export async function startEcho(options: EchoOptions): Promise<EchoServer> {
     edge,
     close: async () => {
       const closed = new Promise((resolve) => server.close(resolve));
-      edge?.cut();
+      edge?.destroyConnections();
       server.closeAllConnections();
       await closed;
     },

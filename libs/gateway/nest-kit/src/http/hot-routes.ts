@@ -10,7 +10,7 @@ import { Http1Edge, type Http1Options } from '@kvstore/http1';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crashIfInvariant } from '@kvstore/std';
 import { answerClientError } from './client-error.ts';
-import { CrossOrigin, isCrossOrigin } from './cross-origin.ts';
+import { CorsPolicy, isCrossOrigin } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
 
 /** The hot routes and their handler. The server handles all other HTTP. */
@@ -25,13 +25,13 @@ export function serveHotRoutes(
   routes: HotRoutes,
   log: EventLog,
   limits: HttpLimits,
-  crossOrigin = new CrossOrigin([]),
+  crossOrigin = new CorsPolicy([]),
 ): Http1Edge {
   // Save the server's own connection listeners. The edge replaces them below, and calls them when
   // it hands a socket over.
   const connectionListeners = server.listeners('connection');
   const checked = 'POST' in routes.methods ? withPostChecks(routes) : routes;
-  const served = crossOrigin.isOff ? checked : withOrigins(checked, crossOrigin);
+  const served = crossOrigin.isOff ? checked : withCorsHeaders(checked, crossOrigin);
   const edge = new Http1Edge({
     ...served,
     handler: (request) => {
@@ -83,14 +83,14 @@ function withPostChecks(routes: HotRoutes): HotRoutes {
  * Adds CORS headers to the responses of the hot routes. `fieldsFor` returns header names and values
  * in alternation.
  */
-function withOrigins(routes: HotRoutes, crossOrigin: CrossOrigin): HotRoutes {
+function withCorsHeaders(routes: HotRoutes, crossOrigin: CorsPolicy): HotRoutes {
   return {
     ...routes,
     fields: [...routes.fields, 'origin'],
     handler: (request) => {
       const fields = crossOrigin.fieldsFor(request.field('origin'), request.target);
       for (let i = 0; i < fields.length; i += 2) {
-        request.moreFields += `${fields[i]}: ${fields[i + 1]}\r\n`;
+        request.extraHeaderLines += `${fields[i]}: ${fields[i + 1]}\r\n`;
       }
       routes.handler(request);
     },

@@ -19,8 +19,8 @@ import { type KvLogger, rarely } from '@kvstore/lifecycle/logs';
 import { listenError } from '@kvstore/lifecycle';
 import type { Http1Edge } from '@kvstore/http1';
 import { answerClientError } from './client-error.ts';
-import { BodyRoom } from './body-room.ts';
-import { CrossOrigin, responseClass } from './cross-origin.ts';
+import { BodyMemoryLimiter } from './body-room.ts';
+import { CorsPolicy, corsResponseClass } from './cross-origin.ts';
 import { serveHotRoutes, type HotRoutes } from './hot-routes.ts';
 import { ProblemFilter } from './problem-filter.ts';
 import { httpLimits, type HttpLimits } from './http-limits.ts';
@@ -62,7 +62,7 @@ export interface HttpAppOptions {
 export interface FrontListener {
   accept(socket: Socket): void;
   /** Ends all connections at once. */
-  cut(): void;
+  closeAllConnections(): void;
 }
 
 type RootModule = Parameters<typeof NestFactory.create>[0];
@@ -72,7 +72,7 @@ export class HttpApp {
   readonly #app: NestFastifyApplication;
   readonly #server: Server;
   readonly #limits: HttpLimits;
-  readonly #crossOrigin: CrossOrigin;
+  readonly #crossOrigin: CorsPolicy;
   readonly #webSockets: WebSocketRoutes;
   #hotRouteServer: Http1Edge | undefined;
   #frontListener: FrontListener | undefined;
@@ -80,7 +80,7 @@ export class HttpApp {
   private constructor(
     app: NestFastifyApplication,
     limits: HttpLimits,
-    crossOrigin: CrossOrigin,
+    crossOrigin: CorsPolicy,
     webSocketRoutes: WebSocketRoutes,
     log: KvLogger,
   ) {
@@ -100,10 +100,10 @@ export class HttpApp {
     const limits = { ...httpLimits, ...options.limits };
     const routes = new RouteTable();
     const filter = new ProblemFilter(options.log, routes, limits.bodyBytesMax);
-    const crossOrigin = new CrossOrigin(options.corsOrigins ?? []);
+    const crossOrigin = new CorsPolicy(options.corsOrigins ?? []);
     const webSocketRoutes = new WebSocketRoutes(crossOrigin);
     const adapter = fastifyAdapter(limits, filter, crossOrigin, webSocketRoutes);
-    configure(adapter, routes, limits, options);
+    configureRequestHandling(adapter, routes, limits, options);
     addOriginHook(adapter, crossOrigin, webSocketRoutes);
     if (options.refusalOf !== undefined) addRefusalHook(adapter, options.refusalOf);
     if (options.routeFields !== undefined) addRouteHeadersHook(adapter, options.routeFields);
@@ -204,9 +204,9 @@ export class HttpApp {
     // accepting, and not those that become idle afterwards.
     const sweepTimer = setInterval(() => this.#server.closeIdleConnections(), SWEEP_MS);
     const forceCloseTimer = setTimeout(() => {
-      this.#hotRouteServer?.cut();
+      this.#hotRouteServer?.destroyConnections();
       this.#server.closeAllConnections();
-      this.#frontListener?.cut();
+      this.#frontListener?.closeAllConnections();
     }, graceMs);
     this.#hotRouteServer?.drain();
     try {
@@ -225,7 +225,7 @@ const RETRY_AFTER_MS = 1_000;
 function fastifyAdapter(
   limits: HttpLimits,
   filter: ProblemFilter,
-  crossOrigin: CrossOrigin,
+  crossOrigin: CorsPolicy,
   webSocketRoutes: WebSocketRoutes,
 ): FastifyAdapter {
   return new FastifyAdapter({
@@ -241,11 +241,11 @@ function fastifyAdapter(
       // Node's timer for checking timeouts runs even without connections. At `timeoutCheckMs` it
       // would wake an idle process every second, so it gets a longer interval.
       connectionsCheckingInterval: 5 * limits.timeoutCheckMs,
-      // Node would refuse a missing Host header without a problem document, so `configure` makes
+      // Node would refuse a missing Host header without a problem document, so `configureRequestHandling` makes
       // this check instead.
       requireHostHeader: false,
       shouldUpgradeCallback: (request) => webSocketRoutes.shouldUpgrade(request),
-      ...(!crossOrigin.isOff && { ServerResponse: responseClass(crossOrigin) }),
+      ...(!crossOrigin.isOff && { ServerResponse: corsResponseClass(crossOrigin) }),
     },
     routerOptions: { maxParamLength: limits.headerBytesMax },
     genReqId: (request: IncomingMessage) => requestIdIn(request.headers),
@@ -259,7 +259,7 @@ function fastifyAdapter(
  * Turns off Fastify's body parsing, and adds the hooks for pipelining, the Host header, the memory
  * budget of bodies, and the request id.
  */
-function configure(
+function configureRequestHandling(
   adapter: FastifyAdapter,
   routes: RouteTable,
   { bodiesBytesMax, bodyBytesMax, rawBodyBytesMax }: HttpLimits,
@@ -290,7 +290,7 @@ function configure(
       done(new FailureException(failure('INVALID_ARGUMENT', 'The Host header is missing.')));
     } else done();
   });
-  const bodyLimiter = new BodyRoom({
+  const bodyLimiter = new BodyMemoryLimiter({
     bytesMax: bodiesBytesMax,
     bodyBytesMaxOf: ({ method = '' }) =>
       rawBodyMethods.includes(method) ? rawBodyBytesMax : bodyBytesMax,
@@ -309,7 +309,7 @@ function configure(
 
 function addOriginHook(
   adapter: FastifyAdapter,
-  crossOrigin: CrossOrigin,
+  crossOrigin: CorsPolicy,
   webSocketRoutes: WebSocketRoutes,
 ): void {
   adapter.getInstance().addHook('onRequest', (request, reply, done) => {

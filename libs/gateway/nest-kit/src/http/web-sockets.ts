@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Failure } from '@kvstore/contract';
-import type { CrossOrigin } from './cross-origin.ts';
+import type { CorsPolicy } from './cross-origin.ts';
 
 /** Takes over the connection. `head` holds the bytes that were received after the request. */
 export type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
@@ -14,10 +14,10 @@ export type UpgradeHandler = (request: IncomingMessage, socket: Duplex, head: Bu
 const KEY = /^[\w+/]{22}==$/;
 
 export class WebSocketRoutes {
-  readonly #crossOrigin: CrossOrigin;
+  readonly #crossOrigin: CorsPolicy;
   readonly #routes = new Map<string, UpgradeHandler>();
 
-  constructor(crossOrigin: CrossOrigin) {
+  constructor(crossOrigin: CorsPolicy) {
     this.#crossOrigin = crossOrigin;
   }
 
@@ -39,7 +39,7 @@ export class WebSocketRoutes {
    */
   refusalOf(request: IncomingMessage): Failure | undefined {
     if (this.#routeOf(request) === undefined) return undefined;
-    return this.#crossOrigin.refusalOfSocket(request);
+    return this.#crossOrigin.refusalOfWebSocket(request);
   }
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {

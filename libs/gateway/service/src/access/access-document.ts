@@ -68,7 +68,7 @@ const RESERVED_USERNAMES: ReadonlySet<string> = new Set(['token', 'anonymous']);
  * first colon ends the name.
  */
 const BASIC_AUTH_METHODS: readonly AuthMethod[] = ['password', 'ldap'];
-export const LIMITS = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
+export const USER_LIMIT_NAMES = ['requests_per_second', 'bytes_per_second', 'watches'] as const;
 
 /** Returns the reason why the document is invalid, or undefined if it is valid. */
 export function documentFault({ roles, users, limits = [] }: AccessDocument): string | undefined {
@@ -135,7 +135,9 @@ function userFault(user: User, roles: ReadonlySet<string>): string | undefined {
 
 export function limitsFault(limits: { readonly [Name in keyof UserLimits]: unknown }):
   string | undefined {
-  const name = LIMITS.find((each) => limits[each] !== undefined && !isLimit(limits[each]));
+  const name = USER_LIMIT_NAMES.find(
+    (each) => limits[each] !== undefined && !isLimit(limits[each]),
+  );
   return name && `has ${name} ${JSON.stringify(limits[name])}, which is not a whole number above 0`;
 }
 

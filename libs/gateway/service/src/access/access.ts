@@ -18,7 +18,7 @@ import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument, NO_DOCUMENT } from './access-document.ts';
 import { ALL_LOGINS, assignsRoles } from './logins.ts';
 import { NO_RULES, Rules } from './rules.ts';
-import { unusedSettings } from './unused-settings.ts';
+import { unusedSettingWarnings } from './unused-settings.ts';
 import { warningsOfRole, writtenRole } from './written-role.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
@@ -128,7 +128,7 @@ export class Access implements AccessView {
    * Resolves once this gateway knows whether the store has rules. That may mean waiting for the
    * store to become ready.
    */
-  async waitUntilKnown(): Promise<void> {
+  async waitUntilRulesKnown(): Promise<void> {
     while (!this.#stopped && (await this.refresh(TIMEOUT_MS)) !== undefined) await pause();
   }
 
@@ -138,10 +138,14 @@ export class Access implements AccessView {
    */
   async warnOfUnusedSettings(logins = ALL_LOGINS): Promise<void> {
     if (this.#initialRules === undefined && !assignsRoles(logins)) return;
-    await this.waitUntilKnown();
+    await this.waitUntilRulesKnown();
     const { document, isUnreadable } = this.#rules;
     if (this.#stopped || isUnreadable) return;
-    for (const warning of unusedSettings(document, this.#initialRules ?? NO_DOCUMENT, logins)) {
+    for (const warning of unusedSettingWarnings(
+      document,
+      this.#initialRules ?? NO_DOCUMENT,
+      logins,
+    )) {
       this.#log.event('warn', warning, {});
     }
   }

@@ -11,7 +11,7 @@ import { type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 import { parsePermission, type Permission, type Verb } from './permission.ts';
 
 /** The maximum number of key ranges that one permission may expand to for one user. */
-export const RANGES_MAX = 100;
+export const CLAIM_RANGES_MAX = 100;
 
 const ESCAPE_OR_CLAIM = /(\$\$\{|\$\{[^{}]*\}?)/;
 const CLAIM = /^\$\{(\S+)\}$/;
@@ -84,8 +84,8 @@ export function separatorsOf({ literals }: ClaimPermission): readonly string[] {
   return literals.slice(1).flatMap((literal) => literal[0] ?? []);
 }
 
-/** One permission for each combination of values. Undefined if there are more than `RANGES_MAX`. */
-export function expand(
+/** One permission for each combination of values. Undefined if there are more than `CLAIM_RANGES_MAX`. */
+export function expandClaimPermission(
   { head, verbs, claims, literals, isPrefix }: ClaimPermission,
   valuesOf: (claim: string) => readonly string[],
 ): readonly LiteralPermission[] | undefined {
@@ -93,7 +93,7 @@ export function expand(
   const valuesPerClaim = distinctClaims.map(valuesOf);
   if (valuesPerClaim.some(({ length }) => length === 0)) return [];
   const combinationCount = valuesPerClaim.reduce((count, { length }) => count * length, 1);
-  if (combinationCount > RANGES_MAX) return undefined;
+  if (combinationCount > CLAIM_RANGES_MAX) return undefined;
   return cartesianProduct(valuesPerClaim).map((chosen) => {
     // `String.raw` interleaves the literals with the chosen values.
     const key = String.raw(

@@ -53,7 +53,7 @@ interface ClaimValues {
  * Returns the values of a claim that may be used in a key. A list may have both usable values and a
  * fault.
  */
-export function valuesOf(claim: Claim, separators: readonly string[]): ClaimValues {
+export function usableClaimValues(claim: Claim, separators: readonly string[]): ClaimValues {
   if ('fault' in claim) return { usable: [], fault: claim.fault };
   const { value } = claim;
   const elements: readonly unknown[] = Array.isArray(value) ? value : [value];

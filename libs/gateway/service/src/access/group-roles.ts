@@ -8,7 +8,13 @@
 import type { Config } from '@kvstore/config';
 import { StartError } from '@kvstore/lifecycle';
 import { checkNamespace } from '../kv/kv-input.ts';
-import { isRoleName, LIMITS, limitsFault, type User, type UserLimits } from './access-document.ts';
+import {
+  isRoleName,
+  USER_LIMIT_NAMES,
+  limitsFault,
+  type User,
+  type UserLimits,
+} from './access-document.ts';
 
 export type GroupSource = 'jwt' | 'ldap';
 
@@ -43,7 +49,7 @@ export interface MappedUser extends Pick<User, 'username'>, UserLimits {
   readonly warning?: string | undefined;
 }
 
-const FIELDS: ReadonlySet<string> = new Set(['group', 'roles', 'namespaces', ...LIMITS]);
+const FIELDS: ReadonlySet<string> = new Set(['group', 'roles', 'namespaces', ...USER_LIMIT_NAMES]);
 
 /** Throws `StartError`. */
 export function readGroupRoles(
@@ -120,7 +126,7 @@ function appliesEverywhere({ namespaces }: Mapping): boolean {
  */
 function highestLimits(mappings: readonly Mapping[]): UserLimits {
   return Object.fromEntries(
-    LIMITS.flatMap((name) => {
+    USER_LIMIT_NAMES.flatMap((name) => {
       const given = mappings.flatMap((mapping) => mapping[name] ?? []);
       return given.length === 0 ? [] : [[name, Math.max(...given)]];
     }),

@@ -50,7 +50,7 @@ import {
 import { crashIfInvariant, type Revision } from '@kvstore/std';
 import type { Caller } from '../auth/authenticator.ts';
 import type { Access } from './access.ts';
-import { refusalOfGuestKey, withGuestKey } from './guests.ts';
+import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from './guests.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
@@ -76,7 +76,7 @@ import { allows, isIsolated } from './rules.ts';
 import type { WriteGate } from './write-gate.ts';
 
 /** The reply to `WhoAmI`. */
-export interface Standing {
+export interface CallerInfo {
   readonly principal: string;
   readonly roles: readonly string[];
   readonly permissions: readonly string[];
@@ -149,8 +149,8 @@ export class GuardedClient implements KvClient {
     return this.#authorizedUser?.claimValues;
   }
 
-  get notReady(): string | undefined {
-    return this.#client.notReady;
+  get notReadyReason(): string | undefined {
+    return this.#client.notReadyReason;
   }
 
   get definitionKinds(): DefinitionKinds {
@@ -173,9 +173,9 @@ export class GuardedClient implements KvClient {
    * Counts one request against the caller's rate limit, however many cluster calls it needs.
    * Returns a failure if the limit is exceeded.
    */
-  refusalOfRequest(): Failure | undefined {
+  chargeRequest(): Failure | undefined {
     const user = this.#authorizedUser;
-    return user && this.#limits.request(user);
+    return user && this.#limits.chargeRequest(user);
   }
 
   /**
@@ -183,7 +183,7 @@ export class GuardedClient implements KvClient {
    * writes are derived from it.
    */
   refusalOfIdempotencyKey(key = ''): Failure | undefined {
-    return this.#authorizedUser?.isGuest === true ? refusalOfGuestKey(key) : undefined;
+    return this.#authorizedUser?.isGuest === true ? refusalOfGuestIdempotencyKey(key) : undefined;
   }
 
   /** Checks `cluster:read` by the cached rules, for status pages that bypass this client. */
@@ -231,10 +231,10 @@ export class GuardedClient implements KvClient {
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
-      // `withGuestKey` hashes the idempotency key together with the command, so that guests who
+      // `withGuestIdempotencyKey` hashes the idempotency key together with the command, so that guests who
       // choose the same key do not conflict.
       const command = this.#withCurrentPrincipal(
-        user?.isGuest === true ? withGuestKey(request) : request,
+        user?.isGuest === true ? withGuestIdempotencyKey(request) : request,
       );
       let result = await this.#writeGate.write(command, leftMs, revision);
       // The gate may resend the write, for example after validating it against newer schemas.
@@ -279,7 +279,7 @@ export class GuardedClient implements KvClient {
       const refusal = await this.#authorize(needsOfGet, request);
       if (refusal !== undefined) return refusal;
     }
-    const rateLimited = this.#limits.read(request.namespace, request);
+    const rateLimited = this.#limits.chargeRead(request.namespace, request);
     if (rateLimited !== undefined) return rateLimited;
     this.#keyMonitor.read(request.namespace, request.key);
     const result = await this.#client.get(request, timeoutMs);
@@ -295,7 +295,7 @@ export class GuardedClient implements KvClient {
     const refusal = await this.#authorize(needsOfQuery, query);
     if (refusal !== undefined) return refusal;
     const rateLimited =
-      'namespace' in query ? this.#limits.read(query.namespace, options) : undefined;
+      'namespace' in query ? this.#limits.chargeRead(query.namespace, options) : undefined;
     if (rateLimited !== undefined) return rateLimited;
     const answer = await this.#client.query(query, options, timeoutMs);
     // Authorize again, because the rules may have changed while the query ran.
@@ -360,7 +360,7 @@ export class GuardedClient implements KvClient {
   #openWatch(request: WatchRequest, sink: WatchSink): Watch {
     let hasEnded = false;
     const limitedUser = this.#authorizedUser;
-    const rateLimited = limitedUser && this.#limits.watch(limitedUser);
+    const rateLimited = limitedUser && this.#limits.acquireWatch(limitedUser);
     const unsubscribe = this.#access.onChange(() => {
       const reason = this.#cachedRefusal(needsOfWatch, request);
       if (reason !== undefined) endWithRefusal(reason);
@@ -466,7 +466,7 @@ export class GuardedClient implements KvClient {
   }
 
   /** The caller's principal, roles and permissions. */
-  async whoAmI(): Promise<Standing | Failure> {
+  async whoAmI(): Promise<CallerInfo | Failure> {
     const refusal = await this.#runWithLeaderlessAuthorization(
       needsNothing,
       undefined,
@@ -475,17 +475,17 @@ export class GuardedClient implements KvClient {
     return refusal ?? this.#callerInfo;
   }
 
-  get #callerInfo(): Standing {
+  get #callerInfo(): CallerInfo {
     const user = this.#authorizedUser;
     const { principal, claims } = this.#caller;
     return {
       principal,
       everything_allowed: user === undefined,
       roles: user?.roles ?? [],
-      permissions: user?.allowed ?? [],
+      permissions: user?.permissionTexts ?? [],
       namespace_prefix: user?.namespace_prefix,
       namespaces: user?.namespaces ?? [],
-      sub: claims && this.#access.rules.roles.subOf(claims),
+      sub: claims && this.#access.rules.roles.usableSubClaimOf(claims),
       guest: user?.isGuest ?? false,
       warnings: user?.warnings ?? [],
     };
@@ -570,10 +570,11 @@ export class GuardedClient implements KvClient {
     const { isOwner, revoked, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
     const { rules } = this.#access;
-    if (mapped !== undefined) return rules.resolve(this.#caller) ?? unknownCaller(this.#caller);
+    if (mapped !== undefined)
+      return rules.resolve(this.#caller) ?? unknownCallerFailure(this.#caller);
     if (isOwner === true || !rules.hasUsers) return undefined;
     const user = isKnown === true ? rules.resolve(this.#caller) : undefined;
-    return user ?? unknownCaller(this.#caller);
+    return user ?? unknownCallerFailure(this.#caller);
   }
 
   /**
@@ -639,7 +640,7 @@ function withoutQuotaUsage(result: WriteResult): WriteResult {
   return { ...result, outcome: { ...result.outcome, detail } };
 }
 
-export function unknownCaller({ principal, isKnown }: Caller): Failure {
+export function unknownCallerFailure({ principal, isKnown }: Caller): Failure {
   const detail =
     isKnown === true
       ? `There is no user ${principal} any more.`

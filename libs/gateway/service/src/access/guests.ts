@@ -67,7 +67,7 @@ function missingOptionError(option: string): StartError {
  * suffix, such as `;ttl=5m`, does not count towards the length. An empty string means that no key
  * was sent.
  */
-export function refusalOfGuestKey(key: string): Failure | undefined {
+export function refusalOfGuestIdempotencyKey(key: string): Failure | undefined {
   const length = key.length - idempotencyLife(key).parameter.length;
   if (key === '' || length >= IDEMPOTENCY_KEY_LENGTH_MIN) return undefined;
   return failure(
@@ -81,7 +81,7 @@ export function refusalOfGuestKey(key: string): Failure | undefined {
  * sends the same key with a different command causes no conflict. The key's lifetime suffix
  * (`parameter`) is kept.
  */
-export function withGuestKey(request: WriteRequest): WriteRequest {
+export function withGuestIdempotencyKey(request: WriteRequest): WriteRequest {
   if (request.idempotencyKey === undefined) return request;
   const { idempotencyKey: key } = request;
   // The digest is a hash of the command's content. It is computed during decoding, so encode and

@@ -27,7 +27,7 @@ test.each([
   ['$${sub}/${https://example.org/org}/*', { 'https://example.org/org': 'x' }, ['${sub}/x/*']],
   ['${a}/${b}/${a}', { a: ['x', 'y', 'x', 'z/'], b: [1, 2] }, ['x/1/x', 'x/2/x', 'y/1/y', 'y/2/y']],
 ])('%s with %j gives %j', (keys, claims, expected) => {
-  expect(resolve(keys, claims).allowed).toEqual(written(...expected).permissions);
+  expect(resolve(keys, claims).permissionTexts).toEqual(written(...expected).permissions);
 });
 
 test.each([
@@ -78,7 +78,7 @@ test.each([
 
 test('a role of 0.3.0 stays literal, also after it is listed and set again', () => {
   const old = written('u/${sub}/*', '$${a}', '${', '$$$', '${${');
-  expect(new RoleTable([old]).resolve(USER, claimsOfName('ldap', 'ann')).allowed).toEqual(
+  expect(new RoleTable([old]).resolve(USER, claimsOfName('ldap', 'ann')).permissionTexts).toEqual(
     old.permissions,
   );
   expect(storedRole(writtenRole(old))).toEqual(old);

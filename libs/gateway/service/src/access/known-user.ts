@@ -6,13 +6,13 @@ import type { Claims } from '@kvstore/identity';
 import type { Role, User, UserLimits } from './access-document.ts';
 import {
   type ClaimPermission,
-  expand,
+  expandClaimPermission,
   type LiteralPermission,
   parseClaimPermission,
-  RANGES_MAX,
+  CLAIM_RANGES_MAX,
   separatorsOf,
 } from './claim-permission.ts';
-import { valuesOf } from './claims.ts';
+import { usableClaimValues } from './claims.ts';
 import { bindingsOf, type MappedUser, type RoleBinding, rolesOf } from './group-roles.ts';
 import { ALL_KEYS, common, type KeyRange, keysWithPrefix } from './key-range.ts';
 import { parsePermission, type Permission } from './permission.ts';
@@ -39,7 +39,7 @@ export interface KnownUser extends UserLimits {
    * The permissions of all the user's roles, as text. `grants` has them parsed, and narrowed to the
    * keys under `namespace_prefix`.
    */
-  readonly allowed: readonly string[];
+  readonly permissionTexts: readonly string[];
   readonly grants: readonly Grant[];
   /** Explanations for permissions that grant this user nothing. */
   readonly warnings: readonly string[];
@@ -72,8 +72,8 @@ export class RoleTable {
   }
 
   /** The text of `${sub}` for these claims, if it is usable. */
-  subOf(claims: Claims): string | undefined {
-    return valuesOf(claims('sub'), this.#separators).usable[0];
+  usableSubClaimOf(claims: Claims): string | undefined {
+    return usableClaimValues(claims('sub'), this.#separators).usable[0];
   }
 
   /**
@@ -108,7 +108,7 @@ export class RoleTable {
       namespaces: namespacesOf(effectiveBindings),
       isGuest,
       claimValues: expander.values.size === 0 ? undefined : Object.fromEntries(expander.values),
-      allowed: [...new Set(unnarrowedGrants.map(({ text }) => text))],
+      permissionTexts: [...new Set(unnarrowedGrants.map(({ text }) => text))],
       grants: unnarrowedGrants.flatMap((grant) => narrowGrant(grant, prefixRange) ?? []),
       warnings: [
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
@@ -137,16 +137,19 @@ class ClaimExpander {
   }
 
   #expand(permission: ClaimPermission): readonly LiteralPermission[] {
-    const expanded = expand(permission, (name) => this.values.get(name) ?? this.#readClaim(name));
+    const expanded = expandClaimPermission(
+      permission,
+      (name) => this.values.get(name) ?? this.#readClaim(name),
+    );
     if (expanded !== undefined) return expanded;
     this.warnings.add(
-      `"${permission.text}" grants nothing, because its claims expand to more than ${RANGES_MAX} ranges.`,
+      `"${permission.text}" grants nothing, because its claims expand to more than ${CLAIM_RANGES_MAX} ranges.`,
     );
     return [];
   }
 
   #readClaim(name: string): readonly string[] {
-    const { usable, fault } = valuesOf(this.#claims(name), this.#separators);
+    const { usable, fault } = usableClaimValues(this.#claims(name), this.#separators);
     if (fault !== undefined) this.warnings.add(`The claim ${name} ${fault}, and grants nothing.`);
     this.values.set(name, usable);
     return usable;

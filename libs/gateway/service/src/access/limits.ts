@@ -14,7 +14,7 @@ import { failure, type Failure } from '@kvstore/contract';
 import {
   CHUNK_BYTES_MAX,
   type DefinitionKinds,
-  partsOf,
+  flattenBranch,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Access } from './access.ts';
@@ -44,7 +44,7 @@ export class Limits {
     this.#definitionKinds = kinds;
     access.onChange(() => {
       for (const [namespace, meter] of this.#namespaceMeters) {
-        if (access.rules.limitOf(namespace) !== undefined) continue;
+        if (access.rules.namespaceLimitOf(namespace) !== undefined) continue;
         meter.clear();
         this.#namespaceMeters.delete(namespace);
       }
@@ -52,13 +52,13 @@ export class Limits {
   }
 
   /** Charges one request of any kind to the user's rate limit. */
-  request(user: KnownUser): Failure | undefined {
+  chargeRequest(user: KnownUser): Failure | undefined {
     return this.#charge(user, 'requests_per_second', 1);
   }
 
   /** Charges a read to the namespace's request rate. */
-  read(namespace: string, { isFollowUp = false }: RequestStep): Failure | undefined {
-    const namespaceLimit = this.#access.rules.limitOf(namespace);
+  chargeRead(namespace: string, { isFollowUp = false }: RequestStep): Failure | undefined {
+    const namespaceLimit = this.#access.rules.namespaceLimitOf(namespace);
     return isFollowUp ? undefined : this.#charge(namespaceLimit, 'requests_per_second', 1);
   }
 
@@ -70,7 +70,7 @@ export class Limits {
     user: KnownUser | undefined,
     request: WriteRequest & RequestStep,
   ): Failure | undefined {
-    const namespaceLimit = this.#access.rules.limitOf(request.namespace);
+    const namespaceLimit = this.#access.rules.namespaceLimitOf(request.namespace);
     if (user?.bytes_per_second === undefined && namespaceLimit === undefined) return undefined;
     // Administrative commands (those that need a permission on the cluster) carry a namespace too.
     // They are exempt, so that the namespace's clients cannot prevent a change of its limit.
@@ -86,7 +86,7 @@ export class Limits {
   }
 
   /** Counts a new watch, or refuses it. Call `releaseWatch` when a counted watch ends. */
-  watch(user: KnownUser): Failure | undefined {
+  acquireWatch(user: KnownUser): Failure | undefined {
     const { watches: max, username } = user;
     if (max === undefined || this.#userMeter(username).tryAddWatch(max)) return undefined;
     return rateLimitFailure(username, `${max} open watches`);
@@ -161,7 +161,7 @@ function valueBytesOf(request: WriteRequest): number {
         0,
       );
     case 'nested-transaction':
-      return partsOf(request).leaves.reduce(
+      return flattenBranch(request).leaves.reduce(
         (sum, each) => sum + (each.kind === 'put' ? each.value.length : 0),
         0,
       );

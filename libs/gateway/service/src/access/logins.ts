@@ -21,20 +21,23 @@ export type LoginConfig = GuestConfig &
 
 export interface Logins {
   /** For each disabled method, the option that would enable it. */
-  readonly missing: Readonly<Partial<Record<AuthMethod, string>>>;
+  readonly missingOptionByMethod: Readonly<Partial<Record<AuthMethod, string>>>;
   readonly groupRoles: Readonly<Record<GroupSource, GroupRoles>>;
   /** The user of requests without credentials. Undefined if guests are disabled. */
   readonly guest?: MappedUser | undefined;
 }
 
 /** No method is missing, and no group is mapped. */
-export const ALL_LOGINS: Logins = { missing: {}, groupRoles: { jwt: new Map(), ldap: new Map() } };
+export const ALL_LOGINS: Logins = {
+  missingOptionByMethod: {},
+  groupRoles: { jwt: new Map(), ldap: new Map() },
+};
 
 /** Throws `StartError`. */
 export function loginsOf(config: LoginConfig): Logins {
   const { tlsEnabled, tlsClientAuth = 'no_client_cert', jwtIssuer, ldapUrl } = config;
   return {
-    missing: {
+    missingOptionByMethod: {
       ...(tlsEnabled === 'false' && { certificate: 'tls.enabled' }),
       ...(tlsClientAuth === 'no_client_cert' && { certificate: 'tls.client_auth' }),
       ...(jwtIssuer === undefined && { jwt: 'jwt.issuer' }),
@@ -76,7 +79,7 @@ export function lockoutOf(document: AccessDocument, logins: Logins): Lockout | u
   // undefined if the method is already enabled.
   const missingOptions = document.users
     .filter(({ roles }) => hasAdminRole(roles))
-    .map((user) => logins.missing[user.auth_method]);
+    .map((user) => logins.missingOptionByMethod[user.auth_method]);
   if (missingOptions.length === 0) return { kind: 'no-administrator' };
   if (missingOptions.includes(undefined)) return undefined;
   return { kind: 'no-login', options: [...new Set(missingOptions)].join(' or ') };

@@ -11,7 +11,7 @@ import {
   type IndexQuery,
   type IndexResult,
   type Operation,
-  partsOf,
+  flattenBranch,
   type Query,
   type RangeQuery,
   type Span,
@@ -110,7 +110,7 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
     case 'active-active':
       return [CLUSTER_WRITE];
     case 'change-definition':
-      return [{ service: 'cluster', verb: kinds.of(request.id.kind).permissions.change }];
+      return [{ service: 'cluster', verb: kinds.byName(request.id.kind).permissions.change }];
     case 'set-access':
       return [CLUSTER_ACCESS];
   }
@@ -132,7 +132,7 @@ function needsOfOperation(namespace: string, { kind, key }: Operation): readonly
 
 /** Covers all branches, because only the state machine knows which ones are taken. */
 function needsOfNested(namespace: string, root: Branch): readonly Need[] {
-  const { compares, leaves } = partsOf(root);
+  const { compares, leaves } = flattenBranch(root);
   // A comparison over a range reveals which keys exist.
   const needs = compares.flatMap((span) => needsOfSpan(namespace, span, ['list', 'read']));
   for (const leaf of leaves) {
@@ -221,7 +221,7 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
 
 /** Without a kind, the query reads the definitions of all kinds. */
 function needsOfDefinitions(kind: string | undefined, kinds: DefinitionKinds): readonly Need[] {
-  const queriedKinds = kind === undefined ? kinds.all : [kinds.of(kind)];
+  const queriedKinds = kind === undefined ? kinds.all : [kinds.byName(kind)];
   const verbs = new Set(queriedKinds.map(({ permissions }) => permissions.read));
   return Array.from(verbs, (verb) => ({ service: 'cluster', verb }));
 }

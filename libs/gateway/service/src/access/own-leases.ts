@@ -9,7 +9,12 @@
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
-import { type LeaseQuery, partsOf, type Query, type WriteRequest } from '@kvstore/state-machine';
+import {
+  type LeaseQuery,
+  flattenBranch,
+  type Query,
+  type WriteRequest,
+} from '@kvstore/state-machine';
 import { leaseNotFound } from '../kv/rejection.ts';
 import type { KnownUser } from './known-user.ts';
 import { isLeaseChange } from './lease-access.ts';
@@ -104,7 +109,7 @@ function leasesOf(request: WriteRequest): readonly LeaseId[] {
     case 'transaction':
       return [...request.success, ...request.failure].flatMap(leaseIn);
     case 'nested-transaction':
-      return partsOf(request).leaves.flatMap(leaseIn);
+      return flattenBranch(request).leaves.flatMap(leaseIn);
     default:
       return leaseIn(request);
   }

@@ -8,7 +8,7 @@ import { prefixEnd } from '@kvstore/std';
 import type { KeyRange } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
 import type { KeyNeed, Need } from './need.ts';
-import { isForeignIndex, rangesOf } from './rules.ts';
+import { isIndexOutsideGrants, grantedRangesOf } from './rules.ts';
 
 const SHOWN_RANGES_MAX = 5;
 const SHOWN_WARNINGS_MAX = 3;
@@ -26,7 +26,7 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
   const { namespace, index } = need;
   // If the user has no access to any key of the index, its range is left out of the message, so as
   // not to reveal the index's prefix. `some` stands for no particular range.
-  const keys = isForeignIndex(user, need) ? 'some' : need.keys;
+  const keys = isIndexOutsideGrants(user, need) ? 'some' : need.keys;
   const keysClause = keysClauseOf(keys, index);
   const where = namespace === undefined ? 'all namespaces' : `the namespace ${namespace}`;
   const canNarrowIndexQuery = index !== undefined && keys !== 'some';
@@ -59,10 +59,10 @@ function grantedRangesText(user: KnownUser, need: KeyNeed): string {
   const { verb } = need;
   const grantedNamespaces = new Set(user.grants.flatMap(({ namespaces = [] }) => namespaces));
   const namespace = [need.namespace, ...grantedNamespaces].find(
-    (each) => rangesOf(user, { verb, namespace: each }).length > 0,
+    (each) => grantedRangesOf(user, { verb, namespace: each }).length > 0,
   );
   // An undefined `namespace` selects only the grants that apply to all namespaces.
-  const ranges = rangesOf(user, { verb, namespace });
+  const ranges = grantedRangesOf(user, { verb, namespace });
   if (ranges.length === 0) return 'no key';
   const shown = ranges.slice(0, SHOWN_RANGES_MAX).map(rangeText);
   const more = ranges.length > shown.length ? ' and others' : '';

@@ -40,7 +40,7 @@ export class RestoreAccess {
    * be locked out as soon as its restore brings back users. So it gets a ticket when it starts the
    * restore, with which it can still follow the progress. A ticket gives access to nothing else.
    */
-  async stateOf(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
+  async restoreStateOfTicket(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);
     return isFailure(state) ? state : this.withLockoutWarning(state);
   }

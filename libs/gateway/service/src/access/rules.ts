@@ -62,7 +62,7 @@ export class Rules {
     this.#users = new Map(users.map((user) => [user.username, user]));
   }
 
-  limitOf(namespace: string): NamespaceLimit | undefined {
+  namespaceLimitOf(namespace: string): NamespaceLimit | undefined {
     return this.#limits.get(namespace);
   }
 
@@ -82,7 +82,7 @@ export class Rules {
    * Whether a stored user has this name, ignoring differences such as case (`foldUsername`). A
    * stored user takes precedence over group mappings.
    */
-  hasNameLike(name: string): boolean {
+  hasUserWithSimilarName(name: string): boolean {
     this.#foldedNames ??= new Set(Array.from(this.#users.keys(), foldUsername));
     return this.#foldedNames.has(foldUsername(name));
   }
@@ -91,8 +91,8 @@ export class Rules {
    * Whether a stored user takes precedence over the given group-mapped user. `sourceName` is the
    * mapped user's name in the LDAP directory or the JWT.
    */
-  overrides({ sourceName, username }: MappedUser): boolean {
-    return this.hasNameLike(sourceName) || this.hasNameLike(username);
+  overridesMappedUser({ sourceName, username }: MappedUser): boolean {
+    return this.hasUserWithSimilarName(sourceName) || this.hasUserWithSimilarName(username);
   }
 
   /**
@@ -105,7 +105,7 @@ export class Rules {
     const { principal, mapped: mappedUser, claims = NO_CLAIMS } = login;
     const user = mappedUser ?? this.#users.get(principal);
     if (user === undefined) return undefined;
-    if (mappedUser !== undefined && this.overrides(mappedUser)) return undefined;
+    if (mappedUser !== undefined && this.overridesMappedUser(mappedUser)) return undefined;
     if (this.#cachedGrantCount > CACHED_GRANTS_MAX) {
       this.#usersByLogin = new WeakMap();
       this.#cachedGrantCount = 0;
@@ -144,14 +144,14 @@ export function allows(user: KnownUser, need: Need): boolean {
   if (need.service !== 'kvstore') {
     return user.grants.some((grant) => includesVerb(grant, need.service, need.verb));
   }
-  if (isForeignIndex(user, need)) return false;
+  if (isIndexOutsideGrants(user, need)) return false;
   const { keys } = need;
-  const granted = rangesOf(user, need);
+  const granted = grantedRangesOf(user, need);
   return keys === 'some' ? granted.length > 0 : granted.some((range) => covers(range, keys));
 }
 
 /** The key ranges for which the user has this verb in this namespace. */
-export function rangesOf(
+export function grantedRangesOf(
   { grants }: KnownUser,
   { verb, namespace }: Pick<KeyNeed, 'verb' | 'namespace'>,
 ): readonly KeyRange[] {
@@ -164,10 +164,10 @@ export function rangesOf(
 }
 
 /** Whether `need` refers to an index that covers none of the user's keys. */
-export function isForeignIndex(user: KnownUser, need: KeyNeed): boolean {
+export function isIndexOutsideGrants(user: KnownUser, need: KeyNeed): boolean {
   const { indexKeys } = need;
   if (indexKeys === undefined) return false;
-  return rangesOf(user, need).every((range) => common(range, indexKeys) === undefined);
+  return grantedRangesOf(user, need).every((range) => common(range, indexKeys) === undefined);
 }
 
 /**

@@ -49,7 +49,7 @@ export class Stores {
   /** Returns the store for one request, and counts that request against the user's rate limit. */
   admitRequest(caller: Caller): Store | Failure {
     const store = this.of(caller);
-    return store.client.refusalOfRequest() ?? store;
+    return store.client.chargeRequest() ?? store;
   }
 
   of(caller: Caller): Store {

@@ -1,5 +1,5 @@
 import { ALL_LOGINS } from './logins.ts';
-import { unusedSettings } from './unused-settings.ts';
+import { unusedSettingWarnings } from './unused-settings.ts';
 import { storedRole } from './written-role.ts';
 
 test('configured roles and users are reported if they are missing or different in the store', () => {
@@ -12,7 +12,7 @@ test('configured roles and users are reported if they are missing or different i
     roles: [member, same].map(storedRole),
     users: [ann, { ...ann, username: 'bob' }],
   };
-  expect(unusedSettings(stored, configured, ALL_LOGINS)).toEqual([
+  expect(unusedSettingWarnings(stored, configured, ALL_LOGINS)).toEqual([
     expect.stringContaining('the roles ["member"] of the configuration'),
     expect.stringContaining('the users ["bob"] of the configuration'),
   ]);

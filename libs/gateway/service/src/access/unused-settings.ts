@@ -9,7 +9,7 @@ import type { Logins } from './logins.ts';
  * the stored ones, and references to roles that do not exist. Roles and users that exist only in
  * the store cause no warning.
  */
-export function unusedSettings(
+export function unusedSettingWarnings(
   stored: AccessDocument,
   configured: AccessDocument,
   { guest, groupRoles }: Logins,

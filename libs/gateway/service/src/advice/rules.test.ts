@@ -1,7 +1,7 @@
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { StorageMemory, StorageStatus, StorageUsage } from '@kvstore/contract';
 import type { KeyAccesses } from '../access/key-monitor.ts';
-import { findings, unchecked } from './rules.ts';
+import { findings, skippedChecks } from './rules.ts';
 
 const MIB = 1024 ** 2;
 const GIB = 1024 * MIB;
@@ -123,7 +123,7 @@ test('nodes that are too old or silent have no findings, and are named as unchec
     node(),
   ] as unknown as NodeStatus[];
   expect(found(nodes)).toEqual([]);
-  expect(unchecked(nodes)).toEqual([
+  expect(skippedChecks(nodes)).toEqual([
     'old: its consensus is too old to report fsyncs',
     'old: its storage is too old to report its memory',
     'down: its consensus does not answer',

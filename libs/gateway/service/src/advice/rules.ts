@@ -14,7 +14,7 @@ import { MINUTE_SECONDS } from '@kvstore/metrics';
 import { sizeText } from '@kvstore/std';
 import type { SampledKeys } from '../access/key-monitor.ts';
 
-export interface Observed {
+export interface ClusterObservations {
   readonly nodes: readonly NodeStatus[];
   /** Only the keys that the caller may list. */
   readonly hotKeys: SampledKeys;
@@ -63,7 +63,7 @@ const READS_PER_WRITE = 100;
 const HOT_KEYS_MAX = 3;
 
 /** The rules, most urgent first. */
-const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>> = {
+const RULES: Readonly<Record<string, (observed: ClusterObservations) => readonly Advice[]>> = {
   'other-store': perNode(otherStoreRunning),
   'second-store': riskOfSecondStore,
   'memory-limit': perNode(lowMemoryLimit),
@@ -75,14 +75,14 @@ const RULES: Readonly<Record<string, (observed: Observed) => readonly Advice[]>>
   'hot-key': hotKeyAdvice,
 };
 
-export function findings(observed: Observed): readonly Finding[] {
+export function findings(observed: ClusterObservations): readonly Finding[] {
   return Object.entries(RULES).flatMap(([rule, find]) =>
     find(observed).map((advice) => ({ rule, ...advice })),
   );
 }
 
 /** Lists what could not be checked, so that an empty report is not mistaken for good health. */
-export function unchecked(nodes: readonly NodeStatus[]): readonly string[] {
+export function skippedChecks(nodes: readonly NodeStatus[]): readonly string[] {
   return nodes.flatMap(({ node, consensus, storage }) => {
     const gaps: string[] = [];
     if (consensus === undefined) gaps.push('its consensus does not answer');
@@ -94,7 +94,7 @@ export function unchecked(nodes: readonly NodeStatus[]): readonly string[] {
 }
 
 function perNode(rule: (status: NodeStatus) => Advice | undefined) {
-  return ({ nodes }: Observed): readonly Advice[] =>
+  return ({ nodes }: ClusterObservations): readonly Advice[] =>
     nodes.flatMap((status) => {
       const advice = rule(status);
       return advice === undefined ? [] : { node: status.node, ...advice };
@@ -117,7 +117,7 @@ function otherStoreRunning({ consensus }: NodeStatus): Advice | undefined {
  * options: the nodes that create a new store whenever they all start without data. If that happens
  * while the original store survives on other members, there are two stores.
  */
-function riskOfSecondStore({ nodes }: Observed): readonly Advice[] {
+function riskOfSecondStore({ nodes }: ClusterObservations): readonly Advice[] {
   return nodes.flatMap(({ node, consensus }) => {
     const founders = consensus?.foundsWith;
     if (founders === undefined) return [];
@@ -150,7 +150,7 @@ function lowMemoryLimit({ storage }: NodeStatus): Advice | undefined {
   };
 }
 
-function unsafeWorkLimit({ nodes }: Observed): readonly Advice[] {
+function unsafeWorkLimit({ nodes }: ClusterObservations): readonly Advice[] {
   const view = workLimitView(nodes);
   if (view?.limit === undefined) return [];
   if (view.limit.isAutomatic || view.limit.bytes <= view.safeBytes) return [];
@@ -256,7 +256,7 @@ function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
  * Advises keeping only a quarter of the revisions if history takes much of a disk. Every storage
  * node has the same history, so the finding is reported only once.
  */
-function largeHistory({ nodes }: Observed): readonly Advice[] {
+function largeHistory({ nodes }: ClusterObservations): readonly Advice[] {
   const writes = Math.max(0, ...nodes.map(({ storage }) => storage?.usage?.writes ?? 0));
   for (const { node, storage } of nodes) {
     const disk = storage?.capacity?.find(({ resource }) => resource === 'storage');
@@ -287,7 +287,7 @@ function largeHistory({ nodes }: Observed): readonly Advice[] {
   return [];
 }
 
-function hotKeyAdvice({ hotKeys: { keys, seconds } }: Observed): readonly Advice[] {
+function hotKeyAdvice({ hotKeys: { keys, seconds } }: ClusterObservations): readonly Advice[] {
   // Require the reads of a whole minute, so that a burst just after the start does not count.
   const readsMin = HOT_READS_PER_SECOND * MINUTE_SECONDS;
   return keys

@@ -40,7 +40,7 @@ test('answers that grow concurrently all finish without a timeout, and stay with
       memory.close();
     };
     await Promise.all(dice.list(30, () => dice.list(8, () => dice.below(MIB))).map(grow));
-    expect(peakBytes).toBeLessThanOrEqual(budget.bytesMax);
+    expect(peakBytes).toBeLessThanOrEqual(budget.bytesPerThread);
     expect(budget.heldBytes).toBe(0);
   });
 });
@@ -50,7 +50,7 @@ test('a full budget delays a small answer only while its own connection is backe
   expect(open().tryReserve(60_000)).toBe(true);
   const client = { isBackedUp: true };
   const waiting = open(client).reserve(60_000, 1_000);
-  expect(budget.waiting).toBe(1);
+  expect(budget.waiterCount).toBe(1);
   client.isBackedUp = false;
   time.goTo(100);
   expect(await waiting).toBeUndefined();
@@ -75,7 +75,7 @@ test('a wait ends with OVERLOADED at its deadline, or when its client has gone',
   unsent(12 * MIB);
   const waits = [open({ hasLeft: true }).reserve(MIB, 1_000), open().reserve(MIB, 1_000)];
   time.goTo(900);
-  expect(budget.waiting).toBe(1);
+  expect(budget.waiterCount).toBe(1);
   time.goTo(1_000);
   expect(await Promise.all(waits)).toMatchObject([{ code: 'OVERLOADED' }, { code: 'OVERLOADED' }]);
   expect([budget.refusals.busy, time.hasTimers]).toEqual([2, false]);

@@ -71,7 +71,7 @@ const BUSY = failure(
 
 export class AnswerBudget {
   /** The whole budget divided by the number of threads. The answer with priority may exceed this. */
-  readonly bytesMax: number;
+  readonly bytesPerThread: number;
   /** The most that one answer may hold. */
   readonly answerBytesMax: number;
   readonly refusals = { busy: 0, tooLarge: 0 };
@@ -94,7 +94,7 @@ export class AnswerBudget {
     ledger?: AnswerLedger,
   ) {
     const threads = ledger?.threads ?? 1;
-    this.bytesMax = Math.floor(nodeBytesMax / threads);
+    this.bytesPerThread = Math.floor(nodeBytesMax / threads);
     this.answerBytesMax = Math.floor((nodeBytesMax * 2) / 3);
     this.#nodeBytesMax = nodeBytesMax;
     this.#sharedBytesMax = Math.floor((nodeBytesMax - this.answerBytesMax) / threads);
@@ -107,7 +107,7 @@ export class AnswerBudget {
     return this.#heldBytes;
   }
 
-  get waiting(): number {
+  get waiterCount(): number {
     return this.#waiters.size;
   }
 
@@ -198,7 +198,7 @@ export class AnswerBudget {
     this.#heldBytes += account.isCounted ? bytes - account.bytes : bytes;
     account.bytes = bytes;
     account.isCounted = true;
-    this.#ledger?.setHeld(this.#heldBytes);
+    this.#ledger?.setHeldBytes(this.#heldBytes);
   }
 
   #fitsNodeBudget(heldBytes: number): boolean {
@@ -272,7 +272,7 @@ export class AnswerBudget {
       waiter.resolve(this.#refuse(account, bytes));
     }
     this.#grantToWaiters();
-    this.#ledger?.setWaiting(this.#waiters.size);
+    this.#ledger?.setWaiterCount(this.#waiters.size);
     // `#grantToWaiters` has just tried to claim priority for the waiters. If this thread has to
     // wait its turn, that attempt has scheduled a sweep. Otherwise no answer here needs the
     // thread's place in the queue for priority, so give it up.

@@ -63,11 +63,11 @@ export class AnswerLedger {
     );
   }
 
-  setHeld(bytes: number): void {
+  setHeldBytes(bytes: number): void {
     Atomics.store(this.#heldBytes, this.#index, BigInt(Math.ceil(bytes)));
   }
 
-  setWaiting(count: number): void {
+  setWaiterCount(count: number): void {
     Atomics.store(this.#waiting, this.#index, BigInt(count));
   }
 

@@ -15,7 +15,9 @@ import { entryFootprint, footprint } from './footprint.ts';
  * Reserves memory for the reply of a read-only handler. The handler runs again if its reply had to
  * wait for memory.
  */
-export function withCountedReply<Name extends HandlerName>(handler: Handler<Name>): Handler<Name> {
+export function withReplyReservation<Name extends HandlerName>(
+  handler: Handler<Name>,
+): Handler<Name> {
   return (request, context) =>
     context.memory.read(
       (timeoutMs) => handler(request, { ...context, timeoutMs }),
@@ -79,7 +81,7 @@ export class EntryReads {
 }
 
 /** Streams a chunked value. The answer holds one chunk at a time. */
-export async function valueInParts(
+export async function streamChunkedValue(
   { entry }: Found,
   { kv, memory, timeoutMs }: OperationContext,
 ): Promise<OutgoingValue | Failure> {
@@ -91,7 +93,7 @@ export async function valueInParts(
 }
 
 /** Reads a chunked value into a single buffer. */
-export async function valueInOnePiece(
+export async function readWholeChunkedValue(
   { entry }: Found,
   { kv, memory, timeoutMs }: OperationContext,
 ): Promise<Uint8Array | Failure> {

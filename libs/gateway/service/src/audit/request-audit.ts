@@ -13,11 +13,17 @@ import { type Failure, failure } from '@kvstore/contract';
 import type { DefinitionKinds } from '@kvstore/state-machine';
 import type { Access } from '../access/access.ts';
 import type { Caller, Credentials } from '../auth/authenticator.ts';
-import { readCredentials } from '../auth/credentials.ts';
+import { parseCredentials } from '../auth/credentials.ts';
 import { clientAddressOf, type RequestFacts } from '../monitoring/request-log.ts';
 import type { AuditTraits } from '../operations/traits.ts';
 import type { WatchOutput } from '../watch/watch-output.ts';
-import { deniedKeysOf, KEYS_MAX, parametersOf, type Subject, subjectOf } from './subject.ts';
+import {
+  deniedKeysOf,
+  KEYS_MAX,
+  administrativeSubjectOf,
+  type Subject,
+  subjectOf,
+} from './subject.ts';
 
 export interface Sender extends RequestFacts {
   readonly credentials: Credentials;
@@ -74,7 +80,7 @@ export class RequestAudit {
    * whether it is administrative and whether it only reads. A routine operation is recorded only if
    * access is refused.
    */
-  operation(protocol: string, handlerName: string, traits: AuditTraits = {}): OperationAudit {
+  forOperation(protocol: string, handlerName: string, traits: AuditTraits = {}): OperationAudit {
     const { name = handlerName } = traits;
     const declared = operationNames.find((each) => each === name);
     const route = declared && operationOf(declared).routes[0];
@@ -172,7 +178,7 @@ class AuditedRequest {
   }
 
   /** An audited administrative change may run only after `recordBeforeRun` has succeeded. */
-  get isChange(): boolean {
+  get isAuditedAdminChange(): boolean {
     return this.#operation.isAuditedAdminChange;
   }
 
@@ -224,10 +230,10 @@ class AuditedRequest {
     if (event === 'authentication_failure') {
       this.#log.record(
         { ...entry, principal: undefined, ...this.#claimedIdentity() },
-        this.isChange,
+        this.isAuditedAdminChange,
       );
     } else if (deniedKeys === undefined) {
-      this.#log.record(entry, this.isChange);
+      this.#log.record(entry, this.isAuditedAdminChange);
     } else {
       const others = entry.keys?.filter((key) => !deniedKeys.includes(key)) ?? [];
       const keys = [...deniedKeys, ...others].slice(0, KEYS_MAX);
@@ -236,7 +242,7 @@ class AuditedRequest {
   }
 
   /** Called at the end of a stream that was recorded when it opened. Only a loss of access is recorded. */
-  interrupted(error: Failure): void {
+  recordIfAccessLost(error: Failure): void {
     if (this.#refusalEventOf(error.code) !== undefined) this.end(error);
   }
 
@@ -256,7 +262,7 @@ class AuditedRequest {
       end: (error, delivered) => {
         // Only `open` sets `#output`. If it is unset, the watch has failed to open.
         if (this.#output === undefined) this.end(error);
-        else this.interrupted(error);
+        else this.recordIfAccessLost(error);
         output.end(error, delivered);
       },
     };
@@ -275,7 +281,7 @@ class AuditedRequest {
     const input = this.#input;
     if (input === undefined) return {};
     const operation = this.#operation;
-    if (operation.isAdministrative) return parametersOf(input, this.#definitionKinds);
+    if (operation.isAdministrative) return administrativeSubjectOf(input, this.#definitionKinds);
     return operation.subjectOf?.(input, this.#output) ?? subjectOf(operation.name, input);
   }
 
@@ -309,7 +315,7 @@ class AuditedRequest {
   #claimedIdentity(): { readonly auth_method: string; readonly user?: string } {
     const { credentials } = this.#sender;
     if (credentials === undefined) return { auth_method: 'none' };
-    const parsed = readCredentials(credentials);
+    const parsed = parseCredentials(credentials);
     if (parsed === undefined) return { auth_method: 'unknown' };
     if (parsed.kind === 'jwt') return { auth_method: 'bearer' };
     // These kinds come from the token of an earlier successful login, so the name is safe to

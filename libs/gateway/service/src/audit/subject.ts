@@ -46,7 +46,7 @@ const DATA_PARAMETERS = [
   'index',
 ];
 /**
- * The text fields that `parametersOf` records. Each kind of definition may add more in
+ * The text fields that `administrativeSubjectOf` records. Each kind of definition may add more in
  * `audit.textFields`.
  */
 const ADMINISTRATIVE_TEXTS: ReadonlySet<string> = new Set([
@@ -84,7 +84,7 @@ export function subjectOf(operation: string, input: object): Subject {
     namespace: 'namespace' in input ? (input.namespace as string) || DEFAULT_NAMESPACE : undefined,
     keys: keys.length === 0 ? undefined : keys.slice(0, KEYS_MAX),
     count: keys.length > KEYS_MAX ? keys.length : undefined,
-    parameters: objectOf(parameters.map((field) => [field, message[field]])),
+    parameters: objectUnlessEmpty(parameters.map((field) => [field, message[field]])),
   };
 }
 
@@ -96,7 +96,7 @@ function oneKey({ namespace, key }: { namespace: string; key: Uint8Array }): Sub
  * The subject of an administrative operation: all its numbers and booleans, but only the text
  * fields that are explicitly listed.
  */
-export function parametersOf(input: object, kinds: DefinitionKinds): Subject {
+export function administrativeSubjectOf(input: object, kinds: DefinitionKinds): Subject {
   const fields = Object.entries(input).filter(([field, value]) => {
     const isListedText =
       ADMINISTRATIVE_TEXTS.has(field) ||
@@ -105,7 +105,7 @@ export function parametersOf(input: object, kinds: DefinitionKinds): Subject {
     return typeof value === 'number' || typeof value === 'boolean';
   });
   if ('password' in input && input.password) fields.push(['password_set', true]);
-  return { parameters: objectOf(fields) };
+  return { parameters: objectUnlessEmpty(fields) };
 }
 
 /**
@@ -120,6 +120,8 @@ export function deniedKeysOf(output: object): readonly string[] | undefined {
   return denied?.length ? denied.map(({ key }) => key) : undefined;
 }
 
-export function objectOf(fields: readonly (readonly [string, unknown])[]): object | undefined {
+export function objectUnlessEmpty(
+  fields: readonly (readonly [string, unknown])[],
+): object | undefined {
   return fields.length === 0 ? undefined : Object.fromEntries(fields);
 }

@@ -50,12 +50,12 @@ export function certificateOf(username: string): string {
  * The credentials of a user who has logged in earlier. `passwordId` identifies the password used
  * then, so the credentials become invalid when the password changes.
  */
-export function earlierLoginOf(username: string, passwordId: string): string {
+export function earlierLoginCredentials(username: string, passwordId: string): string {
   return `${LOGIN_PREFIX}${passwordId} ${username}`;
 }
 
 /** The credentials of a user who has logged in earlier through LDAP. */
-export function ldapLoginOf(session: LdapSession): string {
+export function ldapSessionCredentials(session: LdapSession): string {
   return LDAP_SESSION_PREFIX + JSON.stringify(session);
 }
 
@@ -74,7 +74,7 @@ export function withSenderAddress(address: string | undefined, authorization: st
 }
 
 /** Returns undefined if the credentials are malformed or have an unknown scheme. */
-export function readCredentials(credentials: string): ParsedCredentials | undefined {
+export function parseCredentials(credentials: string): ParsedCredentials | undefined {
   if (credentials.startsWith(CERTIFICATE_PREFIX)) {
     return { kind: 'certificate', username: credentials.slice(CERTIFICATE_PREFIX.length) };
   }

@@ -7,7 +7,7 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
 import { ALL_LOGINS, assignsRoles, type Logins } from '../access/logins.ts';
 import { ANONYMOUS, type Caller, type Credentials, type Authenticator } from './authenticator.ts';
-import { readCredentials } from './credentials.ts';
+import { parseCredentials } from './credentials.ts';
 import { Identities } from './identities.ts';
 import type { LdapSessionStore, Verifiers } from './verifiers.ts';
 import type { TokenAuthenticator } from './token-authenticator.ts';
@@ -111,7 +111,7 @@ export class GatewayAuthenticator implements Authenticator {
    */
   #outageDuringLogin(credentials: string): Failure | undefined {
     // A gateway that accepts no JWTs would refuse this one even without an outage.
-    if (!this.#acceptsJwt && readCredentials(credentials)?.kind === 'jwt') return undefined;
+    if (!this.#acceptsJwt && parseCredentials(credentials)?.kind === 'jwt') return undefined;
     const answer = this.#identities.admit(credentials);
     return isFailure(answer) && answer.code !== 'UNAUTHENTICATED' ? answer : undefined;
   }

@@ -33,7 +33,7 @@ import {
 import type { Logins } from '../access/logins.ts';
 import {
   type LdapSession,
-  readCredentials,
+  parseCredentials,
   type ParsedCredentials,
   type PasswordLogin,
 } from './credentials.ts';
@@ -198,7 +198,7 @@ export class Identities {
 
   /** Checks the credentials, and caches either the caller or the refusal. */
   async #authenticate(credentials: string): Promise<void> {
-    const parsed = readCredentials(credentials);
+    const parsed = parseCredentials(credentials);
     if (parsed === undefined) return this.#cacheRefusal(credentials, UNREADABLE);
     const result = await this.#checkWithCurrentRules(parsed, this.#logins.has(credentials));
     if (isFailure(result)) return this.#cacheRefusal(credentials, result);
@@ -236,7 +236,7 @@ export class Identities {
   #isStillValid({ principal, fingerprint, mapped }: CachedCaller): boolean {
     const { rules } = this.#access;
     // A mapped user stays valid until a stored user takes its name.
-    if (mapped !== undefined) return !rules.overrides(mapped);
+    if (mapped !== undefined) return !rules.overridesMappedUser(mapped);
     const storedUser = rules.userOf(principal);
     return storedUser !== undefined && fingerprintOf(storedUser) === fingerprint;
   }
@@ -327,7 +327,7 @@ export class Identities {
    */
   async #recheckJwts(): Promise<void> {
     for (const credentials of new Set([...this.#logins.keys(), ...this.#pendingChecks.keys()])) {
-      if (readCredentials(credentials)?.kind !== 'jwt') continue;
+      if (parseCredentials(credentials)?.kind !== 'jwt') continue;
       // A check in progress may still use the old keys.
       await this.#pendingChecks.get(credentials);
       await this.#authenticate(credentials);
@@ -437,7 +437,7 @@ export class Identities {
     const { username, groups, whyNoGroups, validUntilMs, claims } = verified;
     // A stored user takes precedence over group mappings, even if its name differs in details such
     // as case.
-    if (groups !== undefined && !this.#access.rules.hasNameLike(username)) {
+    if (groups !== undefined && !this.#access.rules.hasUserWithSimilarName(username)) {
       const result = this.#mapGroups('jwt', username, groups, whyNoGroups);
       return isFailure(result) ? result : { ...result, validUntilMs, claims };
     }
@@ -452,8 +452,9 @@ export class Identities {
    * sent to the directory.
    */
   async #hasNoStoredUser(username: string): Promise<boolean> {
-    if (!this.#access.rules.hasNameLike(username)) await this.#access.refreshFromReplica();
-    return !this.#access.rules.hasNameLike(username);
+    if (!this.#access.rules.hasUserWithSimilarName(username))
+      await this.#access.refreshFromReplica();
+    return !this.#access.rules.hasUserWithSimilarName(username);
   }
 
   /**
@@ -473,7 +474,7 @@ export class Identities {
     const needsGroups = mappings.size > 1 || !mappings.has(WILDCARD);
     const warning = needsGroups ? whyNoGroups : undefined;
     const user = { ...mapUser(source, name, groups, mappings), warning };
-    if (!isUsername(user.username) || rules.overrides(user))
+    if (!isUsername(user.username) || rules.overridesMappedUser(user))
       return unknownUserFailure(name, source);
     const roles = rolesOf(bindingsOf(user));
     if (roles.some((role) => rules.roles.has(role))) return { user };

@@ -42,18 +42,20 @@ test.each([
     ['b'],
   ],
 ])('%s', async (_, reports, names) => {
-  expect(await monitorOf(reports).monitor.find()).toEqual(names);
+  expect(await monitorOf(reports).monitor.exchangeAndFindOpen()).toEqual(names);
 });
 
 test('users protect every gateway, also users that this gateway has not loaded yet', async () => {
   const users = [{ username: 'ann', roles: [], auth_method: 'jwt' }] as const;
   const stored = new Rules(1, encodeDocument({ roles: [], users }));
-  expect(await monitorOf([guarded('a'), open('b')], stored).monitor.find()).toEqual([]);
+  expect(await monitorOf([guarded('a'), open('b')], stored).monitor.exchangeAndFindOpen()).toEqual(
+    [],
+  );
 });
 
 test('an open gateway stays reported while no consensus answers', async () => {
   const { monitor, cluster } = monitorOf([guarded('a'), open('b')]);
-  await monitor.find();
+  await monitor.exchangeAndFindOpen();
   cluster.reports = [];
-  expect(await monitor.find()).toEqual(['b']);
+  expect(await monitor.exchangeAndFindOpen()).toEqual(['b']);
 });

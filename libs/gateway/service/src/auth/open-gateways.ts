@@ -51,7 +51,7 @@ export class OpenGateways {
     this.#parts = parts;
     const { gateway } = parts.own;
     parts.health.addAsyncNote('gateways', async () => {
-      const names = await this.find();
+      const names = await this.exchangeAndFindOpen();
       return names.length === 0 ? undefined : `${warningText(names)}: ${REMEDY}`;
     });
     parts.metrics.gauge(
@@ -75,7 +75,7 @@ export class OpenGateways {
    * Sends this gateway's report, and gets those of all gateways in return. Returns the sorted names
    * of the open gateways, or the last result if no node answers.
    */
-  async find(timeoutMs = EXCHANGE_TIMEOUT_MS): Promise<readonly string[]> {
+  async exchangeAndFindOpen(timeoutMs = EXCHANGE_TIMEOUT_MS): Promise<readonly string[]> {
     const { own, exchange, access } = this.#parts;
     const reports = await exchange(own, Math.min(timeoutMs, EXCHANGE_TIMEOUT_MS));
     if (reports.length === 0) return this.#openNames;
@@ -88,7 +88,7 @@ export class OpenGateways {
   }
 
   async #reportPeriodically(backoff: Backoff): Promise<void> {
-    await this.find();
+    await this.exchangeAndFindOpen();
     if (this.#isStopped) return;
     this.#timer = setTimeout(
       () => void this.#reportPeriodically(backoff).catch(crash),

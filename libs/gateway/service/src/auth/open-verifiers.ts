@@ -86,7 +86,7 @@ async function openLdapSessions(
   const { LdapSessions } = await import('./ldap-sessions.ts');
   // The callback checks a session's password again. It returns the user's groups, or false if the
   // password is now wrong. Groups are looked up only if the user's roles come from group mappings
-  // (`isMapped`). `wasRight` marks a password that was correct before, which bypasses the limit on
+  // (`isMapped`). `isRevalidation` marks a password that was correct before, which bypasses the limit on
   // failed attempts.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
     if (isMapped) return ldapLogin.groupsOf(username, password, /* wasRight */ true);
@@ -139,8 +139,12 @@ async function loadCaFile(
   log: EventLog,
 ): Promise<ReadTls | undefined> {
   if (path === undefined) return undefined;
-  const { reloading } = await import('@kvstore/outbound');
-  return reloading((read) => ({ ca: readAuthoritiesSync({ option, path }, read) }), option, log);
+  const { reloadingTlsFiles } = await import('@kvstore/outbound');
+  return reloadingTlsFiles(
+    (read) => ({ ca: readAuthoritiesSync({ option, path }, read) }),
+    option,
+    log,
+  );
 }
 
 function missingOptionError(section: string, names: string): StartError {

@@ -2,7 +2,7 @@
  * Checks a write against the limits of the public contract before it is sent. Returns a `Failure`,
  * or undefined if it is valid.
  */
-import { repeatedName } from '@kvstore/api';
+import { findDuplicateMemberName } from '@kvstore/api';
 import {
   checkContentEncoding,
   checkTags,
@@ -19,7 +19,7 @@ import {
   invalidBranch,
   invalidPatch,
   type Operation,
-  partsOf,
+  flattenBranch,
   type TransactionCommand,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -131,7 +131,7 @@ function checkContent(content: Content): Failure | undefined {
 function checkPatch(patch: Uint8Array): Failure | undefined {
   const reason = invalidPatch(patch);
   if (reason !== undefined) return failure('INVALID_ARGUMENT', `Nothing was changed: ${reason}.`);
-  const repeated = repeatedName(decodeUtf8(patch));
+  const repeated = findDuplicateMemberName(decodeUtf8(patch));
   if (repeated === undefined) return undefined;
   const name = JSON.stringify(repeated.slice(0, 64));
   return failure('INVALID_ARGUMENT', `The patch has ${name} twice in one object.`);
@@ -166,7 +166,7 @@ function checkNested(
   const reason = invalidBranch(request);
   if (reason !== undefined)
     return failure('INVALID_ARGUMENT', `The request is invalid: ${reason}.`);
-  for (const leaf of partsOf(request).leaves) {
+  for (const leaf of flattenBranch(request).leaves) {
     if (leaf.kind === 'put' && leaf.value.length > Limits.inlineBytesMax)
       return checkValue(leaf.value);
   }
@@ -177,13 +177,13 @@ function checkTransactionSize(request: TransactionRequest): Failure | undefined 
   const { transactionBytesMax: bytesMax } = Limits;
   // Try a cheap upper bound first, to avoid encoding the transaction.
   if (commandBytesMax(request) <= bytesMax) return undefined;
-  const length = storedBytesOf(request);
+  const length = encodedBytesOf(request);
   if (length <= bytesMax) return undefined;
   const detail = `The transaction has ${length} bytes when encoded, not counting its large values. The limit is ${bytesMax}.`;
   return failure('VALUE_TOO_LARGE', detail);
 }
 
-export function storedBytesOf(request: TransactionRequest): number {
+export function encodedBytesOf(request: TransactionRequest): number {
   const writer = new ByteWriter(4_096);
   encodeCommand(writer, request);
   return writer.length;

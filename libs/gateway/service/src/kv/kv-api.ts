@@ -25,7 +25,7 @@ import type {
   DeletedOutcome,
   LeasedOutcome,
   LeaseRevokedOutcome,
-  MarkedOutcome,
+  CompactionMarkedOutcome,
   NestedOutcome,
   PutOutcome,
   RangeDeletedOutcome,
@@ -35,14 +35,14 @@ import type {
   WorkLimitOutcome,
 } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
-import type { PutAttributes, Steps } from '../values/upload.ts';
+import type { PutAttributes, UploadSteps } from '../values/upload.ts';
 import { type IncomingValue, inOnePart } from '../values/value-parts.ts';
 import { Values } from '../values/values.ts';
 import { checkWrite, type ClientWrite, type TransactionRequest } from './check-write.ts';
 import { keyChange } from './key-change.ts';
 import { checkKey, checkNamespace, checkTimeout } from './kv-input.ts';
 import { memberWaitMs } from './member-wait.ts';
-import { keyNotFound, rejection } from './rejection.ts';
+import { keyNotFound, failureOfRejection } from './rejection.ts';
 
 /** The outcome of each kind of write. */
 interface OutcomeByKind {
@@ -58,7 +58,7 @@ interface OutcomeByKind {
   readonly 'lease-keep-alive': LeasedOutcome;
   readonly 'lease-revoke': LeaseRevokedOutcome;
   readonly compact: RetainedOutcome;
-  readonly 'mark-compacted': MarkedOutcome;
+  readonly 'mark-compacted': CompactionMarkedOutcome;
   readonly 'set-retention': RetainedOutcome;
   readonly 'set-work-limit': WorkLimitOutcome;
   readonly 'upload-begin': UploadOutcome;
@@ -99,7 +99,7 @@ export interface DeleteOptions {
 export class KvApi {
   readonly values: Values;
   readonly #client: KvClient;
-  readonly #uploadSteps: Steps = {
+  readonly #uploadSteps: UploadSteps = {
     // The commands that begin, fill or discard an upload skip validation, because the request that
     // they belong to has passed it.
     stage: (command, timeoutMs) => this.#send(command, timeoutMs),
@@ -132,7 +132,7 @@ export class KvApi {
     const result = await this.#client.write(request, timeoutMs);
     if (isFailure(result)) return result;
     const { outcome } = result;
-    if (outcome.kind === 'rejected') return rejection(outcome);
+    if (outcome.kind === 'rejected') return failureOfRejection(outcome);
     assert(
       outcome.kind === OUTCOME_KINDS[request.kind],
       'the outcome of a write must match the kind of its request',
@@ -227,8 +227,8 @@ export class KvApi {
   }
 
   /** Why requests cannot be served, in one line. Undefined if they can. */
-  get notReady(): string | undefined {
-    return this.#isStopping ? 'the gateway is about to stop' : this.#client.notReady;
+  get notReadyReason(): string | undefined {
+    return this.#isStopping ? 'the gateway is about to stop' : this.#client.notReadyReason;
   }
 
   /** Processes that may be too old for some features of this gateway. */

@@ -55,7 +55,7 @@ export function checkContentType(contentType: string): Failure | undefined {
  * Sorts the tags, so that their order does not matter when a request is repeated. Clients keep tags
  * in maps, and some maps change their order.
  */
-export function inOrder(tags: readonly Tag[]): readonly Tag[] {
+export function sortedTags(tags: readonly Tag[]): readonly Tag[] {
   return tags.length < 2 ? tags : tags.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 

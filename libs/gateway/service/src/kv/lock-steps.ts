@@ -6,7 +6,7 @@
  * The key's create revision is the fencing token. A holder can make its transactions conditional on
  * that revision, so that they have no effect once it has lost the lock.
  */
-import { followUp } from '@kvstore/cluster-client';
+import { followUpOptions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import {
   type Compare,
@@ -26,7 +26,7 @@ export interface Lock {
 export type LockHolder = Pick<Found['entry'], 'lease' | 'createRevision'>;
 
 export interface LockStep {
-  readonly isDone: boolean;
+  readonly hasChangedLock: boolean;
   /** The revision of the store when the step was decided. */
   readonly revision: Revision;
   /** The holder, if the step has changed nothing. Undefined if the lock is free. */
@@ -86,16 +86,16 @@ async function writeOrReadHolder(
   const outcome = await kv.write(transaction, Math.max(time.ms, 1));
   if (isFailure(outcome)) return outcome;
   const { revision, succeeded, results } = outcome;
-  if (succeeded) return { isDone: true, revision, holder: undefined };
+  if (succeeded) return { hasChangedLock: true, revision, holder: undefined };
   const [getResult] = results as readonly Extract<OperationResult, { kind: 'got' }>[];
   // A `modRevision` of 0 means that the key does not exist, so the lock is free.
   if (getResult === undefined || getResult.modRevision === 0) {
-    return { isDone: false, revision, holder: undefined };
+    return { hasChangedLock: false, revision, holder: undefined };
   }
   const record = getResult.record && decodeRecord(getResult.record);
-  if (record?.kind === 'value') return { isDone: false, revision, holder: record };
+  if (record?.kind === 'value') return { hasChangedLock: false, revision, holder: record };
   // A large value is not in the outcome, so it is read separately.
-  const readAtThatRevision = { ...followUp(revision), atRevision: getResult.modRevision };
+  const readAtThatRevision = { ...followUpOptions(revision), atRevision: getResult.modRevision };
   const found = await kv.get({ namespace, key, ...readAtThatRevision }, Math.max(time.ms, 1));
-  return isFailure(found) ? found : { isDone: false, revision, holder: found.entry };
+  return isFailure(found) ? found : { hasChangedLock: false, revision, holder: found.entry };
 }

@@ -21,7 +21,7 @@ export function leaseNotFound(revision: number): Failure {
   return failure('LEASE_NOT_FOUND', detail, { extra: { revision } });
 }
 
-export function rejection(outcome: Rejected): Failure {
+export function failureOfRejection(outcome: Rejected): Failure {
   switch (outcome.code) {
     case RejectCode.invalidArgument:
       return failure('INVALID_ARGUMENT', outcome.detail);
@@ -135,13 +135,13 @@ function withReason(code: Failure['code'], reason: string, { detail }: Rejected)
 /** Reports the current state of the key, so that the client can decide without another read. */
 function conditionFailed(outcome: Rejected): Failure {
   const { actualModRevision, actualVersion, revision } = outcome;
-  const state = keyState(actualVersion, actualModRevision);
+  const state = describeKeyState(actualVersion, actualModRevision);
   return failure('CONDITION_FAILED', `A condition does not hold: ${state}.`, {
     extra: { mod_revision: actualModRevision, version: actualVersion, revision },
   });
 }
 
-export function keyState(version: number, modRevision: number): string {
+export function describeKeyState(version: number, modRevision: number): string {
   return version === 0
     ? 'the key does not exist'
     : `the key has mod revision ${modRevision} and version ${version}`;

@@ -47,13 +47,13 @@ export function observeValues(metrics: MetricRegistry, values: Values, gateway: 
   metrics.gauge(
     'kvstore_gateway_uploads',
     'Large values that are being written.',
-    () => values.uploads,
+    () => values.activeUploads,
     labels,
   );
   metrics.gauge(
     'kvstore_gateway_downloads',
     'Large values that are being read.',
-    () => values.reads,
+    () => values.activeReads,
     labels,
   );
 }
@@ -73,13 +73,13 @@ export function observeAnswers(
   metrics.additiveGauge(
     'kvstore_gateway_answer_limit_bytes',
     'Memory that all answers together may use.',
-    () => answers.bytesMax,
+    () => answers.bytesPerThread,
     labels,
   );
   metrics.additiveGauge(
     'kvstore_gateway_answer_waits',
     'Reads that are waiting for memory for their answer.',
-    () => answers.waiting,
+    () => answers.waiterCount,
     labels,
   );
   const name = 'kvstore_gateway_answer_refusals_total';

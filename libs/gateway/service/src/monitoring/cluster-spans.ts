@@ -26,7 +26,7 @@ export function clusterTracer(tracer: Tracer): CallTracer {
   return {
     traceWrite() {
       const trace = countCallInTrace();
-      return trace && ((timing) => addWrite(trace, timing));
+      return trace && ((timing) => addWriteSpans(trace, timing));
     },
     traceRead(consistency) {
       const trace = countCallInTrace();
@@ -44,7 +44,7 @@ export function clusterTracer(tracer: Tracer): CallTracer {
  * gateway's clock. `commit` has the durations that the leader reported, and `apply` the duration
  * that the storage `home` reported. `committed` names the leader and the log index.
  */
-export function addWrite(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): void {
+export function addWriteSpans(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): void {
   const { queuedMs, answeredMs, sent, committed, home, commit, apply } = timing;
   const firstSentMs = Math.min(sent?.firstMs ?? answeredMs, answeredMs);
   trace.addSpan({ name: 'gateway batch', startMs: queuedMs, endMs: firstSentMs, attributes: {} });

@@ -9,8 +9,8 @@ import { ADMINISTRATIVE } from './operation-kinds.ts';
 export interface RecentRequests {
   /** Whether the operation is expected to wait, such as acquiring a lock or a GET with `?wait=`. */
   readonly isLongRunning: boolean;
-  ofConsoles?: MinuteHistogram;
-  ofOthers?: MinuteHistogram;
+  consoleHistogram?: MinuteHistogram;
+  clientHistogram?: MinuteHistogram;
 }
 
 export interface MinuteQuery {
@@ -35,8 +35,10 @@ export function lastMinuteOf(
   const total = new Durations();
   const seconds = Array.from({ length: MINUTE_SECONDS }, () => new Durations());
   const firstSecond = secondOf(nowMs) - MINUTE_SECONDS;
-  for (const [op, { isLongRunning, ofOthers, ofConsoles }] of recent) {
-    for (const histogram of includesConsoles ? [ofOthers, ofConsoles] : [ofOthers]) {
+  for (const [op, { isLongRunning, clientHistogram, consoleHistogram }] of recent) {
+    for (const histogram of includesConsoles
+      ? [clientHistogram, consoleHistogram]
+      : [clientHistogram]) {
       if (histogram === undefined) continue;
       // `lastMinute` adds the durations to its second argument, if there is one, and returns the
       // sum.

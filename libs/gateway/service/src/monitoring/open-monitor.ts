@@ -37,11 +37,11 @@ export function openRequestMonitor(
       : new Tracer(config.tracingSampleRate, emit, { isParentBased, threads });
   const counter = (name: string, help: string, read: () => number): void =>
     metrics.observedCounter(`kvstore_gateway_${name}_total`, help, read, { gateway });
-  counter('traces', 'Requests that were traced.', () => tracer?.traced ?? 0);
+  counter('traces', 'Requests that were traced.', () => tracer?.tracedRequests ?? 0);
   counter(
     'spans_lost',
     'Spans that did not reach the receiver of traces.',
-    () => spanExport?.lost ?? 0,
+    () => spanExport?.lostSpans ?? 0,
   );
   const { requestLog: which, requestLogSlow: slowMs } = config;
   const requestLog = which === 'off' ? undefined : new RequestLog({ which, slowMs, threads }, log);

@@ -104,11 +104,11 @@ export class RequestMonitor {
 
 function getOrCreateHistogram(recent: RecentRequests, isConsoleRequest: boolean): MinuteHistogram {
   if (isConsoleRequest) {
-    recent.ofConsoles ??= new MinuteHistogram();
-    return recent.ofConsoles;
+    recent.consoleHistogram ??= new MinuteHistogram();
+    return recent.consoleHistogram;
   }
-  recent.ofOthers ??= new MinuteHistogram();
-  return recent.ofOthers;
+  recent.clientHistogram ??= new MinuteHistogram();
+  return recent.clientHistogram;
 }
 
 /** A span contains no key or value: those who read traces may have no access to the data. */

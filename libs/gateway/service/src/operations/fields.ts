@@ -8,7 +8,7 @@ import {
   checkNamespace,
   DEFAULT_CONTENT_TYPE,
   DEFAULT_NAMESPACE,
-  inOrder,
+  sortedTags,
 } from '../kv/kv-input.ts';
 
 export interface KeyWriteFields {
@@ -62,7 +62,7 @@ export function conditionsOf(message: Conditions | undefined): readonly Conditio
   if (exists === true) conditions.push({ kind: 'exists' });
   if (exists === false || version === 0) conditions.push({ kind: 'absent' });
   if (version !== undefined && version !== 0) {
-    conditions.push({ kind: 'version-is', version: count(version, 'version') });
+    conditions.push({ kind: 'version-is', version: checkedCount(version, 'version') });
   }
   if (allowedRevisions.length > 0) {
     conditions.push({
@@ -109,7 +109,7 @@ export function readOptionsOf(request: ReadFields): QueryOptions {
 
 /** 0 means "none". */
 export function revisionOf(value: number, field: string): Revision | undefined {
-  return value === 0 ? undefined : revision(count(value, field));
+  return value === 0 ? undefined : revision(checkedCount(value, field));
 }
 
 /**
@@ -118,12 +118,12 @@ export function revisionOf(value: number, field: string): Revision | undefined {
  */
 function checkedRevisions(values: readonly number[], field: string): readonly Revision[] {
   return values.map((value) =>
-    value === 0 ? refuseField(`${field} holds 0`) : revision(count(value, field)),
+    value === 0 ? refuseField(`${field} holds 0`) : revision(checkedCount(value, field)),
   );
 }
 
 /** Returns `value` if it is a safe, non-negative integer, and otherwise refuses the request. */
-export function count(value: number, field: string): number {
+export function checkedCount(value: number, field: string): number {
   return isCount(value) ? value : refuseField(`${field} is above 2^53-1`);
 }
 
@@ -153,7 +153,7 @@ export function contentOf(request: ContentFields): Content {
     tags: tags === undefined ? NO_TAGS : tagListOf(tags),
     ttlMs: request.keep_ttl ? 'keep' : ttlOf(request),
     contentEncoding: contentEncoding || undefined,
-    lease: lease === 0 ? undefined : count(lease, 'lease'),
+    lease: lease === 0 ? undefined : checkedCount(lease, 'lease'),
   };
 }
 
@@ -166,7 +166,7 @@ const NO_TAGS: readonly Tag[] = [];
 function tagListOf(tags: NonNullable<ContentFields['tags']>): readonly Tag[] {
   if (!(tags instanceof Map) && !hasNames(tags)) return NO_TAGS;
   const pairs = tags instanceof Map ? [...tags] : Object.entries(tags);
-  return inOrder(pairs.map(([name, value]) => ({ name, value })));
+  return sortedTags(pairs.map(([name, value]) => ({ name, value })));
 }
 
 /** 0 means "none". */

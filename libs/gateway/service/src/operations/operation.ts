@@ -65,7 +65,8 @@ export interface GetInput {
    * Long polling: if the client already has the key's current mod revision, the read waits up to
    * `ms` for a change.
    */
-  readonly wait?: { readonly ms: number; isKnown(modRevision: Revision): boolean } | undefined;
+  readonly wait?:
+    { readonly ms: number; clientHasRevision(modRevision: Revision): boolean } | undefined;
 }
 
 export interface DeleteInput extends DeleteOptions {
@@ -102,7 +103,7 @@ export interface OperationContext extends Store {
   readonly memory: AnswerMemory;
   readonly identity: GatewayIdentity;
   /** Statistics on this gateway's requests within the last minute. */
-  readonly recent: Pick<RequestMonitor, 'lastMinute'>;
+  readonly recentRequests: Pick<RequestMonitor, 'lastMinute'>;
   /** The principal of the request. */
   readonly principal: string;
   /** The login methods that this gateway is configured for. See `Authenticator`. */

@@ -3,7 +3,7 @@
  * requested consistency. Each later query only waits for the revision that the previous query saw,
  * so it needs no consensus round. A failure is thrown, because a partial answer is useless.
  */
-import { followUp, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
+import { followUpOptions, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { Query, RangeQuery, RangeResult, ResultOf } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -49,7 +49,7 @@ export class QueryRun {
     }
     const answer = orThrow(await this.#client.query(query, this.#options, leftMs));
     this.revision = answer.revision;
-    this.#options = followUp(answer.revision);
+    this.#options = followUpOptions(answer.revision);
     return answer.result;
   }
 

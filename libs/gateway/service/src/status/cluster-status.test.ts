@@ -9,7 +9,7 @@ const identity: GatewayIdentity = {
   nats: () => null,
 };
 
-const READY = { notReady: undefined, upgradePending: [] };
+const READY = { notReadyReason: undefined, upgradePending: [] };
 
 type Consensus = NonNullable<NodeStatus['consensus']>;
 
@@ -144,7 +144,7 @@ test('a node that does not answer is shown as unknown and unhealthy', () => {
   const status = clusterStatus(
     identity,
     [{ node: 'node-1', consensus: undefined, storage: undefined }],
-    { notReady: 'no leader', upgradePending: [] },
+    { notReadyReason: 'no leader', upgradePending: [] },
   );
   expect(status).toMatchObject({ revision: null, gateways: [{ healthy: false }] });
   expect(status.groups[0]).toMatchObject({ term: null, leader: null, commit_index: null });
@@ -178,7 +178,7 @@ test('the status shows the highest feature level, and the processes that need an
       storage: featureLevel === undefined ? storage : { ...storage, featureLevel },
     }));
     const upgradePending = ['storage node-1'];
-    const status = clusterStatus(identity, nodes, { notReady: undefined, upgradePending });
+    const status = clusterStatus(identity, nodes, { notReadyReason: undefined, upgradePending });
     expect(status.upgrade_pending).toEqual(upgradePending);
     return status.feature_level;
   };

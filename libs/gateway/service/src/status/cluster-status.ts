@@ -27,7 +27,7 @@ export interface GatewayIdentity {
   readonly plainTraffic?: readonly string[];
   readonly warnings?: () => readonly ProcessWarning[];
   /**
-   * Finds the gateways that need no credentials (see `OpenGateways.find`). Absent if the store has
+   * Finds the gateways that need no credentials (see `OpenGateways.exchangeAndFindOpen`). Absent if the store has
    * no other gateways.
    */
   readonly openGateways?: (timeoutMs: number) => Promise<readonly string[]>;
@@ -74,7 +74,7 @@ type Consensus = NonNullable<NodeStatus['consensus']>;
 export function clusterStatus(
   identity: GatewayIdentity,
   nodes: readonly NodeStatus[],
-  { notReady, upgradePending }: Pick<KvClient, 'notReady' | 'upgradePending'>,
+  { notReadyReason, upgradePending }: Pick<KvClient, 'notReadyReason' | 'upgradePending'>,
   addresses?: NodeAddresses,
 ): ClusterStatus {
   const nats = identity.nats();
@@ -83,7 +83,7 @@ export function clusterStatus(
     cluster: identity.cluster,
     revision: highest(nodes.map((node) => node.storage?.revision)),
     groups: [groupStatus(identity.group, nodes, addresses)],
-    gateways: [{ name: identity.gateway, healthy: notReady === undefined }],
+    gateways: [{ name: identity.gateway, healthy: notReadyReason === undefined }],
     nats: nats && { version: nats.version, jetstream: nats.jetstream, connected: nats.connected },
     // The features for which the NATS server is too old. Without a server, NATS as a whole is
     // listed as off.

@@ -20,7 +20,7 @@ const NEVER_ENCRYPTED = [
 export function encryptionStatus(nodes: readonly NodeStatus[]): Draft<Encryption> {
   const processes = processesOf(nodes);
   const enabled = processes.some(({ state }) => state?.masterKey !== undefined);
-  const mismatch = keyMismatch(nodes);
+  const mismatch = masterKeyMismatchWarning(nodes);
   return {
     enabled,
     complete: mismatch === undefined && processes.every(({ state }) => isComplete(state)),
@@ -35,7 +35,7 @@ export function encryptionStatus(nodes: readonly NodeStatus[]): Draft<Encryption
 }
 
 /** Returns a warning if some process cannot decrypt the snapshots or the archive of another. */
-export function keyMismatch(nodes: readonly NodeStatus[]): string | undefined {
+export function masterKeyMismatchWarning(nodes: readonly NodeStatus[]): string | undefined {
   const processes = processesOf(nodes).filter(({ state }) => state !== undefined);
   const byKey = new Map<string | undefined, string[]>();
   for (const each of processes) {

@@ -7,7 +7,7 @@ import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { Backoff, crash } from '@kvstore/std';
-import { keyMismatch } from './encryption-status.ts';
+import { masterKeyMismatchWarning } from './encryption-status.ts';
 
 const STATUS_TIMEOUT_MS = 1_000;
 /** The pause between checks starts short, because no member may be reachable at first. */
@@ -26,7 +26,7 @@ export function monitorMasterKeys(
     // The monitor was stopped during the request.
     if (timer === undefined) return;
     // If the request has failed, keep the result of the previous check.
-    const currentMismatch = isFailure(nodes) ? mismatch : keyMismatch(nodes);
+    const currentMismatch = isFailure(nodes) ? mismatch : masterKeyMismatchWarning(nodes);
     if (currentMismatch !== undefined && currentMismatch !== mismatch) {
       log.event('warn', currentMismatch, {
         consequence: 'a member that falls behind cannot read the snapshots of the others',

@@ -62,7 +62,7 @@ export class StoreIdentity {
    * This store's id followed by the ids of related stores, separated by commas. Undefined if not
    * known yet.
    */
-  get ids(): string | undefined {
+  get ownAndRelatedIds(): string | undefined {
     const { clusterTag } = this.#cluster;
     const related = this.#relatedSource === undefined ? [] : this.#relatedSource.relatedStores;
     if (clusterTag === undefined || related === undefined) return undefined;
@@ -91,16 +91,16 @@ export class StoreIdentity {
   }
 
   #refusalOfMismatch(expected: string): Failure | undefined {
-    const { ids } = this;
-    if (ids === undefined) {
+    const { ownAndRelatedIds } = this;
+    if (ownAndRelatedIds === undefined) {
       // The client asks for the ids, but the gateway does not know them yet, as in a cluster that
       // has never had a leader. Serve the request anyway, because the status of such a cluster must
       // be readable.
       if (expected === NONE) return undefined;
       return failure('UNAVAILABLE', 'This gateway does not know yet which store it serves.');
     }
-    const detail = `Nothing was done: this gateway serves the store ${ids.slice(0, 13)}, and the request expects ${expected}. Check the address.`;
-    return failure('WRONG_STORE', detail, { extra: { store_ids: ids } });
+    const detail = `Nothing was done: this gateway serves the store ${ownAndRelatedIds.slice(0, 13)}, and the request expects ${expected}. Check the address.`;
+    return failure('WRONG_STORE', detail, { extra: { store_ids: ownAndRelatedIds } });
   }
 }
 
@@ -109,7 +109,7 @@ export function isStoreId(value: unknown): value is string {
 }
 
 /** Returns the store's id. Throws `FailureException` if it is not known yet. */
-export function clusterOf({ clusterTag }: Cluster): string {
+export function requireStoreId({ clusterTag }: Cluster): string {
   if (clusterTag !== undefined) return idOf(clusterTag);
   throw new FailureException(failure('UNAVAILABLE', 'No leader is known yet.'));
 }

@@ -7,7 +7,7 @@
 import type { KvClient } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
-import { isSmall, createChunkShare, type SmallWrites } from '../values/chunk-share.ts';
+import { isSmallWrite, createChunkShare, type SmallWrites } from '../values/chunk-share.ts';
 import { Slots } from '../values/slots.ts';
 import { CHUNKS_AT_ONCE, type ValueBounds } from '../values/values.ts';
 
@@ -76,7 +76,7 @@ function reportSmallWrites(thread: GatewayThread, client: Client): void {
   let unreported = { writes: 0, sumMs: 0, slowestMs: 0 };
   let reportedMs = -Infinity;
   client.onWriteDecided = (request, sentMs, answeredMs) => {
-    if (!isSmall(request)) return;
+    if (!isSmallWrite(request)) return;
     unreported.writes += 1;
     unreported.sumMs += answeredMs - sentMs;
     unreported.slowestMs = Math.max(unreported.slowestMs, answeredMs - sentMs);

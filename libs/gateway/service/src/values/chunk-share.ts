@@ -45,7 +45,7 @@ export interface SmallWrites {
 }
 
 export class ChunkShare {
-  onWrite: (() => void) | undefined;
+  onSmallWrite: (() => void) | undefined;
   readonly #widthMax: number;
   #width: number;
   #inFlight = 0;
@@ -94,7 +94,7 @@ export class ChunkShare {
       this.#adjustWidth({ meanMs: window.sumMs / window.writes, slowestMs: window.slowestMs });
       this.#beginWindow(answeredMs);
     }
-    this.onWrite?.();
+    this.onSmallWrite?.();
   }
 
   #beginWindow(fromMs: number): void {
@@ -137,7 +137,7 @@ export function createChunkShare(
 ): ChunkShare {
   const share = new ChunkShare(max);
   client.onWriteDecided = (request, sentMs, answeredMs) => {
-    if (isSmall(request)) share.recordWrite(sentMs, answeredMs);
+    if (isSmallWrite(request)) share.recordWrite(sentMs, answeredMs);
   };
   return share;
 }
@@ -151,7 +151,7 @@ const UPLOAD_COMMANDS: ReadonlySet<WriteRequest['kind']> = new Set([
   'upload-discard',
 ]);
 
-export function isSmall(request: WriteRequest): boolean {
+export function isSmallWrite(request: WriteRequest): boolean {
   if (request.kind === 'put') return request.value.length <= SMALL_BYTES_MAX;
   return !UPLOAD_COMMANDS.has(request.kind);
 }

@@ -2,7 +2,7 @@
  * Reads stored values as JSON for an aggregate or a GraphQL field. JSON that different parsers
  * could interpret differently is rejected.
  */
-import { levelsIn, NESTING_MAX, repeatedName } from '@kvstore/api';
+import { nestingDepthOf, NESTING_MAX, findDuplicateMemberName } from '@kvstore/api';
 import type { ValueRecord } from '@kvstore/state-machine';
 import { decodeText, isExactNumber, parseJsonText } from '@kvstore/std';
 import { refuseField } from '../operations/fields.ts';
@@ -24,19 +24,19 @@ export function readStoredJson(
   if (record.contentEncoding !== undefined) return 'compressed';
   try {
     const text = decodeText(record.value);
-    // Check the depth first, because parsing deeply nested JSON is slow. `levelsIn` counts the
+    // Check the depth first, because parsing deeply nested JSON is slow. `nestingDepthOf` counts the
     // brackets of any text, so report 'too_deep' only if the text begins like a JSON array or
     // object.
-    if (levelsIn(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
+    if (nestingDepthOf(text) > NESTING_MAX) return /^\s*[[{]/.test(text) ? 'too_deep' : 'not_json';
     const json: unknown = parse(text);
-    return repeatedName(text) === undefined ? { json } : 'duplicate_member';
+    return findDuplicateMemberName(text) === undefined ? { json } : 'duplicate_member';
   } catch {
     return 'not_json';
   }
 }
 
 /** Parses a JSON pointer (RFC 6901). Throws `FailureException`. */
-export function pointerOf(text: string, field: string): Pointer {
+export function parseJsonPointer(text: string, field: string): Pointer {
   const [first, ...names] = text.split('/');
   if (first !== '' || /~(?![01])/.test(text)) {
     const given = JSON.stringify(text.slice(0, 64));

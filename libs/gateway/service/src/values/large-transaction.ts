@@ -10,13 +10,13 @@ import {
   type NestedPut,
   type Operation,
   type Outcome,
-  partsOf,
-  type Uploaded,
+  flattenBranch,
+  type UploadReference,
   UPLOADED_BYTES,
 } from '@kvstore/state-machine';
-import { checkWrite, storedBytesOf, type TransactionRequest } from '../kv/check-write.ts';
+import { checkWrite, encodedBytesOf, type TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
-import { mayBeUnused, stage, type Staged, type UploadContext } from './upload.ts';
+import { shouldDiscardUploads, stage, type StagedUpload, type UploadContext } from './upload.ts';
 import { inOnePart } from './value-parts.ts';
 
 type Put = NestedPut | Extract<Operation, { readonly kind: 'put' }>;
@@ -40,7 +40,7 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   // More uploads can help only if the draft is too large.
   if (draftFailure.code !== 'VALUE_TOO_LARGE') return draftFailure;
   let excessBytes =
-    storedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
+    encodedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
   // The transaction is still too large, so also upload values that are within
   // `Limits.inlineBytesMax`, largest first. In the command, each is replaced by a reference that
   // takes `UPLOADED_BYTES`.
@@ -70,7 +70,7 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
   send: (request: Request) => Promise<Done | Failure>,
 ): Promise<Done | Failure> {
   const { namespace, principal, idempotencyKey } = request;
-  const finishedUploads = new Map<Put, Staged>();
+  const finishedUploads = new Map<Put, StagedUpload>();
   const remaining = [...puts];
   let uploadFailure: Failure | undefined;
   // Uploads the next value. Returns false if none is left, or an earlier upload has failed.
@@ -105,7 +105,7 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
       : asNotWritten(uploadFailure);
   // Discard the uploads if the transaction may have ended without using them: it has definitely
   // failed, or its outcome may be that of an earlier request with the same idempotency key.
-  if (mayBeUnused(transactionResult, idempotencyKey)) {
+  if (shouldDiscardUploads(transactionResult, idempotencyKey)) {
     for (const { discard } of finishedUploads.values()) discard();
   }
   return transactionResult;
@@ -127,7 +127,7 @@ function asNotWritten(uploadFailure: Failure): Failure {
 
 function putsOf(request: TransactionRequest): readonly Put[] {
   if (request.kind === 'nested-transaction')
-    return partsOf(request).leaves.filter((each) => each.kind === 'put');
+    return flattenBranch(request).leaves.filter((each) => each.kind === 'put');
   return [...request.success, ...request.failure].filter((each) => each.kind === 'put');
 }
 
@@ -145,7 +145,7 @@ function draftOf(request: TransactionRequest, puts: readonly Put[]): Transaction
 
 function withUploads<Request extends TransactionRequest>(
   request: Request,
-  uploads: ReadonlyMap<Put, Uploaded>,
+  uploads: ReadonlyMap<Put, UploadReference>,
 ): Request {
   type AnyOperation = Operation | NestedOperation;
   const withUploadReference = (each: AnyOperation): object => {

@@ -106,14 +106,14 @@ export class Slots {
     const windowMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
     const latestEndMs = Math.min(pauseMs + windowMs / 2, pauseMsMax);
     const endPause = (): void => {
-      share.onWrite = undefined;
+      share.onSmallWrite = undefined;
       for (const timer of timers) timer.cancel();
       // Wait for the end of the event-loop turn, so that the small writes are answered first.
       this.#timers.endOfTurn(() => this.#release());
     };
     // The first timer opens the window, and the second closes it.
     const timers = [
-      this.#timers.after(latestEndMs - windowMs, () => (share.onWrite = endPause)),
+      this.#timers.after(latestEndMs - windowMs, () => (share.onSmallWrite = endPause)),
       this.#timers.after(latestEndMs, endPause),
     ];
   }

@@ -20,7 +20,7 @@ import {
   CHUNK_BYTES_MAX,
   type Outcome,
   type PutOutcome,
-  type Uploaded,
+  type UploadReference,
   type UploadOutcome,
   type WriteRequest,
 } from '@kvstore/state-machine';
@@ -44,7 +44,7 @@ const EMPTY_VALUE = new Uint8Array(0);
 type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Kind }> & RequestStep;
 
 /** Sends the commands of a request that has been validated. */
-export interface Steps {
+export interface UploadSteps {
   readonly stage: (
     command: Write<'upload-begin' | 'upload-chunk' | 'upload-discard'>,
     timeoutMs: number,
@@ -56,7 +56,7 @@ export interface Steps {
 }
 
 export interface UploadContext {
-  readonly steps: Steps;
+  readonly steps: UploadSteps;
   readonly slots: Pick<Slots, 'run'>;
   /** How many chunks of this upload may be in flight now, at least 1. */
   readonly chunksInFlightMax: () => number;
@@ -68,7 +68,7 @@ type UploadTarget = Pick<PutAttributes, 'namespace' | 'principal' | 'key' | 'con
   RequestStep;
 
 /** A value whose chunks are stored. */
-export interface Staged extends Uploaded {
+export interface StagedUpload extends UploadReference {
   readonly kind: 'staged';
   readonly discard: () => void;
 }
@@ -97,12 +97,12 @@ export async function upload(
     checksum,
   } as const;
   const result = await context.steps.put({ ...finalPut, isFollowUp: true }, context.timeoutMs);
-  if (mayBeUnused(result, idempotencyKey)) discard();
+  if (shouldDiscardUploads(result, idempotencyKey)) discard();
   return result;
 }
 
 /** Whether to discard the uploads of a command, given its result. */
-export function mayBeUnused(
+export function shouldDiscardUploads(
   result: Outcome | Failure,
   idempotencyKey: string | undefined,
 ): boolean {
@@ -120,7 +120,7 @@ export async function stage(
   { namespace, principal, key, conditions, isFollowUp }: UploadTarget,
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
-): Promise<Staged | Failure> {
+): Promise<StagedUpload | Failure> {
   // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
   // `upload-begin` overrides this field with the caller's value, so it is the only command that can
   // be limited.

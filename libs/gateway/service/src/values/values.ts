@@ -6,7 +6,12 @@
  * writes). Further chunks wait. At most 128 uploads and 256 reads of large values run at once.
  * Further requests are refused. A reader reserves its memory in the `AnswerBudget`.
  */
-import { followUp, type KvClient, type KvEntry, levelRequirement } from '@kvstore/cluster-client';
+import {
+  followUpOptions,
+  type KvClient,
+  type KvEntry,
+  levelRequirement,
+} from '@kvstore/cluster-client';
 import {
   type Failure,
   failure,
@@ -22,7 +27,7 @@ import { valueTooLarge } from '../kv/kv-input.ts';
 import { createChunkShare } from './chunk-share.ts';
 import { putsToUpload, transactWithUploads } from './large-transaction.ts';
 import { Slots } from './slots.ts';
-import { type PutAttributes, type Steps, upload, type UploadContext } from './upload.ts';
+import { type PutAttributes, type UploadSteps, upload, type UploadContext } from './upload.ts';
 import { type IncomingValue, isChunked, type OutgoingValue, sizeOf } from './value-parts.ts';
 
 /** More chunks in flight would delay other writes. */
@@ -57,12 +62,12 @@ export class Values {
   }
 
   /** The number of large values being written. */
-  get uploads(): number {
+  get activeUploads(): number {
     return this.#uploadCount.value;
   }
 
   /** The number of large values being read. */
-  get reads(): number {
+  get activeReads(): number {
     return this.#readCount.value;
   }
 
@@ -73,7 +78,7 @@ export class Values {
   async put(
     attributes: PutAttributes,
     { bytes, parts }: IncomingValue,
-    steps: Steps,
+    steps: UploadSteps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     if (bytes !== undefined && bytes > Limits.valueBytesMax) return valueTooLarge(bytes);
@@ -109,7 +114,7 @@ export class Values {
   async #upload(
     attributes: PutAttributes,
     { bytes, parts }: IncomingValue,
-    steps: Steps,
+    steps: UploadSteps,
     timeoutMs: number,
   ): Promise<PutOutcome | Failure> {
     const outcome = await this.#runUpload(steps, timeoutMs, (uploadContext) =>
@@ -130,7 +135,7 @@ export class Values {
   async transact<Request extends TransactionRequest, Done extends Outcome>(
     request: Request,
     tooLarge: Failure,
-    steps: Steps,
+    steps: UploadSteps,
     send: (request: Request) => Promise<Done | Failure>,
     timeoutMs: number,
   ): Promise<Done | Failure> {
@@ -145,7 +150,7 @@ export class Values {
   }
 
   async #runUpload<Done>(
-    steps: Steps,
+    steps: UploadSteps,
     timeoutMs: number,
     work: (uploadContext: UploadContext) => Promise<Done>,
   ): Promise<Done | Failure> {
@@ -154,7 +159,8 @@ export class Values {
       if (uploadCount > UPLOADS_MAX) return tooMany('large values are being written');
       // The running uploads divide `CHUNKS_AT_ONCE` among them, with at least one chunk in flight
       // each. Further chunks would only wait for a slot, and hold memory meanwhile.
-      const chunksPerUpload = (): number => Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.uploads));
+      const chunksPerUpload = (): number =>
+        Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.activeUploads));
       return await work({
         steps,
         slots: this.#writeSlots,
@@ -206,7 +212,7 @@ export class Values {
     try {
       const readCount = this.#readCount.add(1);
       if (readCount > READS_MAX) throw new FailureException(tooMany('large values are being read'));
-      const options = followUp(minRevision);
+      const options = followUpOptions(minRevision);
       let runningCrc = 0;
       for (let n = 0; n < chunks.count; n++) {
         const query = { kind: 'chunk', upload: chunks.upload, n } as const;

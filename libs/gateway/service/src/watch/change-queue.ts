@@ -23,7 +23,7 @@ import {
   type WatchRange,
 } from '@kvstore/cluster-client';
 import type { Revision } from '@kvstore/std';
-import { UNSENT_BYTES_FREE } from './memory/backlogs.ts';
+import { UNRESERVED_BACKLOG_BYTES_MAX } from './memory/backlogs.ts';
 import { LARGEST_ENTRY, type MessageFormat, sizesOf } from './memory/event-sizes.ts';
 import type { Hold } from './memory/memory-pool.ts';
 import type { WatchMemory } from './memory/watch-memory.ts';
@@ -39,7 +39,7 @@ export interface QueueOwner {
    * queued after it.
    */
   onTooLarge(watched: WatchedRevision, bytesMax: number): void;
-  threw(error: unknown): void;
+  onError(error: unknown): void;
 }
 
 interface QueuedRevision {
@@ -163,13 +163,13 @@ export class ChangeQueue {
 
   /**
    * Whether the revision may be written at once, without a reservation. It must be small, no other
-   * revision may be ahead of it, and the client must be keeping up. `UNSENT_BYTES_FREE` is the
+   * revision may be ahead of it, and the client must be keeping up. `UNRESERVED_BACKLOG_BYTES_MAX` is the
    * backlog that a connection may have without a reservation.
    */
   #canBypassQueue(watched: WatchedRevision): boolean {
     const { format, connection } = this.#output;
     if (!this.#isIdle || this.#declined !== undefined) return false;
-    if (connection.unsentBytes > UNSENT_BYTES_FREE) return false;
+    if (connection.unsentBytes > UNRESERVED_BACKLOG_BYTES_MAX) return false;
     if (format !== undefined)
       return (
         this.#previousEntryCount(watched) === 0 &&
@@ -213,7 +213,7 @@ export class ChangeQueue {
    * This handler is a field, because a closure created in `#admit` would keep the declined revision
    * in memory.
    */
-  readonly #onError = (error: unknown): void => this.#owner.threw(error);
+  readonly #onError = (error: unknown): void => this.#owner.onError(error);
 
   async #resumeWatchWhenGranted(hold: Hold): Promise<void> {
     await hold.granted;
@@ -275,7 +275,7 @@ export class ChangeQueue {
       () => new SharedMessage(watched, { format, withPrevious, bytesMax, readsMax }),
     );
     // `message` is undefined if it would be too large even without the previous values.
-    const message = changesBytes > bytesMax ? undefined : await sharedMessage.read(this);
+    const message = changesBytes > bytesMax ? undefined : await sharedMessage.getOrBuild(this);
     if (this.isClosed) return;
     if (message === undefined) {
       this.#dropQueued();

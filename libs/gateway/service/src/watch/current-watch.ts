@@ -36,9 +36,9 @@ const RETRY_MS = 500;
 export interface SnapshotParts {
   readonly client: KvClient;
   /** Limits the pages that all watches read at a time. */
-  readonly reads: Semaphore;
+  readonly readLimiter: Semaphore;
   /** Receives an unexpected exception from sending a snapshot. */
-  readonly threw: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** Where the next page begins. Undefined means the first key. */
@@ -103,7 +103,7 @@ export class CurrentWatch implements Watch {
     this.#isFirstPage = true;
     this.#replaceUnderlyingWatch(undefined, {
       open: (revision) => {
-        this.#sendSnapshot(revision).catch(this.#parts.threw);
+        this.#sendSnapshot(revision).catch(this.#parts.onError);
         this.#reportOpen();
       },
       // Ignore changes during the snapshot. They are read from history after the last page.
@@ -163,7 +163,7 @@ export class CurrentWatch implements Watch {
    * read failed or the sink declined the page, so that the same page is tried again.
    */
   async #sendPage(revision: Revision, pageStart: PageStart): Promise<PageStart | 'done'> {
-    const { client, reads: readLimiter } = this.#parts;
+    const { client, readLimiter } = this.#parts;
     const watchOfSnapshot = this.#underlyingWatch;
     const page = await readLimiter.run(async () =>
       this.#underlyingWatch === watchOfSnapshot

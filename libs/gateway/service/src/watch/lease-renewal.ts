@@ -63,7 +63,7 @@ export class LeaseRenewal {
       lease: this.#lease,
     };
     // The renewal counts against the caller's rate limit.
-    const outcome = client.refusalOfRequest() ?? (await kv.write(keepAlive, timeoutMs));
+    const outcome = client.chargeRequest() ?? (await kv.write(keepAlive, timeoutMs));
     if (!isFailure(outcome)) return Math.min(outcome.ttlMs / RENEWALS_PER_TTL, PAUSE_MS_MAX);
     // A renewal can be repeated, so an unknown outcome is an ordinary outage.
     return outcome.code === 'COMMIT_UNKNOWN'

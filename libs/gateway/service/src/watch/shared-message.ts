@@ -6,7 +6,12 @@
  * out.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { followUp, type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import {
+  followUpOptions,
+  type KvClient,
+  type KvEntry,
+  WatchedRevision,
+} from '@kvstore/cluster-client';
 import { errorRow, FailureException } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { crc32c, type Revision } from '@kvstore/std';
@@ -55,7 +60,7 @@ export class SharedMessage {
    * Returns undefined if the message is too large even without previous values. Throws
    * `FailureException`.
    */
-  read(watch: WaitingWatch): Promise<WatchedRevision | undefined> {
+  getOrBuild(watch: WaitingWatch): Promise<WatchedRevision | undefined> {
     this.#waitingWatches.push(watch);
     this.#result ??= this.#build();
     return this.#result;
@@ -119,7 +124,7 @@ export class SharedMessage {
     if (!hasPrevious(change)) return undefined;
     const { namespace, key, record } = change;
     const atRevision = (record.modRevision - 1) as Revision;
-    const request = { namespace, key, atRevision, ...followUp(record.modRevision) };
+    const request = { namespace, key, atRevision, ...followUpOptions(record.modRevision) };
     for (;;) {
       const watch = this.#waitingWatches.find(({ isClosed }) => !isClosed);
       if (watch === undefined) return undefined;

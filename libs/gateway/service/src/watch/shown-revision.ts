@@ -56,7 +56,7 @@ export function eventOf(
   };
 }
 
-export function asJson(watched: WatchedRevision): Buffer {
+export function encodeRevisionJson(watched: WatchedRevision): Buffer {
   return jsonOf(watched, 'text');
 }
 
@@ -66,7 +66,7 @@ export function asJson(watched: WatchedRevision): Buffer {
  * same format can share encoded messages.
  */
 export const JSON_FORMS = {
-  text: { format: JSON_FORMAT, encode: asJson },
+  text: { format: JSON_FORMAT, encode: encodeRevisionJson },
   json: {
     format: { ...JSON_FORMAT, name: 'inlined json' },
     encode: (watched: WatchedRevision): Buffer => jsonOf(watched, 'json'),
@@ -87,7 +87,7 @@ function jsonOf(watched: WatchedRevision, form: ValueForm): Buffer {
  * Encodes a revision as protobuf. The pieces can simply be concatenated, because a decoder merges
  * them into one message.
  */
-export function asMessage(watched: WatchedRevision): Buffer {
+export function encodeRevisionProtobuf(watched: WatchedRevision): Buffer {
   if (isOnePiece(watched)) return encodeMessage(reply, responseOf(watched));
   const pieces = Array.from(piecesOf(watched), (events) => encodeMessage(reply, { events }));
   return Buffer.concat([encodeMessage(reply, { revision: watched.revision }), ...pieces]);

@@ -4,7 +4,7 @@
  */
 import {
   boundsOf,
-  followUp,
+  followUpOptions,
   type IndexMatch,
   type KvClient,
   matchedChange,
@@ -35,7 +35,7 @@ const EMPTY: SnapshotPage = { kind: 'page', changes: [], resumeAt: undefined };
 
 /**
  * Reads one page for a watch of a single key, of an index query (`range.match`), or of a range of
- * keys. Each read uses `followUp`, so it waits for the storage to reach `revision` without asking
+ * keys. Each read uses `followUpOptions`, so it waits for the storage to reach `revision` without asking
  * the leader.
  */
 export async function readSnapshotPage(
@@ -64,7 +64,7 @@ export async function readSnapshotPage(
     at: { revision, logTime: undefined },
     resumeAt,
   };
-  const answer = await client.query(query, followUp(revision), TIMEOUT_MS);
+  const answer = await client.query(query, followUpOptions(revision), TIMEOUT_MS);
   if (isFailure(answer)) return answer;
   return {
     kind: 'page',
@@ -81,7 +81,7 @@ async function readMatches(
 ): Promise<SnapshotPage | Failure> {
   const at = { revision, logTime: undefined };
   const query: IndexQuery = { ...match.query, limit: KEYS_MAX, bytesMax: BYTES_MAX, at, resumeAt };
-  const answer = await client.query(query, followUp(revision), TIMEOUT_MS);
+  const answer = await client.query(query, followUpOptions(revision), TIMEOUT_MS);
   if (isFailure(answer)) return answer;
   const { page, spec } = answer.result;
   if (
@@ -113,7 +113,7 @@ async function readKey(
   atRevision: Revision,
 ): Promise<SnapshotPage | Failure> {
   const found = await client.get(
-    { namespace, key, atRevision, ...followUp(atRevision) },
+    { namespace, key, atRevision, ...followUpOptions(atRevision) },
     TIMEOUT_MS,
   );
   if (isFailure(found)) return found;

@@ -57,7 +57,7 @@ export interface WatchesParts {
   readonly audit?: RequestAudit | undefined;
   readonly expiryLimit?: WatchExpiryLimit | undefined;
   readonly resolveLiveQuery?: LiveQueryResolver | undefined;
-  /** Converts a thrown error to the failure that the client gets. See `Calls.failureOf`. */
+  /** Converts a thrown error to the failure that the client gets. See `Calls.handleException`. */
   readonly failureOf: (error: unknown, requestId: string) => Failure;
 }
 
@@ -102,7 +102,7 @@ export class Watches {
     timeoutMs: number = Limits.timeoutMsDefault,
   ): Watching {
     const { credentials } = sender;
-    const auditedCall = this.#parts.audit?.operation(protocol, 'Watch').begin(sender);
+    const auditedCall = this.#parts.audit?.forOperation(protocol, 'Watch').begin(sender);
     try {
       const caller = this.#parts.authenticator.admit(credentials);
       auditedCall?.setAuthentication(caller);
@@ -128,13 +128,13 @@ export class Watches {
   }
 
   /** Opens a watch within a stream of etcd's API. The stream has authenticated the caller. */
-  watchInStream(
+  watchInEtcdStream(
     { call, client, timeoutMs }: OperationContext,
     target: WatchTarget,
     output: WatchOutput,
     subjectOf: () => Subject,
   ): Watching {
-    const auditedCall = this.#parts.audit?.operation('etcd', 'Watch', { subjectOf }).begin(call);
+    const auditedCall = this.#parts.audit?.forOperation('etcd', 'Watch', { subjectOf }).begin(call);
     auditedCall?.setInput(target, client);
     const { credentials, requestId } = call;
     const opener = { caller: client.caller, credentials, client, timeoutMs, requestId };
@@ -146,7 +146,7 @@ export class Watches {
     clearInterval(this.#reverifyTimer);
     const why: Failure = failure('UNAVAILABLE', 'the gateway is stopping');
     for (const watches of Object.values(this.#watchesByProtocol))
-      for (const watching of watches.keys()) watching.stop(why);
+      for (const watching of watches.keys()) watching.endAtCurrentPosition(why);
   }
 
   /**
@@ -197,7 +197,7 @@ export class Watches {
   #endRevoked(): void {
     for (const watches of Object.values(this.#watchesByProtocol)) {
       for (const [watching, { caller }] of watches) {
-        if (caller.revoked !== undefined) watching.stop(caller.revoked);
+        if (caller.revoked !== undefined) watching.endAtCurrentPosition(caller.revoked);
       }
     }
   }

@@ -6,7 +6,7 @@ import { revision } from '@kvstore/std';
 import { AnswerBudget } from '../answers/answer-budget.ts';
 import { JSON_FORMAT, PROTOBUF_FORMAT, sizesOf } from './memory/event-sizes.ts';
 import { WatchMemory } from './memory/watch-memory.ts';
-import { asJson, asMessage } from './shown-revision.ts';
+import { encodeRevisionJson, encodeRevisionProtobuf } from './shown-revision.ts';
 import type { WatchOutput } from './watch-output.ts';
 import type { WatchTarget } from './watch-target.ts';
 import { Watching } from './watching.ts';
@@ -93,8 +93,8 @@ class Client implements WatchOutput {
   }
 
   changes(watched: WatchedRevision): boolean {
-    this.messages.push(watched.renderCached(asJson));
-    if (this.isStalled) this.unsentBytes += watched.renderCached(asJson).length;
+    this.messages.push(watched.renderCached(encodeRevisionJson));
+    if (this.isStalled) this.unsentBytes += watched.renderCached(encodeRevisionJson).length;
     return !this.isStalled;
   }
 }
@@ -215,8 +215,10 @@ test.each([undefined, '', '00', '0a22', 'ff', 'c3bc'])(
       50,
       hex === undefined ? hex : Buffer.from(hex.repeat(999), 'hex'),
     );
-    expect(asJson(watched).length).toBeLessThanOrEqual(JSON_FORMAT.bytesOf(sizesOf(watched)));
-    expect(asMessage(watched).length).toBeLessThanOrEqual(
+    expect(encodeRevisionJson(watched).length).toBeLessThanOrEqual(
+      JSON_FORMAT.bytesOf(sizesOf(watched)),
+    );
+    expect(encodeRevisionProtobuf(watched).length).toBeLessThanOrEqual(
       PROTOBUF_FORMAT.bytesOf(sizesOf(watched)),
     );
   },

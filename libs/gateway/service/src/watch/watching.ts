@@ -68,7 +68,7 @@ export class Watching implements WatchSink {
     this.#queue = new ChangeQueue(parts.client, target, output, parts.memory, {
       onRoomAvailable: () => this.#underlying.resume(),
       onTooLarge: (watched, bytesMax) => this.#onTooLarge(watched, bytesMax),
-      threw: (error) => this.#endWithError(error),
+      onError: (error) => this.#endWithError(error),
     });
     // A plain watch starts at once. A watch on an index, or one that renews a lease, needs
     // `#prepare` first.
@@ -100,7 +100,7 @@ export class Watching implements WatchSink {
   }
 
   /** Ends the watch at its current position, and sends the reason to the client. */
-  stop(why: Failure): void {
+  endAtCurrentPosition(why: Failure): void {
     this.end(why, this.delivered);
   }
 
@@ -206,8 +206,8 @@ export class Watching implements WatchSink {
     if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
     const snapshotOptions = {
       client,
-      reads: memory.snapshotReads,
-      threw: (error: unknown) => this.#endWithError(error),
+      readLimiter: memory.snapshotReads,
+      onError: (error: unknown) => this.#endWithError(error),
     };
     const startWatch = (sink: WatchSink): Watch =>
       startsWithSnapshot

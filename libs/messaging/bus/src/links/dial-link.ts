@@ -13,7 +13,7 @@ import {
   type LinkIdentity,
 } from './handshake.ts';
 import { LinkError } from './link-error.ts';
-import { checkDialled, linkTlsOptions } from './link-tls.ts';
+import { verifyListenerCertificate, linkTlsOptions } from './link-tls.ts';
 
 /** Where a process listens for links. */
 export interface LinkEndpoint {
@@ -44,7 +44,7 @@ export async function dialLink(
   signal.addEventListener('abort', end, { once: true });
   try {
     await waitUntilConnected(socket, signal);
-    if (tls !== undefined && socket instanceof TLSSocket) checkDialled(socket, tls);
+    if (tls !== undefined && socket instanceof TLSSocket) verifyListenerCertificate(socket, tls);
     socket.setNoDelay(true);
     const link = await initiateHandshake(socket, identity, { lane, to });
     if (link.socket.destroyed) throw new LinkError('hung-up');

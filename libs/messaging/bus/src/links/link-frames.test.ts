@@ -93,7 +93,7 @@ test.each([
 test('a frame that a link may have lost is signed for the fallback bus', async () => {
   const nats = new MemoryBus();
   const behind = new SigningBus(nats, frameSigner(OLD, TAG_A));
-  const { bus } = await processes.start('a', { localTag: TAG_A }, { behind });
+  const { bus } = await processes.start('a', { localTag: TAG_A }, { fallback: behind });
   await processes.start('b', { localTag: TAG_B });
   await untilLinked(bus, 'b');
   const resent = new Promise((resolve) => {

@@ -73,7 +73,7 @@ test.each<[string, Partial<LinkIdentity>, LinkFault, LinkFault]>([
   expect(a.events).toMatchObject([{ kind: 'failed', peer: 'b', why: heard }]);
   expect(b.refusals).toMatchObject([{ why, address: HOST }]);
   expect(b.texts).toEqual(['over the bus']);
-  expect(b.listener.links).toBe(0);
+  expect(b.listener.incomingLinkCount).toBe(0);
 });
 
 test('a process that dials the wrong peer gets no link, and neither does an unknown lane', async () => {
@@ -144,7 +144,7 @@ test('a new link replaces the former one of the same peer, so that dead ones do 
   const second = await dial(identityOf('a'));
   await closed;
   expect(second.destroyed).toBe(false);
-  expect(b.listener.links).toBe(1);
+  expect(b.listener.incomingLinkCount).toBe(1);
 });
 
 test.each<[string, () => readonly Uint8Array[]]>([
@@ -189,7 +189,7 @@ test('strangers are disconnected whatever they send, and do not keep peers out',
   await send(greeting({ lane: 'bulk' }));
   const faults = b.refusals.map(({ why }) => why);
   expect(faults).toEqual([...Array.from({ length: 5 }, () => 'malformed'), 'cluster', 'name']);
-  expect([b.texts, b.listener.links]).toEqual([[], 0]);
+  expect([b.texts, b.listener.incomingLinkCount]).toEqual([[], 0]);
   const a = await processes.start('a');
   await untilLinked(a.bus, 'b');
 });

@@ -15,7 +15,7 @@ import { type LinkCall, LinkError, type LinkFault, RefusedCallError } from './li
 import { linkTlsOptions } from './link-tls.ts';
 import type { LinkMessage } from './link-wire.ts';
 import { ReceivingLink, type AcceptResult } from './receiving-link.ts';
-import { isExpiry, type NatsTls } from '../nats/nats-tls.ts';
+import { isCertificateDateError, type NatsTls } from '../nats/nats-tls.ts';
 
 export interface LinkRefusal {
   readonly why: LinkFault;
@@ -51,7 +51,7 @@ interface Lane {
    * If true, a peer's new link replaces its previous one. Otherwise both stay open, and `onMessage`
    * decides whose messages to refuse.
    */
-  readonly isSingle: boolean;
+  readonly hasOneLinkPerPeer: boolean;
 }
 
 /** Twice what the largest cluster needs. */
@@ -62,7 +62,7 @@ export class LinkListener {
   readonly #onRefused: (refusal: LinkRefusal) => void;
   readonly #server: Server;
   readonly #lanes = new Map<string, Lane>();
-  /** The open links of the lanes with `isSingle`, keyed by lane and name of the peer. */
+  /** The open links of the lanes with `hasOneLinkPerPeer`, keyed by lane and name of the peer. */
   readonly #singleLinks = new Map<string, Socket>();
   readonly #sockets = new Set<Socket>();
   /** Links in plain text, with the name of the peer. */
@@ -90,8 +90,8 @@ export class LinkListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** The number of open incoming links on the lanes with `isSingle`. */
-  get links(): number {
+  /** The number of open incoming links on the lanes with `hasOneLinkPerPeer`. */
+  get incomingLinkCount(): number {
     return this.#singleLinks.size;
   }
 
@@ -107,7 +107,7 @@ export class LinkListener {
     hasOneLinkPerPeer = true,
     receiptMs = RECEIPT_MS,
   ): void {
-    this.#lanes.set(lane, { onMessage: handler, isSingle: hasOneLinkPerPeer, receiptMs });
+    this.#lanes.set(lane, { onMessage: handler, hasOneLinkPerPeer, receiptMs });
   }
 
   async close(): Promise<void> {
@@ -136,7 +136,11 @@ export class LinkListener {
       // Check both, because `authorized` can be true without a certificate (nodejs/node#35317).
       const isVerified = socket.getPeerX509Certificate() !== undefined && socket.authorized;
       if (isVerified) this.#authenticate(socket).catch(crash);
-      else this.#refuse(socket, isExpiry(socket.authorizationError) ? 'expired' : 'certificate');
+      else
+        this.#refuse(
+          socket,
+          isCertificateDateError(socket.authorizationError) ? 'expired' : 'certificate',
+        );
     });
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) =>
       this.#refuse(socket, error.code === 'ECONNRESET' ? 'hung-up' : 'certificate'),
@@ -174,7 +178,8 @@ export class LinkListener {
       // Even without configured certificates, `acceptHandshake` upgrades the socket to TLS, unless
       // the peer is too old for that.
       if (!(socket instanceof TLSSocket)) this.#plainLinks.set(socket, from);
-      if (this.#lanes.get(lane)?.isSingle === true) this.#replaceLink(`${lane} ${from}`, socket);
+      if (this.#lanes.get(lane)?.hasOneLinkPerPeer === true)
+        this.#replaceLink(`${lane} ${from}`, socket);
       const link = new ReceivingLink(socket, {
         frames,
         deliver: (message) => this.#lanes.get(lane)?.onMessage(message, from, address) ?? false,

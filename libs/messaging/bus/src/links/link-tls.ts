@@ -3,7 +3,7 @@
  *
  * These are client certificates: they have no host name, and are not marked for server
  * authentication. OpenSSL would reject such a certificate from the listening side, so the dialer
- * verifies it in `checkDialled` instead. No host name is needed, because the link's own handshake,
+ * verifies it in `verifyListenerCertificate` instead. No host name is needed, because the link's own handshake,
  * which follows that of TLS, proves which process the peer is.
  */
 import { constants, X509Certificate } from 'node:crypto';
@@ -35,7 +35,7 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
  * The dialer's certificate check. Throws `LinkError` unless a CA in `ca` has signed the peer's
  * certificate, and every certificate involved is currently valid.
  */
-export function checkDialled(socket: TLSSocket, { ca }: NatsTls): void {
+export function verifyListenerCertificate(socket: TLSSocket, { ca }: NatsTls): void {
   const authorities = Array.from(ca.matchAll(CERTIFICATES), ([pem]) => new X509Certificate(pem));
   const presented = socket.getPeerX509Certificate();
   if (!isTrusted(presented, authorities, isCurrentlyValid)) {

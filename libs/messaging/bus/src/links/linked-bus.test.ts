@@ -42,7 +42,7 @@ async function alone(peerOf: () => string | undefined): Promise<LinkedBus> {
   const listener = await LinkListener.open({ identity: identityOf('a'), host: HOST, port: 0 });
   listeners.push(listener);
   return new LinkedBus({
-    behind: new MemoryBus(),
+    fallback: new MemoryBus(),
     listener,
     lane: LANE,
     peerOf,
@@ -161,7 +161,7 @@ describe('a link that is cut', () => {
 test('an open link still carries messages while the fallback bus is closed', async () => {
   const b = await processes.start('b');
   const behind = new MemoryBus();
-  const a = await processes.start('a', {}, { behind, ackTimeoutMs: 20 });
+  const a = await processes.start('a', {}, { fallback: behind, ackTimeoutMs: 20 });
   await untilLinked(a.bus, 'b');
   await behind.close();
   expect(a.bus.publish(subjectOf('b'), Buffer.from('direct'))).toBe(true);

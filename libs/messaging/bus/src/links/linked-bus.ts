@@ -23,10 +23,10 @@ import {
 import { assert } from '@kvstore/std';
 import type { LinkListener } from './link-listener.ts';
 import type { LinkMessage } from './link-wire.ts';
-import { type LinkEvent, type Located, PeerLink, type PeerLinkOptions } from './peer-link.ts';
+import { type LinkEvent, type PeerLocation, PeerLink, type PeerLinkOptions } from './peer-link.ts';
 
 export interface LinkedBusOptions {
-  readonly behind: Bus;
+  readonly fallback: Bus;
   /** Accepts incoming links. Not closed by this bus. */
   readonly listener: LinkListener;
   /** The lane's name at both ends of a link. */
@@ -36,7 +36,7 @@ export interface LinkedBusOptions {
   /** Whether this process accepts the subject over links. */
   readonly acceptsSubject: (subject: string) => boolean;
   /** Looks up the peer's link address. */
-  readonly locate: (peer: string) => Promise<Located>;
+  readonly locate: (peer: string) => Promise<PeerLocation>;
   /**
    * Whether this lane carries heartbeats while the process is idle. If so, a message that follows
    * `IDLE_MS` of silence takes the fallback bus. Over a link, each heartbeat would cost two more
@@ -94,7 +94,7 @@ export class LinkedBus implements Bus {
   #isClosed = false;
 
   constructor(options: LinkedBusOptions) {
-    const { behind: fallback, listener, lane, locate, hasBeats = false, onEvent } = options;
+    const { fallback, listener, lane, locate, hasBeats = false, onEvent } = options;
     this.#options = options;
     this.#fallback = fallback;
     this.#peerOptions = {
@@ -121,7 +121,8 @@ export class LinkedBus implements Bus {
 
   /** Number of open outgoing links. */
   get links(): number {
-    return [...this.#peerLinks.values()].filter(({ open }) => open !== undefined).length;
+    return [...this.#peerLinks.values()].filter(({ currentLink }) => currentLink !== undefined)
+      .length;
   }
 
   publish(subject: string, outgoing: Payload): boolean {
@@ -182,10 +183,11 @@ export class LinkedBus implements Bus {
     const nowMs = performance.now();
     const isIdle = this.#options.hasBeats === true && nowMs - peer.usedAtMs > IDLE_MS;
     peer.usedAtMs = nowMs;
-    const link = peer.open;
+    const link = peer.currentLink;
     // If the link is full, the send fails. The fallback bus is not tried, because the message would
     // overtake those still queued on the link.
-    if (link?.isTrusted === true && !isIdle) return this.#countIfSentDirectly(link.send(message));
+    if (link?.isResponsive === true && !isIdle)
+      return this.#countIfSentDirectly(link.send(message));
     if (link === undefined && !isIdle) peer.dial(nowMs);
     if (this.#sendViaFallback(message)) return true;
     // The fallback bus has refused the message, so try even an idle or suspect link.

@@ -75,7 +75,7 @@ test('a process with the secret and a certificate of another authority, or none,
     expect(events).toMatchObject([{ kind: 'failed' }]);
   }
   expect(b.refusals.map(({ why }) => why)).toEqual(['certificate', 'certificate', 'certificate']);
-  expect(b.listener.links).toBe(0);
+  expect(b.listener.incomingLinkCount).toBe(0);
 });
 
 test('a peer cannot skip the check of its certificate by resuming a session', async () => {

@@ -64,7 +64,7 @@ export class LinkedProcesses {
     this.endpoints.set(name, { host: HOST, port: listener.port });
     const events: LinkEvent[] = [];
     const bus = new LinkedBus({
-      behind: this.#bus,
+      fallback: this.#bus,
       listener,
       lane: LANE,
       ackTimeoutMs: PATIENT_MS,

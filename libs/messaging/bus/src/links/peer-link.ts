@@ -26,12 +26,12 @@ export type LinkEvent =
     };
 
 /** A peer's link address, `none` if the peer accepts no links, or undefined if it is not responding. */
-export type Located = LinkEndpoint | 'none' | undefined;
+export type PeerLocation = LinkEndpoint | 'none' | undefined;
 
 export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | 'onPossiblyLost'> {
   readonly identity: LinkIdentity;
   readonly lane: string;
-  readonly locate: (peer: string) => Promise<Located>;
+  readonly locate: (peer: string) => Promise<PeerLocation>;
   readonly onEvent: (event: LinkEvent) => void;
   /** The longest pause between two attempts at this address. */
   readonly pauseMsMax?: (endpoint: LinkEndpoint) => number;
@@ -71,7 +71,7 @@ export class PeerLink {
   }
 
   /** The open link, if any. */
-  get open(): SendingLink | undefined {
+  get currentLink(): SendingLink | undefined {
     return this.#link;
   }
 
@@ -103,7 +103,7 @@ export class PeerLink {
   close(): void {
     this.#isClosed = true;
     this.#dialling?.abort();
-    this.#link?.finish();
+    this.#link?.flushAndClose();
   }
 
   async #locateAndDial(signal: AbortSignal): Promise<void> {

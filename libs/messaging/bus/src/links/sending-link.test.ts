@@ -25,9 +25,9 @@ test('every stall is noticed after the timeout, even directly after an earlier s
     const message = { subject, payload: new Uint8Array() };
     link.send(message);
     jest.advanceTimersByTime(ACK_TIMEOUT_MS - 10);
-    expect(link.isTrusted).toBe(true);
+    expect(link.isResponsive).toBe(true);
     jest.advanceTimersByTime(20);
-    expect(link.isTrusted).toBe(false);
+    expect(link.isResponsive).toBe(false);
     expect(lost.splice(0)).toEqual([message]);
     socket.emit('data', encodeReceipt(messageBytes(message)));
   }

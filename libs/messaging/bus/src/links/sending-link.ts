@@ -4,7 +4,7 @@
  *
  * Invariants
  *   1. At most `WINDOW_BYTES` are unacknowledged. Beyond that `send` returns false.
- *   2. After waiting `ackTimeoutMs` for a receipt, the link is suspect (`isTrusted` is false) until
+ *   2. After waiting `ackTimeoutMs` for a receipt, the link is suspect (`isResponsive` is false) until
  *      one arrives. After waiting `DEAD_AFTER_MS`, the link is closed. In both cases, up to `KEPT_BYTES_MAX`
  *      of the unacknowledged messages go to `onPossiblyLost`.
  *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
@@ -77,7 +77,7 @@ export class SendingLink {
   }
 
   /** Whether the peer acknowledges in time, as far as is known. */
-  get isTrusted(): boolean {
+  get isResponsive(): boolean {
     return !this.#isSuspect && this.#socket.writable;
   }
 
@@ -105,7 +105,7 @@ export class SendingLink {
   }
 
   /** Flushes and closes the connection, without passing unacknowledged messages to `onPossiblyLost`. */
-  finish(): void {
+  flushAndClose(): void {
     this.#isFinished = true;
     this.#flush();
     this.#socket.end();

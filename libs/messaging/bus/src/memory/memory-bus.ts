@@ -58,7 +58,7 @@ export class MemoryBus implements Bus {
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {
-    return this.#requests.open(subject, timeoutMs, (id) =>
+    return this.#requests.sendAndWait(subject, timeoutMs, (id) =>
       this.#post(
         subject,
         payload,
@@ -70,7 +70,7 @@ export class MemoryBus implements Bus {
 
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription {
     if (this.#isClosed) return { unsubscribe: ignore };
-    const listener = { owner: this, hearsItself: this.#receivesOwnMessages, handler };
+    const listener = { owner: this, receivesOwnMessages: this.#receivesOwnMessages, handler };
     const stopListening = this.#exchange.listen(subject, listener);
     this.#unsubscribers.add(stopListening);
     return {
@@ -112,7 +112,7 @@ export class MemoryBus implements Bus {
       isRequest: onAnswer !== undefined,
       respond: (answer: Payload) => this.#respond(subject, answer, onAnswer),
       from: this,
-      noResponders: onNoResponders,
+      onNoResponders,
     };
     if (this.#delivery === undefined) this.#exchange.post(posted);
     else this.#delivery(subject, () => this.#exchange.post(posted));

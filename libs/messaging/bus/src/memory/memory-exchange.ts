@@ -9,17 +9,17 @@ export interface Listener {
   /** The bus that the listener subscribed on. */
   readonly owner: object;
   /** Whether the listener receives messages published on its own bus. */
-  readonly hearsItself: boolean;
+  readonly receivesOwnMessages: boolean;
   readonly handler: (message: BusMessage) => void;
 }
 
 /**
- * A queued message. `from` is the bus that it was published on. `noResponders` is called if no
+ * A queued message. `from` is the bus that it was published on. `onNoResponders` is called if no
  * listener receives the message.
  */
 export interface Posted extends BusMessage {
   readonly from: object;
-  readonly noResponders: () => void;
+  readonly onNoResponders: () => void;
 }
 
 const MESSAGES_PER_RUN_MAX = 1024;
@@ -82,10 +82,10 @@ export class MemoryExchange {
       wasDelivered = true;
       each.handler(posted);
     }
-    if (!wasDelivered) posted.noResponders();
+    if (!wasDelivered) posted.onNoResponders();
   }
 }
 
-function shouldReceive({ owner, hearsItself }: Listener, from: object): boolean {
-  return hearsItself || owner !== from;
+function shouldReceive({ owner, receivesOwnMessages }: Listener, from: object): boolean {
+  return receivesOwnMessages || owner !== from;
 }

@@ -6,7 +6,7 @@ import { decodeInterest, encodeInterest } from './mesh-wire.ts';
 hostileBytes('mesh interest', {
   samples: [
     encodeInterest({
-      process: '0123456789abcdef',
+      processId: '0123456789abcdef',
       endpoint: { host: '127.0.0.1', port: 4300 },
       peers: new Map([['node-2', { host: '::1', port: 4301 }]]),
       subjects: ['kv.dev.g0.live', 'kv.dev.g0.consensus.node-1.raft'],

@@ -28,7 +28,13 @@ import type { AcceptResult } from '../links/receiving-link.ts';
 import { type LinkEvent, PeerLink } from '../links/peer-link.ts';
 import { PendingRequests } from '../pending-requests.ts';
 import type { MeshPeers } from './mesh-peers.ts';
-import { decodeInterest, encodeInterest, meshName, MeshKind, readMeshName } from './mesh-wire.ts';
+import {
+  decodeInterest,
+  encodeInterest,
+  encodeMeshHeader,
+  MeshKind,
+  decodeMeshHeader,
+} from './mesh-wire.ts';
 
 export interface MeshBusOptions {
   /** Accepts incoming links. Not closed by this bus. */
@@ -109,7 +115,7 @@ export class MeshBus implements Bus {
   }
 
   canReach(peer: string): boolean {
-    return this.#links.get(peer)?.open !== undefined;
+    return this.#links.get(peer)?.currentLink !== undefined;
   }
 
   publish(subject: string, outgoing: Payload): boolean {
@@ -117,7 +123,7 @@ export class MeshBus implements Bus {
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
     // The request id is 0, because this is not a request.
-    const header = meshName(MeshKind.publish, 0, subject);
+    const header = encodeMeshHeader(MeshKind.publish, 0, subject);
     let hasFailedSend = false;
     let hasSent = false;
     for (const [peer, subjects] of this.#interests) {
@@ -131,12 +137,12 @@ export class MeshBus implements Bus {
 
   request(subject: string, outgoing: Payload, timeoutMs: number): Promise<Uint8Array> {
     const payload = payloadBytes(outgoing);
-    return this.#requests.open(subject, timeoutMs, (id) => {
+    return this.#requests.sendAndWait(subject, timeoutMs, (id) => {
       assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
       if (this.#isClosed) return false;
       const peer = this.#subscriberOf(subject);
       if (peer !== undefined) {
-        return this.#send(peer, meshName(MeshKind.request, id, subject), payload);
+        return this.#send(peer, encodeMeshHeader(MeshKind.request, id, subject), payload);
       }
       // Reject in a microtask, because `#requests` registers the request only after this callback
       // has returned true. Returning false would fail the request with NOT_SENT instead.
@@ -188,7 +194,7 @@ export class MeshBus implements Bus {
   }
 
   #send(peer: string, subject: string, payload: Uint8Array): boolean {
-    const link = this.#links.get(peer)?.open;
+    const link = this.#links.get(peer)?.currentLink;
     return link !== undefined && link.send({ subject, payload });
   }
 
@@ -225,7 +231,7 @@ export class MeshBus implements Bus {
       onEvent: (event) => {
         if (event.kind === 'opened') {
           peers.recordReached(peer, event.endpoint);
-          this.#send(peer, meshName(MeshKind.interest), this.#announcement);
+          this.#send(peer, encodeMeshHeader(MeshKind.interest), this.#announcement);
         } else {
           // The link is down. Forget which process holds the peer's name, because the peer may come
           // back with a new process id after a restart.
@@ -241,7 +247,9 @@ export class MeshBus implements Bus {
   /** Dials every unreachable peer, and repeats until all are reachable. Each link has its own backoff. */
   #dialUnreachable(): void {
     if (this.#isClosed || this.#redialTimer !== undefined) return;
-    const downLinks = [...this.#links.values()].filter(({ open }) => open === undefined);
+    const downLinks = [...this.#links.values()].filter(
+      ({ currentLink }) => currentLink === undefined,
+    );
     for (const link of downLinks) link.dial(performance.now());
     if (downLinks.length === 0) return;
     this.#redialTimer = setTimeout(() => {
@@ -259,7 +267,7 @@ export class MeshBus implements Bus {
       const interest = this.#announcement;
       let needsRetry = false;
       for (const peer of this.#links.keys()) {
-        const hasSent = this.#send(peer, meshName(MeshKind.interest), interest);
+        const hasSent = this.#send(peer, encodeMeshHeader(MeshKind.interest), interest);
         if (!hasSent && this.canReach(peer)) needsRetry = true;
       }
       // A link was full: retry.
@@ -269,9 +277,9 @@ export class MeshBus implements Bus {
 
   get #announcement(): Uint8Array {
     const { endpoint, peers } = this.#options;
-    const { process: processId, endpoints } = peers;
+    const { processId, endpoints } = peers;
     return encodeInterest({
-      process: processId,
+      processId,
       endpoint,
       peers: endpoints,
       subjects: [...this.#handlers.keys()],
@@ -291,7 +299,7 @@ export class MeshBus implements Bus {
   ): AcceptResult {
     if (this.#isClosed) return true;
     try {
-      const { kind, id, subject } = readMeshName(header);
+      const { kind, id, subject } = decodeMeshHeader(header);
       switch (kind) {
         case MeshKind.publish:
           this.#deliver(subject, payload, undefined);
@@ -315,19 +323,14 @@ export class MeshBus implements Bus {
   }
 
   #onAnnouncement(from: string, address: string, payload: Uint8Array): AcceptResult {
-    const {
-      process: processId,
-      endpoint,
-      peers: reportedPeers,
-      subjects,
-    } = decodeInterest(payload);
+    const { processId, endpoint, peers: reportedPeers, subjects } = decodeInterest(payload);
     const { peers } = this.#options;
     const holderProcessId = this.#processIds.get(from);
     const isHeldByOtherProcess = holderProcessId !== undefined && holderProcessId !== processId;
     if (isHeldByOtherProcess && this.canReach(from)) {
       // Probe the process that holds the name. If it is dead, the probe is not acknowledged and its
       // link closes, so the new process succeeds when it retries.
-      this.#send(from, meshName(MeshKind.interest), this.#announcement);
+      this.#send(from, encodeMeshHeader(MeshKind.interest), this.#announcement);
       return 'name-taken';
     }
     this.#processIds.set(from, processId);
@@ -345,11 +348,12 @@ export class MeshBus implements Bus {
     const respond = (outgoing: Payload): void => {
       const answer = payloadBytes(outgoing);
       assertAnswerFits(answer);
-      if (isUnanswered && !this.#isClosed) this.#send(from, meshName(MeshKind.answer, id), answer);
+      if (isUnanswered && !this.#isClosed)
+        this.#send(from, encodeMeshHeader(MeshKind.answer, id), answer);
       isUnanswered = false;
     };
     if (this.#deliver(subject, payload, respond)) return;
-    this.#send(from, meshName(MeshKind.none, id), EMPTY);
+    this.#send(from, encodeMeshHeader(MeshKind.none, id), EMPTY);
   }
 
   /**

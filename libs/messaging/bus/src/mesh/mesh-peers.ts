@@ -13,9 +13,9 @@ import type { LinkEndpoint } from '../links/dial-link.ts';
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {
-  readonly own: string;
+  readonly ownName: string;
   /** A random id that changes each time the process starts. */
-  readonly process = randomBytes(8).toString('hex');
+  readonly processId = randomBytes(8).toString('hex');
   readonly #endpoints = new Map<string, LinkEndpoint>();
   /**
    * Addresses reported by others that differ from the known ones. They are not announced to peers,
@@ -36,7 +36,7 @@ export class MeshPeers {
   ownReportedEndpoint: LinkEndpoint | undefined;
 
   constructor(own: string, known: ReadonlyMap<string, LinkEndpoint> = new Map()) {
-    this.own = own;
+    this.ownName = own;
     for (const [name, endpoint] of known) if (name !== own) this.#endpoints.set(name, endpoint);
   }
 
@@ -59,7 +59,7 @@ export class MeshPeers {
   }
 
   #record(name: string, endpoint: LinkEndpoint): void {
-    if (name === this.own) return;
+    if (name === this.ownName) return;
     this.#alternativeEndpoints.delete(name);
     const known = this.#endpoints.get(name);
     if (known !== undefined && isSame(known, endpoint)) return;
@@ -73,7 +73,7 @@ export class MeshPeers {
    * as an alternative for `nextEndpoint`.
    */
   recordReported(name: string, endpoint: LinkEndpoint): void {
-    if (name === this.own) this.ownReportedEndpoint = endpoint;
+    if (name === this.ownName) this.ownReportedEndpoint = endpoint;
     const known = this.#endpoints.get(name);
     if (known === undefined) this.recordReached(name, endpoint);
     else if (!isSame(known, endpoint)) this.#alternativeEndpoints.set(name, endpoint);
@@ -118,7 +118,7 @@ export class MeshPeers {
   /** The other members. The bus is connected if this process and the reachable members form a majority. */
   get otherMembers(): readonly string[] {
     const members = this.#members ?? this.#endpoints.keys();
-    return [...members].filter((name) => name !== this.own);
+    return [...members].filter((name) => name !== this.ownName);
   }
 
   onChange(listener: () => void): void {

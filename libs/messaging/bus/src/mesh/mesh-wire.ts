@@ -31,7 +31,7 @@ export interface MeshHeader {
 
 export interface Interest {
   /** Distinguishes two processes with the same name. */
-  readonly process: string;
+  readonly processId: string;
   readonly endpoint: LinkEndpoint;
   readonly peers: ReadonlyMap<string, LinkEndpoint>;
   readonly subjects: readonly string[];
@@ -44,20 +44,20 @@ const PEERS_MAX = 255;
  * Encodes a `MeshHeader`, such as `r1z:SUBJECT`, which is sent as the subject of a link message. An
  * `id` of 0 means none.
  */
-export function meshName(kind: MeshKind, id = 0, subject = ''): string {
+export function encodeMeshHeader(kind: MeshKind, id = 0, subject = ''): string {
   return `${kind}${id === 0 ? '' : id.toString(36)}:${subject}`;
 }
 
 /** Throws `DecodeError`. */
-export function readMeshName(name: string): MeshHeader {
+export function decodeMeshHeader(name: string): MeshHeader {
   const [, kind, id = '', subject = ''] = HEADER.exec(name) ?? [];
   if (kind === undefined) throw new DecodeError('not a mesh message');
   return { kind: kind as MeshKind, id: id === '' ? 0 : parseInt(id, 36), subject };
 }
 
-export function encodeInterest({ process, endpoint, peers, subjects }: Interest): Uint8Array {
+export function encodeInterest({ processId, endpoint, peers, subjects }: Interest): Uint8Array {
   const announced = [...peers].slice(0, PEERS_MAX);
-  const writer = new ByteWriter(1_024).bytes8(encodeUtf8(process));
+  const writer = new ByteWriter(1_024).bytes8(encodeUtf8(processId));
   writeEndpoint(writer, endpoint);
   writer.u8(announced.length);
   for (const [name, peerEndpoint] of announced)
@@ -77,7 +77,7 @@ export function decodeInterest(bytes: Uint8Array): Interest {
   if (peers.size < announced.length) throw new DecodeError('a peer is listed twice');
   const subjects = reader.list(reader.u16(), (each) => each.name8());
   reader.end();
-  return { process, endpoint, peers, subjects };
+  return { processId: process, endpoint, peers, subjects };
 }
 
 function writeEndpoint(writer: ByteWriter, { host, port }: LinkEndpoint): ByteWriter {

@@ -39,7 +39,7 @@ import {
   type NatsConnectOptions,
   type NatsServerInfo,
   serverInfoOf,
-  tlsFaultOf,
+  findTlsFault,
   incompatibilityOf,
 } from './nats-connect.ts';
 import { Liveness } from './nats-liveness.ts';
@@ -99,7 +99,7 @@ interface SubscriptionEntry {
   readonly subject: string;
   readonly onMessage: (message: Msg) => void;
   /** The NATS library's subscription. Undefined until `#subscribeAtServer` creates it. */
-  live: Subscription | undefined;
+  natsSubscription: Subscription | undefined;
 }
 
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
@@ -158,7 +158,7 @@ export class NatsBus implements Bus {
     this.#subscribeAtServer({
       subject: this.#requests.subject,
       onMessage: (message) => this.#requests.handleReply(message),
-      live: undefined,
+      natsSubscription: undefined,
     });
     this.#monitorStatus().catch(crash);
   }
@@ -203,13 +203,13 @@ export class NatsBus implements Bus {
     const entry: SubscriptionEntry = {
       subject,
       onMessage: (message) => this.#deliver(literalSubject ?? message.subject, message, handler),
-      live: undefined,
+      natsSubscription: undefined,
     };
     if (this.#closing === undefined) this.#subscribeAtServer(entry);
     return {
       unsubscribe: () => {
         this.#refusedSubscriptions.delete(entry);
-        entry.live?.unsubscribe();
+        entry.natsSubscription?.unsubscribe();
         this.#publisher.onSubscriptionsChanged();
       },
     };
@@ -227,7 +227,7 @@ export class NatsBus implements Bus {
    * Returns a new `NatsProbe` for each configured server, with `name` as its connection name.
    * Unrelated to `probe`, which concerns this bus's own connection.
    */
-  serverProbes(name: string): readonly NatsProbe[] {
+  createServerProbes(name: string): readonly NatsProbe[] {
     const options = { ...this.#options, name };
     return options.servers.map((server) => new NatsProbe(server, this, options));
   }
@@ -280,7 +280,7 @@ export class NatsBus implements Bus {
   }
 
   #subscribeAtServer(entry: SubscriptionEntry): void {
-    entry.live = this.connection.subscribe(entry.subject, {
+    entry.natsSubscription = this.connection.subscribe(entry.subject, {
       callback: (error, message) => {
         // The only error here is a refused subscription. The library has already closed it.
         if (error === null) entry.onMessage(message);
@@ -350,7 +350,7 @@ export class NatsBus implements Bus {
 
   async #reportOutage(attempts: number, forMs: number): Promise<void> {
     const isSecure = this.#options.tls !== undefined;
-    const fault = isSecure ? await tlsFaultOf(this.#options) : undefined;
+    const fault = isSecure ? await findTlsFault(this.#options) : undefined;
     if (this.#socket !== undefined || this.#closing !== undefined) return;
     this.#onEvent({ kind: 'reconnecting', attempts, forMs, fault });
   }

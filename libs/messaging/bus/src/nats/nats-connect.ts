@@ -19,11 +19,11 @@ import {
   setTransportFactory,
 } from 'nats';
 import {
-  filesOf,
+  natsTlsFilesOf,
   type ReadTls,
   type TlsFault,
   tlsErrorCode,
-  tlsFault,
+  diagnoseTls,
   type TlsFaultCode,
 } from './nats-tls.ts';
 import { SocketTransport, type TransportOptions } from './nats-transport.ts';
@@ -156,11 +156,11 @@ export function incompatibilityOf(server: NatsServerInfo): BusConnectError | und
 }
 
 /** Returns the TLS problem that keeps this process from connecting to its servers, if any. */
-export async function tlsFaultOf({
+export async function findTlsFault({
   servers,
   tls,
 }: NatsConnectOptions): Promise<TlsFault | undefined> {
-  const faults = servers.map((server) => tlsFault(server, tls, TLS_DIAL_TIMEOUT_MS));
+  const faults = servers.map((server) => diagnoseTls(server, tls, TLS_DIAL_TIMEOUT_MS));
   return (await Promise.all(faults)).find((fault) => fault !== undefined);
 }
 
@@ -214,7 +214,7 @@ async function refusalOf(
   }
   if (tls === undefined && tlsErrorCode(error) === undefined) return undefined;
   // TLS may be the cause, so probe the servers to find out.
-  const fault = await tlsFaultOf(options);
+  const fault = await findTlsFault(options);
   return fault && new BusConnectError(fault.code, fault.message, error);
 }
 
@@ -252,7 +252,7 @@ export function connectionOptions(options: NatsConnectOptions): TransportOptions
     noEcho: options.hearsItself === false,
     ...(user === undefined ? {} : { user }),
     ...(password === undefined ? {} : { pass: password }),
-    ...(tls === undefined ? {} : { tls: {}, readTls: () => filesOf(tls()) }),
+    ...(tls === undefined ? {} : { tls: {}, readTls: () => natsTlsFilesOf(tls()) }),
     timeout: tls === undefined ? DIAL_TIMEOUT_MS : TLS_DIAL_TIMEOUT_MS,
     maxReconnectAttempts: -1,
     reconnectDelayHandler: randomReconnectWaitMs,

@@ -42,7 +42,7 @@ export class NatsProbe {
    * Resolves to undefined if the server works. Otherwise resolves to a phrase that completes a
    * warning after the server's name, such as "cannot be used". Must not be called concurrently.
    */
-  async fault(): Promise<string | undefined> {
+  async findFault(): Promise<string | undefined> {
     let connection: NatsConnection | undefined;
     try {
       connection = await connectOnce({

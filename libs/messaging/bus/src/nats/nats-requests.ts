@@ -27,7 +27,7 @@ export class NatsRequests {
    * returns false if the bus did not accept the message.
    */
   open(subject: string, timeoutMs: number, send: (reply: string) => boolean): Promise<Uint8Array> {
-    return this.#pending.open(subject, timeoutMs, (id) =>
+    return this.#pending.sendAndWait(subject, timeoutMs, (id) =>
       send(this.#inbox + id.toString(TOKEN_RADIX)),
     );
   }

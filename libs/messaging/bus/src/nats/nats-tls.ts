@@ -46,7 +46,7 @@ export interface TlsFault {
 /** Called for each dial, so that certificate files can be replaced. */
 export type ReadTls = () => NatsTls;
 
-export function filesOf({ ca, own }: NatsTls): TlsFiles {
+export function natsTlsFilesOf({ ca, own }: NatsTls): TlsFiles {
   return { ca, cert: own?.cert, key: own?.key };
 }
 
@@ -67,7 +67,7 @@ export function startTls(
  * Diagnoses a failed connection by dialling `server` again. `readTls` is undefined if this process has
  * no TLS configured. Returns undefined if TLS is not the problem, or the server does not respond.
  */
-export async function tlsFault(
+export async function diagnoseTls(
   server: string,
   readTls: ReadTls | undefined,
   timeoutMs: number,
@@ -79,7 +79,7 @@ export async function tlsFault(
   socket.on('error', () => undefined);
   const serverLabel = `the nats-server at ${hostPort(host, port)}`;
   try {
-    const { info } = await greeting(socket, signal);
+    const { info } = await readServerGreeting(socket, signal);
     const { tls_required: isRequired, tls_available: isOffered } = info;
     if (readTls === undefined) {
       if (isRequired !== true) return undefined;
@@ -90,7 +90,7 @@ export async function tlsFault(
       return { code: 'NO_TLS', message: `${serverLabel} does not speak TLS` };
     }
     const tls = readTls();
-    const fault = await handshakeFault(socket, { at: serverLabel, server, tls, signal });
+    const fault = await handshakeFault(socket, { serverLabel, server, tls, signal });
     // If one of our own certificates is outside its validity period, report that as the cause of
     // the failed handshake.
     return fault && (ownExpiryFault(serverLabel, tls) ?? fault);
@@ -104,7 +104,7 @@ export async function tlsFault(
 /** Returns a fault if this process's own certificate or CA has expired or is not valid yet. */
 function ownExpiryFault(serverLabel: string, tls: NatsTls): TlsFault | undefined {
   const nowMs = Date.now();
-  for (const validity of validitiesOf(filesOf(tls), nowMs)) {
+  for (const validity of validitiesOf(natsTlsFilesOf(tls), nowMs)) {
     const why = whyInvalid(validity, nowMs);
     if (why === undefined) continue;
     return {
@@ -116,12 +116,12 @@ function ownExpiryFault(serverLabel: string, tls: NatsTls): TlsFault | undefined
 }
 
 /** Whether OpenSSL has refused a chain because of its dates. */
-export function isExpiry(code: unknown): boolean {
+export function isCertificateDateError(code: unknown): boolean {
   return code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID';
 }
 
 interface Handshake {
-  readonly at: string;
+  readonly serverLabel: string;
   readonly server: string;
   readonly tls: NatsTls;
   readonly signal: AbortSignal;
@@ -133,9 +133,13 @@ interface Handshake {
  */
 async function handshakeFault(
   socket: Socket,
-  { at: serverLabel, server, tls, signal }: Handshake,
+  { serverLabel, server, tls, signal }: Handshake,
 ): Promise<TlsFault | undefined> {
-  const tlsSocket = startTls({ socket, host: addressOf(server).host }, [server], filesOf(tls));
+  const tlsSocket = startTls(
+    { socket, host: addressOf(server).host },
+    [server],
+    natsTlsFilesOf(tls),
+  );
   try {
     await once(tlsSocket, 'secureConnect', { signal });
   } catch (error) {
@@ -145,7 +149,7 @@ async function handshakeFault(
       return { code: 'OTHER_SERVER', message: `${serverLabel} has a certificate for other names` };
     }
     return {
-      code: isExpiry(code) ? 'EXPIRED' : 'SERVER_NOT_TRUSTED',
+      code: isCertificateDateError(code) ? 'EXPIRED' : 'SERVER_NOT_TRUSTED',
       message: `the certificate of ${serverLabel} is refused (${code})`,
     };
   }
@@ -187,7 +191,7 @@ function hostNameError(hosts: readonly string[], certificate: PeerCertificate): 
 }
 
 /** The INFO line that a nats-server sends first, and all bytes that were read with it. */
-export async function greeting(
+export async function readServerGreeting(
   socket: Socket,
   signal: AbortSignal,
 ): Promise<{ readonly info: ServerInfo; readonly bytes: Buffer }> {

@@ -11,7 +11,7 @@ import { TLSSocket } from 'node:tls';
 import { connectTls, type DialOptions, dialOptions, type ReadTls } from '@kvstore/outbound';
 import { assert } from '@kvstore/std';
 import { checkOptions, type ConnectionOptions, type Server, type Transport } from 'nats';
-import { greeting, startTls } from './nats-tls.ts';
+import { readServerGreeting, startTls } from './nats-tls.ts';
 
 /** The client passes the options of a connection to each of its transports. */
 export interface TransportOptions extends ConnectionOptions {
@@ -47,7 +47,7 @@ export class SocketTransport implements Transport {
     let socket = this.#adoptSocket(dial({ host: hostname, port, noDelay: true, ...lookupOptions }));
     // A server begins with an INFO line, which says whether to use TLS. The bytes read here are
     // later passed to the NATS client as its first chunk.
-    const { info, bytes } = await greeting(socket, signal);
+    const { info, bytes } = await readServerGreeting(socket, signal);
     checkOptions(info, options);
     if (info.tls_required === true || info.tls_available === true) {
       const { certifiedServers: servers = options.servers, readTls } = options;

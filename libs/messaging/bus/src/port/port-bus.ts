@@ -55,7 +55,7 @@ export class PortBus implements Bus {
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
-    return this.#requests.open(subject, timeoutMs, (id) =>
+    return this.#requests.sendAndWait(subject, timeoutMs, (id) =>
       this.#send(PortOperation.request, id, timeoutMs, subject, payloadBytes(payload)),
     );
   }

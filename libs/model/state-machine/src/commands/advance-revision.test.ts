@@ -187,7 +187,7 @@ test('chunks of old values are removed soon', () => {
   machine.run([del('k')]);
   expect(machine.machine.stagedTotals.chunks).toBe(3);
   machine.run([advance(FAR)]);
-  expect(machine.machine.isBehind).toBe(true);
+  expect(machine.machine.hasBackgroundWork).toBe(true);
   machine.clock(1);
   expect(machine.machine.stagedTotals.chunks).toBe(0);
 });

@@ -48,7 +48,10 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
   // Returns the violated rule, or undefined if the command is valid.
   invalidReason: ({ to }) =>
     to > ADVANCED_REVISION_MAX ? 'a revision advances to 2^52 at most' : undefined,
-  apply({ retention, revision: current, keys: totalKeys, leases, features, featureLevel }, { to }) {
+  apply(
+    { retention, revision: current, keyCount: totalKeys, leases, features, featureLevel },
+    { to },
+  ) {
     if (to <= current) {
       const detail = `revision ${to} is not above the present one, ${current}`;
       return rejected(RejectCode.invalidArgument, current, detail);
@@ -59,7 +62,7 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
     if (keys > 0)
       return rejected(RejectCode.notEmpty, current, `the store is not empty (keys: ${keys})`);
     // The jump also drops the history.
-    retention.beginAt(to);
+    retention.jumpToRevision(to);
     features.startedOver('restore');
     return { kind: 'retained', ...retention.retained };
   },

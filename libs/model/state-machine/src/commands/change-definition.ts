@@ -91,7 +91,7 @@ export const changeDefinition: WriteType<ChangeDefinitionCommand> = {
   apply(keyspace, { id, ifVersion, change }) {
     const { definitions, revision } = keyspace;
     // `effects` has the hooks that run when a definition of this kind is set or deleted.
-    const { effects } = keyspace.table(DefinitionKinds).of(id.kind);
+    const { effects } = keyspace.featureTable(DefinitionKinds).byName(id.kind);
     const existing = definitions.find(id);
     const version = existing?.version ?? 0;
     const conditionFailed = (detail: string): Outcome =>
@@ -141,7 +141,7 @@ function fullReason(keyspace: Keyspace, id: DefinitionId): string | undefined {
   if (!keyspace.definitions.hasRoom(id.kind)) {
     return `there is no room for another ${id.kind}: the limit is ${DEFINITIONS_PER_KIND_MAX}`;
   }
-  return keyspace.table(DefinitionKinds).of(id.kind).effects?.fullReason?.(keyspace, id);
+  return keyspace.featureTable(DefinitionKinds).byName(id.kind).effects?.fullReason?.(keyspace, id);
 }
 
 /** The lowest feature level that allows the change. */
@@ -149,7 +149,7 @@ export function levelOfChange(
   kinds: DefinitionKinds,
   { id, change }: Pick<ChangeDefinitionCommand, 'id' | 'change'>,
 ): number {
-  return kinds.of(id.kind).level(change.kind === 'set' ? change.body : undefined);
+  return kinds.byName(id.kind).requiredLevel(change.kind === 'set' ? change.body : undefined);
 }
 
 /**
@@ -172,7 +172,7 @@ export function invalidDefinitionChange(
   if (change.body.length > DEFINITION_BYTES_MAX) {
     return `a definition has at most ${DEFINITION_BYTES_MAX} bytes`;
   }
-  return kinds.of(id.kind).invalidReason(id, change.body);
+  return kinds.byName(id.kind).invalidReason(id, change.body);
 }
 
 function writeChange(writer: ByteWriter, change: DefinitionChange): void {

@@ -22,7 +22,7 @@
 import { assert, ByteReader, type ByteWriter, DecodeError, encodeName } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from '../feature-level.ts';
 import { SCHEMAS_LEVEL } from './schema-digest.ts';
-import type { Command, Encodable } from './command.ts';
+import type { Command, EncodableCommand } from './command.ts';
 import { decodeRaise, encodeRaise } from './raise-level.ts';
 import { decodeRegistration, encodeRegistration } from './session.ts';
 import { writeTypeByNumber, writeTypeOf } from './writes.ts';
@@ -72,7 +72,7 @@ export interface CommandHeader {
  * The lowest feature level that can express the command. In a session's registration, `knows` is
  * the feature level that the gateway supports.
  */
-export function levelOf(command: Encodable): number {
+export function requiredLevelOf(command: EncodableCommand): number {
   switch (command.kind) {
     case 'keep-alive':
       return 1;
@@ -90,10 +90,10 @@ export function levelOf(command: Encodable): number {
 /** Appends one command. The caller has checked its limits. */
 export function encodeCommand(
   writer: ByteWriter,
-  command: Encodable,
+  command: EncodableCommand,
   header?: CommandHeader,
 ): void {
-  const lowestLevel = levelOf(command);
+  const lowestLevel = requiredLevelOf(command);
   const level = header === undefined ? lowestLevel : Math.max(lowestLevel, HEADER_LEVEL);
   const hasHeader = level >= HEADER_LEVEL;
   writer.u8(level);
@@ -141,7 +141,7 @@ function encodeHeader(
  * Upper bound of the bytes that `encodeCommand` will append. Used to split commands into batches.
  * The constants 16 and 8 cover the level, the kind and the fixed-size fields, rounded up.
  */
-export function commandBytesMax(command: Encodable): number {
+export function commandBytesMax(command: EncodableCommand): number {
   switch (command.kind) {
     case 'register-session':
     case 'keep-alive':

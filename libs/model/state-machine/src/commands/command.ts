@@ -73,11 +73,11 @@ export type Command =
  * A command without its digest: the hash that tells a retry from a different request with the same
  * idempotency key. The digest is computed when the command is decoded.
  */
-type Undigested<C> = C extends Write ? Omit<C, 'digest'> : C;
+type WithoutDigest<C> = C extends Write ? Omit<C, 'digest'> : C;
 
 /** A write as a gateway sends it. */
-export type WriteRequest = Undigested<WriteCommand>;
-export type Encodable = Undigested<Exclude<Command, MalformedCommand>>;
+export type WriteRequest = WithoutDigest<WriteCommand>;
+export type EncodableCommand = WithoutDigest<Exclude<Command, MalformedCommand>>;
 
 /**
  * Commands of one gateway and one event-loop turn. Session 0 means "none": then only registrations

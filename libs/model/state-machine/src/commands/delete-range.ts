@@ -11,10 +11,10 @@ import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std
 import type { LoadedKey } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { changeWork } from '../work/change-work.ts';
-import { STEP_WORK } from '../work/work-meter.ts';
+import { STEP_WORK_BUDGET } from '../work/work-meter.ts';
 import type { Write } from './write.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readIdempotencyKey,
   writeIdempotencyKey,
@@ -62,7 +62,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const digestStart = reader.offset;
     const notAfter = reader.u64();
-    // The digest identifies the request when its idempotency key is used again. `digestOf` expects
+    // The digest identifies the request when its idempotency key is used again. `requestDigest` expects
     // a single user key, so the two bounds, joined by a zero byte, stand in for one.
     const key = new Uint8Array(from.length + 1 + to.length);
     key.set(from);
@@ -72,7 +72,11 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
       namespace,
       principal,
       idempotencyKey,
-      digest: digestOf(reader, digestStart, COMMAND_NUMBER, { namespace, idempotencyKey, key }),
+      digest: requestDigest(reader, digestStart, COMMAND_NUMBER, {
+        namespace,
+        idempotencyKey,
+        key,
+      }),
       from,
       to: to.length === 0 ? undefined : to,
       notAfter: notAfter === 0 ? undefined : revision(notAfter),
@@ -82,9 +86,9 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
     to !== undefined && compareBytes(from, to) >= 0 ? 'a range ends before it begins' : undefined,
   apply(keyspace, command) {
     const revisionBefore = keyspace.revision;
-    const { doomed: keysToDelete, next } = planStep(keyspace, command);
+    const { keysToDelete, next } = planStep(keyspace, command);
     const { length: deleted } = keysToDelete;
-    keyspace.atOnce(() => {
+    keyspace.inOneRevision(() => {
       // Remove each key from the list as it is deleted, to free memory early: a loaded key holds
       // its terms for the secondary indexes.
       for (let loaded = keysToDelete.shift(); loaded !== undefined; loaded = keysToDelete.shift())
@@ -102,7 +106,7 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
 };
 
 interface Step {
-  readonly doomed: LoadedKey[];
+  readonly keysToDelete: LoadedKey[];
   readonly next: Uint8Array | undefined;
 }
 
@@ -112,10 +116,10 @@ interface Step {
  * Clients rely on a range of up to 1,000 keys being deleted in one revision. So the first command,
  * which has no `notAfter`, may use the whole work limit to finish the range. If the range turns out
  * to need several commands anyway, there is no reason to delay other entries that long. The command
- * then deletes only `smallStep`: the keys that fit the smaller budget `STEP_WORK`.
+ * then deletes only `smallStep`: the keys that fit the smaller budget `STEP_WORK_BUDGET`.
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
-  const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK;
+  const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK_BUDGET;
   const keysToDelete: LoadedKey[] = [];
   let smallStep: Step | undefined;
   let scanned = 0;
@@ -123,7 +127,7 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
   for (const { key, modRevision, isLive, record } of keyspace.storedKeys(namespace, from, to)) {
     const exceedsKeyLimit = isLive && keysToDelete.length === RANGE_KEYS_MAX;
     if (scanned === SCANNED_KEYS_MAX || exceedsKeyLimit)
-      return smallStep ?? { doomed: keysToDelete, next: key };
+      return smallStep ?? { keysToDelete, next: key };
     scanned += 1;
     const isTooNew = notAfter !== undefined && modRevision > notAfter;
     if (!isLive || isTooNew) continue;
@@ -133,11 +137,11 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
     if (keyspace.work.isEnforced) work += changeWork(keyspace, loaded, undefined);
     // Remember where the small budget ran out, and go on in case the whole range fits `workMax`.
     // The first key is always taken, so that every command makes progress.
-    if (work > STEP_WORK && keysToDelete.length > 0) {
-      smallStep ??= { doomed: keysToDelete.slice(), next: key };
+    if (work > STEP_WORK_BUDGET && keysToDelete.length > 0) {
+      smallStep ??= { keysToDelete: keysToDelete.slice(), next: key };
       if (work > workMax) return smallStep;
     }
     keysToDelete.push(loaded);
   }
-  return { doomed: keysToDelete, next: undefined };
+  return { keysToDelete, next: undefined };
 }

@@ -7,7 +7,7 @@ import type { SingleKeyWrite } from './write.ts';
 import { invalidKey } from '../command-validity.ts';
 import { refusedByConditions } from '../conditions.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readConditions,
   readKey,
@@ -37,7 +37,7 @@ export const del: WriteType<DeleteCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const conditions = readConditions(reader);
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey, key });
+    const digest = requestDigest(reader, start, NUMBER, { namespace, idempotencyKey, key });
     return { kind: 'delete', namespace, key, conditions, principal, idempotencyKey, digest };
   },
   invalidReason: ({ key }) => invalidKey(key),

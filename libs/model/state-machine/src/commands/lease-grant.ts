@@ -10,7 +10,7 @@ import { rejected, RejectCode } from '../outcome.ts';
 import { readWideId, writeWideId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readIdempotencyKey,
   writeIdempotencyKey,
@@ -48,7 +48,7 @@ export const leaseGrant: WriteType<LeaseGrantCommand> = {
     const ttlMs = reader.u64();
     const isWide = level >= WIDE_LEASES_LEVEL && reader.flag();
     const wideField = isWide ? { wide: { id: readWideId(reader) } } : undefined;
-    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
+    const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     return {
       kind: 'lease-grant',
       namespace,

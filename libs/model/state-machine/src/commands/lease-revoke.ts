@@ -7,7 +7,7 @@ import { endLease, leaseNotFound } from '../leased-keys.ts';
 import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
 import type { Write } from './write.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readIdempotencyKey,
   writeIdempotencyKey,
@@ -34,7 +34,7 @@ export const leaseRevoke: WriteType<LeaseRevokeCommand> = {
     const idempotencyKey = readIdempotencyKey(reader);
     const start = reader.offset;
     const lease = readLeaseId(reader, level);
-    const digest = digestOf(reader, start, NUMBER, { namespace, idempotencyKey });
+    const digest = requestDigest(reader, start, NUMBER, { namespace, idempotencyKey });
     return { kind: 'lease-revoke', namespace, principal, idempotencyKey, digest, lease };
   },
   invalidReason: () => undefined,

@@ -36,6 +36,6 @@ export const markCompacted: WriteType<MarkCompactedCommand> = {
   }),
   invalidReason: () => undefined,
   // `advanceMark` returns undefined on success, and a rejection if the mark cannot move.
-  apply: ({ marks, revision: current }, { namespace, revision: at }) =>
-    marks.advanceMark(namespace, at) ?? { kind: 'marked', revision: current },
+  apply: ({ compactionMarks, revision: current }, { namespace, revision }) =>
+    compactionMarks.advanceMark(namespace, revision) ?? { kind: 'marked', revision: current },
 };

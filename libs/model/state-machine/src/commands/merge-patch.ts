@@ -21,7 +21,7 @@ interface Target {
   readonly contentEncoding?: string | undefined;
 }
 
-export type Merged =
+export type MergeResult =
   | { readonly kind: 'merged'; readonly value: Uint8Array }
   | { readonly kind: 'not-json' | 'too-large'; readonly detail: string };
 
@@ -34,7 +34,7 @@ export function invalidPatch(patch: Uint8Array): string | undefined {
 }
 
 /** `patch` must be valid. */
-export function mergePatch(target: Target, patch: Uint8Array): Merged {
+export function mergePatch(target: Target, patch: Uint8Array): MergeResult {
   if (target.chunks !== undefined) return TOO_LARGE;
   const problem =
     target.contentEncoding === undefined ? scanner.scan(target.value) : 'is compressed';
@@ -46,11 +46,11 @@ export function mergePatch(target: Target, patch: Uint8Array): Merged {
   return value.length > BYTES_MAX ? TOO_LARGE : { kind: 'merged', value };
 }
 
-const TOO_LARGE: Merged = {
+const TOO_LARGE: MergeResult = {
   kind: 'too-large',
   detail: `a value has at most ${BYTES_MAX} bytes before and after a patch`,
 };
-const REPEATED_MEMBER: Merged = {
+const REPEATED_MEMBER: MergeResult = {
   kind: 'not-json',
   detail: 'the stored value has a patched member twice in one object',
 };

@@ -2,7 +2,7 @@ import { ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { PATCH_LEVEL } from '../feature-level.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
-import { decodeCommand, encodeCommand, levelOf } from './command-codec.ts';
+import { decodeCommand, encodeCommand, requiredLevelOf } from './command-codec.ts';
 import type { Command } from './command.ts';
 import type { PatchCommand } from './patch.ts';
 
@@ -35,7 +35,7 @@ test('a patch is refused below its feature level, and apply checks its syntax', 
 test('only an addition with a time to live needs the feature level of patches', () => {
   const levels = [undefined, 1].map((ttlMs) => {
     const success = [{ kind: 'add', key: encodeUtf8('n'), by: 1, ttlMs }] as const;
-    return levelOf({ kind: 'transaction', ...write, compares: [], success, failure: [] });
+    return requiredLevelOf({ kind: 'transaction', ...write, compares: [], success, failure: [] });
   });
   expect(levels).toEqual([2, PATCH_LEVEL]);
 });

@@ -15,7 +15,7 @@ import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import { invalidPatch, mergePatch } from './merge-patch.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readConditions,
   readKey,
@@ -71,7 +71,7 @@ export const patch: WriteType<PatchCommand> = {
       patch: reader.bytes32(),
       // The digest tells a retry from a different request with the same idempotency key. It covers
       // only the bytes read so far, and so leaves out `validatedFor`, which may differ in a retry.
-      digest: digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key }),
+      digest: requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key }),
       validatedFor: reader.flag() ? reader.u64() : undefined,
     };
   },
@@ -100,9 +100,8 @@ export const patch: WriteType<PatchCommand> = {
     const { contentType, tags } = oldRecord;
     const content = { value: merged.value, contentType, tags, ttlMs };
     return (
-      refusedByChecks(keyspace, command.namespace, [
-        { at: loadedKey, lease: undefined, content },
-      ]) ?? keyspace.put(loadedKey, content)
+      refusedByChecks(keyspace, command.namespace, [{ loadedKey, lease: undefined, content }]) ??
+      keyspace.put(loadedKey, content)
     );
   },
 };

@@ -13,14 +13,14 @@ import { refusedByConditions } from '../conditions.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { RejectCode, rejected, type Rejected } from '../outcome.ts';
 import type { Chunks } from '../stored-record.ts';
-import { chargeOf, type Upload } from '../upload-table.ts';
+import { quotaChargeOf, type Upload } from '../upload-table.ts';
 import { uploadNotFound } from '../uploads.ts';
 import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,
   contentLevel,
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readConditions,
   readContent,
@@ -70,7 +70,7 @@ export const putUpload: WriteType<PutUploadCommand> = {
     // The digest tells a retry from a different request with the same idempotency key. The upload
     // id is left out of the digest, because a client that retries uploads the value again, under a
     // new id.
-    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
+    const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
     const chunks = { upload: reader.u64(), count: reader.u32(), bytes };
     const write = { namespace, key, conditions, principal, idempotencyKey, digest };
     return { kind: 'put-upload', ...write, ...content, chunks, checksum };
@@ -88,9 +88,9 @@ export const putUpload: WriteType<PutUploadCommand> = {
     // from counting those bytes twice.
     const refusal =
       refusedByConditions(keyspace, conditions, loadedKey) ??
-      refusedByChecks(keyspace, namespace, [{ at: loadedKey, lease, content: command }], {
+      refusedByChecks(keyspace, namespace, [{ loadedKey, lease, content: command }], {
         checkUpload: () => refusedByUpload(keyspace, upload, chunks),
-        uploads: upload && { chargedBytes: chargeOf(upload) },
+        uploads: upload && { chargedBytes: quotaChargeOf(upload) },
       });
     if (refusal !== undefined) return refusal;
     assert(upload !== undefined, 'a missing upload has passed the checks');

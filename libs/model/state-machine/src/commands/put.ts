@@ -12,7 +12,7 @@ import type { Content } from './content.ts';
 import {
   contentBytesMax,
   contentLevel,
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readConditions,
   readContent,
@@ -55,12 +55,13 @@ export const put: WriteType<PutCommand> = {
     // has read since `start`. It tells a retry from a different request with the same idempotency
     // key.
     const digestInput = { namespace, idempotencyKey, key };
-    let digest = digestOf(reader, start, COMMAND_NUMBER, digestInput);
+    let digest = requestDigest(reader, start, COMMAND_NUMBER, digestInput);
     if (level > 1) {
       content = readExtras(reader, content, level);
       // Recompute the digest to include the extras, but only if the content uses them. A retry of a
       // plain put may be encoded at level 1, without extras, and must get the same digest.
-      if (contentLevel(content) > 1) digest = digestOf(reader, start, COMMAND_NUMBER, digestInput);
+      if (contentLevel(content) > 1)
+        digest = requestDigest(reader, start, COMMAND_NUMBER, digestInput);
     }
     return {
       kind: 'put',
@@ -85,7 +86,7 @@ export const put: WriteType<PutCommand> = {
     const keyState = keyspace.loadForWrite(namespace, command.key);
     return (
       refusedByConditions(keyspace, command.conditions, keyState) ??
-      refusedByChecks(keyspace, namespace, [{ at: keyState, lease, content: command }]) ??
+      refusedByChecks(keyspace, namespace, [{ loadedKey: keyState, lease, content: command }]) ??
       keyspace.put(keyState, command)
     );
   },

@@ -9,7 +9,7 @@ import { refusedByConditions } from '../conditions.ts';
 import type { SingleKeyWrite } from './write.ts';
 import { rejected, RejectCode } from '../outcome.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readConditions,
   readKey,
@@ -45,7 +45,7 @@ export const setTtl: WriteType<SetTtlCommand> = {
     const ttlMs = reader.u64();
     // The digest covers the key and the bytes read since `start`. When an idempotency key is used
     // again, the digest tells a retry from a different request.
-    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
+    const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey, key });
     return {
       kind: 'set-ttl',
       namespace,

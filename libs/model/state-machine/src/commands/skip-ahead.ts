@@ -48,7 +48,7 @@ export const skipAhead: WriteType<SkipAheadCommand> = {
     if (command.revision > keyspace.revision) {
       // Make the revision both the current and the oldest one, and notify the features that the
       // store has started over.
-      keyspace.retention.beginAt(command.revision);
+      keyspace.retention.jumpToRevision(command.revision);
       keyspace.features.startedOver('restore');
     }
     // The outcome describes the history that the store now retains.

@@ -17,7 +17,7 @@ import { TRANSACTION_UPLOADS_LEVEL } from '../feature-level.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
   RECORD_BYTES_MAX,
-  RECORDS_BYTES_MAX,
+  TOTAL_RECORD_BYTES_MAX,
   runFlatTransaction,
 } from '../transactions/flat-run.ts';
 import {
@@ -40,7 +40,7 @@ import {
 } from '../uploaded-values.ts';
 import {
   contentBytesMax,
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readIdempotencyKey,
   writeIdempotencyKey,
@@ -83,7 +83,7 @@ export const transaction: WriteType<TransactionCommand> = {
       bytes += Math.max(12 + key.length + operandBytes, FAILED_BYTES);
     }
     // An upper bound for the records that `get` operations return in the outcome.
-    // `RECORD_BYTES_MAX` limits each record, and `RECORDS_BYTES_MAX` their total.
+    // `RECORD_BYTES_MAX` limits each record, and `TOTAL_RECORD_BYTES_MAX` their total.
     let recordsBytes = 0;
     for (const operation of failure.length === 0 ? success : [...success, ...failure]) {
       const contentBytes = operation.kind === 'put' ? contentBytesMax(operation) : 0;
@@ -94,7 +94,7 @@ export const transaction: WriteType<TransactionCommand> = {
       if (isExpiringAdd(operation)) bytes += 8;
       if (operation.kind === 'get') recordsBytes += RECORD_BYTES_MAX;
     }
-    return bytes + Math.min(recordsBytes, RECORDS_BYTES_MAX);
+    return bytes + Math.min(recordsBytes, TOTAL_RECORD_BYTES_MAX);
   },
   encode(writer, { idempotencyKey, compares, success, failure }, level) {
     writeIdempotencyKey(writer, idempotencyKey);
@@ -116,7 +116,7 @@ export const transaction: WriteType<TransactionCommand> = {
     uploads?.end();
     // A digest of the bytes read since `start`. If the idempotency key is used again, the digest
     // tells a retry from a different request.
-    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
+    const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },

@@ -4,7 +4,7 @@
  *
  *   u64 upload · u32 n · u32+bytes
  */
-import { chargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
+import { quotaChargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
 import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -48,7 +48,7 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     if (n !== upload.chunks) return uploadOutcome(upload);
     // The bytes that this chunk adds to the namespace's quota usage.
     const addedBytes =
-      chargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - chargeOf(upload);
+      quotaChargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - quotaChargeOf(upload);
     const refusal = keyspace.features.refuseGrowth(
       namespace,
       { keys: 0, bytes: addedBytes },
@@ -56,6 +56,6 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     );
     if (refusal !== undefined) return refusal;
     if (!uploads.hasRoom(/* uploads */ 0, bytes.length)) return uploadsFull(keyspace);
-    return uploadOutcome(uploads.add(upload, bytes));
+    return uploadOutcome(uploads.appendChunk(upload, bytes));
   },
 };

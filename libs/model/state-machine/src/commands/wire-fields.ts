@@ -266,7 +266,7 @@ interface DigestInput {
  * has read since `start`. When an idempotency key is used again, the digest tells a retry from a
  * different request. Returns 0 if there is no idempotency key.
  */
-export function digestOf(
+export function requestDigest(
   reader: ByteReader,
   start: number,
   kind: number,

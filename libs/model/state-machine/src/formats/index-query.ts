@@ -167,7 +167,7 @@ export function readIndexResult(reader: ByteReader): IndexResult {
 /** The fields of a result that come before its page. */
 interface ResultHead extends Pick<IndexResult, 'status' | 'readyAt' | 'detail' | 'leftOut'> {
   /** The encoded `IndexSpec`. It is empty if the index is missing. */
-  readonly body: Uint8Array;
+  readonly encodedSpec: Uint8Array;
   /**
    * Whether the query's prefix excludes some of the index's keys. If so, the flag `resumesOutside`
    * follows the page.
@@ -179,7 +179,11 @@ export function writeIndexResultHead(writer: ByteWriter, head: ResultHead): void
   let statusByte = STATUSES.indexOf(head.status);
   if (head.isPartial) statusByte |= ResultFlag.partial;
   if (head.leftOut !== undefined) statusByte |= ResultFlag.leftOut;
-  writer.u8(statusByte).bytes16(head.body).u64(head.readyAt).bytes16(encodeUtf8(head.detail));
+  writer
+    .u8(statusByte)
+    .bytes16(head.encodedSpec)
+    .u64(head.readyAt)
+    .bytes16(encodeUtf8(head.detail));
   if (head.leftOut !== undefined) writer.u64(head.leftOut);
 }
 

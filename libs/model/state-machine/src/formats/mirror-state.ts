@@ -71,14 +71,14 @@ export interface MirrorState {
    * The progress of a full copy of the source's keys as of `cursor`. Undefined if no full copy is
    * running.
    */
-  readonly copy: Copy | undefined;
+  readonly copy: FullCopyProgress | undefined;
   /** The number of stored groups of changes that have been received, but have not taken effect yet. */
   readonly stagedParts: number;
   /** The upload that collects the chunks of the next large value. */
   readonly upload: { readonly namespace: string; readonly id: number } | undefined;
 }
 
-interface Copy {
+interface FullCopyProgress {
   /**
    * This store's revision when the copy began. The copy rewrites every key of the source. So if a
    * local key has no later revision when the copy ends, the source no longer has that key.

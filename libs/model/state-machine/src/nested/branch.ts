@@ -3,7 +3,7 @@
  * if-then-else, and its operations may be further branches.
  */
 import type { Relation } from '../compare.ts';
-import type { Uploaded } from '../uploaded-values.ts';
+import type { UploadReference } from '../uploaded-values.ts';
 
 export const NestedLimits = {
   /**
@@ -22,7 +22,7 @@ export const NestedLimits = {
    * The number of keys that range comparisons and range deletes may scan, including deleted keys
    * that are still in history.
    */
-  looksMax: 500_000,
+  scannedKeysMax: 500_000,
 } as const;
 
 /** One key, or a range of keys. */
@@ -62,7 +62,7 @@ export interface NestedPut {
    */
   readonly withPrevious: boolean;
   /** Set if the value was uploaded beforehand. `value` is then empty. */
-  readonly uploaded?: Uploaded;
+  readonly uploaded?: UploadReference;
 }
 
 export interface NestedDelete extends Span {
@@ -99,14 +99,19 @@ export interface Parts {
   readonly compares: readonly SpanCompare[];
   readonly leaves: readonly Leaf[];
   /** The number of branches, excluding the root. */
-  readonly branches: number;
+  readonly nestedBranchCount: number;
   readonly depth: number;
 }
 
-export function partsOf(root: Branch): Parts {
-  const parts = { compares: [] as SpanCompare[], leaves: [] as Leaf[], branches: -1, depth: 0 };
+export function flattenBranch(root: Branch): Parts {
+  const parts = {
+    compares: [] as SpanCompare[],
+    leaves: [] as Leaf[],
+    nestedBranchCount: -1,
+    depth: 0,
+  };
   const visit = ({ compares, success, failure }: Branch, depth: number): void => {
-    parts.branches += 1;
+    parts.nestedBranchCount += 1;
     parts.depth = Math.max(parts.depth, depth);
     for (const compare of compares) parts.compares.push(compare);
     for (const list of [success, failure]) {
@@ -120,8 +125,8 @@ export function partsOf(root: Branch): Parts {
   return parts;
 }
 
-export function uploadsOf(leaves: readonly Leaf[]): readonly Uploaded[] {
-  const all: Uploaded[] = [];
+export function uploadsOf(leaves: readonly Leaf[]): readonly UploadReference[] {
+  const all: UploadReference[] = [];
   for (const leaf of leaves) if (leaf.kind === 'put' && leaf.uploaded) all.push(leaf.uploaded);
   return all;
 }

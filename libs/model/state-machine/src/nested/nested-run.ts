@@ -22,7 +22,7 @@ import {
 } from '../outcome.ts';
 import { commitTransaction } from '../transactions/commit.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
-import { isRejected, type Uploaded, UploadedValues } from '../uploaded-values.ts';
+import { isRejected, type UploadReference, UploadedValues } from '../uploaded-values.ts';
 import { changeWork } from '../work/change-work.ts';
 import { tooMuchWork } from '../work/work-refusals.ts';
 import { changesDerivedData } from '../write-checks.ts';
@@ -42,11 +42,16 @@ const CONTENT_TYPE = 'application/octet-stream';
  * to 100,000 keys, whose records would not fit in memory. The checks in `commitTransaction` need
  * only the keys' names.
  */
-const NOT_LOOKED_UP = { live: undefined, stored: undefined, recordBytes: 0, derived: undefined };
+const NOT_LOOKED_UP = {
+  live: undefined,
+  smallRecord: undefined,
+  recordBytes: 0,
+  derived: undefined,
+};
 
-/** A put that is ready to be written. `at` is the key's state before the put. */
+/** A put that is ready to be written. `loadedKey` is the key's state before the put. */
 interface PutStep {
-  readonly at: LoadedKey;
+  readonly loadedKey: LoadedKey;
   readonly lease: number | undefined;
   readonly ttlMs: 'keep' | undefined;
   readonly keepsValue: boolean;
@@ -77,7 +82,7 @@ export class NestedRun {
   /** The net change that the prepared steps make to the number of keys and to their size. */
   readonly #growth = { keys: 0, bytes: 0 };
 
-  constructor(keyspace: Keyspace, namespace: string, uploads: readonly Uploaded[]) {
+  constructor(keyspace: Keyspace, namespace: string, uploads: readonly UploadReference[]) {
     this.#keyspace = keyspace;
     this.#namespace = namespace;
     this.#spanReader = new SpanReader(keyspace, namespace);
@@ -122,7 +127,7 @@ export class NestedRun {
 
   #refusalOfScanLimit(): Rejected | undefined {
     if (!this.#spanReader.isLimitExceeded) return undefined;
-    const detail = `the ranges of the transaction pass more than ${NestedLimits.looksMax} keys, with those that were deleted lately and every 4 KiB of a value`;
+    const detail = `the ranges of the transaction pass more than ${NestedLimits.scannedKeysMax} keys, with those that were deleted lately and every 4 KiB of a value`;
     return this.#rejected(RejectCode.tooManyKeys, detail);
   }
 
@@ -172,7 +177,7 @@ export class NestedRun {
         (uploaded && this.#uploads?.valueOf(inlineContent, uploaded)) ?? inlineContent;
       if (isRejected(content)) return content;
       this.#putSteps.push({
-        at: loadedKey,
+        loadedKey,
         lease,
         ttlMs,
         keepsValue,
@@ -190,7 +195,7 @@ export class NestedRun {
     for (const leaf of this.#chosenOperations) {
       if (leaf.kind !== 'range' || leaf.revision === 0 || leaf.revision === currentRevision)
         continue;
-      const refusal = this.#keyspace.marks.refusalOfRead(this.#namespace, leaf.revision);
+      const refusal = this.#keyspace.compactionMarks.refusalOfRead(this.#namespace, leaf.revision);
       if (refusal !== undefined) return refusal;
     }
     return undefined;
@@ -256,7 +261,7 @@ export class NestedRun {
     const writes: KeyChange[] = this.#putSteps.filter(changesDerivedData);
     for (const key of this.#deleteSteps.flat()) {
       writes.push({
-        at: { ...NOT_LOOKED_UP, namespace: this.#namespace, key },
+        loadedKey: { ...NOT_LOOKED_UP, namespace: this.#namespace, key },
         content: undefined,
       });
     }
@@ -273,7 +278,7 @@ export class NestedRun {
     let deletes = 0;
     for (const { kind } of this.#chosenOperations) {
       if (kind === 'put') {
-        const { at: loadedKey, lease, ttlMs, content } = this.#putSteps[puts++] as PutStep;
+        const { loadedKey, lease, ttlMs, content } = this.#putSteps[puts++] as PutStep;
         // For a put that keeps the value, `setExpiry` writes a new version with the same value.
         if (content === undefined) keyspace.setExpiry(loadedKey, ttlMs, lease);
         else keyspace.put(loadedKey, content);

@@ -14,7 +14,7 @@
  */
 import { invalidKey } from '../command-validity.ts';
 import {
-  digestOf,
+  requestDigest,
   keyWriteBytesMax,
   readIdempotencyKey,
   writeIdempotencyKey,
@@ -29,7 +29,14 @@ import {
   writeUploadIds,
 } from '../uploaded-values.ts';
 import { readBranch, writeBranch } from './branch-codec.ts';
-import { type Branch, type Leaf, NestedLimits, partsOf, type Span, uploadsOf } from './branch.ts';
+import {
+  type Branch,
+  type Leaf,
+  NestedLimits,
+  flattenBranch,
+  type Span,
+  uploadsOf,
+} from './branch.ts';
 import { NestedRun } from './nested-run.ts';
 
 const COMMAND_NUMBER = 29;
@@ -49,7 +56,7 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   requiredLevel: () => NESTED_TRANSACTIONS_LEVEL,
   // The 1 in the sum stands for the outermost transaction.
   bytesMax(request) {
-    const { compares, leaves, branches: nestedBranchCount } = partsOf(request);
+    const { compares, leaves, nestedBranchCount } = flattenBranch(request);
     let bytes =
       keyWriteBytesMax(NO_KEY, []) +
       PART_BYTES * (1 + compares.length + leaves.length + nestedBranchCount);
@@ -65,7 +72,7 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   },
   encode(writer, request) {
     writeIdempotencyKey(writer, request.idempotencyKey);
-    writeUploadIds(writer, uploadsOf(partsOf(request).leaves));
+    writeUploadIds(writer, uploadsOf(flattenBranch(request).leaves));
     writeBranch(writer, request);
   },
   decode(reader, { principal, namespace }) {
@@ -76,13 +83,17 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
     uploads.end();
     // The digest tells a retry from another request with the same idempotency key. It covers the
     // bytes from `start` on, and so leaves out the upload ids.
-    const digest = digestOf(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
+    const digest = requestDigest(reader, start, COMMAND_NUMBER, { namespace, idempotencyKey });
     const kind = 'nested-transaction';
     return { kind, namespace, principal, idempotencyKey, digest, compares, success, failure };
   },
   invalidReason: invalidBranch,
   apply(keyspace, command) {
-    const run = new NestedRun(keyspace, command.namespace, uploadsOf(partsOf(command).leaves));
+    const run = new NestedRun(
+      keyspace,
+      command.namespace,
+      uploadsOf(flattenBranch(command).leaves),
+    );
     // Each lookup may remove an expired key. If those removals take too much work, the transaction
     // is interrupted before its first write, and deferred.
     return keyspace.work.runInterruptibly(() => run.apply(command));
@@ -94,7 +105,7 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
  * if it is valid.
  */
 export function invalidBranch(root: Branch): string | undefined {
-  const { compares, leaves, branches: nestedBranchCount, depth } = partsOf(root);
+  const { compares, leaves, nestedBranchCount, depth } = flattenBranch(root);
   const { operationsMax, depthMax } = NestedLimits;
   if (Math.max(leaves.length + nestedBranchCount, compares.length) > operationsMax) {
     return `a transaction has at most ${operationsMax} operations and as many compares`;

@@ -1,7 +1,7 @@
 /** For tests: the parts of nested transactions, and a machine that takes commands and queries through their encodings. */
 import { assert, ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { commandBytesMax, decodeCommand, encodeCommand } from '../commands/command-codec.ts';
-import type { Encodable } from '../commands/command.ts';
+import type { EncodableCommand } from '../commands/command.ts';
 import { applied, TestMachine, write } from '../machine.test-support.ts';
 import type { Outcome } from '../outcome.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type ResultOf,
 } from '../queries/query.ts';
 import type { Unreadable } from '../queries/read-point.ts';
-import type { Uploaded } from '../uploaded-values.ts';
+import type { UploadReference } from '../uploaded-values.ts';
 import type { Branch, NestedDelete, NestedOperation, NestedPut, Span } from './branch.ts';
 import type { NestedTransactionCommand } from './nested-transaction.ts';
 
@@ -54,7 +54,7 @@ export class WireMachine extends TestMachine {
     this.#session = this.register(1e13, { stamp: 1_000 });
   }
 
-  do(command: Encodable): Outcome {
+  do(command: EncodableCommand): Outcome {
     const writer = new ByteWriter();
     encodeCommand(writer, command);
     assert(writer.length <= commandBytesMax(command), 'a command is larger than its bound');
@@ -69,7 +69,7 @@ export class WireMachine extends TestMachine {
     return decodeResult<Asked>(query.kind, bytes);
   }
 
-  uploaded(...chunks: readonly string[]): Uploaded {
+  uploaded(...chunks: readonly string[]): UploadReference {
     const bytes = chunks.join('').length;
     return { chunks: { upload: this.upload(chunks), count: chunks.length, bytes }, checksum: 7 };
   }

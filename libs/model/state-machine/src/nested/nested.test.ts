@@ -99,9 +99,9 @@ describe('a wide lease', () => {
     grant(7n, 100 * DAY);
     machine.entry([], { stamp: 99 * DAY, opening: true });
     machine.clock(199 * DAY - 1);
-    expect(machine.machine.leases).toBe(1);
+    expect(machine.machine.leaseCount).toBe(1);
     machine.clock(199 * DAY);
-    expect(machine.machine.leases).toBe(0);
+    expect(machine.machine.leaseCount).toBe(0);
   });
 
   test('lives for 1 s to 9,000,000,000 s', () => {

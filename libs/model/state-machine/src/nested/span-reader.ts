@@ -26,7 +26,7 @@ interface LiveKey {
 export class SpanReader {
   readonly #keyspace: Keyspace;
   readonly #namespace: string;
-  #scanBudget: number = NestedLimits.looksMax;
+  #scanBudget: number = NestedLimits.scannedKeysMax;
 
   constructor(keyspace: Keyspace, namespace: string) {
     this.#keyspace = keyspace;
@@ -46,14 +46,14 @@ export class SpanReader {
     if (compare.end === undefined) {
       // `loadForWrite` removes the key if it has expired, so that it is compared as missing.
       const loadedKey = this.#keyspace.loadForWrite(this.#namespace, compare.key);
-      // `live` has the key's version and revisions. `stored` is its encoded record, or undefined if
+      // `live` has the key's version and revisions. `smallRecord` is its encoded record, or undefined if
       // that is large and must be read separately.
-      const { live, stored } = loadedKey;
+      const { live, smallRecord } = loadedKey;
       const needsNoRecord = compare.target !== 'value' && compare.target !== 'lease';
       if (live === undefined || needsNoRecord) return spanCompareHolds(compare, live, () => EMPTY);
       return this.#holdsFor(
         compare,
-        stored ? decodeRecord(stored) : this.#keyspace.recordOf(loadedKey),
+        smallRecord ? decodeRecord(smallRecord) : this.#keyspace.recordOf(loadedKey),
       );
     }
     let isEmpty = true;

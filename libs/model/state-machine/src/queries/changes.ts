@@ -22,7 +22,7 @@ import {
 import {
   CHANGES_END,
   changeKey,
-  changeOf,
+  decodeChangeKey,
   decodeIdentity,
   identityOf,
   namespaceEnd,
@@ -157,7 +157,7 @@ export function runChanges(
   const isInRange = rangeFilterOf(query);
   const bounds = { from: changeKey(startPosition.revision, startPosition.taken), to: CHANGES_END };
   for (const { key, value: identity } of store.scan(bounds)) {
-    const position = changeOf(key);
+    const position = decodeChangeKey(key);
     slice.spend(1);
     if (slice.isSpent) {
       next = position;

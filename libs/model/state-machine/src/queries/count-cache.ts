@@ -8,12 +8,12 @@
  * all keys, and scans split smaller blocks off it. Only queries fill and read the cache, so it
  * never affects how entries are applied.
  *
- * Invariant: a block has had `count` live keys at every revision from `since` to the present.
+ * Invariant: a block has had `count` live keys at every revision from `validSince` to the present.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import { revisionOf, setRevision } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import { ABOVE_ALL, KeyWalk, type WalkBounds } from './key-walk.ts';
+import { HIGHEST_REVISION, KeyWalk, type WalkBounds } from './key-walk.ts';
 import type { Slice } from './slice.ts';
 
 const BLOCK_KEYS = 32;
@@ -31,16 +31,16 @@ interface Block {
   readonly from: Uint8Array;
   count: number;
   /** The revision since which `count` has been valid. Infinity if the count is unknown. */
-  since: number;
+  validSince: number;
 }
 
-interface Counted {
+interface RangeCount {
   readonly count: number;
   /**
    * Where to continue if the work budget (`Slice`) ran out: a version key of the first uncounted
    * key. Undefined if the count is complete.
    */
-  readonly ahead: Uint8Array | undefined;
+  readonly firstUncounted: Uint8Array | undefined;
 }
 
 export class CountCache {
@@ -56,12 +56,12 @@ export class CountCache {
   invalidate(versionKey: Uint8Array): void {
     // While `#cacheBytes` is 0, there is only the initial, uncounted block, and nothing to invalidate.
     if (this.#cacheBytes > 0)
-      (this.#blocks[this.#blockIndexOf(versionKey)] as Block).since = Infinity;
+      (this.#blocks[this.#blockIndexOf(versionKey)] as Block).validSince = Infinity;
   }
 
   /** Counts the live keys between two version keys. A key that has expired counts until it is removed. */
-  count(from: Uint8Array, to: Uint8Array, revision: Revision, budget: Slice): Counted {
-    if (compareBytes(from, to) >= 0) return { count: 0, ahead: undefined };
+  count(from: Uint8Array, to: Uint8Array, revision: Revision, budget: Slice): RangeCount {
+    if (compareBytes(from, to) >= 0) return { count: 0, firstUncounted: undefined };
     if (this.#cacheBytes > BYTES_MAX) {
       this.#blocks = [uncountedBlock(new Uint8Array(0))];
       this.#cacheBytes = 0;
@@ -75,7 +75,7 @@ export class CountCache {
       const startsInsideBlock = index === firstIndex && compareBytes(from, block.from) > 0;
       const endsInsideBlock = index === lastIndex;
       const coversWholeBlock = !startsInsideBlock && !endsInsideBlock;
-      if (coversWholeBlock && block.since <= revision) {
+      if (coversWholeBlock && block.validSince <= revision) {
         count += block.count;
         continue;
       }
@@ -88,21 +88,22 @@ export class CountCache {
       // The scan may have split the block, which shifts the index of the last block.
       lastIndex += blocks.length - blockCountBefore;
       count += scanned.count;
-      if (scanned.ahead !== undefined) return { count, ahead: scanned.ahead };
+      if (scanned.firstUncounted !== undefined)
+        return { count, firstUncounted: scanned.firstUncounted };
     }
-    return { count, ahead: undefined };
+    return { count, firstUncounted: undefined };
   }
 
   /**
    * Counts the live keys of a block within `bounds` by scanning them. The scan ends in one of three
    * ways:
-   *   - The work budget runs out. The partial count is returned with `ahead`, and is not cached.
+   *   - The work budget runs out. The partial count is returned with `firstUncounted`, and is not cached.
    *   - `BLOCK_KEYS` keys were seen. The rest become a new block, which the caller visits next.
    *   - `bounds.to` is reached.
    *
    * In the last two cases, the count is cached if it covers the whole block.
    */
-  #scanBlock(block: Block, bounds: WalkBounds, revision: Revision, budget: Slice): Counted {
+  #scanBlock(block: Block, bounds: WalkBounds, revision: Revision, budget: Slice): RangeCount {
     // Without a `logTime`, the walk treats expired keys as live.
     const walk = new KeyWalk(this.#store, bounds, { revision, logTime: undefined }, budget);
     try {
@@ -117,10 +118,10 @@ export class CountCache {
       if (nextVersionKey !== undefined) {
         // If keys remain although fewer than `BLOCK_KEYS` were scanned, the work budget has run
         // out.
-        if (scannedKeys < BLOCK_KEYS) return { count, ahead: nextVersionKey };
+        if (scannedKeys < BLOCK_KEYS) return { count, firstUncounted: nextVersionKey };
         // Split before all versions of the next key. Versions sort newest first, so the highest
         // possible revision precedes them.
-        setRevision(nextVersionKey, ABOVE_ALL);
+        setRevision(nextVersionKey, HIGHEST_REVISION);
         this.#splitAt(nextVersionKey);
       }
       // To start at the block's beginning, the caller passes the object `block.from` itself.
@@ -138,10 +139,10 @@ export class CountCache {
           nextBlock !== undefined && compareBytes(nextBlock.from, bounds.to) <= 0;
         if (reachedBlockEnd) {
           block.count = count;
-          block.since = revision;
+          block.validSince = revision;
         }
       }
-      return { count, ahead: undefined };
+      return { count, firstUncounted: undefined };
     } finally {
       walk.close();
     }
@@ -153,7 +154,7 @@ export class CountCache {
     const containingBlock = this.#blocks[index] as Block;
     if (compareBytes(containingBlock.from, versionKey) === 0) return;
     const block = uncountedBlock(versionKey.slice());
-    containingBlock.since = Infinity;
+    containingBlock.validSince = Infinity;
     this.#blocks.splice(index + 1, 0, block);
     this.#cacheBytes += BLOCK_BYTES + versionKey.length;
   }
@@ -170,5 +171,5 @@ export class CountCache {
 }
 
 function uncountedBlock(from: Uint8Array): Block {
-  return { from, count: 0, since: Infinity };
+  return { from, count: 0, validSince: Infinity };
 }

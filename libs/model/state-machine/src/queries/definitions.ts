@@ -64,7 +64,9 @@ export function runDefinitions(
     const definition = decodeDefinition(pair.value);
     const { id } = definition;
     // `state` is the definition's current status, as encoded by its kind. Some kinds have none.
-    const state = keyspace.table(DefinitionKinds).of(id.kind).status?.(keyspace, id) ?? NOTHING;
+    const state =
+      keyspace.featureTable(DefinitionKinds).byName(id.kind).encodeStatus?.(keyspace, id) ??
+      NOTHING;
     page.push({ ...definition, state });
     bytes += pair.value.length + state.length;
   }

@@ -68,7 +68,7 @@ export function readHistoryQuery(reader: ByteReader): HistoryQuery {
     kind: 'history',
     namespace: decodeUtf8(reader.bytes8()),
     key: reader.bytes16(),
-    below: optional(reader.u64()),
+    below: revisionUnlessZero(reader.u64()),
     limit: reader.u32(),
     bytesMax: reader.u32(),
   };
@@ -78,11 +78,11 @@ export function readHistoryResult(reader: ByteReader): HistoryResult {
   return {
     oldest: reader.u64() as Revision,
     versions: reader.list(reader.u32(), readRecord32),
-    resumeBelow: optional(reader.u64()),
+    resumeBelow: revisionUnlessZero(reader.u64()),
   };
 }
 
-function optional(revision: number): Revision | undefined {
+function revisionUnlessZero(revision: number): Revision | undefined {
   return revision === 0 ? undefined : (revision as Revision);
 }
 

@@ -33,7 +33,7 @@ export class ItemWriter {
   }
 
   /** Writes a common prefix, which stands for a group of keys in a listing with a delimiter. */
-  prefix(key: Uint8Array, keyLength: number): void {
+  writePrefix(key: Uint8Array, keyLength: number): void {
     this.#beginItem(ItemKind.prefix, key, keyLength, 0);
   }
 

@@ -8,7 +8,7 @@
  * than the wanted one. So a key with many versions costs little extra.
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
-import { isSameKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
+import { isSameUserKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
 import type { OrderedStore, PairCursor, PairView } from '../ordered-store.ts';
 import { isValueRecord, readExpiresAt } from '../stored-record.ts';
 import type { ReadPoint } from './read-point.ts';
@@ -19,9 +19,9 @@ const STEPS_MAX = 16;
 /** Reading this many bytes of a value takes about as long as a step. */
 const BYTES_PER_STEP = 1024;
 /** Sorts after all versions of a key, because versions are ordered newest first. */
-const BELOW_ALL = 0 as Revision;
+const LOWEST_REVISION = 0 as Revision;
 /** Sorts before all versions of a key. */
-export const ABOVE_ALL = Number.MAX_SAFE_INTEGER as Revision;
+export const HIGHEST_REVISION = Number.MAX_SAFE_INTEGER as Revision;
 const NOTHING = new Uint8Array(0);
 
 export interface WalkBounds {
@@ -40,10 +40,10 @@ export class KeyWalk {
   keyLength = 0;
   /**
    * A buffer that holds the key's record as of the read point, in the `recordLength` bytes from
-   * offset `recordAt`. Valid until the next write to the store.
+   * offset `recordOffset`. Valid until the next write to the store.
    */
   bytes: Uint8Array = NOTHING;
-  recordAt = 0;
+  recordOffset = 0;
   /** 0 if the key did not exist yet. */
   recordLength = 0;
   /** False if the key was removed, has expired, or did not exist yet. */
@@ -74,7 +74,7 @@ export class KeyWalk {
 
   /** A view of the current record, which may be a tombstone. Undefined if the key did not exist yet. */
   get record(): Uint8Array | undefined {
-    const { bytes, recordAt: recordOffset, recordLength } = this;
+    const { bytes, recordOffset, recordLength } = this;
     return recordLength === 0
       ? undefined
       : bytes.subarray(recordOffset, recordOffset + recordLength);
@@ -89,12 +89,12 @@ export class KeyWalk {
    * Moves to the next live key. False at the end of the bounds, or when the work budget (`Slice`)
    * has run out.
    */
-  next(): boolean {
+  nextLive(): boolean {
     while (this.nextStored()) if (this.isLive) return true;
     return false;
   }
 
-  /** Moves to the next key, live or not. Returns false in the same cases as `next`. */
+  /** Moves to the next key, live or not. Returns false in the same cases as `nextLive`. */
   nextStored(): boolean {
     if (this.#lookahead === undefined || this.#workBudget.isSpent) return false;
     this.#setKey(this.#lookahead);
@@ -117,7 +117,7 @@ export class KeyWalk {
       // When ascending, `pair` is the newest version of its key. If that version was written after
       // the read point, the slow path finds the wanted one.
       if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
-        if (isValueRecord(pair.bytes, pair.valueAt)) count += 1;
+        if (isValueRecord(pair.bytes, pair.valueOffset)) count += 1;
         this.#step(versionPrefixLength(pair.key, pair.keyLength));
         this.#workBudget.recordProgress();
       } else if (this.nextStored() && this.isLive) count += 1;
@@ -163,18 +163,21 @@ export class KeyWalk {
       // first version to pass this test when ascending, and the last when descending.
       if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
         if (!reverse) {
-          if (pair.isSeparated) pair.load();
-          this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
+          if (pair.isSeparated) pair.loadSeparatedValue();
+          this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
           this.#step(versionPrefixLength(pair.key, pair.keyLength));
           return;
         }
         // A large value must be loaded from a separate file. When descending, a newer version may
         // still follow and replace this one, so loading is left to one lookup at the end.
         needsLookup = pair.isSeparated;
-        this.#setRecord(pair.bytes, pair.valueAt, pair.valueLength);
+        this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
       }
       pair = this.#step(0);
-      if (pair?.keyLength !== this.keyLength || !isSameKey(pair.key, this.key, this.keyLength)) {
+      if (
+        pair?.keyLength !== this.keyLength ||
+        !isSameUserKey(pair.key, this.key, this.keyLength)
+      ) {
         if (needsLookup) this.#lookUpRecord();
         return;
       }
@@ -182,7 +185,7 @@ export class KeyWalk {
     this.#lookUpRecord();
     const probe = this.versionKey;
     // The key has too many versions to step over, so seek past the rest.
-    setRevision(probe, reverse ? ABOVE_ALL : BELOW_ALL);
+    setRevision(probe, reverse ? HIGHEST_REVISION : LOWEST_REVISION);
     this.skipTo(probe);
   }
 
@@ -197,15 +200,15 @@ export class KeyWalk {
 
   #setRecord(bytes: Uint8Array, at: number, length: number): void {
     this.bytes = bytes;
-    this.recordAt = at;
+    this.recordOffset = at;
     this.recordLength = length;
     if (length >= BYTES_PER_STEP) this.#workBudget.spend(Math.floor(length / BYTES_PER_STEP));
   }
 
   #hasLiveRecord(): boolean {
-    if (this.recordLength === 0 || !isValueRecord(this.bytes, this.recordAt)) return false;
+    if (this.recordLength === 0 || !isValueRecord(this.bytes, this.recordOffset)) return false;
     if (this.#logTime === undefined) return true;
-    const expiresAt = readExpiresAt(this.bytes, this.recordAt);
+    const expiresAt = readExpiresAt(this.bytes, this.recordOffset);
     return expiresAt === undefined || expiresAt > this.#logTime;
   }
 

@@ -16,7 +16,7 @@ import {
 import type { OrderedStore } from '../ordered-store.ts';
 import { readValueLength } from '../stored-record.ts';
 import { KeyWalk } from './key-walk.ts';
-import { mayHaveExpired, type ReadPoint, type Source } from './read-point.ts';
+import { mayHaveExpiredKeys, type ReadPoint, type QueryableState } from './read-point.ts';
 import { Slice } from './slice.ts';
 
 export interface NamespaceCount {
@@ -35,13 +35,13 @@ const NAMESPACES_MAX = 100;
  * shortcut does not apply: two namespaces are large, there are more than `NAMESPACES_MAX`, or keys
  * may have expired.
  */
-export function knownCounts(
-  source: Source,
+export function countsFromTotals(
+  source: QueryableState,
   isTimeUp: () => boolean,
 ): readonly NamespaceCount[] | undefined {
   // The total includes expired keys until they are removed, so it cannot be used while there may be
   // any.
-  if (mayHaveExpired(source)) return undefined;
+  if (mayHaveExpiredKeys(source)) return undefined;
   const { store, state } = source;
   const counts: NamespaceCount[] = [];
   let largeNamespaceIndex: number | undefined;
@@ -89,10 +89,10 @@ export function countFrom(
   let keys = 0;
   let bytes = 0;
   try {
-    while (walk.next()) {
+    while (walk.nextLive()) {
       keys += 1;
       bytes += userKeyLength(walk.key, walk.keyLength, keyOffset);
-      bytes += readValueLength(walk.bytes, walk.recordAt);
+      bytes += readValueLength(walk.bytes, walk.recordOffset);
     }
     // `nextVersionKey` is undefined if the walk has reached the end of the namespace.
     const { nextVersionKey } = walk;

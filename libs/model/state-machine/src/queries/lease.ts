@@ -103,7 +103,7 @@ export function runLease(leases: LeaseTable, query: LeaseQuery, writer: ByteWrit
   let count = 0;
   let next: Uint8Array = NONE;
   const from = isKey(query.from) ? query.from : undefined;
-  for (const identity of query.withoutKeys === true ? [] : leases.membersOf(lease, from)) {
+  for (const identity of query.withoutKeys === true ? [] : leases.keyIdentitiesOf(lease, from)) {
     const { key } = decodeIdentity(identity);
     if (count === PAGE_KEYS_MAX || writer.length + key.length > RESULT_BYTES_MAX) {
       next = key;

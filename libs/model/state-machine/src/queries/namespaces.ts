@@ -21,8 +21,13 @@ import {
 } from '@kvstore/std';
 import { namespaceEnd, newestVersionKey, VERSIONS_START } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import { countFrom, knownCounts, type NamespaceCount, namespaceAt } from './known-counts.ts';
-import { type ReadPoint, readReadPoint, type Source, writeReadPoint } from './read-point.ts';
+import { countFrom, countsFromTotals, type NamespaceCount, namespaceAt } from './known-counts.ts';
+import {
+  type ReadPoint,
+  readReadPoint,
+  type QueryableState,
+  writeReadPoint,
+} from './read-point.ts';
 import { Slice } from './slice.ts';
 
 export interface NamespacesQuery {
@@ -84,10 +89,10 @@ const NONE = new Uint8Array(0);
 /**
  * Runs the query, and appends the encoded result to `writer`. `at` is the point to read: the
  * requested one, or else the current one. The first query for the current state tries a shortcut,
- * `knownCounts`, which derives the counts from the store's totals.
+ * `countsFromTotals`, which derives the counts from the store's totals.
  */
 export function runNamespaces(
-  source: Source,
+  source: QueryableState,
   { at: requestedPoint, resumeAt: from }: NamespacesQuery,
   at: ReadPoint,
   isTimeUp: () => boolean,
@@ -95,7 +100,9 @@ export function runNamespaces(
 ): void {
   writeReadPoint(writer, at);
   const known =
-    requestedPoint === undefined && from === undefined ? knownCounts(source, isTimeUp) : undefined;
+    requestedPoint === undefined && from === undefined
+      ? countsFromTotals(source, isTimeUp)
+      : undefined;
   const { namespaces, resumeAt } =
     known === undefined
       ? countSlice(source.store, from, at, new Slice(isTimeUp))

@@ -110,8 +110,8 @@ class CountingStore extends MemoryStore {
       next: (sharing) => {
         this.scanned += 1;
         const pair = cursor.next(sharing);
-        const load = pair?.load.bind(pair);
-        return pair && Object.assign(pair, { load: () => (this.loaded++, load?.()) });
+        const load = pair?.loadSeparatedValue.bind(pair);
+        return pair && Object.assign(pair, { loadSeparatedValue: () => (this.loaded++, load?.()) });
       },
       close: () => cursor.close(),
     };

@@ -47,7 +47,7 @@ import {
 } from '../formats/live-query.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { type MirrorState, readMirrorState } from '../formats/mirror-state.ts';
-import { readRetained, type Retained, writeRetained } from '../retention.ts';
+import { readRetained, type RetentionStatus, writeRetained } from '../retention.ts';
 import {
   type ChangesQuery,
   type ChangesResult,
@@ -113,7 +113,7 @@ import {
   runRange,
   writeRangeQuery,
 } from './range.ts';
-import { type ReadPoint, readPointOf, type Unreadable } from './read-point.ts';
+import { type ReadPoint, resolveReadPoint, type Unreadable } from './read-point.ts';
 import { Slice } from './slice.ts';
 import {
   readUsageQuery,
@@ -174,7 +174,7 @@ interface Results {
   readonly lease: LeaseResult;
   readonly leases: LeasesResult;
   readonly changes: ChangesResult;
-  readonly retention: Retained;
+  readonly retention: RetentionStatus;
   readonly compaction: { readonly oldest: Revision };
   readonly chunk: ChunkResult;
   readonly access: StoredRules;
@@ -384,7 +384,7 @@ export function runQuery(
     query.kind === 'index-terms' ||
     query.kind === 'usage'
   ) {
-    const readPoint = readPointOf(state, query.at);
+    const readPoint = resolveReadPoint(state, query.at);
     // `readPoint` has a `kind` only if it is an `Unreadable`: the revision is compacted, or in the
     // future.
     if ('kind' in readPoint) return writeUnreadable(writer, readPoint);
@@ -412,7 +412,7 @@ export function runQuery(
     case 'retention':
       return writeRetained(writer, source.retention.retained);
     case 'compaction':
-      return void writer.u64(source.marks.oldestWatchableRevision(query.namespace));
+      return void writer.u64(source.compactionMarks.oldestWatchableRevision(query.namespace));
     case 'chunk':
       return runChunk(source.uploads, query, writer);
     case 'index-changes':

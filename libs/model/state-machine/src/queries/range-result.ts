@@ -52,19 +52,19 @@ export class RangeResult {
     const itemCount = reader.u32();
     // Walk the items once, to validate them, collect the prefixes, and find where they end.
     // `reader` advances only afterwards, in `raw`.
-    const items = new RangeItems(reader.rest());
+    const items = new RangeItemCursor(reader.rest());
     const prefixes: Uint8Array[] = [];
     for (let n = 0; n < itemCount; n++) {
       if (!items.next()) throw new DecodeError('truncated');
       if (items.isPrefix) prefixes.push(new Uint8Array(items.key));
     }
-    this.#items = reader.raw(items.end);
+    this.#items = reader.raw(items.itemEnd);
     this.prefixes = prefixes;
     const resumeAt = reader.bytes16();
     this.resumeAt = resumeAt.length === 0 ? undefined : new Uint8Array(resumeAt);
   }
 
-  /** The encoded items, to be read with `RangeItems`. */
+  /** The encoded items, to be read with `RangeItemCursor`. */
   get items(): Uint8Array {
     assert(this.#items !== undefined, 'the items of a range were released');
     return this.#items;
@@ -85,7 +85,7 @@ export class RangeResult {
   get entries(): readonly RangeEntry[] {
     if (this.#entries !== undefined) return this.#entries;
     const entries: RangeEntry[] = [];
-    for (const items = new RangeItems(this.items); items.nextEntry();) {
+    for (const items = new RangeItemCursor(this.items); items.nextEntry();) {
       const { key, modRevision, version, record } = items;
       entries.push({ key, modRevision, version, record: record?.toRecord() });
     }
@@ -95,13 +95,13 @@ export class RangeResult {
 }
 
 /** A cursor over the items of a result. Its fields describe the current item. */
-export class RangeItems {
+export class RangeItemCursor {
   /** A buffer that holds the key or the common prefix between `from` and `to`. */
   readonly bytes: Uint8Array;
   from = 0;
   to = 0;
   /** Where the item ends. */
-  end = 0;
+  itemEnd = 0;
   isPrefix = false;
   modRevision = 0 as Revision;
   version = 0;
@@ -129,7 +129,7 @@ export class RangeItems {
    * item. The items of a `RangeResult` are already validated.
    */
   next(): boolean {
-    const { bytes, end: at } = this;
+    const { bytes, itemEnd: at } = this;
     if (at === bytes.length) return false;
     const kind = bytes[at];
     // The key follows the kind (1 byte) and its own length (2 bytes, big-endian).
@@ -138,17 +138,17 @@ export class RangeItems {
     this.isPrefix = kind === ItemKind.prefix;
     this.record = undefined;
     if (kind === ItemKind.entry) {
-      this.end = this.to + 4 + readU32(bytes, this.to);
-      this.record = this.#recordView.read(bytes, this.to + 4, this.end);
+      this.itemEnd = this.to + 4 + readU32(bytes, this.to);
+      this.record = this.#recordView.read(bytes, this.to + 4, this.itemEnd);
       this.modRevision = this.record.modRevision;
       this.version = this.record.version;
     } else if (kind === ItemKind.key) {
       this.modRevision = readU64(bytes, this.to) as Revision;
       this.version = readU64(bytes, this.to + 8);
-      this.end = this.to + 16;
+      this.itemEnd = this.to + 16;
     } else if (this.isPrefix) {
       if (this.to > bytes.length) throw new DecodeError('truncated');
-      this.end = this.to;
+      this.itemEnd = this.to;
     } else {
       throw new DecodeError('unknown item of a range');
     }

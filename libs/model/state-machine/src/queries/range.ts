@@ -32,12 +32,12 @@ import { withoutContent } from '../stored-record.ts';
 import type { CountCache } from './count-cache.ts';
 import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';
-import { knownCounts } from './known-counts.ts';
+import { countsFromTotals } from './known-counts.ts';
 import {
-  mayHaveExpired,
+  mayHaveExpiredKeys,
   type ReadPoint,
   readReadPoint,
-  type Source,
+  type QueryableState,
   writeReadPoint,
 } from './read-point.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
@@ -87,8 +87,8 @@ export interface RangeQuery {
   readonly countsRest?: boolean;
 }
 
-export interface RangeSource extends Source {
-  readonly counts: CountCache;
+export interface RangeSource extends QueryableState {
+  readonly countCache: CountCache;
 }
 
 export type RangeProjection = 'entries' | 'keys' | 'count' | 'attributes';
@@ -152,7 +152,7 @@ function undefinedIfEmpty(bytes: Uint8Array): Uint8Array | undefined {
 /**
  * Runs the query, and appends the encoded result to `writer`.
  *
- * Counting a whole namespace has a shortcut: `knownCounts` derives the count of one large namespace
+ * Counting a whole namespace has a shortcut: `countsFromTotals` derives the count of one large namespace
  * from the store's total, without visiting its keys. `namespaceCounts` is undefined if the shortcut does not
  * apply.
  */
@@ -163,12 +163,14 @@ export function runRange(
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
-  const namespaceCounts = isCountOfAll(query) ? knownCounts(source, isTimeUp) : undefined;
+  const namespaceCounts = countsWholeNamespace(query)
+    ? countsFromTotals(source, isTimeUp)
+    : undefined;
   if (namespaceCounts === undefined) {
     // If the query counts the current keys and no key has expired, drop the log time from the read
     // point. Counting then skips the expiry checks, on later pages too.
     const isCounting = query.give === 'count' || query.countsRest === true;
-    const skipsExpiry = isCounting && query.at === undefined && !mayHaveExpired(source);
+    const skipsExpiry = isCounting && query.at === undefined && !mayHaveExpiredKeys(source);
     const point = skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
     new RangePage(query, writer, point).fill(source, new Slice(isTimeUp));
     return;
@@ -180,7 +182,15 @@ export function runRange(
 }
 
 /** Whether the query asks only for the present number of keys in the whole namespace. */
-function isCountOfAll({ give, prefix, from, to, delimiter, at, resumeAt }: RangeQuery): boolean {
+function countsWholeNamespace({
+  give,
+  prefix,
+  from,
+  to,
+  delimiter,
+  at,
+  resumeAt,
+}: RangeQuery): boolean {
   const isWhole = [prefix, from, to, delimiter].every((each) => (each ?? NONE).length === 0);
   return give === 'count' && isWhole && at === undefined && resumeAt === undefined;
 }
@@ -230,9 +240,9 @@ class RangePage {
    * Fills the page. Returns where the next page begins, or undefined if this page is the last.
    *
    * With `countsRest`, the count cache does the counting. If its work budget runs out, the cache
-   * returns a partial count and the version key at which it stopped (`ahead`).
+   * returns a partial count and the version key at which it stopped (`firstUncounted`).
    */
-  #read({ store, counts: countCache }: RangeSource, slice: Slice): Uint8Array | undefined {
+  #read({ store, countCache }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#readPoint;
     // A log time in the read point hides the keys that had expired by then. The count cache ignores
@@ -241,7 +251,7 @@ class RangePage {
     // An ascending count needs no items, so the cache answers the whole query.
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
-      const { count, ahead: firstUncounted } = countCache.count(from, to, revision, slice);
+      const { count, firstUncounted } = countCache.count(from, to, revision, slice);
       this.#count = count;
       return firstUncounted && userKeyOf(firstUncounted, this.#keyOffset);
     }
@@ -250,7 +260,7 @@ class RangePage {
     const resumeAt = this.#walk(store, slice);
     if (resumeAt === undefined || this.#itemCount < Math.max(1, query.limit)) return resumeAt;
     const { from, to } = boundsOf({ ...query, resumeAt });
-    const { count, ahead: firstUncounted } = countCache.count(from, to, revision, slice);
+    const { count, firstUncounted } = countCache.count(from, to, revision, slice);
     if (firstUncounted === undefined) this.#count += count;
     return resumeAt;
   }
@@ -275,7 +285,7 @@ class RangePage {
     if (give === 'count' && delimiter.length === 0) {
       this.#count = walk.count();
     } else {
-      while (walk.next()) {
+      while (walk.nextLive()) {
         if (walk.keyLength > this.#keyBuffer.length)
           this.#keyBuffer = new Uint8Array(walk.key.length);
         const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#keyBuffer);
@@ -312,7 +322,7 @@ class RangePage {
    * Returns false, and adds nothing, if the page has no room.
    */
   #tryAdd(
-    { bytes, recordAt: recordOffset, recordLength }: KeyWalk,
+    { bytes, recordOffset, recordLength }: KeyWalk,
     keyLength: number,
     commonPrefixLength: number,
   ): boolean {
@@ -326,7 +336,7 @@ class RangePage {
     const key = this.#keyBuffer;
     if (commonPrefixLength > 0) {
       if (!this.#tryReserveItem(commonPrefixLength)) return false;
-      items.prefix(key, commonPrefixLength);
+      items.writePrefix(key, commonPrefixLength);
     } else if (give === 'entries') {
       if (!this.#tryReserveItem(keyLength + recordLength)) return false;
       items.writeEntry(key, keyLength, bytes, recordOffset, recordLength);
@@ -394,11 +404,11 @@ export function boundsOf(
   query: Pick<RangeQuery, 'namespace' | 'prefix' | 'from' | 'to' | 'reverse' | 'resumeAt'>,
 ): { readonly from: Uint8Array; readonly to: Uint8Array } {
   const { namespace, prefix, reverse, resumeAt } = query;
-  let from = later(prefix, query.from);
-  let to = earlier(prefixEnd(prefix, prefix.length), undefinedIfEmpty(query.to ?? NONE));
+  let from = tighterLowerBound(prefix, query.from);
+  let to = tighterUpperBound(prefixEnd(prefix, prefix.length), undefinedIfEmpty(query.to ?? NONE));
   if (resumeAt !== undefined) {
-    if (reverse) to = earlier(to, resumeAt);
-    else from = later(from, resumeAt);
+    if (reverse) to = tighterUpperBound(to, resumeAt);
+    else from = tighterLowerBound(from, resumeAt);
   }
   return { from: newestVersionKey(namespace, from), to: exclusiveBoundOf(namespace, to) };
 }
@@ -411,12 +421,15 @@ function exclusiveBoundOf(namespace: string, key: Uint8Array | undefined): Uint8
   return key === undefined ? namespaceEnd(namespace) : newestVersionKey(namespace, key);
 }
 
-function later(a: Uint8Array, b: Uint8Array): Uint8Array {
+function tighterLowerBound(a: Uint8Array, b: Uint8Array): Uint8Array {
   return compareBytes(a, b) < 0 ? b : a;
 }
 
 /** The lower of two upper bounds. Undefined means no bound. */
-function earlier(a: Uint8Array | undefined, b: Uint8Array | undefined): Uint8Array | undefined {
+function tighterUpperBound(
+  a: Uint8Array | undefined,
+  b: Uint8Array | undefined,
+): Uint8Array | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return compareBytes(a, b) < 0 ? a : b;
 }

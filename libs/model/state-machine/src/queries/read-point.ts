@@ -18,7 +18,7 @@ import type { SystemState } from '../system-state.ts';
 import type { UploadTable } from '../upload-table.ts';
 
 /** The parts of the state that queries can read. */
-export interface Source {
+export interface QueryableState {
   readonly store: OrderedStore;
   readonly state: SystemState;
   readonly expiry: ExpiryIndex;
@@ -26,7 +26,7 @@ export interface Source {
   readonly retention: Retention;
   readonly uploads: UploadTable;
   readonly access: AccessRules;
-  readonly marks: CompactionMarks;
+  readonly compactionMarks: CompactionMarks;
 }
 
 export interface ReadPoint {
@@ -46,7 +46,7 @@ export type Unreadable =
   | { readonly kind: 'future' };
 
 /** Returns `at` if it is readable, or else the reason why not. `at` defaults to the current state. */
-export function readPointOf(
+export function resolveReadPoint(
   { revision: currentRevision, watermark: oldestRevision, logTime }: SystemState,
   at: ReadPoint | undefined,
 ): ReadPoint | Unreadable {
@@ -56,8 +56,8 @@ export function readPointOf(
 }
 
 /** Whether any key may have expired without having been removed yet. */
-export function mayHaveExpired({ expiry, state }: Source): boolean {
-  return (expiry.earliest ?? Infinity) <= state.logTime;
+export function mayHaveExpiredKeys({ expiry, state }: QueryableState): boolean {
+  return (expiry.earliestDueAt ?? Infinity) <= state.logTime;
 }
 
 export function writeReadPoint(writer: ByteWriter, at: ReadPoint | undefined): void {

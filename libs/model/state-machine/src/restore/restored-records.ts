@@ -151,9 +151,9 @@ class RestoredCursor implements PairCursor, PairView {
   key: Uint8Array = NOTHING;
   keyLength = 0;
   bytes: Uint8Array = NOTHING;
-  readonly valueAt = 0;
+  readonly valueOffset = 0;
   valueLength = 0;
-  /** Whether the value is in a separate value file. Only its first byte is available until `load`. */
+  /** Whether the value is in a separate value file. Only its first byte is available until `loadSeparatedValue`. */
   isSeparated = false;
   readonly #innerCursor: PairCursor;
   readonly #records: RestoredRecords;
@@ -172,9 +172,9 @@ class RestoredCursor implements PairCursor, PairView {
     return this;
   }
 
-  load(): void {
+  loadSeparatedValue(): void {
     if (this.#unadjustedPair?.isSeparated !== true) return;
-    this.#unadjustedPair.load();
+    this.#unadjustedPair.loadSeparatedValue();
     this.#setCurrent(this.#unadjustedPair);
   }
 
@@ -182,11 +182,11 @@ class RestoredCursor implements PairCursor, PairView {
     this.#innerCursor.close();
   }
 
-  #setCurrent({ key, keyLength, bytes, valueAt, valueLength, isSeparated }: PairView): void {
-    const stored = bytes.subarray(valueAt, valueAt + valueLength);
+  #setCurrent({ key, keyLength, bytes, valueOffset, valueLength, isSeparated }: PairView): void {
+    const stored = bytes.subarray(valueOffset, valueOffset + valueLength);
     this.key = key;
     this.keyLength = keyLength;
-    // A separated value is adjusted later, once `load` has read it.
+    // A separated value is adjusted later, once `loadSeparatedValue` has read it.
     this.bytes = isSeparated ? stored : this.#records.adjustRecord(key, stored);
     this.valueLength = valueLength;
     this.isSeparated = isSeparated;

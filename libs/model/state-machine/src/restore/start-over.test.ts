@@ -123,7 +123,7 @@ test("the state of the old cluster's clients is removed, and the counters are up
   expect(machine.text('large')).toBe('onetwo');
   expect(machine.machine).toMatchObject({
     revision: FIRST,
-    leases: 0,
+    leaseCount: 0,
     statistics: { keys: 2, bytes: 16 },
     stagedTotals: { uploads: 0, bytes: 0, chunks: 2 },
   });

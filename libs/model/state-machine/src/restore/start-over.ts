@@ -24,7 +24,7 @@ import { openFeatures } from '../open-features.ts';
 import { definitionBounds, Space, System } from '../ordered-keys.ts';
 import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
-import { STEP_WORK } from '../work/work-meter.ts';
+import { STEP_WORK_BUDGET } from '../work/work-meter.ts';
 import { markRestored } from './restored-records.ts';
 
 export interface NewStart {
@@ -78,13 +78,13 @@ export function* startOver(
   };
   /**
    * Makes one pass over the store keys within `bounds`. Ends a step after each page, and also
-   * whenever its work reaches `STEP_WORK`.
+   * whenever its work reaches `STEP_WORK_BUDGET`.
    */
   function* forEachStoreKey(bounds: KeyBounds, visit: (key: Uint8Array) => void): Generator<void> {
     for (const page of pagesOf(store, bounds)) {
       for (const key of page) {
         visit(key);
-        if (keyspace.work.spent < STEP_WORK) continue;
+        if (keyspace.work.spent < STEP_WORK_BUDGET) continue;
         endStep();
         yield;
       }
@@ -124,7 +124,7 @@ export function* startOver(
   // all history.
   state.featureLevel = FEATURE_LEVEL;
   keyspace.skipIdsTo(idBase);
-  retention.beginAt(first);
+  retention.jumpToRevision(first);
   retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
   // The stored records keep their old revisions. With this marker, they are read as having the new

@@ -30,7 +30,7 @@ export function commitTransaction(
   const refusal = refusedByChecks(keyspace, namespace, writes, plan);
   if (refusal !== undefined) return refusal;
   // Consume or discard the uploads (invariant 2).
-  plan.uploads?.end();
-  // `atOnce` gives all writes the same revision (invariant 3).
-  return keyspace.atOnce(plan.write);
+  plan.uploads?.completeOrDiscard();
+  // `inOneRevision` gives all writes the same revision (invariant 3).
+  return keyspace.inOneRevision(plan.write);
 }

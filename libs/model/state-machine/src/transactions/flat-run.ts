@@ -29,7 +29,7 @@ import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './o
  */
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
-export const RECORDS_BYTES_MAX = 16 * 1024;
+export const TOTAL_RECORD_BYTES_MAX = 16 * 1024;
 
 export function runFlatTransaction(
   keyspace: Keyspace,
@@ -80,7 +80,7 @@ function failedCompares(
 interface Step {
   readonly operation: Operation;
   /** The key's state before the transaction. */
-  readonly at: LoadedKey;
+  readonly loadedKey: LoadedKey;
   readonly lease: number | undefined;
   readonly isRead: boolean;
   /**
@@ -103,7 +103,7 @@ function loadStep(keyspace: Keyspace, namespace: string, operation: Operation): 
   }
   const isRead = operation.kind === 'get';
   const record = isRead ? keyspace.copyRecord(keyState, RECORD_BYTES_MAX) : undefined;
-  return { operation, at: keyState, lease: content?.lease, isRead, record, content, sum: 0 };
+  return { operation, loadedKey: keyState, lease: content?.lease, isRead, record, content, sum: 0 };
 }
 
 function stepIfWrite(step: Step): Step | undefined {
@@ -114,7 +114,7 @@ function stepIfWrite(step: Step): Step | undefined {
 function resolveSums(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined {
   for (let index = 0; index < steps.length; index++) {
     const step = steps[index] as Step;
-    const { operation, at: keyState } = step;
+    const { operation, loadedKey: keyState } = step;
     if (operation.kind !== 'add') continue;
     const oldRecord = keyspace.recordOf(keyState);
     step.sum = (oldRecord === undefined ? 0 : integerOf(oldRecord)) + operation.by;
@@ -143,24 +143,26 @@ function resolveUploads(uploads: UploadedValues, steps: readonly Step[]): Reject
 
 /**
  * Carries out the steps. `earlierWriteIndexes` has, for each step, the index of an earlier step that writes the
- * same key, or -1. A get omits its record if the outcome would exceed `RECORDS_BYTES_MAX`.
+ * same key, or -1. A get omits its record if the outcome would exceed `TOTAL_RECORD_BYTES_MAX`.
  */
 function runSteps(
   keyspace: Keyspace,
   steps: readonly Step[],
   earlierWriteIndexes: readonly number[],
 ): readonly OperationResult[] {
-  let bytesLeft = RECORDS_BYTES_MAX;
+  let bytesLeft = TOTAL_RECORD_BYTES_MAX;
   return steps.map((step, index): OperationResult => {
     const { operation, content } = step;
     if (content !== undefined) {
-      const written = keyspace.put(step.at, content);
+      const written = keyspace.put(step.loadedKey, content);
       return operation.kind === 'put' ? written : { ...written, kind: 'added', value: step.sum };
     }
-    if (operation.kind === 'delete') return keyspace.delete(step.at);
+    if (operation.kind === 'delete') return keyspace.delete(step.loadedKey);
     // A get looks its key up again only if the transaction has written it.
-    const { at: keyState, record } =
-      earlierWriteIndexes[index] === -1 ? step : loadStep(keyspace, step.at.namespace, operation);
+    const { loadedKey: keyState, record } =
+      earlierWriteIndexes[index] === -1
+        ? step
+        : loadStep(keyspace, step.loadedKey.namespace, operation);
     const fits = record !== undefined && record.length <= bytesLeft;
     if (fits) bytesLeft -= record.length;
     const modRevision = keyState.live?.modRevision ?? (0 as Revision);

@@ -4,7 +4,7 @@
  */
 import type { Content } from '../commands/content.ts';
 import type { Compare } from '../compare.ts';
-import type { Uploaded } from '../uploaded-values.ts';
+import type { UploadReference } from '../uploaded-values.ts';
 
 export interface FlatTransaction {
   /** If all comparisons hold, `success` is carried out, otherwise `failure`. */
@@ -24,7 +24,7 @@ export type Operation =
       readonly kind: 'put';
       readonly key: Uint8Array;
       readonly isStamped?: true;
-      readonly uploaded?: Uploaded;
+      readonly uploaded?: UploadReference;
     } & Content)
   | { readonly kind: 'delete'; readonly key: Uint8Array }
   /** Sees the effects of the operations before it. */
@@ -48,7 +48,7 @@ export function putOperation(key: Uint8Array, content: Content): Operation {
 
 export function isUploaded(
   operation: Operation,
-): operation is Operation & Content & { readonly uploaded: Uploaded } {
+): operation is Operation & Content & { readonly uploaded: UploadReference } {
   return operation.kind === 'put' && operation.uploaded !== undefined;
 }
 
@@ -60,7 +60,7 @@ export function isExpiringAdd(operation: Operation): boolean {
 export function uploadsOf(
   success: readonly Operation[],
   failure: readonly Operation[],
-): readonly Uploaded[] | undefined {
+): readonly UploadReference[] | undefined {
   if (!success.some(isUploaded) && !failure.some(isUploaded)) return undefined;
   return [...success, ...failure].filter(isUploaded).map(({ uploaded }) => uploaded);
 }

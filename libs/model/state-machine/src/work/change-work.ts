@@ -41,7 +41,7 @@ export function copyWork(keyspace: WithFeatures, keyState: LoadedKey): number {
  * The work of deleting this key later, when its lease ends. `content` is the key's new value, or
  * undefined if it keeps the current one.
  */
-export function leasedWork(
+export function leasedKeyRemovalWork(
   keyspace: WithFeatures,
   keyState: LoadedKey,
   content?: NewValue,

@@ -12,12 +12,12 @@ import { readU64 } from '../fixed-fields.ts';
 import type { NewValue } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { Lease } from '../lease-table.ts';
-import { type Leaf, NestedLimits, partsOf } from '../nested/branch.ts';
+import { type Leaf, NestedLimits, flattenBranch } from '../nested/branch.ts';
 import { decodeIdentity, type UserKey } from '../ordered-keys.ts';
 import type { Operation } from '../transactions/operation.ts';
 import { isRejected, UploadedValues } from '../uploaded-values.ts';
 import { changeWork, copyWork } from './change-work.ts';
-import { STEP_WORK } from './work-meter.ts';
+import { STEP_WORK_BUDGET } from './work-meter.ts';
 
 /** No entry removes more expired items than this, at any feature level. */
 const DUE_MAX = 1_000;
@@ -31,14 +31,14 @@ export class EntryEstimate {
    */
   readonly #workMax: number;
   /** The number of keys that may still be scanned, for all ranges and leases together. */
-  #scanBudget: number = NestedLimits.looksMax;
+  #scanBudget: number = NestedLimits.scannedKeysMax;
   /** Hashes of the keys that range deletes have counted, so that overlapping ranges count a key once. */
   readonly #deletedHashes = new Set<number>();
 
   constructor(keyspace: Keyspace) {
     const { isEnforced, limit } = keyspace.work;
     this.#keyspace = keyspace;
-    this.#workMax = isEnforced ? limit.bytes + STEP_WORK : Infinity;
+    this.#workMax = isEnforced ? limit.bytes + STEP_WORK_BUDGET : Infinity;
   }
 
   addExpiries(expiry: ExpiryIndex, logTime: number): void {
@@ -73,7 +73,7 @@ export class EntryEstimate {
         this.#addOperation(command.namespace, each);
     }
     if (command.kind === 'nested-transaction') {
-      for (const leaf of partsOf(command).leaves) this.#addOperation(command.namespace, leaf);
+      for (const leaf of flattenBranch(command).leaves) this.#addOperation(command.namespace, leaf);
     }
   }
 
@@ -122,7 +122,7 @@ export class EntryEstimate {
   #addLeaseEnd(lease: Lease | undefined): void {
     const keyspace = this.#keyspace;
     if (lease === undefined || this.work > this.#workMax) return;
-    for (const identity of keyspace.leases.membersOf(lease)) {
+    for (const identity of keyspace.leases.keyIdentitiesOf(lease)) {
       this.#scanBudget -= 1;
       if (this.#scanBudget < 0) return;
       const { namespace, key } = decodeIdentity(identity);

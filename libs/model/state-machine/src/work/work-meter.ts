@@ -18,7 +18,7 @@ import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
  * commands. Divisible work, such as a series of expiries or commands, stops at this amount and
  * continues in a later entry.
  */
-export const STEP_WORK = 4 * 1024 ** 2;
+export const STEP_WORK_BUDGET = 4 * 1024 ** 2;
 
 /** An observer is notified of heavy entries while they are applied. It must not change the state. */
 export interface WorkObserver {
@@ -65,9 +65,9 @@ export class WorkMeter {
    * Whether further work has to wait for another entry, because the current step has used up its
    * budget or has deferred a command.
    */
-  get isStepBudgetSpent(): boolean {
+  get mustDeferFurtherWork(): boolean {
     const stepWork = this.#spent - this.#spentBeforeStep;
-    return (this.#hasDeferredInStep || stepWork >= STEP_WORK) && this.isEnforced;
+    return (this.#hasDeferredInStep || stepWork >= STEP_WORK_BUDGET) && this.isEnforced;
   }
 
   setLimit(limit: WorkLimit): void {
@@ -111,7 +111,7 @@ export class WorkMeter {
 
   /**
    * Runs code that looks up many keys before its first write. Each lookup may remove an expired
-   * key. Once these removals have cost `STEP_WORK`, the code is abandoned, and the result is a
+   * key. Once these removals have cost `STEP_WORK_BUDGET`, the code is abandoned, and the result is a
    * deferral. The removals stay, so the next attempt gets further.
    */
   runInterruptibly<Result>(run: () => Result): Result | Rejected {
@@ -134,6 +134,6 @@ export class WorkMeter {
   recordExpiryWork(work: number): void {
     if (this.#expiryWork === undefined) return;
     this.#expiryWork += work;
-    if (this.#expiryWork >= STEP_WORK) throw new Interruption();
+    if (this.#expiryWork >= STEP_WORK_BUDGET) throw new Interruption();
   }
 }

@@ -9,7 +9,7 @@
 import type { KeyWrite } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { RejectCode, type Rejected, rejected } from '../outcome.ts';
-import { changeWork, copyWork, leasedWork } from './change-work.ts';
+import { changeWork, copyWork, leasedKeyRemovalWork } from './change-work.ts';
 
 /**
  * Returns the refusal, or undefined if the command may be applied. `otherWork` is the work of the
@@ -26,16 +26,16 @@ export function refusedByWork(
   const isOneKey = writes.length === 1 && otherWork === 0;
   if (!isOneKey && exceedsLimit(keyspace, writes, otherWork)) return tooMuchWork(keyspace);
   if (!overloadsLease(keyspace, writes)) return undefined;
-  const detail = `deleting the keys of this lease together, with their index rows, would exceed ${limitText(keyspace)}`;
+  const detail = `deleting the keys of this lease together, with their index rows, would exceed ${workLimitText(keyspace)}`;
   return rejected(RejectCode.leaseWorkLimit, keyspace.revision, detail);
 }
 
 export function tooMuchWork(keyspace: Keyspace): Rejected {
-  const detail = `changing these keys together, with their index rows, would exceed ${limitText(keyspace)}`;
+  const detail = `changing these keys together, with their index rows, would exceed ${workLimitText(keyspace)}`;
   return rejected(RejectCode.workLimit, keyspace.revision, detail);
 }
 
-export function limitText({ work }: Keyspace): string {
+export function workLimitText({ work }: Keyspace): string {
   return `the work limit of ${work.limit.bytes} bytes`;
 }
 
@@ -45,7 +45,7 @@ export function limitText({ work }: Keyspace): string {
  */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
   let remainingWork = keyspace.work.limit.bytes - otherWork;
-  for (const { at: loadedKey, content, isRead, keepsValue } of writes) {
+  for (const { loadedKey, content, isRead, keepsValue } of writes) {
     if (isRead === true) continue;
     remainingWork -=
       keepsValue === true
@@ -64,7 +64,7 @@ function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolea
   const { leases, work } = keyspace;
   // For each lease id, how much the writes add to the work of deleting that lease's keys.
   let growths: Map<number, number> | undefined;
-  for (const { at: loadedKey, content, lease } of writes) {
+  for (const { loadedKey, content, lease } of writes) {
     // With `ttlMs: 'keep'`, the key stays on its current lease.
     const leaseId = content?.ttlMs === 'keep' ? loadedKey.live?.lease : lease;
     if (leaseId === undefined) continue;
@@ -72,7 +72,7 @@ function overloadsLease(keyspace: Keyspace, writes: readonly KeyWrite[]): boolea
     growths ??= new Map();
     growths.set(
       leaseId,
-      (growths.get(leaseId) ?? 0) + leasedWork(keyspace, loadedKey, content) - workBefore,
+      (growths.get(leaseId) ?? 0) + leasedKeyRemovalWork(keyspace, loadedKey, content) - workBefore,
     );
   }
   if (growths === undefined) return false;

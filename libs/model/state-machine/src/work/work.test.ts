@@ -19,10 +19,10 @@ import {
   workLimit,
 } from './heavy.test-support.ts';
 import { WORK_LIMIT_MIN, workLimitFor } from './work-limit.ts';
-import { STEP_WORK } from './work-meter.ts';
+import { STEP_WORK_BUDGET } from './work-meter.ts';
 
 /** A step ends after the key that completes it. */
-const STEP_BYTES = STEP_WORK + MIB;
+const STEP_BYTES = STEP_WORK_BUDGET + MIB;
 const ABOVE_LIMIT = { code: RejectCode.workLimit, detail: expect.stringContaining('16777216') };
 const LARGE = JSON.stringify({ text: 'x'.repeat(300_000) });
 
@@ -173,7 +173,7 @@ describe('a lease', () => {
 
     const { revision } = machine.machine;
     machine.run([del('other')], { stamp: 10_000 });
-    expect(machine.machine.leases).toBe(1);
+    expect(machine.machine.leaseCount).toBe(1);
     settle(machine);
     expect([keysOf(machine), machine.machine.revision]).toEqual([0, revision + 1]);
     expect(machine.entryBytesMax).toBeLessThan(WORK_LIMIT_MIN);

@@ -42,7 +42,7 @@ export class CertificatesInUse {
    * Returns this thread's list. The logger serves as the lookup key: each thread has one, and all
    * code that reads certificates already receives it.
    */
-  static of(log: object): CertificatesInUse {
+  static forLogger(log: object): CertificatesInUse {
     const list = this.#byLog.get(log) ?? new CertificatesInUse();
     this.#byLog.set(log, list);
     return list;

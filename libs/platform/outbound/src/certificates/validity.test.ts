@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { Authority } from '@kvstore/tls/authority';
 import { temporaryDirectory } from '../../../../../test/support/temporary-directory.ts';
-import { reloading, type TlsFiles } from '../tls-files.ts';
+import { reloadingTlsFiles, type TlsFiles } from '../tls-files.ts';
 import { CertificatesInUse } from './certificates-in-use.ts';
 import { lostNames } from './lost-names.ts';
 import { refusedReplacement } from './validity.ts';
@@ -53,10 +53,14 @@ test('an invalid certificate replaces only an invalid one', () => {
 
 test('an outgoing connection keeps its valid certificate, and the warning ends with the repair', async () => {
   const log = { event: () => undefined };
-  const list = CertificatesInUse.of(log);
+  const list = CertificatesInUse.forLogger(log);
   const path = join(folder.path, 'in-use');
   writeFileSync(path, 'fresh');
-  const inUse = reloading((read) => (String(read(path)) === 'fresh' ? fresh : expired), 'x', log);
+  const inUse = reloadingTlsFiles(
+    (read) => (String(read(path)) === 'fresh' ? fresh : expired),
+    'x',
+    log,
+  );
   const untilFailing = (isFailing: boolean) =>
     eventually(
       'the files are read',

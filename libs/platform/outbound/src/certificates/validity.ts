@@ -52,7 +52,7 @@ export function refusedReplacement(
 }
 
 /** Whether one of the authorities has signed this side's chain. */
-export function trustsItself({ cert, ca }: Certificates): boolean {
+export function isSignedByOwnAuthority({ cert, ca }: Certificates): boolean {
   const authorities = certificatesIn(ca);
   return certificatesIn(cert).some((own) =>
     authorities.some((each) => own.checkIssued(each) && own.verify(each.publicKey)),

@@ -4,7 +4,7 @@ import type { Agent, ClientRequestArgs, IncomingMessage } from 'node:http';
 import { isIPv6, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { callbackify } from 'node:util';
-import { moduleOf } from '../exchange.ts';
+import { httpModuleFor } from '../exchange.ts';
 import { dialOptions } from '../resolve-name.ts';
 import { USER_AGENT } from '../user-agent.ts';
 import type { Server } from './no-proxy.ts';
@@ -28,7 +28,7 @@ export class ProxyError extends Error {
  */
 export interface TunnelProgress {
   /** The error message to use on a timeout. Set only while waiting for the proxy. */
-  unanswered?: string | undefined;
+  timeoutMessage?: string | undefined;
 }
 
 /** Makes `agent` choose, for each new connection, between a tunnel and a direct connection. */
@@ -40,8 +40,10 @@ export function routeThrough(proxy: ProxySettings, agent: Agent, protocol: strin
   }: ClientRequestArgs & { tunnel?: TunnelProgress }): Promise<Duplex> => {
     const server = { host: String(connectOptions.host), port: Number(connectOptions.port) };
     if (!(await shouldUseProxy(proxy, server))) return defaultConnect(connectOptions);
-    tunnel.unanswered = `the proxy ${proxy.url} has not answered CONNECT ${authorityOf(server)} in time`;
-    const socket = await openTunnel(proxy, server).finally(() => (tunnel.unanswered = undefined));
+    tunnel.timeoutMessage = `the proxy ${proxy.url} has not answered CONNECT ${authorityOf(server)} in time`;
+    const socket = await openTunnel(proxy, server).finally(
+      () => (tunnel.timeoutMessage = undefined),
+    );
     // Given a `socket`, an HTTPS agent starts TLS on it instead of opening a connection.
     return protocol === 'https:' ? defaultConnect({ ...connectOptions, socket }) : socket;
   };
@@ -56,7 +58,7 @@ async function openTunnel({ url, login }: ProxySettings, server: Server): Promis
   const target = authorityOf(server);
   const basic = login && Buffer.from(`${login.user}:${login.password}`).toString('base64');
   const signal = AbortSignal.timeout(TUNNEL_MS_MAX);
-  const request = moduleOf('http:').request(url, {
+  const request = httpModuleFor('http:').request(url, {
     ...dialOptions(),
     agent: false,
     method: 'CONNECT',

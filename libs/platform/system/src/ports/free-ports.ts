@@ -35,7 +35,7 @@ export async function reserveFreePorts(
     // Claim the port before probing it. The probe listens on the port for a moment, which would
     // break the start of a server for which another process has reserved the port.
     if (isExcluded(port) || !(await claim(port))) continue;
-    if ((await listenError(LOOPBACK, port)) === undefined) found.push(port);
+    if ((await probeListenError(LOOPBACK, port)) === undefined) found.push(port);
   }
   return found;
 }
@@ -46,7 +46,7 @@ export function reservableRange(): readonly [low: number, high: number] {
 }
 
 /** Listens on the port for a moment. Returns the error code, or undefined on success. */
-export async function listenError(host: string, port: number): Promise<string | undefined> {
+export async function probeListenError(host: string, port: number): Promise<string | undefined> {
   const server = createServer().listen({ host, port, exclusive: true });
   try {
     await once(server, 'listening');

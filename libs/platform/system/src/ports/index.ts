@@ -1,1 +1,1 @@
-export { listenError, reservableRange, reserveFreePorts } from './free-ports.ts';
+export { probeListenError, reservableRange, reserveFreePorts } from './free-ports.ts';

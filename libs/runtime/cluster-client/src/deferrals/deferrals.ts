@@ -62,7 +62,7 @@ export class Deferrals {
   }
 
   /** Whether writes were deferred lately, so that fewer batches are sent at a time. */
-  get isPacing(): boolean {
+  get isThrottling(): boolean {
     return this.isDraining || this.#window < Limits.sessionBatchesMax;
   }
 

@@ -9,7 +9,7 @@
  *
  * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
  */
-import { type Encodable, partsOf, type WriteRequest } from '@kvstore/state-machine';
+import { type EncodableCommand, flattenBranch, type WriteRequest } from '@kvstore/state-machine';
 import { compareBytes, xxh32 } from '@kvstore/std';
 import type { PendingWrite } from '../outstanding-batch.ts';
 
@@ -32,7 +32,7 @@ const EMPTY_BOUND = new Uint8Array(0);
 const ALL_KEYS: Span = { key: EMPTY_BOUND, end: EMPTY_BOUND };
 
 /** Returns undefined for session management commands. */
-export function flowOf(command: Encodable): Flow | undefined {
+export function flowOf(command: EncodableCommand): Flow | undefined {
   if (!('principal' in command)) return undefined;
   const { kind, principal, namespace, partOf } = command;
   return { kind, principal, namespace, partOf };
@@ -65,7 +65,10 @@ export function moveFlowToEnd(queue: readonly PendingWrite[], flow: Flow): Pendi
   return staying.concat(moved);
 }
 
-function sharesPrincipalAndNamespace(command: Encodable, flow: Flow): command is WriteRequest {
+function sharesPrincipalAndNamespace(
+  command: EncodableCommand,
+  flow: Flow,
+): command is WriteRequest {
   if (!('principal' in command)) return false;
   return command.principal === flow.principal && command.namespace === flow.namespace;
 }
@@ -102,7 +105,7 @@ function spansOf(command: WriteRequest): readonly Span[] {
   }
   if (command.kind !== 'nested-transaction') return [];
   // Flatten the nested transaction into its comparisons and its operations on keys (`leaves`).
-  const { compares, leaves } = partsOf(command);
+  const { compares, leaves } = flattenBranch(command);
   return [...compares, ...leaves];
 }
 

@@ -29,10 +29,10 @@ interface RangeGroup {
 
 /** The watcher groups of one namespace. */
 interface NamespaceGroups {
-  readonly ofKey: Map<string, Group>;
+  readonly byKey: Map<string, Group>;
   /** Keyed by the length of the prefix, then the prefix. */
-  readonly ofPrefix: Map<number, Map<string, Group>>;
-  readonly ofRange: Map<string, RangeGroup>;
+  readonly byPrefixLength: Map<number, Map<string, Group>>;
+  readonly byRange: Map<string, RangeGroup>;
 }
 
 /**
@@ -63,8 +63,9 @@ export class Audience {
     this.#listenerCount -= 1;
     if (group.listeners.size > 0 || groups === undefined) return;
     removeGroup(groups, range);
-    const { ofKey, ofPrefix, ofRange } = groups;
-    if (ofKey.size + ofPrefix.size + ofRange.size === 0) this.#namespaces.delete(range.namespace);
+    const { byKey, byPrefixLength, byRange } = groups;
+    if (byKey.size + byPrefixLength.size + byRange.size === 0)
+      this.#namespaces.delete(range.namespace);
   }
 
   /**
@@ -83,9 +84,9 @@ export class Audience {
   }
 
   /** Removes all listeners, and makes each read further changes by itself. */
-  dismiss(): void {
+  dismissAll(): void {
     this.#dismissPrefixesAndRanges();
-    const keyGroups = [...this.#namespaces.values()].flatMap(({ ofKey }) => [...ofKey.values()]);
+    const keyGroups = [...this.#namespaces.values()].flatMap(({ byKey }) => [...byKey.values()]);
     this.#namespaces.clear();
     this.#dismissGroups(keyGroups);
   }
@@ -102,7 +103,7 @@ export class Audience {
     for (const change of changes) {
       const groups = this.#namespaces.get(change.namespace);
       if (groups === undefined) continue;
-      comparisons += groups.ofPrefix.size + groups.ofRange.size;
+      comparisons += groups.byPrefixLength.size + groups.byRange.size;
       // One match per change is always allowed. Groups of single keys never need more, so the
       // second pass cannot exceed the limits.
       if (comparisons > COMPARISONS_MAX || matchCount > Math.max(MATCHES_MAX, changes.length)) {
@@ -120,12 +121,12 @@ export class Audience {
   }
 
   #dismissPrefixesAndRanges(): void {
-    for (const [namespace, { ofKey, ofPrefix, ofRange }] of this.#namespaces) {
-      for (const sameLength of ofPrefix.values()) this.#dismissGroups(sameLength.values());
-      this.#dismissGroups([...ofRange.values()].map(({ group }) => group));
-      ofPrefix.clear();
-      ofRange.clear();
-      if (ofKey.size === 0) this.#namespaces.delete(namespace);
+    for (const [namespace, { byKey, byPrefixLength, byRange }] of this.#namespaces) {
+      for (const sameLength of byPrefixLength.values()) this.#dismissGroups(sameLength.values());
+      this.#dismissGroups([...byRange.values()].map(({ group }) => group));
+      byPrefixLength.clear();
+      byRange.clear();
+      if (byKey.size === 0) this.#namespaces.delete(namespace);
     }
   }
 
@@ -139,56 +140,56 @@ export class Audience {
   #findOrAddGroup(range: WatchRange): Group {
     let groups = this.#namespaces.get(range.namespace);
     if (groups === undefined) {
-      groups = { ofKey: new Map(), ofPrefix: new Map(), ofRange: new Map() };
+      groups = { byKey: new Map(), byPrefixLength: new Map(), byRange: new Map() };
       this.#namespaces.set(range.namespace, groups);
     }
     const found = findGroup(groups, range);
     if (found !== undefined) return found;
     const group: Group = { listeners: new Set() };
-    if (range.kind === 'key') groups.ofKey.set(mapKeyOf(range.key), group);
+    if (range.kind === 'key') groups.byKey.set(mapKeyOf(range.key), group);
     else if (range.kind === 'prefix') {
       const { length } = range.prefix;
-      const sameLength = groups.ofPrefix.get(length) ?? new Map<string, Group>();
-      groups.ofPrefix.set(length, sameLength.set(mapKeyOf(range.prefix), group));
+      const sameLength = groups.byPrefixLength.get(length) ?? new Map<string, Group>();
+      groups.byPrefixLength.set(length, sameLength.set(mapKeyOf(range.prefix), group));
     } else {
       const { from, to } = boundsOf(range);
       const rangeGroup = { from: mapKeyOf(from), to: to && mapKeyOf(to), group };
-      groups.ofRange.set(rangeName(range), rangeGroup);
+      groups.byRange.set(rangeName(range), rangeGroup);
     }
     return group;
   }
 }
 
 function* groupsWatching(
-  { ofKey, ofPrefix, ofRange }: NamespaceGroups,
+  { byKey, byPrefixLength, byRange }: NamespaceGroups,
   key: string,
 ): Generator<Group> {
-  const exact = ofKey.get(key);
+  const exact = byKey.get(key);
   if (exact !== undefined) yield exact;
-  for (const [length, sameLength] of ofPrefix) {
+  for (const [length, sameLength] of byPrefixLength) {
     const group = length <= key.length ? sameLength.get(key.slice(0, length)) : undefined;
     if (group !== undefined) yield group;
   }
-  for (const { from, to, group } of ofRange.values()) {
+  for (const { from, to, group } of byRange.values()) {
     if (key >= from && (to === undefined || key < to)) yield group;
   }
 }
 
 function findGroup(
-  { ofKey, ofPrefix, ofRange }: NamespaceGroups,
+  { byKey, byPrefixLength, byRange }: NamespaceGroups,
   range: WatchRange,
 ): Group | undefined {
-  if (range.kind === 'key') return ofKey.get(mapKeyOf(range.key));
-  if (range.kind === 'range') return ofRange.get(rangeName(range))?.group;
-  return ofPrefix.get(range.prefix.length)?.get(mapKeyOf(range.prefix));
+  if (range.kind === 'key') return byKey.get(mapKeyOf(range.key));
+  if (range.kind === 'range') return byRange.get(rangeName(range))?.group;
+  return byPrefixLength.get(range.prefix.length)?.get(mapKeyOf(range.prefix));
 }
 
-function removeGroup({ ofKey, ofPrefix, ofRange }: NamespaceGroups, range: WatchRange): void {
-  if (range.kind === 'key') ofKey.delete(mapKeyOf(range.key));
-  else if (range.kind === 'range') ofRange.delete(rangeName(range));
+function removeGroup({ byKey, byPrefixLength, byRange }: NamespaceGroups, range: WatchRange): void {
+  if (range.kind === 'key') byKey.delete(mapKeyOf(range.key));
+  else if (range.kind === 'range') byRange.delete(rangeName(range));
   else {
-    const sameLength = ofPrefix.get(range.prefix.length);
+    const sameLength = byPrefixLength.get(range.prefix.length);
     sameLength?.delete(mapKeyOf(range.prefix));
-    if (sameLength?.size === 0) ofPrefix.delete(range.prefix.length);
+    if (sameLength?.size === 0) byPrefixLength.delete(range.prefix.length);
   }
 }

@@ -13,7 +13,7 @@ type Read = (query: WatcherQuery) => Promise<QueryAnswer<ChangesQuery>>;
 
 interface Pending {
   /** One callback per watcher, which returns whether it is still waiting. */
-  readonly wanted: (() => boolean)[];
+  readonly waiters: (() => boolean)[];
   readonly result: Promise<WatchedRevision | Failure | undefined>;
 }
 
@@ -35,21 +35,21 @@ export class LargeRevisions {
     const key = `${revision} ${rangeName(range)}`;
     const pending = this.#pending.get(key);
     if (pending !== undefined) {
-      pending.wanted.push(isStillWaiting);
+      pending.waiters.push(isStillWaiting);
       return pending.result;
     }
     const wanted = [isStillWaiting];
     const result = this.#mutex
       .run(() => this.#assemble(range, revision, wanted))
       .finally(() => this.#pending.delete(key));
-    this.#pending.set(key, { wanted, result });
+    this.#pending.set(key, { waiters: wanted, result });
     return result;
   }
 
   async #assemble(
     range: WatchRange,
     revision: Revision,
-    wanted: Pending['wanted'],
+    wanted: Pending['waiters'],
   ): Promise<WatchedRevision | Failure | undefined> {
     const changes: Change[] = [];
     // `taken` is the number of the revision's changes that have been passed already.

@@ -129,7 +129,9 @@ export class WatchHub {
       this.#sweeper ??= this.#options.timers.every(SWEEP_MS, () => this.#sweep());
     }
     // Deferred, so that the caller has the watch before the sink's `open` or `end` is called.
-    this.#runDeferred(async () => (refusal === undefined ? watcher.read() : watcher.end(refusal)));
+    this.#runDeferred(async () =>
+      refusal === undefined ? watcher.catchUp() : watcher.end(refusal),
+    );
     return watcher;
   }
 
@@ -145,7 +147,7 @@ export class WatchHub {
   }
 
   resume(watcher: Watcher): void {
-    this.#runDeferred(() => watcher.read());
+    this.#runDeferred(() => watcher.catchUp());
   }
 
   removeWatcher(watcher: Watcher): void {
@@ -242,8 +244,8 @@ export class WatchHub {
       laggingReplies = isStorageBehind ? laggingReplies + 1 : 0;
       if (reply.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
         this.#isPositionLost = true;
-        this.#audience.dismiss();
-        this.#liveQueries.dismiss();
+        this.#audience.dismissAll();
+        this.#liveQueries.dismissAll();
       }
       // Avoid a busy loop: a storage that is not serving reports "no changes" immediately.
       if (this.nowMs - askedMs < LONG_POLL_MS / 2) await this.pause();
@@ -257,11 +259,11 @@ export class WatchHub {
    * revision.
    */
   async #deliverAll(revisions: readonly (readonly Change[])[]): Promise<number> {
-    if (!this.#liveQueries.isEmpty) await this.#liveQueries.prepare(revisions);
+    if (!this.#liveQueries.isEmpty) await this.#liveQueries.loadPreviousTerms(revisions);
     let notifiedMax = 0;
     for (const changes of revisions)
       notifiedMax = Math.max(notifiedMax, await this.#deliver(changes));
-    this.#liveQueries.release();
+    this.#liveQueries.releasePreviousTerms();
     return notifiedMax;
   }
 
@@ -282,7 +284,8 @@ export class WatchHub {
 
   /** Dismisses the live queries whose index was removed, and ends the watchers that have stalled. */
   #sweep(): void {
-    if (!this.#liveQueries.isEmpty) this.#runDeferred(() => this.#liveQueries.verify());
+    if (!this.#liveQueries.isEmpty)
+      this.#runDeferred(() => this.#liveQueries.dismissRemovedIndexes());
     for (const watcher of this.#watchers) {
       if (watcher.isPausedFor(this.nowMs, STALLED_MS_MAX)) watcher.end(stalledReader());
     }

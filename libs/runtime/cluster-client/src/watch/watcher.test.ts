@@ -26,12 +26,12 @@ test('a watcher of a quiet range keeps its progress when the hub dismisses it', 
   const sink: WatchSink = { open: () => undefined, deliver: () => true, end: () => undefined };
   const range = { kind: 'prefix', namespace: 'default', prefix: Buffer.from('quiet/') } as const;
   const watcher = new Watcher(hub, { range, after: heard, timeoutMs: 1_000 }, sink);
-  await watcher.read();
+  await watcher.catchUp();
 
   heard = revision(9);
   expect(watcher.delivered).toBe(9);
   watcher.returnToCatchUp();
   expect(watcher.delivered).toBe(9);
-  await watcher.read();
+  await watcher.catchUp();
   expect(readFrom).toEqual([4, 10]);
 });

@@ -42,7 +42,7 @@ export interface WatcherHub {
  * page. A `ChangePosition` is a revision, and the number of its changes that were already read
  * (`taken`). With an undefined `at`, the read only finds the store's current position.
  */
-type Step = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
+type CatchUpStep = { readonly at: ChangePosition | undefined } | { readonly large: Revision };
 
 const RETRY_MS = 5;
 
@@ -142,9 +142,9 @@ export class Watcher implements Watch, Listener {
    * Called by the hub. Reads until the watcher has caught up with the hub, is paused by its sink,
    * or ends.
    */
-  async read(): Promise<void> {
+  async catchUp(): Promise<void> {
     const delivered = this.#delivered ?? this.#request.after;
-    let step: Step | undefined = {
+    let step: CatchUpStep | undefined = {
       at: delivered === undefined ? undefined : positionAfter(delivered),
     };
     // Each step is a separate call, so that no local variable keeps the previous page in memory
@@ -154,7 +154,7 @@ export class Watcher implements Watch, Listener {
     }
   }
 
-  #runStep(step: Step): Promise<Step | undefined> {
+  #runStep(step: CatchUpStep): Promise<CatchUpStep | undefined> {
     return 'large' in step ? this.#readLargeRevision(step.large) : this.#readPage(step.at);
   }
 
@@ -163,7 +163,7 @@ export class Watcher implements Watch, Listener {
    * complete revisions. Then tries to join the hub, unless the page ends within a revision. Returns
    * the next step, or undefined if the watcher has joined the hub, is paused or has ended.
    */
-  async #readPage(at: ChangePosition | undefined): Promise<Step | undefined> {
+  async #readPage(at: ChangePosition | undefined): Promise<CatchUpStep | undefined> {
     const { range, after, timeoutMs } = this.#request;
     const answer = await this.#hub.read(
       changesQuery(range, at),
@@ -206,7 +206,7 @@ export class Watcher implements Watch, Listener {
     return { at: next };
   }
 
-  async #readLargeRevision(revision: Revision): Promise<Step | undefined> {
+  async #readLargeRevision(revision: Revision): Promise<CatchUpStep | undefined> {
     const isStillReading = (): boolean => this.#state === 'reading';
     const wholeRevision = await this.#hub.largeRevisions.read(
       this.#request.range,
@@ -225,7 +225,7 @@ export class Watcher implements Watch, Listener {
    * Handles a failed read, and returns the same step to be repeated. If the failure ends the watch,
    * the loop in `read` stops without running that step.
    */
-  async #backOffOrEnd(why: Failure, step: Step): Promise<Step> {
+  async #backOffOrEnd(why: Failure, step: CatchUpStep): Promise<CatchUpStep> {
     // A watch that has opened waits out an outage. A watch that has not opened yet waits only with
     // `waitsForStore`.
     const mayWait = this.#request.waitsForStore === true || this.#delivered !== undefined;

@@ -1,13 +1,13 @@
 /** The options of the audit log. */
 import {
   auditEvents,
-  documents,
-  interval,
+  mappingList,
+  durationUpToOneDay,
   oneOf,
   optionalRow,
   row,
   secretRow,
-  within,
+  inSection,
 } from '@kvstore/options';
 
 export const auditOptions = {
@@ -17,7 +17,7 @@ export const auditOptions = {
       oneOf(['true', 'false']),
       'Whether a gateway keeps an audit log; unset: true if `audit.destinations` is set.',
     ),
-    ...within('audit', 'enabled'),
+    ...inSection('audit', 'enabled'),
   },
   auditEvents: {
     ...row(
@@ -26,30 +26,30 @@ export const auditOptions = {
       'authentication_failure,authorization_failure,admin_operations',
       'Kinds of event that the audit log records. `data_access` adds every request that accesses keys.',
     ),
-    ...within('audit', 'events'),
+    ...inSection('audit', 'events'),
   },
   auditDestinations: {
     ...optionalRow(
       'audit_destinations',
-      documents,
+      mappingList,
       'Destinations of audit records: a list of `{type: file, path}`, `{type: syslog, address}` and `{type: webhook, url, headers}`.',
     ),
-    ...within('audit', 'destinations'),
+    ...inSection('audit', 'destinations'),
   },
   auditKey: {
     ...secretRow(
       'audit_key',
       'HMAC key for audit records, which `kvstore audit verify` needs; unset: the cluster secret.',
     ),
-    ...within('audit', 'key'),
+    ...inSection('audit', 'key'),
   },
   auditAnchorInterval: {
     ...row(
       'audit_anchor_interval',
-      interval,
+      durationUpToOneDay,
       '1m',
       'Interval at which the latest audit record is checkpointed in the store. Only the removal of later records can go unnoticed.',
     ),
-    ...within('audit', 'anchor_interval'),
+    ...inSection('audit', 'anchor_interval'),
   },
 } as const;

@@ -1,7 +1,7 @@
 /** The options of authentication: tokens, users, JWT, LDAP and guests. */
 import {
   byteSize,
-  documents,
+  mappingList,
   GiB,
   integer,
   oneOf,
@@ -10,7 +10,7 @@ import {
   row,
   text,
   texts,
-  within,
+  inSection,
 } from '@kvstore/options';
 
 export const authOptions = {
@@ -21,12 +21,12 @@ export const authOptions = {
   ),
   roles: optionalRow(
     'roles',
-    documents,
+    mappingList,
     'Initial roles of the store, as a list. Afterwards `kvstore role` changes them.',
   ),
   users: optionalRow(
     'users',
-    documents,
+    mappingList,
     'Initial users of the store, as a list. Afterwards `kvstore user` changes them.',
   ),
   jwtIssuer: {
@@ -35,11 +35,11 @@ export const authOptions = {
       text('issuer'),
       'Issuer (`iss`) of the JWTs that authenticate users with `auth_method: jwt`; unset: no JWT is accepted.',
     ),
-    ...within('jwt', 'issuer'),
+    ...inSection('jwt', 'issuer'),
   },
   jwtAudience: {
     ...optionalRow('jwt_audience', text('audience'), 'Audience (`aud`) that every JWT must name.'),
-    ...within('jwt', 'audience'),
+    ...inSection('jwt', 'audience'),
   },
   jwtAudienceClaim: {
     ...optionalRow(
@@ -47,7 +47,7 @@ export const authOptions = {
       oneOf(['aud', 'client_id']),
       'Claim that must equal the audience: `client_id` for access tokens without `aud`, such as those of Amazon Cognito. Unset: `aud`.',
     ),
-    ...within('jwt', 'audience_claim'),
+    ...inSection('jwt', 'audience_claim'),
   },
   jwtKeys: {
     ...optionalRow(
@@ -55,19 +55,19 @@ export const authOptions = {
       text('file|url'),
       'Public keys of the JWT issuer (JWKS): a file, which is reloaded when it changes, or an https address.',
     ),
-    ...within('jwt', 'keys'),
+    ...inSection('jwt', 'keys'),
   },
   jwtUserClaim: {
     ...row('jwt_user_claim', text('claim'), 'sub', 'JWT claim that holds the username.'),
-    ...within('jwt', 'user_claim'),
+    ...inSection('jwt', 'user_claim'),
   },
   jwtGroupRoles: {
     ...optionalRow(
       'jwt_group_roles',
-      documents,
+      mappingList,
       'Roles for people who are not users of the store, by the groups in their token: a list of `{group, roles}`, optionally with `namespaces` and limits for each person. The group `*` matches every valid token. Setting it turns on authentication. Unset: only users of the store can log in.',
     ),
-    ...within('jwt', 'group_roles'),
+    ...inSection('jwt', 'group_roles'),
   },
   jwtGroupsClaim: {
     ...optionalRow(
@@ -75,7 +75,7 @@ export const authOptions = {
       text('claim'),
       'JWT claim that lists the groups for `jwt.group_roles`, such as `roles`, `cognito:groups` or `realm_access.roles`. Unset: `groups`.',
     ),
-    ...within('jwt', 'groups_claim'),
+    ...inSection('jwt', 'groups_claim'),
   },
   jwtCaFile: {
     ...optionalRow(
@@ -83,7 +83,7 @@ export const authOptions = {
       path,
       'CA certificate of the server at `jwt.keys`; unset: the CAs that Node.js trusts.',
     ),
-    ...within('jwt', 'ca_file'),
+    ...inSection('jwt', 'ca_file'),
   },
   ldapUrl: {
     ...optionalRow(
@@ -91,7 +91,7 @@ export const authOptions = {
       text('url'),
       'URL of the LDAP server that checks the passwords of users with `auth_method: ldap`, such as ldaps://ldap.example.org, or ldap://ldap.example.org with StartTLS.',
     ),
-    ...within('ldap', 'url'),
+    ...inSection('ldap', 'url'),
   },
   ldapUserDn: {
     ...optionalRow(
@@ -99,15 +99,15 @@ export const authOptions = {
       text('dn'),
       'Template for the DN of an LDAP user, such as `uid={username},ou=people,dc=example,dc=org`, or a logon name of Active Directory: `{username}@example.org`, `EXAMPLE\\{username}`.',
     ),
-    ...within('ldap', 'user_dn'),
+    ...inSection('ldap', 'user_dn'),
   },
   ldapGroupRoles: {
     ...optionalRow(
       'ldap_group_roles',
-      documents,
+      mappingList,
       'Roles for people who are not users of the store, by their groups in the directory: a list of `{group, roles}`, each group as a DN, optionally with `namespaces` and limits for each person. Setting it turns on authentication. Unset: only users of the store can log in.',
     ),
-    ...within('ldap', 'group_roles'),
+    ...inSection('ldap', 'group_roles'),
   },
   ldapUserBase: {
     ...optionalRow(
@@ -115,7 +115,7 @@ export const authOptions = {
       text('dn'),
       'Base DN of all LDAP users, such as `dc=example,dc=org`. Needed for `ldap.group_roles` where `ldap.user_dn` is a logon name.',
     ),
-    ...within('ldap', 'user_base'),
+    ...inSection('ldap', 'user_base'),
   },
   ldapStartTls: {
     ...optionalRow(
@@ -123,7 +123,7 @@ export const authOptions = {
       oneOf(['true', 'false']),
       'Whether a connection to `ldap://` is encrypted with StartTLS; unset: yes, unless the directory is on this machine. `false` is refused for other machines.',
     ),
-    ...within('ldap', 'start_tls'),
+    ...inSection('ldap', 'start_tls'),
   },
   ldapCaFile: {
     ...optionalRow(
@@ -131,7 +131,7 @@ export const authOptions = {
       path,
       'CA certificate of the LDAP server; unset: the CAs that Node.js trusts.',
     ),
-    ...within('ldap', 'ca_file'),
+    ...inSection('ldap', 'ca_file'),
   },
   guestRoles: {
     ...optionalRow(
@@ -139,7 +139,7 @@ export const authOptions = {
       texts('role'),
       'Roles of requests without credentials. Only their `kvstore:` permissions count. Unset: a protected store refuses such requests.',
     ),
-    ...within('guest', 'roles'),
+    ...inSection('guest', 'roles'),
   },
   guestNamespaces: {
     ...optionalRow(
@@ -147,7 +147,7 @@ export const authOptions = {
       texts('namespace'),
       'Namespaces in which the roles of guests apply. Required with `guest.roles`.',
     ),
-    ...within('guest', 'namespaces'),
+    ...inSection('guest', 'namespaces'),
   },
   guestRequestsPerSecond: {
     ...optionalRow(
@@ -155,7 +155,7 @@ export const authOptions = {
       integer('number', 1, 1_000_000),
       'Maximum requests per second at each gateway, for all guests together. Unset: no limit.',
     ),
-    ...within('guest', 'requests_per_second'),
+    ...inSection('guest', 'requests_per_second'),
   },
   guestBytesPerSecond: {
     ...optionalRow(
@@ -163,7 +163,7 @@ export const authOptions = {
       byteSize(1, GiB),
       'Maximum bytes of values per second that all guests together may write through each gateway. Unset: no limit.',
     ),
-    ...within('guest', 'bytes_per_second'),
+    ...inSection('guest', 'bytes_per_second'),
   },
   guestWatches: {
     ...optionalRow(
@@ -171,6 +171,6 @@ export const authOptions = {
       integer('number', 1, 1_000_000),
       'Maximum number of watches that all guests together may have open at each gateway. Unset: no limit.',
     ),
-    ...within('guest', 'watches'),
+    ...inSection('guest', 'watches'),
   },
 } as const;

@@ -1,4 +1,4 @@
-/** The options of backups and their copies. `within` places an option in a section of `kvstore.yaml`. */
+/** The options of backups and their copies. `inSection` places an option in a section of `kvstore.yaml`. */
 import {
   integer,
   name,
@@ -10,15 +10,15 @@ import {
   row,
   secretOrNone,
   secretRow,
-  share,
+  fraction,
   text,
-  within,
+  inSection,
 } from '@kvstore/options';
 
 export const backupOptions = {
   backupName: {
     ...row('backup_name', name, 'backup-1', 'Name of the backup service; a cluster has one.'),
-    ...within('backup', 'name'),
+    ...inSection('backup', 'name'),
   },
   backupNode: {
     ...optionalRow(
@@ -26,7 +26,7 @@ export const backupOptions = {
       name,
       'Node that runs the backup service, as long as it is a member. Use it when nodes with `peers` share one configuration. Unset: any node that has a backup destination, while the others stand by.',
     ),
-    ...within('backup', 'node'),
+    ...inSection('backup', 'node'),
   },
   backupSchedule: {
     ...row(
@@ -35,7 +35,7 @@ export const backupOptions = {
       '0 2 * * *',
       'Cron schedule of backups: minute, hour, day, month and weekday. The first backup is made immediately.',
     ),
-    ...within('backup', 'schedule'),
+    ...inSection('backup', 'schedule'),
   },
   backupTimeZone: {
     ...row(
@@ -44,7 +44,7 @@ export const backupOptions = {
       'UTC',
       'Time zone of the backup schedule and of the retention periods, such as Europe/Berlin.',
     ),
-    ...within('backup', 'time_zone'),
+    ...inSection('backup', 'time_zone'),
   },
   backupDaily: retentionRow('daily', '7', 'days'),
   backupWeekly: retentionRow('weekly', '4', 'weeks'),
@@ -55,7 +55,7 @@ export const backupOptions = {
       oneOf(['folder', 's3']),
       'Type of the backup destination; unset: `folder` if a folder is set, `s3` if a bucket is set, otherwise backups are off.',
     ),
-    ...within('backup.storage', 'type'),
+    ...inSection('backup.storage', 'type'),
   },
   backupFolder: {
     ...optionalRow(
@@ -63,11 +63,11 @@ export const backupOptions = {
       path,
       'An existing folder for backups, preferably on another disk or machine than the data.',
     ),
-    ...within('backup.storage', 'folder'),
+    ...inSection('backup.storage', 'folder'),
   },
   backupBucket: {
     ...optionalRow('backup_bucket', text('name'), 'An existing bucket for backups in S3.'),
-    ...within('backup.storage', 'bucket'),
+    ...inSection('backup.storage', 'bucket'),
   },
   backupPrefix: {
     ...optionalRow(
@@ -75,7 +75,7 @@ export const backupOptions = {
       text('path'),
       'Path prefix in the backup bucket, such as backups/production; unset: its root.',
     ),
-    ...within('backup.storage', 'prefix'),
+    ...inSection('backup.storage', 'prefix'),
   },
   backupEndpoint: {
     ...optionalRow(
@@ -83,7 +83,7 @@ export const backupOptions = {
       text('url'),
       'Address of an S3-compatible server; unset: AWS_ENDPOINT_URL_S3, else Amazon.',
     ),
-    ...within('backup.storage', 'endpoint'),
+    ...inSection('backup.storage', 'endpoint'),
   },
   backupRegion: {
     ...optionalRow(
@@ -91,7 +91,7 @@ export const backupOptions = {
       text('region'),
       'Region of the bucket; unset: AWS_REGION, or that of the AWS profile.',
     ),
-    ...within('backup.storage', 'region'),
+    ...inSection('backup.storage', 'region'),
   },
   backupEncryption: {
     ...optionalRow(
@@ -99,14 +99,14 @@ export const backupOptions = {
       oneOf(['none', 'AES256']),
       'Whether backups are encrypted before they leave this process; unset: encrypted if a backup key is set.',
     ),
-    ...within('backup.storage', 'encryption'),
+    ...inSection('backup.storage', 'encryption'),
   },
   backupKey: {
     ...secretRow(
       'backup_key',
       'Encryption key of the backups: 32 random bytes in base64, as from `openssl rand -base64 32`. Backups cannot be restored without it, so keep a copy elsewhere.',
     ),
-    ...within('backup.storage', 'key'),
+    ...inSection('backup.storage', 'key'),
   },
   backupKeyAlso: {
     ...secretRow(
@@ -114,11 +114,11 @@ export const backupOptions = {
       'Previous encryption key, for reading older backups. An empty file means no key.',
     ),
     type: secretOrNone,
-    ...within('backup.storage', 'key_also'),
+    ...inSection('backup.storage', 'key_also'),
   },
   backupCompression: {
     ...row('backup_compression', oneOf(['zstd']), 'zstd', 'Compression algorithm of backups.'),
-    ...within('backup.storage', 'compression'),
+    ...inSection('backup.storage', 'compression'),
   },
   backupCopyFolder: copyRow(
     'folder',
@@ -148,7 +148,7 @@ export const backupOptions = {
   ),
   backupCopySecretAccessKey: {
     ...secretRow('backup_copy_secret_access_key', 'Secret access key for backup copies.'),
-    ...within('backup.copy_to', 'secret_access_key'),
+    ...inSection('backup.copy_to', 'secret_access_key'),
     // No minimum length, because the server chooses this secret.
     type: text('secret'),
   },
@@ -162,16 +162,16 @@ export const backupOptions = {
       'true',
       'Whether each backup is restored into a folder below data_dir and compared with the cluster.',
     ),
-    ...within('backup.verification', 'enabled'),
+    ...inSection('backup.verification', 'enabled'),
   },
   backupSampleRate: {
     ...row(
       'backup_sample_rate',
-      share,
+      fraction,
       '0.1',
       'Fraction of the keys that a verification compares with the cluster.',
     ),
-    ...within('backup.verification', 'sample_rate'),
+    ...inSection('backup.verification', 'sample_rate'),
   },
 } as const;
 
@@ -183,7 +183,7 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', defaultCount: stri
       defaultCount,
       `Number of ${unit} whose last backup is kept, not counting ${unit} without a backup. The newest backup is always kept.`,
     ),
-    ...within('backup.retention', period),
+    ...inSection('backup.retention', period),
   };
 }
 
@@ -191,7 +191,7 @@ function retentionRow(period: 'daily' | 'weekly' | 'monthly', defaultCount: stri
 function copyRow<T>(suffix: string, type: OptionType<T>, doc: string): OptionRow<T> {
   return {
     ...optionalRow(`backup_copy_${suffix}`, type, doc),
-    ...within('backup.copy_to', suffix),
+    ...inSection('backup.copy_to', suffix),
   };
 }
 
@@ -199,6 +199,6 @@ function copyRetentionRow(period: 'daily' | 'weekly' | 'monthly') {
   const doc = `Number of ${period} backups kept at the second destination; unset: the value of backup_${period}.`;
   return {
     ...copyRow(period, integer('integer', 0, 10_000), doc),
-    ...within('backup.copy_to.retention', period),
+    ...inSection('backup.copy_to.retention', period),
   };
 }

@@ -14,7 +14,7 @@ import {
   secretOrNone,
   secretRow,
   text,
-  within,
+  inSection,
 } from '@kvstore/options';
 
 export const clusterOptions = {
@@ -88,7 +88,7 @@ export const clusterOptions = {
       path,
       'CA certificates for verifying the nats-servers. If set, this process connects to them over TLS 1.3. The files of `nats_tls` are reloaded when they change.',
     ),
-    ...within('nats_tls', 'ca_file'),
+    ...inSection('nats_tls', 'ca_file'),
   },
   natsTlsCertFile: {
     ...optionalRow(
@@ -96,11 +96,11 @@ export const clusterOptions = {
       path,
       'Client certificate that this process presents to the nats-servers.',
     ),
-    ...within('nats_tls', 'cert_file'),
+    ...inSection('nats_tls', 'cert_file'),
   },
   natsTlsKeyFile: {
     ...optionalRow('nats_tls_key_file', path, 'Private key of the NATS client certificate.'),
-    ...within('nats_tls', 'key_file'),
+    ...inSection('nats_tls', 'key_file'),
   },
   linkPort: optionalRow(
     'link_port',

@@ -1,5 +1,5 @@
 /** Options for client connections. */
-import { integer, interval, optionalRow, optionType, row } from '@kvstore/options';
+import { integer, durationUpToOneDay, optionalRow, optionType, row } from '@kvstore/options';
 
 const THREADS_MAX = 16;
 
@@ -31,7 +31,7 @@ export const connectionOptions = {
   maxIdleTime: {
     ...optionalRow(
       'max_idle_time',
-      interval,
+      durationUpToOneDay,
       'Time without a request after which a gateway closes a connection, from 1s to 1d. Unset: 75s for REST, 30m for gRPC.',
     ),
     section: 'connection_pool',
@@ -39,7 +39,7 @@ export const connectionOptions = {
   keepAliveTime: {
     ...row(
       'keep_alive_time',
-      interval,
+      durationUpToOneDay,
       '1m',
       'Time without any data from a gRPC client after which the gateway sends it a ping, from 1s to 1d.',
     ),
@@ -48,7 +48,7 @@ export const connectionOptions = {
   keepAliveTimeout: {
     ...row(
       'keep_alive_timeout',
-      interval,
+      durationUpToOneDay,
       '20s',
       'Time that a gRPC client has to answer a keep-alive ping before its connection is closed, from 1s to 1d.',
     ),

@@ -5,9 +5,9 @@ import {
   type OptionRow,
   type OptionType,
   path,
-  period,
+  durationFromOneSecond,
   text,
-  within,
+  inSection,
 } from '@kvstore/options';
 
 export const encryptionOptions = {
@@ -27,7 +27,7 @@ export const encryptionOptions = {
     ...encryptionRow(
       'encryption',
       'rotation',
-      period,
+      durationFromOneSecond,
       'Age at which a process rotates its data encryption key.',
     ),
     default: '1d',
@@ -107,5 +107,5 @@ function encryptionRow<T>(
   doc: string,
 ): OptionRow<T> {
   const key = `${section.replace('.', '_')}_${name}`;
-  return { ...optionalRow(key, type, doc), ...within(section, name) };
+  return { ...optionalRow(key, type, doc), ...inSection(section, name) };
 }

@@ -7,8 +7,8 @@ import {
   port,
   receiverUrl,
   row,
-  share,
-  within,
+  fraction,
+  inSection,
 } from '@kvstore/options';
 import { capacityPlan } from '../capacity-plan.ts';
 
@@ -44,7 +44,7 @@ export const monitoringOptions = {
       receiverUrl,
       'Receiver of traces (OTLP), such as http://127.0.0.1:4318; unset: `OTEL_EXPORTER_OTLP_ENDPOINT`, or nothing is traced. Only gateways need it.',
     ),
-    ...within('tracing', 'endpoint'),
+    ...inSection('tracing', 'endpoint'),
   },
   tracingProtocol: {
     ...row(
@@ -53,16 +53,16 @@ export const monitoringOptions = {
       'http/protobuf',
       'OTLP protocol of the receiver at `tracing.endpoint`.',
     ),
-    ...within('tracing', 'protocol'),
+    ...inSection('tracing', 'protocol'),
   },
   tracingSampleRate: {
     ...row(
       'tracing_sample_rate',
-      share,
+      fraction,
       '0.01',
       'Fraction of the requests without a `traceparent` that is traced. Requests with that header follow the sampling decision of the caller.',
     ),
-    ...within('tracing', 'sample_rate'),
+    ...inSection('tracing', 'sample_rate'),
   },
   tracingParentBased: {
     ...row(
@@ -71,7 +71,7 @@ export const monitoringOptions = {
       'true',
       'With false, the sample rate also applies to requests with a `traceparent`, whatever the caller decided.',
     ),
-    ...within('tracing', 'parent_based'),
+    ...inSection('tracing', 'parent_based'),
   },
   capacityRequests: {
     ...row(
@@ -80,7 +80,7 @@ export const monitoringOptions = {
       '10000',
       'Assumed capacity of a node, in reads and writes per second. The request-rate thresholds are percentages of it. It is not a rate limit.',
     ),
-    ...within('capacity_planning', 'requests_per_second'),
+    ...inSection('capacity_planning', 'requests_per_second'),
   },
   capacityMetrics: {
     ...row(
@@ -89,6 +89,6 @@ export const monitoringOptions = {
       '[]',
       'Capacity planning settings: the thresholds, projection horizon and assumed growth of `storage_growth` and `request_rate_growth`, as a list.',
     ),
-    ...within('capacity_planning', 'metrics'),
+    ...inSection('capacity_planning', 'metrics'),
   },
 } as const;

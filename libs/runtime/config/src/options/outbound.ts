@@ -1,5 +1,5 @@
 /** The options of outgoing connections. */
-import { listType, optionalRow, optionType, secretRow, text, within } from '@kvstore/options';
+import { listType, optionalRow, optionType, secretRow, text, inSection } from '@kvstore/options';
 import { parseNoProxy } from '@kvstore/outbound';
 
 const proxyUrl = optionType(
@@ -24,7 +24,7 @@ export const outboundOptions = {
       proxyUrl,
       'HTTP proxy for JWT keys, webhooks, S3, KMS, Vault, traces and other regions. Connections to this machine bypass it. Unset: no proxy, even if HTTPS_PROXY is set.',
     ),
-    ...within('outbound', 'proxy'),
+    ...inSection('outbound', 'proxy'),
   },
   outboundProxyUser: {
     ...optionalRow(
@@ -32,13 +32,13 @@ export const outboundOptions = {
       text('name'),
       'User for Basic authentication at `outbound.proxy`.',
     ),
-    ...within('outbound', 'proxy_user'),
+    ...inSection('outbound', 'proxy_user'),
   },
   outboundProxyPassword: {
     ...secretRow('outbound_proxy_password', 'Password of outbound_proxy_user.'),
     // No minimum length, because the proxy's owner chooses this secret.
     type: text('secret'),
-    ...within('outbound', 'proxy_password'),
+    ...inSection('outbound', 'proxy_password'),
   },
   outboundNoProxy: {
     ...optionalRow(
@@ -46,6 +46,6 @@ export const outboundOptions = {
       hosts,
       'Domains, addresses and CIDR ranges that are reached without the proxy, comma-separated; `*`: all. Unset: those of NO_PROXY.',
     ),
-    ...within('outbound', 'no_proxy'),
+    ...inSection('outbound', 'no_proxy'),
   },
 } as const;

@@ -1,6 +1,6 @@
 /**
  * The TLS options for connections from clients. Each row gives an option's name, type, default
- * (unless it is an `optionalRow`) and help text. `within` gives the option's section and name in
+ * (unless it is an `optionalRow`) and help text. `inSection` gives the option's section and name in
  * `kvstore.yaml`.
  */
 import {
@@ -10,7 +10,7 @@ import {
   optionalRow,
   path,
   row,
-  within,
+  inSection,
 } from '@kvstore/options';
 
 export const tlsOptions = {
@@ -20,7 +20,7 @@ export const tlsOptions = {
       oneOf(['true', 'false']),
       'Whether REST, gRPC and WebSockets are served only over TLS 1.3; unset: true if any other `tls` option is set.',
     ),
-    ...within('tls', 'enabled'),
+    ...inSection('tls', 'enabled'),
   },
   tlsCertFile: {
     ...optionalRow(
@@ -28,11 +28,11 @@ export const tlsOptions = {
       path,
       'The certificate of the gateway, with its intermediate certificates. It is reloaded when it changes.',
     ),
-    ...within('tls', 'cert_file'),
+    ...inSection('tls', 'cert_file'),
   },
   tlsKeyFile: {
     ...optionalRow('tls_key_file', path, 'Private key of the gateway’s TLS certificate.'),
-    ...within('tls', 'key_file'),
+    ...inSection('tls', 'key_file'),
   },
   tlsCaFile: {
     ...optionalRow(
@@ -40,7 +40,7 @@ export const tlsOptions = {
       path,
       'CA certificates that the gateway uses to verify client certificates.',
     ),
-    ...within('tls', 'ca_file'),
+    ...inSection('tls', 'ca_file'),
   },
   tlsClientAuth: {
     ...row(
@@ -49,11 +49,11 @@ export const tlsOptions = {
       'no_client_cert',
       'Whether clients must present a certificate signed by a CA in `tls.ca_file`.',
     ),
-    ...within('tls', 'client_auth'),
+    ...inSection('tls', 'client_auth'),
   },
   tlsMinVersion: {
     ...row('tls_min_version', oneOf(['1.3']), '1.3', 'The minimum TLS version.'),
-    ...within('tls', 'min_version'),
+    ...inSection('tls', 'min_version'),
   },
   tlsCipherSuites: {
     ...row(
@@ -62,6 +62,6 @@ export const tlsOptions = {
       CIPHER_SUITES.join(),
       'Cipher suites in the order of preference.',
     ),
-    ...within('tls', 'cipher_suites'),
+    ...inSection('tls', 'cipher_suites'),
   },
 } as const;

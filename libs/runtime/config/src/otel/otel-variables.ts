@@ -34,7 +34,7 @@ export class OtelVariables {
   }
 
   hasOtlp(setting: string): boolean {
-    return otlpNames(setting).some((name) => this.#unread.has(name));
+    return otlpVariableNames(setting).some((name) => this.#unread.has(name));
   }
 
   /**
@@ -49,7 +49,7 @@ export class OtelVariables {
 
   /** Takes a setting of the OTLP exporter. The variable for traces overrides the one for all signals. */
   takeOtlp(setting: string): Variable | undefined {
-    const [general, forTraces] = otlpNames(setting).map((name) => this.take(name));
+    const [general, forTraces] = otlpVariableNames(setting).map((name) => this.take(name));
     return forTraces ?? general;
   }
 
@@ -75,11 +75,11 @@ export class OtelVariables {
   }
 }
 
-export function otlpNames(setting: string): readonly [general: string, forTraces: string] {
+export function otlpVariableNames(setting: string): readonly [general: string, forTraces: string] {
   return [`OTEL_EXPORTER_OTLP_${setting}`, `OTEL_EXPORTER_OTLP_TRACES_${setting}`];
 }
 
 /** OpenTelemetry treats enum values as case-insensitive. */
-export function inAnyCase<Value>({ label, read }: OptionType<Value>): OptionType<Value> {
+export function caseInsensitive<Value>({ label, read }: OptionType<Value>): OptionType<Value> {
   return { label, read: (given) => read(String(given).toLowerCase()) };
 }

@@ -6,7 +6,12 @@
 import { integer, oneOf, type OptionType, optionType, text } from '@kvstore/options';
 import { manualPage } from '@kvstore/std';
 import type { PathSources } from '../path-value.ts';
-import { inAnyCase, type OtelVariables, otlpNames, type Variable } from './otel-variables.ts';
+import {
+  caseInsensitive,
+  type OtelVariables,
+  otlpVariableNames,
+  type Variable,
+} from './otel-variables.ts';
 
 /** The longest delay of a timer. */
 const INT32_MAX = 2 ** 31 - 1;
@@ -56,16 +61,16 @@ export function takeSdkVariables(
     if (variable !== undefined && value !== undefined) accepted[variable.name] = String(value);
   };
   for (const [name, type] of Object.entries(SDK_VARIABLE_TYPES)) accept(variables.take(name), type);
-  // Each setting of the OTLP exporter has two variables (`otlpNames`): one for all signals, and one
+  // Each setting of the OTLP exporter has two variables (`otlpVariableNames`): one for all signals, and one
   // for traces. `takeOtlp` consumes both, and prefers the one for traces.
   accept(variables.takeOtlp('TIMEOUT'), POSITIVE);
-  accept(variables.takeOtlp('COMPRESSION'), inAnyCase(oneOf(['gzip', 'none'])));
+  accept(variables.takeOtlp('COMPRESSION'), caseInsensitive(oneOf(['gzip', 'none'])));
   const file = optionType('path', 'a file that exists', (path) =>
     sources.exists(path) ? path : undefined,
   );
   for (const variable of takeTlsFiles(variables, endpoint)) accept(variable, file);
   // For headers, pass on both variables, because the SDK merges the two lists.
-  for (const name of otlpNames('HEADERS')) {
+  for (const name of otlpVariableNames('HEADERS')) {
     const headers = takeHeaders(variables, name);
     if (headers.length > 0) accepted[name] = headers.join();
   }

@@ -9,7 +9,12 @@
 import { oneOf, optionType, receiverUrl } from '@kvstore/options';
 import { type Config, type ConfigField, CORE_OPTIONS } from '../config-table.ts';
 import type { PathSources } from '../path-value.ts';
-import { inAnyCase, OtelVariables, type OtelWarning, type Variable } from './otel-variables.ts';
+import {
+  caseInsensitive,
+  OtelVariables,
+  type OtelWarning,
+  type Variable,
+} from './otel-variables.ts';
 import { takeSdkVariables } from './sdk-variables.ts';
 
 type Receiver = Pick<Config, 'tracingEndpoint' | 'tracingProtocol'>;
@@ -24,9 +29,9 @@ export interface OtelSettings {
   readonly warnings: readonly OtelWarning[];
 }
 
-const BOOLEAN = inAnyCase(oneOf(['true', 'false']));
-const PROTOCOL = inAnyCase(CORE_OPTIONS.tracingProtocol.type);
-const SAMPLER = inAnyCase(
+const BOOLEAN = caseInsensitive(oneOf(['true', 'false']));
+const PROTOCOL = caseInsensitive(CORE_OPTIONS.tracingProtocol.type);
+const SAMPLER = caseInsensitive(
   oneOf([
     'always_on',
     'always_off',

@@ -43,7 +43,7 @@ export class DataEncryption {
       masterKey: key?.masterKey,
       dataKeyCreatedAt: key?.createdAt,
       // The name prefixes of the master keys whose data this process can decrypt.
-      opens: keyring?.prefixes ?? [],
+      opens: keyring?.masterKeyPrefixes ?? [],
       keyError: keyring?.failure?.message,
       isResealing: this.#isResealing,
       resealError: this.#resealError,

@@ -22,7 +22,7 @@ import { StartError } from '@kvstore/lifecycle';
 import type { NodeId } from '@kvstore/std';
 import type { NodeContext } from '../node-context.ts';
 
-interface Names {
+interface JoinAttempt {
   /** The node that wants to join. */
   readonly node: string;
   /** The existing member that encrypts with the master key named `masterKey`. */
@@ -36,7 +36,7 @@ export function dataKeyText(keyring: Keyring): string {
 }
 
 /** Throws `StartError` unless this process can read what each of `members` encrypts. */
-export async function requireKeysOf(
+export async function requireMemberKeys(
   members: ReadonlyMap<NodeId, MemberHello>,
   { node, keyring }: Pick<NodeContext, 'node' | 'keyring'>,
 ): Promise<void> {
@@ -55,15 +55,15 @@ export async function requireKeysOf(
 
 /**
  * Throws `StartError` unless `keyring` is configured for the master key named `masterKey`, which
- * means that the name begins with one of `keyring.prefixes`. Unwraps nothing.
+ * means that the name begins with one of `keyring.masterKeyPrefixes`. Unwraps nothing.
  */
-export function requireMasterKey(keyring: NodeContext['keyring'], attempt: Names): void {
+export function requireMasterKey(keyring: NodeContext['keyring'], attempt: JoinAttempt): void {
   if (keyring === undefined) throw refusal(attempt, 'this process has no encryption key');
-  if (keyring.prefixes.some((prefix) => attempt.masterKey.startsWith(prefix))) return;
+  if (keyring.masterKeyPrefixes.some((prefix) => attempt.masterKey.startsWith(prefix))) return;
   throw refusal(attempt, `this process has ${keyring.current().wrapped.masterKey}`);
 }
 
-function refusal({ node, member, masterKey }: Names, cause: string): StartError {
+function refusal({ node, member, masterKey }: JoinAttempt, cause: string): StartError {
   return new StartError(
     'KEY_UNAVAILABLE',
     `${node} cannot join: ${member} encrypts its data with the master key ${masterKey}, and ${cause}`,

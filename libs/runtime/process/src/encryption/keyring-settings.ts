@@ -15,7 +15,7 @@ import {
 } from '@kvstore/encryption';
 import { StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { type ReadFile, refusedAddress, reloading } from '@kvstore/outbound';
+import { type ReadFile, refusedAddress, reloadingTlsFiles } from '@kvstore/outbound';
 import { DecodeError, decodeText } from '@kvstore/std';
 import { stopOn } from '../stop-on.ts';
 import { keyFileCheck } from './key-file-check.ts';
@@ -34,7 +34,10 @@ const MISSING_KEY_REMEDY =
 const MISSING_PREVIOUS_KEY_REMEDY =
   'Put that key back. If `kvstore encryption reseal` has finished, remove it from encryption.previous instead.';
 
-export async function keyringOf(config: Config, log: EventLog): Promise<RotatingKeyring> {
+export async function openConfiguredKeyring(
+  config: Config,
+  log: EventLog,
+): Promise<RotatingKeyring> {
   const master = await currentMaster(config, log);
   const previous = await Promise.all(
     (config.encryptionPrevious ?? []).map((key) => previousMaster(config, key, log)),
@@ -157,8 +160,8 @@ function openVaultKey(config: Config, key: string, log: EventLog): Promise<Maste
   }
   const readSecret = secretReader(`encryption.vault.${option}`, path);
   const readTls = (read: ReadFile) => ({ ca: caFile && readVaultCa(caFile, read) });
-  const tls = reloading(readTls, 'encryption.vault', log);
-  const service = serviceAt('encryption.vault.address', address);
+  const tls = reloadingTlsFiles(readTls, 'encryption.vault', log);
+  const service = parseServiceAddress('encryption.vault.address', address);
   const onExpiring = (cause: string): void =>
     log.event('warn', 'the token for Vault will expire', {
       cause,
@@ -223,7 +226,7 @@ function openKmsKey(config: Config, key: string): Promise<MasterKey> {
     throw configError('KMS needs a region such as eu-west-1', 'Set encryption.kms.region.');
   }
   const endpoint = config.encryptionKmsEndpoint ?? (AWS_ENDPOINT_URL_KMS || AWS_ENDPOINT_URL);
-  const customEndpoint = endpoint ? serviceAt('the KMS endpoint', endpoint) : undefined;
+  const customEndpoint = endpoint ? parseServiceAddress('the KMS endpoint', endpoint) : undefined;
   return kmsMasterKey({ region, serviceIn: (each) => customEndpoint ?? amazonKms(each) }, key);
 }
 
@@ -232,7 +235,7 @@ function amazonKms(region: string) {
   return { address, timeoutMs: TIMEOUT_MS };
 }
 
-function serviceAt(what: string, address: string) {
+function parseServiceAddress(what: string, address: string) {
   const why = refusedAddress(address, ['https', 'http']);
   if (why !== undefined) throw configError(`${what} ${why}`, 'Write it as https://HOST:PORT.');
   const { origin, pathname } = new URL(address);

@@ -15,6 +15,6 @@ export async function openKeyring(
   log: EventLog,
 ): Promise<RotatingKeyring | undefined> {
   if (!hasEncryption(config)) return undefined;
-  const { keyringOf } = await import('./keyring-settings.ts');
-  return keyringOf(config, log);
+  const { openConfiguredKeyring } = await import('./keyring-settings.ts');
+  return openConfiguredKeyring(config, log);
 }

@@ -7,13 +7,13 @@ import {
   type Certificates,
   CertificatesInUse,
   refusedReplacement,
-  trustsItself,
+  isSignedByOwnAuthority,
 } from '@kvstore/outbound';
-import { reloadOnChange, type FollowOptions } from './file-reload.ts';
+import { reloadOnChange, type ReloadOptions } from './file-reload.ts';
 
-interface Options<Content> extends FollowOptions<Content> {
+interface Options<Content> extends ReloadOptions<Content> {
   /** The section of the configuration that names the files. */
-  readonly owner: string;
+  readonly configSection: string;
   readonly certificatesOf: (content: Content) => Certificates;
   /** Whether peers verify this certificate against the same CAs that this process trusts. */
   readonly sharesAuthorities?: boolean;
@@ -24,18 +24,20 @@ interface Options<Content> extends FollowOptions<Content> {
   readonly mismatchOf?: (next: Content) => string | undefined;
 }
 
-export function followCertificates<Content>(options: Options<Content>): void {
-  const { owner, certificatesOf, log, shutdown } = options;
+export function reloadCertificatesOnChange<Content>(options: Options<Content>): void {
+  const { configSection, certificatesOf, log, shutdown } = options;
   let inUse = certificatesOf(options.first);
   let mismatch: string | undefined;
   // Returns why `next` must not replace the certificates in use, or undefined if it may. There are
   // two reasons:
   //   - Peers trust the same CAs as this process, and would stop accepting the certificate.
-  //     `trustsItself` checks a certificate against the CAs that were loaded with it.
+  //     `isSignedByOwnAuthority` checks a certificate against the CAs that were loaded with it.
   //   - `refusedReplacement` finds that the new certificate is expired or not yet valid.
   const refusalOf = (next: Certificates): string | undefined =>
-    options.sharesAuthorities === true && trustsItself(inUse) && !trustsItself(next)
-      ? `no authority of ${owner}.ca_file has signed the certificate`
+    options.sharesAuthorities === true &&
+    isSignedByOwnAuthority(inUse) &&
+    !isSignedByOwnAuthority(next)
+      ? `no authority of ${configSection}.ca_file has signed the certificate`
       : refusedReplacement(inUse, next, Date.now());
   // Start polling the files. The returned function reports why they are currently unusable, if they
   // are.
@@ -64,7 +66,7 @@ export function followCertificates<Content>(options: Options<Content>): void {
       if (mismatch !== undefined) log.event('warn', mismatch, { remedy });
     },
   });
-  const unregister = CertificatesInUse.of(log).add(owner, {
+  const unregister = CertificatesInUse.forLogger(log).add(configSection, {
     current: () => inUse,
     fault: getReloadFault,
     mismatchReason: () => mismatch,

@@ -28,7 +28,7 @@ describe('the data directory', () => {
   test('remembers the cluster that it founded, and that its log must be there', async () => {
     const disk = new MemoryDisk();
     const directory = await DataDirectory.open(disk, '/data', member);
-    await directory.found('c1', { [member.node]: directory.identity.disk });
+    await directory.recordFoundedCluster('c1', { [member.node]: directory.identity.disk });
     expect(directory.identity.established).toBe(false);
     await directory.markEstablished();
     const again = await identityOf(disk.killImage());
@@ -121,7 +121,7 @@ describe('the data directory', () => {
   test('whose identity is truncated or has a flipped bit is reported as damaged, or reads the same', async () => {
     const disk = new MemoryDisk();
     const directory = await DataDirectory.open(disk, '/data', member);
-    await directory.found('c1', { [member.node]: directory.identity.disk });
+    await directory.recordFoundedCluster('c1', { [member.node]: directory.identity.disk });
     const whole = disk.peek('identity.json');
     const damaged: Uint8Array[] = [];
     // The last byte is skipped, because losing only the final newline changes nothing.
@@ -154,7 +154,7 @@ describe('the data directory', () => {
     const memory = new MemoryDisk();
     const disk = new FaultyDisk(memory);
     const first = await DataDirectory.open(disk, '/data', member);
-    await first.found('c1', { [member.node]: first.identity.disk });
+    await first.recordFoundedCluster('c1', { [member.node]: first.identity.disk });
     while (memory.files().length < 2) await new Promise(setImmediate);
     disk.setSpace(0);
     for (const incarnation of [2, 3, 4]) {

@@ -144,7 +144,10 @@ export class DataDirectory {
    * Records the cluster that this member has founded or was admitted to, and the founders of that
    * cluster.
    */
-  async found(clusterId: string, founders: NonNullable<NodeIdentity['founders']>): Promise<void> {
+  async recordFoundedCluster(
+    clusterId: string,
+    founders: NonNullable<NodeIdentity['founders']>,
+  ): Promise<void> {
     this.#identity = { ...this.#identity, clusterId, founders };
     await this.#queueWrite();
   }

@@ -29,8 +29,8 @@ test.each([
     identify({});
     for (const name of ['log', 'manifest']) writeFileSync(at(name), '');
     await check.pin(at('log'));
-    check.require(at('manifest'), () => true);
-    check.require(at('unused'), () => false);
+    check.requireWhileInUse(at('manifest'), () => true);
+    check.requireWhileInUse(at('unused'), () => false);
     change();
     expect(await check.run()).toBe(fault);
   } finally {

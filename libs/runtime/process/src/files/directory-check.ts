@@ -45,7 +45,7 @@ export class DirectoryCheck {
    * From now on, `path` has to exist while `isInUse`. Use this instead of `pin` for a file that the
    * process itself replaces.
    */
-  require(path: string, isInUse: () => boolean): void {
+  requireWhileInUse(path: string, isInUse: () => boolean): void {
     this.#checks.push(async () => {
       // Ask `isInUse` again after the stat, because the process may have stopped using the file
       // meanwhile.

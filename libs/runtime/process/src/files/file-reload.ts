@@ -15,7 +15,7 @@ import {
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crash } from '@kvstore/std';
 
-export interface FollowOptions<Content> {
+export interface ReloadOptions<Content> {
   /** `read` is called only when the content of one of these files has changed. */
   readonly paths: readonly string[];
   /** The content read at startup. */
@@ -43,7 +43,7 @@ const READ_MS_MAX = 5_000;
  * Starts polling. Returns a function that reports why the files are currently unusable, or
  * undefined if they are fine.
  */
-export function reloadOnChange<Content>(options: FollowOptions<Content>): () => string | undefined {
+export function reloadOnChange<Content>(options: ReloadOptions<Content>): () => string | undefined {
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
   // Only the main thread, which has the index 0, polls.
@@ -57,7 +57,7 @@ export function reloadOnChange<Content>(options: FollowOptions<Content>): () => 
 }
 
 class FileReloader<Content> {
-  readonly #options: FollowOptions<Content>;
+  readonly #options: ReloadOptions<Content>;
   /**
    * The channel between the gateway threads. A message is either new content, or `undefined` to
    * request the main thread's content.
@@ -72,7 +72,7 @@ class FileReloader<Content> {
   #checkStartMs: number | undefined;
   #skippedPolls = 0;
 
-  constructor(options: FollowOptions<Content>) {
+  constructor(options: ReloadOptions<Content>) {
     this.#options = options;
     this.#content = options.first;
     this.#threadChannel = options.thread?.channel<Content | undefined>(
@@ -103,7 +103,7 @@ class FileReloader<Content> {
     this.#checkStartMs = performance.now();
     this.#skippedPolls = 0;
     try {
-      const bytes = await bytesOf(this.#options.paths);
+      const bytes = await readRawContents(this.#options.paths);
       if (bytes === this.#rawContents) {
         this.#fault = '';
         return;
@@ -155,7 +155,7 @@ class FileReloader<Content> {
  * Joins the contents of all files into one string, to detect changes. An unreadable file
  * contributes its error code.
  */
-async function bytesOf(paths: readonly string[]): Promise<string> {
+async function readRawContents(paths: readonly string[]): Promise<string> {
   const contents: string[] = [];
   // One at a time: each read that hangs occupies a thread of libuv's pool, which the writes of the
   // Raft log need too.

@@ -21,7 +21,7 @@ async function begin(node: string): Promise<DataDirectory> {
 
 /** Released versions did not record `linkAddress`. */
 async function hold(node: string, linkAddress?: string): Promise<void> {
-  await (await begin(node)).found('id', {});
+  await (await begin(node)).recordFoundedCluster('id', {});
   const known = { cluster: 'dev', endpoints: new Map(), linkAddress };
   await writePeers(new NodeDisk(join(dataDir, node)), known);
 }

@@ -7,7 +7,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type Config, STANDALONE } from '@kvstore/config';
+import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
 import { NodeDisk } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -64,7 +64,7 @@ export async function withStoredMember<Given extends MemberConfig>(
 async function membersIn(dataDir: string): Promise<readonly string[]> {
   const members: string[] = [];
   for (const name of namesIn(dataDir)) {
-    if (name !== STANDALONE && (await isMemberIn(dataDir, name))) members.push(name);
+    if (name !== STANDALONE_FOLDER && (await isMemberIn(dataDir, name))) members.push(name);
   }
   return members;
 }

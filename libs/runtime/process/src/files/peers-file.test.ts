@@ -12,7 +12,7 @@ test('the peers that a node learns are remembered at its next start', async () =
   expect(await readPeers(disk)).toEqual({ cluster: undefined, endpoints: new Map() });
   const peers = new MeshPeers('node-1');
   const own = { host: '0.0.0.0', port: 4_300 };
-  persistPeers({ cluster: 'dev', peers, own }, disk, log);
+  persistPeers({ cluster: 'dev', peers, ownEndpoint: own }, disk, log);
   peers.recordReached('node-2', endpoint);
   peers.recordReached('node-3', { host: '::1', port: 1 });
   await eventually('both are kept', async () => (await nodes()).size === 3);

@@ -63,7 +63,7 @@ export interface PersistPeersOptions {
   readonly cluster: string;
   readonly peers: MeshPeers;
   /** Where this node listens. */
-  readonly own: LinkEndpoint;
+  readonly ownEndpoint: LinkEndpoint;
   readonly linkAddress?: string | undefined;
 }
 
@@ -72,7 +72,7 @@ export interface PersistPeersOptions {
  * during a write lead to one further write.
  */
 export function persistPeers(
-  { cluster, peers, own, linkAddress }: PersistPeersOptions,
+  { cluster, peers, ownEndpoint, linkAddress }: PersistPeersOptions,
   disk: Disk,
   log: EventLog,
 ): void {
@@ -84,7 +84,7 @@ export function persistPeers(
     while (hasChanged) {
       hasChanged = false;
       // The file lists this node too.
-      const endpoints = new Map([[peers.own, own] as const, ...peers.endpoints]);
+      const endpoints = new Map([[peers.ownName, ownEndpoint] as const, ...peers.endpoints]);
       await writePeers(disk, { cluster, endpoints, linkAddress });
     }
     isWriting = false;

@@ -1,11 +1,11 @@
 /** Makes this thread one of the gateway threads of its node. Loaded only if there are several. */
 import { GatewayThread, linkThreads, type ThreadLinks } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { duplicateLines } from './log-once.ts';
+import { createDuplicateLineFilter } from './log-once.ts';
 
 export function joinThreads(links: ThreadLinks, log: KvLogger): GatewayThread {
   const thread = new GatewayThread(links);
-  log.isDuplicate = duplicateLines(thread);
+  log.isDuplicate = createDuplicateLineFilter(thread);
   return thread;
 }
 

@@ -1,9 +1,11 @@
 import { linkedThreads } from '@kvstore/testing';
-import { duplicateLines } from './log-once.ts';
+import { createDuplicateLineFilter } from './log-once.ts';
 
 test('a line that several threads log within a minute is written only once', () => {
   let seconds = 5;
-  const threads = linkedThreads(2).map((thread) => duplicateLines(thread, () => seconds));
+  const threads = linkedThreads(2).map((thread) =>
+    createDuplicateLineFilter(thread, () => seconds),
+  );
   const dropped = (fields = {}) => threads.map((isDuplicate) => isDuplicate('changed', fields));
   expect(dropped()).toEqual([false, true, true]);
   expect(dropped()).toEqual([false, true, true]);

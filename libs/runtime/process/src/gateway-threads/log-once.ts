@@ -14,7 +14,7 @@ const OWNED_SECONDS = 60n;
  * Returns the predicate for `KvLogger.isDuplicate`. Lines about a request or an exception are never
  * duplicates.
  */
-export function duplicateLines(
+export function createDuplicateLineFilter(
   thread: GatewayThread,
   uptimeSeconds = () => process.uptime(),
 ): (message: string, fields: LogFields) => boolean {

@@ -1,6 +1,6 @@
 import { VirtualTime } from '@kvstore/testing';
 import { GcMonitor } from './gc-monitor.ts';
-import { checkAfterScavenge } from './forced-gc.ts';
+import { createScavengeHandler } from './forced-gc.ts';
 
 const LIMIT = 26;
 
@@ -18,7 +18,11 @@ function collections(atEnd: number, later: number, isNearLimit = () => false): n
     heldBytes: () => held,
     collect: () => void count++,
   };
-  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, isNearLimit), collector, isNearLimit);
+  const onScavenge = createScavengeHandler(
+    new GcMonitor(LIMIT, isNearLimit),
+    collector,
+    isNearLimit,
+  );
   onScavenge();
   held = atEnd;
   onScavenge();
@@ -50,7 +54,11 @@ test('collections do not overlap, and the last one is followed by exactly one mo
     held = 0;
   };
   const collector = { clock: time, timers: time, heldBytes: () => held, collect };
-  const onScavenge = checkAfterScavenge(new GcMonitor(LIMIT, () => false), collector, () => false);
+  const onScavenge = createScavengeHandler(
+    new GcMonitor(LIMIT, () => false),
+    collector,
+    () => false,
+  );
   for (let nowMs = 0; nowMs < 20_000; nowMs += 10) {
     time.goTo(nowMs);
     await new Promise(setImmediate);

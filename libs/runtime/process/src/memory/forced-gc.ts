@@ -29,7 +29,7 @@ export interface Collector {
  * at once when the process is near its limit. Otherwise the callback checks again after
  * `RECHECK_MS`, and starts the collection only if it is still due.
  */
-export function checkAfterScavenge(
+export function createScavengeHandler(
   monitor: GcMonitor,
   { clock, timers, heldBytes, collect }: Collector,
   isNearLimit: () => boolean,

@@ -17,7 +17,7 @@ import {
   setFlagsFromString,
 } from 'node:v8';
 import { collectConcurrently, collectNow, systemClock, systemTimers } from '@kvstore/lifecycle';
-import { checkAfterScavenge } from './forced-gc.ts';
+import { createScavengeHandler } from './forced-gc.ts';
 import { GcMonitor } from './gc-monitor.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 
@@ -97,7 +97,7 @@ export function limitGarbage({ garbageBytes, pauseAboveBytes }: GarbageBudget): 
   const collectUnlessMarking = () => (isMarking ? undefined : collectConcurrently());
   const collect = () => (isNearMemoryLimit() ? collectNow() : collectUnlessMarking());
   const collector = { clock: systemClock, timers: systemTimers, heldBytes, collect };
-  const check = checkAfterScavenge(monitor, collector, isNearMemoryLimit);
+  const check = createScavengeHandler(monitor, collector, isNearMemoryLimit);
   afterEachGc((kind) => {
     if (kind === constants.NODE_PERFORMANCE_GC_INCREMENTAL) isMarking = true;
     else if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) isMarking = false;

@@ -36,7 +36,7 @@ test('a large machine has the defaults that the reference names', () => {
     proposalBytes: 16 * MIB,
     aheadBytes: 16 * MIB,
     garbageBytes: 52 * MIB,
-    isShort: false,
+    isLowMemory: false,
     warning: undefined,
   });
 });
@@ -50,10 +50,13 @@ test('there are fewer compactors with few cores or little memory, unless their n
 });
 
 test('a standalone gateway with enough memory leaves collection to V8', () => {
-  expect(budget(16 * 1024, ['gateway'])).toMatchObject({ garbageBytes: 52 * MIB, isShort: false });
+  expect(budget(16 * 1024, ['gateway'])).toMatchObject({
+    garbageBytes: 52 * MIB,
+    isLowMemory: false,
+  });
   expect(budget(512, ['gateway'])).toMatchObject({
     garbageBytes: Math.floor(51.2 * MIB),
-    isShort: true,
+    isLowMemory: true,
   });
 });
 
@@ -78,7 +81,7 @@ test('no size shrinks when there is more memory', () => {
       ...rest,
       memtableLogBytes: 0,
       garbageBytes: 0,
-      isShort: 0,
+      isLowMemory: 0,
       pauseAboveBytes: 0,
       warning: 0,
       cacheSizedBy: 0,

@@ -66,8 +66,8 @@ export interface MemoryBudget extends MemorySettings {
   /** Garbage allowed before a GC is started. */
   readonly garbageBytes: number;
   /** Whether the process is so short of memory that the allocator must be tuned to return freed memory. */
-  readonly isShort: boolean;
-  /** Above this resident size, the main thread pauses to collect garbage. Set only if `isShort` is true. */
+  readonly isLowMemory: boolean;
+  /** Above this resident size, the main thread pauses to collect garbage. Set only if `isLowMemory` is true. */
   readonly pauseAboveBytes: number | undefined;
   /** Set if the limit is too low. */
   readonly warning: string | undefined;
@@ -113,7 +113,7 @@ const GATEWAY_THREAD_BYTES = 64 * MIB;
 /** The share of the limit that the kernel uses for sockets and file reads. */
 const KERNEL_SHARE = 0.05;
 /**
- * The garbage that V8 tolerates by default. A process is short of memory (`isShort`) if this
+ * The garbage that V8 tolerates by default. A process is short of memory (`isLowMemory`) if this
  * amount, times the number of gateway threads, exceeds `GARBAGE_SHARE` of the limit.
  */
 const V8_DEFAULT_GARBAGE_BYTES = 130 * MIB;
@@ -259,7 +259,7 @@ function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
       configured.blockCacheBytes ?? clamp(MIB, bytesFor.blockCache, DEFAULTS.blockCacheBytes),
     indexCacheBytes:
       configured.indexCacheBytes ?? clamp(MIB, bytesFor.indexCache, DEFAULTS.indexCacheBytes),
-    compactors: configured.compactors ?? compactorsOf(options),
+    compactors: configured.compactors ?? defaultCompactorCount(options),
     openSegmentBytes: clamp(4 * MIB, bytesFor.segments, DEFAULTS.openSegmentBytes),
     segmentBytes: clamp(4 * MIB, limitBytes * SEGMENT_SHARE, DEFAULTS.segmentBytes),
     aheadBytes: clamp(MIB, bytesFor.ahead, DEFAULTS.aheadBytes),
@@ -273,16 +273,16 @@ function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
     answerBytes: clamp(ANSWER_BYTES_MIN, bytesFor.answers, DEFAULTS.answerBytes),
     proposalBytes: clamp(IN_FLIGHT_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
     garbageBytes,
-    isShort,
+    isLowMemory: isShort,
     pauseAboveBytes: isShort ? Math.max(0, usableBytes - marginBytes) : undefined,
     warning:
       spareBytes < configuredBytes
-        ? warningOf(limitBytes, baselineBytes, configuredBytes)
+        ? lowLimitWarning(limitBytes, baselineBytes, configuredBytes)
         : undefined,
   };
 }
 
-function compactorsOf({ limitBytes, cores }: MemoryBudgetOptions): number {
+function defaultCompactorCount({ limitBytes, cores }: MemoryBudgetOptions): number {
   const affordable = Math.min(limitBytes / PER_COMPACTOR.bytes, cores / PER_COMPACTOR.cores);
   return clamp(1, affordable, DEFAULTS.compactors);
 }
@@ -373,7 +373,11 @@ function clamp(min: number, bytes: number, max: number): number {
   return Math.floor(Math.min(max, Math.max(min, bytes)));
 }
 
-function warningOf(limitBytes: number, baselineBytes: number, configuredBytes: number): string {
+function lowLimitWarning(
+  limitBytes: number,
+  baselineBytes: number,
+  configuredBytes: number,
+): string {
   const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
   const need = `this process needs ${mib(baselineBytes / (1 - KERNEL_SHARE))} before it holds any data`;
   const rest =

@@ -10,7 +10,7 @@ const CHECK_MS = 5_000;
 const REMEDY = 'renew it, or correct the clock';
 
 export function monitorCertificates(metrics: MetricRegistry, log: EventLog): void {
-  const certificates = CertificatesInUse.of(log);
+  const certificates = CertificatesInUse.forLogger(log);
   const logChanges = changeLogger(certificates, log);
   // Runs once, as soon as there is a certificate. Certificates that are added later only trigger
   // `logChanges`.

@@ -7,9 +7,9 @@ test('a full disk is reported once, and so is its recovery', () => {
     '/data',
   );
   for (const why of [undefined, 'ENOSPC', 'ENOSPC', 'ENOSPC still', undefined, undefined]) {
-    report.check(why);
+    report.logIfChanged(why);
   }
-  report.check('EDQUOT');
+  report.logIfChanged('EDQUOT');
   expect(lines).toEqual([
     'error the disk of /data takes no more data: ENOSPC',
     'info the disk of /data takes data again',
@@ -25,6 +25,8 @@ test.each([
   ['the segment worker failed: Error: something else', 'named in the message'],
 ])('for "%s" the remedy is to fix "%s"', (why, remedy) => {
   const told: unknown[] = [];
-  new DiskReport({ event: (_level, _message, fields) => told.push(fields) }, '/data').check(why);
+  new DiskReport({ event: (_level, _message, fields) => told.push(fields) }, '/data').logIfChanged(
+    why,
+  );
   expect(told).toEqual([expect.objectContaining({ remedy: expect.stringContaining(remedy) })]);
 });

@@ -60,14 +60,14 @@ export function monitorDisk(options: DiskMonitorOptions): void {
   health?.addNote('disk', () => {
     if (probe?.fault !== undefined) return PROBE_NOTES[probe.fault];
     const why = refusal();
-    return why === undefined ? undefined : noteOf(why);
+    return why === undefined ? undefined : readinessNoteFor(why);
   });
   const refusalReport = new DiskReport(log, path);
   const probeReport = new ProbeReport(log, path);
   const space = new DiskSpace(path, metrics);
   let polls = 0;
   const timer = setInterval(() => {
-    refusalReport.check(refusal());
+    refusalReport.logIfChanged(refusal());
     probe?.tick();
     if (probe !== undefined) probeReport.logIfChanged(probe);
     if (polls++ % MEASURE_EVERY === 0) space.measure();
@@ -86,7 +86,7 @@ export function monitorDisk(options: DiskMonitorOptions): void {
  * Builds the note for `/readyz?verbose`. That page is public, so the note has only the error code;
  * paths appear only in the log.
  */
-function noteOf(refusal: string): string {
+function readinessNoteFor(refusal: string): string {
   const [code] = /\b(E[A-Z]{3,}|SQLITE_[A-Z_]+)\b/.exec(refusal) ?? ['see the log'];
   return `takes no more data (${code})`;
 }
@@ -102,7 +102,7 @@ export class DiskReport {
     this.#path = path;
   }
 
-  check(refusal: string | undefined): void {
+  logIfChanged(refusal: string | undefined): void {
     const refuses = refusal !== undefined;
     if (refuses === this.#isRefusing) return;
     this.#isRefusing = refuses;

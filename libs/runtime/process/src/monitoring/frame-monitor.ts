@@ -8,7 +8,7 @@ export type FramesOptions = RefusedFramesOptions & SecondSecretOptions;
 export function monitorFrames(options: FramesOptions): void {
   monitorRefusedFrames(options);
   monitorSecondSecret(options);
-  // The first call of `of` registers the alarm's gauge. Do that now, because a Prometheus alert
+  // The first call of `forRegistry` registers the alarm's gauge. Do that now, because a Prometheus alert
   // needs the series to exist before the alarm is first raised.
-  OtherStoreAlarm.of(options.metrics, options.log);
+  OtherStoreAlarm.forRegistry(options.metrics, options.log);
 }

@@ -20,15 +20,19 @@ export interface CheckResult {
 }
 
 /**
- * A request for `/livez` or `/readyz`. With `inquires`, the async notes run too. With
+ * A request for `/livez` or `/readyz`. With `includesAsyncNotes`, the async notes run too. With
  * `awaitsCatchUp`, the process is ready only if the check given to `setCatchUpCheck` passes.
  */
 export type HealthQuery =
   | { readonly kind: 'live' }
-  | { readonly kind: 'ready'; readonly inquires: boolean; readonly awaitsCatchUp: boolean };
+  | {
+      readonly kind: 'ready';
+      readonly includesAsyncNotes: boolean;
+      readonly awaitsCatchUp: boolean;
+    };
 
 /** Why the process is not live or not ready, in one line. Notes are ignored. */
-export function reasonIn(results: readonly CheckResult[]): string | undefined {
+export function unhealthyReason(results: readonly CheckResult[]): string | undefined {
   const reasons = results.flatMap(({ name, failing, isNote }) =>
     failing === undefined || isNote ? [] : `${name}: ${failing}`,
   );
@@ -80,7 +84,7 @@ export class HealthRegistry {
     return [{ name: CAUGHT_UP, failing: await catchUpNote.failing(), isNote: false }];
   }
 
-  runInquiries(): Promise<readonly CheckResult[]> {
+  runAsyncNotes(): Promise<readonly CheckResult[]> {
     return Promise.all(
       this.#asyncNotes.map(async ({ name, failing }) => {
         return { name, failing: await failing(), isNote: true };
@@ -96,7 +100,7 @@ export class HealthRegistry {
   async answer(query: HealthQuery): Promise<readonly CheckResult[]> {
     if (this.#delegate !== undefined) return this.#delegate(query);
     if (query.kind === 'live') return this.liveness();
-    const asyncNoteResults = query.inquires ? await this.runInquiries() : [];
+    const asyncNoteResults = query.includesAsyncNotes ? await this.runAsyncNotes() : [];
     const caughtUp = query.awaitsCatchUp ? await this.checkCaughtUp() : [];
     return [...this.readiness(), ...asyncNoteResults, ...caughtUp];
   }

@@ -10,7 +10,7 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import { CertificatesInUse } from '@kvstore/outbound';
 import { crash } from '@kvstore/std';
 
-type Probe = Pick<NatsProbe, 'address' | 'certificate' | 'fault'>;
+type Probe = Pick<NatsProbe, 'address' | 'certificate' | 'findFault'>;
 
 const PROBE_MS = 10_000;
 /**
@@ -42,7 +42,7 @@ export class NatsMonitor {
   }
 
   /** Returns the monitor that writes to `log`. Only a consensus process has a monitor. */
-  static of(log: EventLog): NatsMonitor | undefined {
+  static forLog(log: EventLog): NatsMonitor | undefined {
     return this.#byLog.get(log);
   }
 
@@ -67,7 +67,7 @@ export class NatsMonitor {
       // monitored.
       if (probe.certificate === previousCertificate) continue;
       const presented = { cert: probe.certificate };
-      CertificatesInUse.of(this.#log).add(name, { current: () => presented });
+      CertificatesInUse.forLogger(this.#log).add(name, { current: () => presented });
     }
   }
 
@@ -77,7 +77,7 @@ export class NatsMonitor {
    */
   async #probeAfter(ms: number, probe: Probe): Promise<string | undefined> {
     await pause(ms, undefined, { ref: false });
-    return this.#isStopped ? undefined : probe.fault();
+    return this.#isStopped ? undefined : probe.findFault();
   }
 
   #record(probe: Probe, name: string, fault: string | undefined): void {

@@ -9,7 +9,7 @@ function setUp() {
     event: (_level: string, _message: string, fields: LogFields = {}) => lines.push(fields),
   };
   const metrics = new MetricRegistry();
-  const alarm = OtherStoreAlarm.of(metrics, log, () => time.nowMs);
+  const alarm = OtherStoreAlarm.forRegistry(metrics, log, () => time.nowMs);
   const series = () => metrics.families().flatMap((family) => family.series);
   return { time, lines, log, metrics, alarm, series };
 }
@@ -34,6 +34,6 @@ test('the first contact is logged at once, and further ones once a minute', () =
 
 test('the parts of a process share one series', () => {
   const { log, metrics, series } = setUp();
-  OtherStoreAlarm.of(metrics, log).raise('node-1 leads another cluster');
+  OtherStoreAlarm.forRegistry(metrics, log).raise('node-1 leads another cluster');
   expect(series()).toEqual([{ labels: {}, value: 1 }]);
 });

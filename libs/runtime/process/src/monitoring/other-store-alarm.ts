@@ -20,7 +20,7 @@ export class OtherStoreAlarm {
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
   /** The alarm whose gauge is in `metrics`. As with a counter, asking again returns the same object. */
-  static of(
+  static forRegistry(
     metrics: MetricRegistry,
     log: EventLog,
     nowMs: () => number = () => performance.now(),

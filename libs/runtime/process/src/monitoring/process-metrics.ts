@@ -15,13 +15,13 @@ import {
 import { reachableHost } from '@kvstore/std';
 import { version } from '../version.ts';
 import { monitorCertificates } from './certificate-monitor.ts';
-import { type HealthRegistry, reasonIn } from './health-registry.ts';
+import { type HealthRegistry, unhealthyReason } from './health-registry.ts';
 import { NameMonitor } from './name-monitor.ts';
 import { SecretMonitor } from './secret-monitor.ts';
 import { monitorStalls } from './stall-monitor.ts';
 
 /** Help text of `kvstore_bus_connected`. */
-export const BUS_CONNECTED =
+export const BUS_CONNECTED_HELP =
   '1 while the connection to NATS is up; without nats-servers, while more than half of the members can be reached.';
 
 /** Registers the metrics and monitors that every process has. */
@@ -50,9 +50,9 @@ export async function serveMetrics(
   health?: HealthRegistry,
 ): Promise<number> {
   const probes = health && {
-    notLive: () => reasonIn(health.liveness()),
-    notReady: () => reasonIn(health.readiness()),
-    notCaughtUp: async () => reasonIn(await health.checkCaughtUp()),
+    notLive: () => unhealthyReason(health.liveness()),
+    notReady: () => unhealthyReason(health.readiness()),
+    notCaughtUp: async () => unhealthyReason(await health.checkCaughtUp()),
   };
   const server = new MetricsServer(metrics, probes);
   const port = await server.listen(host, metricsPort);

@@ -18,12 +18,12 @@ export function processWarnings(
   log: EventLog,
   keyring?: RotatingKeyring,
 ): readonly ProcessWarning[] {
-  const warnings = CertificatesInUse.of(log)
+  const warnings = CertificatesInUse.forLogger(log)
     .reports()
     .flatMap((report) => report.warnings.map((text): ProcessWarning => ({ topic: 'tls', text })));
   const unanswered = NameMonitor.of(log)?.problem;
   if (unanswered !== undefined) warnings.push({ topic: 'names', text: unanswered });
-  for (const text of NatsMonitor.of(log)?.problems ?? [])
+  for (const text of NatsMonitor.forLog(log)?.problems ?? [])
     warnings.push({ topic: 'nats-servers', text });
   for (const text of SecretMonitor.problemsOf(log)) warnings.push({ topic: 'secrets', text });
   const failure = keyring?.failure;

@@ -11,7 +11,7 @@ import type { Shutdown } from '@kvstore/lifecycle';
 
 export interface RefusedFramesOptions {
   /** All codecs of the process, including its control plane's. */
-  readonly codecs: readonly Pick<FrameCodec, 'refused' | 'onRefused'>[];
+  readonly codecs: readonly Pick<FrameCodec, 'refusalCounts' | 'onRefused'>[];
   readonly metrics: MetricRegistry;
   /** The `<part>` in the metric name `kvstore_<part>_frames_refused_total`. */
   readonly part: string;
@@ -84,8 +84,8 @@ function countsByReason(codecs: RefusedFramesOptions['codecs']): Readonly<Record
   // Start every reason at zero, because `rate()` needs the series to exist before its first event.
   const total: Record<string, number> = {};
   for (const reason of Object.values(FrameRefusal)) total[reason] = 0;
-  for (const { refused } of codecs) {
-    for (const [reason, count] of refused) total[reason] = (total[reason] ?? 0) + count;
+  for (const { refusalCounts } of codecs) {
+    for (const [reason, count] of refusalCounts) total[reason] = (total[reason] ?? 0) + count;
   }
   return total;
 }

@@ -37,7 +37,7 @@ function monitorExtraAuthorities(path: string | undefined, log: EventLog): void 
   if (!path) return;
   try {
     const files = { ca: readFileSync(path) };
-    CertificatesInUse.of(log).add('NODE_EXTRA_CA_CERTS', { current: () => files });
+    CertificatesInUse.forLogger(log).add('NODE_EXTRA_CA_CERTS', { current: () => files });
   } catch {
     // Node.js already warns if it cannot read the file.
   }

@@ -27,8 +27,8 @@ import { clusterSecrets } from '../files/data-directory.ts';
 import type { ClusterConnection } from '../join-cluster.ts';
 import { openNatsTls } from './nats-tls.ts';
 import { OtherStoreAlarm } from '../monitoring/other-store-alarm.ts';
-import { BUS_CONNECTED } from '../monitoring/process-metrics.ts';
-import { LINKS_OPEN, listen } from './open-links.ts';
+import { BUS_CONNECTED_HELP } from '../monitoring/process-metrics.ts';
+import { LINKS_OPEN_HELP, openLinkListener } from './open-links.ts';
 import { readPeers } from '../files/peers-file.ts';
 import type { ServiceStart } from '../run-service.ts';
 import { stopOn } from '../stop-on.ts';
@@ -52,7 +52,7 @@ export interface MeshConnection extends ClusterConnection {
    */
   readonly endpoint: LinkEndpoint;
   /** The names of other nodes that members of this cluster expected to find at this address. */
-  readonly calledHere: ReadonlySet<string>;
+  readonly namesExpectedHere: ReadonlySet<string>;
 }
 
 export interface MeshConnectionOptions {
@@ -92,7 +92,7 @@ export async function connectToMesh(
   const isPortFixed =
     firstPort === 0 || Boolean(config.linkPort) || !isLaunchedByStart(process.env);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
-  const otherStoreAlarm = OtherStoreAlarm.of(metrics, log);
+  const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
   const namesExpectedHere = new Set<string>();
   // Handles an incoming link that this node refused. `call` is set for only two kinds of refusal.
   // If `why` is 'name', the caller expected another node, `call.to`, at this address. Otherwise the
@@ -109,7 +109,7 @@ export async function connectToMesh(
         `a node at ${address} is connecting to this node, ${OTHER_STORE_SUFFIX}`,
       );
   };
-  const listener = await listen(
+  const listener = await openLinkListener(
     {
       config,
       group,
@@ -165,7 +165,7 @@ export async function connectToMesh(
     peers,
     plainLinks,
     endpoint: { host, port },
-    calledHere: namesExpectedHere,
+    namesExpectedHere,
     lanes: { ...lanes, tls },
     subjects: new Subjects(cluster, group),
     frames: (incarnation) =>
@@ -229,10 +229,10 @@ function observeMesh(metrics: MetricRegistry, lanes: Readonly<Record<keyof Lanes
     const bus = lanes[lane];
     metrics.gauge(
       'kvstore_bus_connected',
-      BUS_CONNECTED,
+      BUS_CONNECTED_HELP,
       () => Number(bus.status === 'connected'),
       { lane },
     );
-    metrics.gauge('kvstore_links_open', LINKS_OPEN, () => bus.links, { lane });
+    metrics.gauge('kvstore_links_open', LINKS_OPEN_HELP, () => bus.links, { lane });
   }
 }

@@ -14,9 +14,9 @@ import type { Config } from '@kvstore/config';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { type Shutdown, StartError, type StartErrorCode } from '@kvstore/lifecycle';
-import { BUS_CONNECTED } from '../monitoring/process-metrics.ts';
+import { BUS_CONNECTED_HELP } from '../monitoring/process-metrics.ts';
 import { openNatsTls, tlsRemedies } from './nats-tls.ts';
-import { logPlainTraffic, plainToNats } from './plain-traffic.ts';
+import { logPlainTraffic, plainNatsTraffic } from './plain-traffic.ts';
 import { logBusEvent } from './bus-logging.ts';
 
 export interface NatsLanes extends Lanes {
@@ -60,7 +60,8 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
       await Promise.all([data.close(), control.close()]);
     });
     const { config, log } = options;
-    if (config.isolatedNetwork !== 'true') logPlainTraffic(log, plainToNats(config.natsUrl, data));
+    if (config.isolatedNetwork !== 'true')
+      logPlainTraffic(log, plainNatsTraffic(config.natsUrl, data));
     return { data, control, tls };
   } catch (error) {
     if (!(error instanceof BusConnectError)) throw error;
@@ -118,7 +119,7 @@ export function observeLanes(metrics: MetricRegistry, lanes: NatsLanes): void {
     const labels = { lane };
     metrics.gauge(
       'kvstore_bus_connected',
-      BUS_CONNECTED,
+      BUS_CONNECTED_HELP,
       () => Number(bus.status === 'connected'),
       labels,
     );

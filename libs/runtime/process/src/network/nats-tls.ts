@@ -7,7 +7,7 @@ import type { Config } from '@kvstore/config';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { readAuthorities, readIdentity } from '@kvstore/tls';
-import { followCertificates } from '../files/certificate-reload.ts';
+import { reloadCertificatesOnChange } from '../files/certificate-reload.ts';
 
 type NatsTlsConfig = Pick<Config, 'natsTlsCaFile' | 'natsTlsCertFile' | 'natsTlsKeyFile'> &
   Partial<Pick<Config, 'peers'>>;
@@ -68,8 +68,8 @@ export async function openNatsTls(
     own: clientIdentityFiles && (await readIdentity(clientIdentityFiles)),
   });
   let current = await read();
-  followCertificates({
-    owner: 'nats_tls',
+  reloadCertificatesOnChange({
+    configSection: 'nats_tls',
     // With `peers`, nodes link directly, and verify each other's certificates against the same CAs.
     sharesAuthorities: peers !== undefined,
     certificatesOf: (tls) => ({ ca: tls.ca, cert: tls.own?.cert }),

@@ -12,7 +12,7 @@ import {
   LinkedBus,
   LinkListener,
   type LinkRefusal,
-  type Located,
+  type PeerLocation,
   type ReadTls,
 } from '@kvstore/bus';
 import type { Config } from '@kvstore/config';
@@ -83,7 +83,7 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
   const { config, lanes, shutdown, metrics } = options;
   const { linkPort, linkHost: host = config.host, linkAddress } = config;
   if (linkPort === undefined) return { lanes, link: undefined };
-  const listener = await listen(options, host, linkPort);
+  const listener = await openLinkListener(options, host, linkPort);
   const [data, control] = [
     linkedBus('data', options, listener),
     linkedBus('control', options, listener),
@@ -98,7 +98,7 @@ export async function openLinks(options: LinksOptions): Promise<LinkedLanes> {
 }
 
 /** Listens on the first free port, up to `lastPort`. Throws `StartError`. */
-export async function listen(
+export async function openLinkListener(
   options: Omit<LinksOptions, 'lanes' | 'frames' | 'shutdown'> & {
     readonly onRefused?: (refusal: LinkRefusal) => void;
   },
@@ -152,7 +152,7 @@ function linkedBus(lane: keyof Lanes, options: LinksOptions, listener: LinkListe
   const ownSubject = subjects.consensus(node, OPERATION_BY_LANE[lane]);
   return new LinkedBus({
     // The NATS connection, which carries everything that does not go over a link.
-    behind: lanes[lane],
+    fallback: lanes[lane],
     listener,
     lane,
     peerOf: subjects.nodeExtractorFor(OPERATION_BY_LANE[lane]),
@@ -172,7 +172,7 @@ async function requestLinkAddress(
   peer: string,
   subjects: Subjects,
   { lanes, frames }: LinksOptions,
-): Promise<Located> {
+): Promise<PeerLocation> {
   if (!isNodeId(peer)) return 'none';
   const subject = subjects.control(SenderRole.consensus, peer, ControlOperation.hello);
   const hello = await requestHello(
@@ -187,7 +187,7 @@ async function requestLinkAddress(
 }
 
 /** Help text of `kvstore_links_open`. */
-export const LINKS_OPEN = 'Open direct links from this process to other consensus processes.';
+export const LINKS_OPEN_HELP = 'Open direct links from this process to other consensus processes.';
 
 function registerLinkMetrics(
   metrics: MetricRegistry,
@@ -195,7 +195,7 @@ function registerLinkMetrics(
 ): void {
   for (const lane of ['data', 'control'] as const) {
     const bus = lanes[lane];
-    metrics.gauge('kvstore_links_open', LINKS_OPEN, () => bus.links, { lane });
+    metrics.gauge('kvstore_links_open', LINKS_OPEN_HELP, () => bus.links, { lane });
     metrics.observedCounter(
       'kvstore_links_opened_total',
       'Direct links that this process has opened. They are opened again when they break.',

@@ -13,7 +13,7 @@ export interface PlainTraffic {
   readonly remedy: string | undefined;
 }
 
-export function plainAtGateway({ host }: Config, hasTls: boolean): readonly PlainTraffic[] {
+export function plainGatewayTraffic({ host }: Config, hasTls: boolean): readonly PlainTraffic[] {
   return isLoopback(host)
     ? []
     : [
@@ -22,28 +22,31 @@ export function plainAtGateway({ host }: Config, hasTls: boolean): readonly Plai
       ];
 }
 
-export function plainToAudit(destinations: readonly string[]): readonly PlainTraffic[] {
+export function plainAuditTraffic(destinations: readonly string[]): readonly PlainTraffic[] {
   return destinations.map((destination) => ({
     what: `audit records to ${destination}`,
     remedy: 'use a tls:// address',
   }));
 }
 
-export function plainToBackups(config: Config, env = process.env): readonly PlainTraffic[] {
+export function plainBackupTraffic(config: Config, env = process.env): readonly PlainTraffic[] {
   // With a backup key, backups are encrypted before they are sent.
   if (config.backupKey !== undefined) return [];
   const trafficTo = (
     what: string,
     bucket?: string,
     endpoint = env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'],
-  ) => (bucket === undefined ? [] : plainOverHttp(what, endpoint));
+  ) => (bucket === undefined ? [] : plainHttpTraffic(what, endpoint));
   return [
     ...trafficTo('backups', config.backupBucket, config.backupEndpoint),
     ...trafficTo('copies of backups', config.backupCopyBucket, config.backupCopyEndpoint),
   ];
 }
 
-export function plainToNats(servers: readonly string[], bus: NatsBus): readonly PlainTraffic[] {
+export function plainNatsTraffic(
+  servers: readonly string[],
+  bus: NatsBus,
+): readonly PlainTraffic[] {
   const { tls_required: isRequired, tls_available: isOffered } = bus.connection.info ?? {};
   // The bus uses TLS whenever the server requires or offers it.
   const remote = isRequired === true || isOffered === true ? [] : servers.flatMap(remoteAddress);
@@ -59,7 +62,7 @@ export function logPlainTraffic(log: EventLog, traffic: readonly PlainTraffic[])
   }
 }
 
-export function plainOverHttp(what: string, url: string | undefined): readonly PlainTraffic[] {
+export function plainHttpTraffic(what: string, url: string | undefined): readonly PlainTraffic[] {
   if (url === undefined || !/^http:/i.test(url)) return [];
   return remoteAddress(url).map((address) => ({
     what: `${what} to ${address}`,

@@ -81,7 +81,7 @@ export interface CompactorOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-export interface CompactionWork {
+export interface CompactionStatistics {
   /** Whether a compaction runs, or waits to be retried. */
   readonly isRunning: boolean;
   readonly count: number;
@@ -115,7 +115,7 @@ export class Compactor {
   }
 
   /** Compaction statistics since the engine was opened. */
-  get statistics(): CompactionWork {
+  get statistics(): CompactionStatistics {
     return {
       isRunning: this.#running !== undefined,
       count: this.#compactionCount,

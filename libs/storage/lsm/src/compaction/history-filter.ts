@@ -22,14 +22,14 @@ import type { MergeTask } from './merge-task.ts';
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * `drop changes`: all change-log entries before `firstChange` are obsolete, so the merge can skip
+ * `drop changes`: all change-log entries before `firstRetainedChangeKey` are obsolete, so the merge can skip
  * them without reading them.
  */
 export type Verdict = 'keep' | 'drop' | 'drop changes';
 
 export class HistoryFilter {
   /** The lower bound of the keys of all changes after the watermark. */
-  readonly firstChange: Uint8Array;
+  readonly firstRetainedChangeKey: Uint8Array;
   /** Undefined if the store keeps no history. Only tombstones can then be dropped. */
   readonly #rules: HistoryRules | undefined;
   readonly #watermark: number;
@@ -48,7 +48,7 @@ export class HistoryFilter {
     this.#rules = keys.history;
     this.#watermark = watermark;
     this.#isLowest = isLowest;
-    this.firstChange = changesFrom(keys.history?.changes.begins ?? 0, watermark + 1);
+    this.firstRetainedChangeKey = changeKeyPrefix(keys.history?.changes.begins ?? 0, watermark + 1);
   }
 
   /**
@@ -77,9 +77,9 @@ export class HistoryFilter {
   }
 
   /** A version is a removal if the first byte of its value is one of the `removed` markers. */
-  #isRemoval({ bytes, valueAt, valueLength }: PlacedEntry): boolean {
+  #isRemoval({ bytes, valueOffset, valueLength }: PlacedEntry): boolean {
     const removed = this.#rules?.versions.removed ?? [];
-    return valueLength > 0 && removed.includes(bytes[valueAt] as number);
+    return valueLength > 0 && removed.includes(bytes[valueOffset] as number);
   }
 }
 
@@ -87,7 +87,7 @@ export class HistoryFilter {
  * Returns the key prefix of the changes at `revision`: the byte `begins`, then the revision's high
  * and low 32 bits.
  */
-function changesFrom(begins: number, revision: number): Uint8Array {
+function changeKeyPrefix(begins: number, revision: number): Uint8Array {
   const high = Math.floor(revision / TWO_32);
   return new ByteWriter(9).u8(begins).u32(high).u32(revision).finish();
 }

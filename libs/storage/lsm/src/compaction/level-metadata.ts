@@ -22,7 +22,7 @@ export type Segments = readonly SegmentMetadata[];
 
 /**
  * A snapshot of the levels. Methods that take a `level` see only the segments of that level that
- * can be merged (the field `merged`), and their indexes refer to that list.
+ * can be merged (the field `mergeable`), and their indexes refer to that list.
  */
 export class LevelMetadata {
   readonly all: readonly Segments[];
@@ -32,12 +32,12 @@ export class LevelMetadata {
    * written once and never updated, so no other segment has the same key, even if the key ranges
    * overlap.
    */
-  readonly merged: readonly Segments[];
+  readonly mergeable: readonly Segments[];
   readonly #keyRules: KeyRules;
 
   constructor(all: readonly Segments[], keyRules: KeyRules) {
     this.all = all;
-    this.merged = all.map((segments) =>
+    this.mergeable = all.map((segments) =>
       segments.filter((segment) => !hasOnlyChanges(segment, keyRules)),
     );
     this.#keyRules = keyRules;
@@ -47,15 +47,15 @@ export class LevelMetadata {
    * About how many bytes a merge has to handle. Files of deeper levels are compressed, so file
    * sizes alone would understate the work.
    */
-  bytesOf(segments: Segments): number {
+  mergeBytesOf(segments: Segments): number {
     let sum = 0;
     for (const { bytes, rawBytes } of segments) sum += Math.max(bytes, rawBytes);
     return sum;
   }
 
-  /** Like `bytesOf`, plus the referenced values in value files, which a merge does not copy. */
+  /** Like `mergeBytesOf`, plus the referenced values in value files, which a merge does not copy. */
   bytesWithValuesOf(segments: Segments): number {
-    let sum = this.bytesOf(segments);
+    let sum = this.mergeBytesOf(segments);
     for (const { values } of segments) for (const { bytes } of values) sum += bytes;
     return sum;
   }
@@ -71,7 +71,7 @@ export class LevelMetadata {
    * Returns the segments in `level` that overlap the key range of `segments`. The result is
    * extended to a clean cut.
    */
-  overlapped(level: number, segments: Segments): Segments {
+  overlappingSegments(level: number, segments: Segments): Segments {
     const levelSegments = this.#mergeableIn(level);
     const { first, last } = this.#stemRangeOf(segments);
     const begin = countWhile(
@@ -93,13 +93,13 @@ export class LevelMetadata {
     const segments = this.#mergeableIn(level);
     let end = begin;
     for (let bytes = 0; end < segments.length && (end === begin || bytes < wantedBytes); end++) {
-      bytes += this.bytesOf(segments.slice(end, end + 1));
+      bytes += this.mergeBytesOf(segments.slice(end, end + 1));
     }
-    return this.cleanRun(level, begin, end);
+    return this.runToCleanCut(level, begin, end);
   }
 
   /** The segments from `begin` to `end`, and those after them up to a clean cut. */
-  cleanRun(level: number, begin: number, end: number): Segments {
+  runToCleanCut(level: number, begin: number, end: number): Segments {
     const segments = this.#mergeableIn(level);
     return segments.slice(begin, this.#cleanCut(segments, end));
   }
@@ -115,14 +115,14 @@ export class LevelMetadata {
   /** Whether no level deeper than `level` has keys within the key range of `segments`. */
   isLowest(level: number, segments: Segments): boolean {
     for (let deeper = level + 1; deeper <= LOWEST_LEVEL; deeper++) {
-      if (this.overlapped(deeper, segments).length > 0) return false;
+      if (this.overlappingSegments(deeper, segments).length > 0) return false;
     }
     return true;
   }
 
   /** Whether the segments can be stored in `level` as they are. */
   canMoveUnchanged(level: number, segments: Segments): boolean {
-    if (this.overlapped(level, segments).length > 0) return false;
+    if (this.overlappingSegments(level, segments).length > 0) return false;
     // In every level but 0, change records must be in segments of their own, and only a merge
     // separates them.
     if (segments.some((segment) => endsWithChanges(segment, this.#keyRules))) return false;
@@ -138,7 +138,7 @@ export class LevelMetadata {
   }
 
   #mergeableIn(level: number): Segments {
-    return this.merged[level] ?? [];
+    return this.mergeable[level] ?? [];
   }
 
   /** Returns a clean cut: the first index from `end` on that does not split the versions of a user key. */

@@ -4,7 +4,7 @@
  *
  * An entry in a block begins with three varints:
  *   1. The length of the prefix shared with the previous key.
- *   2. The length of the rest of the key, plus `SEPARATED` if the value is in a value file.
+ *   2. The length of the rest of the key, plus `SEPARATED_FLAG` if the value is in a value file.
  *   3. The length of the value plus 1, or 0 for a tombstone.
  *
  * The rest of the key and the value follow. A "restart" is an entry that stores its whole key. A
@@ -24,7 +24,7 @@
  */
 import { assert, compareBytes, DecodeError } from '@kvstore/std';
 import { BlockIndex } from '../segment/block-index.ts';
-import { RESTART_INTERVAL, SEPARATED } from '../segment/block-writer.ts';
+import { RESTART_INTERVAL, SEPARATED_FLAG } from '../segment/block-writer.ts';
 import { compareSlice } from '../segment/byte-slice.ts';
 import type { PlacedEntry } from '../segment/placed-entry.ts';
 import { SegmentPart, type SegmentMetadata } from '../segment/segment-metadata.ts';
@@ -37,7 +37,7 @@ import { KEY_BYTES_MAX } from '../stored.ts';
 export const DUPLICATE = 0;
 /** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
-/** Greater than any shared length, so that `codeOf` never returns `DUPLICATE`. */
+/** Greater than any shared length, so that `offsetValueCode` never returns `DUPLICATE`. */
 const SHARED_MAX = KEY_BYTES_MAX + 1;
 /** The width of a code's low field, which holds the first differing byte plus 1 (0 to 256). */
 const NEXT_BYTE_BITS = 9;
@@ -47,12 +47,12 @@ const EMPTY_BYTES = new Uint8Array(0);
  * Builds the code for a key that shares `shared` bytes with the earlier key, and continues with
  * `byte`. A longer shared prefix gives a lower code. `byte` is -1 only for an empty key.
  */
-export function codeOf(shared: number, byte: number): number {
+export function offsetValueCode(shared: number, byte: number): number {
   return ((SHARED_MAX - shared) << NEXT_BYTE_BITS) | (byte + 1);
 }
 
 /** How many bytes the entry shares with the key to which its code is relative. */
-export function sharedOf(code: number): number {
+export function sharedLengthOfCode(code: number): number {
   return SHARED_MAX - (code >>> NEXT_BYTE_BITS);
 }
 
@@ -62,9 +62,9 @@ export class MergeInput implements PlacedEntry {
   readonly key = new Uint8Array(KEY_BYTES_MAX);
   /** How many bytes of the buffer `key` the current key takes, or -1 before the first entry. */
   keyLength = -1;
-  /** The current block. The entry's value is at `valueAt`, and `valueLength` is -1 for a tombstone. */
+  /** The current block. The entry's value is at `valueOffset`, and `valueLength` is -1 for a tombstone. */
   bytes: Uint8Array = EMPTY_BYTES;
-  valueAt = 0;
+  valueOffset = 0;
   valueLength = 0;
   isSeparated = false;
   code = 0;
@@ -112,7 +112,7 @@ export class MergeInput implements PlacedEntry {
     const common = Math.min(keyLength, base.length);
     let shared = 0;
     while (shared < common && key[shared] === base[shared]) shared++;
-    this.code = codeOf(shared, shared < keyLength ? (key[shared] as number) : -1);
+    this.code = offsetValueCode(shared, shared < keyLength ? (key[shared] as number) : -1);
   }
 
   /** Moves to the next entry. Its code is relative to the one before. */
@@ -142,8 +142,8 @@ export class MergeInput implements PlacedEntry {
     if (suffixLength > 0x7f) {
       suffixLength = this.#readVarint(at - 1);
       at = this.#nextEntryAt;
-      this.isSeparated = suffixLength >= SEPARATED;
-      suffixLength %= SEPARATED;
+      this.isSeparated = suffixLength >= SEPARATED_FLAG;
+      suffixLength %= SEPARATED_FLAG;
     }
     // The third varint is the value's length plus 1, or 0 for a tombstone.
     let storedValueLength = bytes[at++] as number;
@@ -157,7 +157,7 @@ export class MergeInput implements PlacedEntry {
     const end = isTombstone ? valueAt : valueAt + valueLength;
     if (end > this.#restartsAt) throw this.#corruptionError('entry');
     this.#nextEntryAt = end;
-    this.valueAt = valueAt;
+    this.valueOffset = valueAt;
     this.valueLength = valueLength;
     if (this.isSeparated && valueLength !== REFERENCE_BYTES)
       throw this.#corruptionError('reference');
@@ -189,7 +189,7 @@ export class MergeInput implements PlacedEntry {
     if (length > KEY_BYTES_MAX) throw this.#corruptionError('key too long');
     for (let i = common; i < length; i++) key[i] = bytes[keyAt + i] as number;
     this.keyLength = length;
-    this.code = codeOf(common, byte);
+    this.code = offsetValueCode(common, byte);
   }
 
   /** Reads the varint at `offset`, and sets `#nextEntryAt` to the offset after it. */
@@ -277,7 +277,7 @@ export class MergeInput implements PlacedEntry {
     const bytes = verifiedBytes(segment, unverified, SegmentPart.index, 'index');
     try {
       const index = new BlockIndex(bytes);
-      if (index.blocks !== segment.blocks) throw new DecodeError('block count');
+      if (index.blockCount !== segment.blocks) throw new DecodeError('block count');
       return index;
     } catch (error) {
       throw corruptionOf(segment, error, 'index');

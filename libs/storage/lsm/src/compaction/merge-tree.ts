@@ -17,7 +17,13 @@
  * The previous winning key won all those matches, so the codes of their losers are relative to that
  * key. The run's new entry follows that same key, so its code can be compared with theirs directly.
  */
-import { codeOf, DUPLICATE, END, sharedOf, type MergeInput } from './merge-input.ts';
+import {
+  offsetValueCode,
+  DUPLICATE,
+  END,
+  sharedLengthOfCode,
+  type MergeInput,
+} from './merge-input.ts';
 
 const EMPTY_BYTES = new Uint8Array(0);
 
@@ -28,19 +34,19 @@ export class MergeTree {
    * The run that has the next entry. The run's `code` is relative to the previous entry of the
    * merge, or is `END` if all runs are exhausted.
    */
-  top: MergeInput;
+  winner: MergeInput;
 
   /** There must be at least one run. Begins at the first entry at or after `from`. */
   constructor(runs: readonly MergeInput[], from: Uint8Array) {
     this.#runs = runs;
     // The runs are only placeholders that give the array its length. `#playSubtree` fills in the losers.
     this.#losers = [...runs];
-    this.top = this.#seekAndPlay(from, EMPTY_BYTES);
+    this.winner = this.#seekAndPlay(from, EMPTY_BYTES);
   }
 
   next(): void {
     const losers = this.#losers;
-    let winner = this.top;
+    let winner = this.winner;
     winner.next();
     for (let node = (winner.age + losers.length) >>> 1; node > 0; node >>>= 1) {
       const loser = losers[node] as MergeInput;
@@ -48,12 +54,12 @@ export class MergeTree {
       losers[node] = winner;
       winner = loser;
     }
-    this.top = winner;
+    this.winner = winner;
   }
 
   /** Moves forward to the first entry at or after `target`. */
   seek(target: Uint8Array): void {
-    this.top = this.#seekAndPlay(target, this.top.key.slice(0, this.top.keyLength));
+    this.winner = this.#seekAndPlay(target, this.winner.key.slice(0, this.winner.keyLength));
   }
 
   /**
@@ -92,7 +98,7 @@ function winsMatch(a: MergeInput, b: MergeInput): boolean {
   const shorterLength = Math.min(leftLength, rightLength);
   // Equal codes mean that both keys have the same shared prefix and the same next byte, so compare
   // from the byte after that.
-  let offset = sharedOf(code) + 1;
+  let offset = sharedLengthOfCode(code) + 1;
   while (offset < shorterLength && left[offset] === right[offset]) offset++;
   const leftByte = offset < leftLength ? (left[offset] as number) : -1;
   const rightByte = offset < rightLength ? (right[offset] as number) : -1;
@@ -103,7 +109,7 @@ function winsMatch(a: MergeInput, b: MergeInput): boolean {
     return leftWins;
   }
   const leftWins = leftByte < rightByte;
-  if (leftWins) b.code = codeOf(offset, rightByte);
-  else a.code = codeOf(offset, leftByte);
+  if (leftWins) b.code = offsetValueCode(offset, rightByte);
+  else a.code = offsetValueCode(offset, leftByte);
   return leftWins;
 }

@@ -11,7 +11,7 @@ import type { SegmentSource } from '../segment/segment-store.ts';
 import { SegmentWriter } from '../segment/segment-writer.ts';
 import { ValueSeparator, type SegmentSinks } from '../segment/value-separator.ts';
 import { HistoryFilter } from './history-filter.ts';
-import { DUPLICATE, END, MergeInput, sharedOf } from './merge-input.ts';
+import { DUPLICATE, END, MergeInput, sharedLengthOfCode } from './merge-input.ts';
 import type { MergeTask } from './merge-task.ts';
 import { MergeTree } from './merge-tree.ts';
 import { WornValues } from './worn-values.ts';
@@ -78,21 +78,21 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
   // The tree gives the entry with the lowest key of all runs. The entry's `code` encodes how many
   // leading bytes that key shares with the previous key. Two codes are special: `DUPLICATE` marks
   // the same key from an older run, and `END` means that all runs are exhausted.
-  while (tree.top.code !== END) {
-    const { top } = tree;
-    if (top.code === DUPLICATE) {
+  while (tree.winner.code !== END) {
+    const { winner } = tree;
+    if (winner.code === DUPLICATE) {
       tree.next();
       continue;
     }
-    if (until !== undefined && compareSlice(top.key, 0, top.keyLength, until) >= 0) break;
-    const sharedWithPrevious = sharedOf(top.code);
+    if (until !== undefined && compareSlice(winner.key, 0, winner.keyLength, until) >= 0) break;
+    const sharedWithPrevious = sharedLengthOfCode(winner.code);
     // Keys may have been dropped since the last one was written. Because keys are sorted,
     // `sharedWithLastWritten` is the minimum of `sharedWithPrevious` over those dropped keys and
     // the current key.
     if (sharedWithPrevious < sharedWithLastWritten) sharedWithLastWritten = sharedWithPrevious;
-    const verdict = historyFilter.classifyEntry(top, sharedWithPrevious);
+    const verdict = historyFilter.classifyEntry(winner, sharedWithPrevious);
     if (verdict === 'keep') {
-      const { key, keyLength } = top;
+      const { key, keyLength } = winner;
       // Change-log records get segments of their own, so the current segment ends before the first
       // one. `changes.begins` is the first byte of their keys.
       const isChange = key[0] === task.keys.history?.changes.begins;
@@ -101,10 +101,10 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
         return finish(key.slice(0, keyLength));
       }
       wasLastAChange = isChange;
-      const isOlderVersion = writer.isOlderVersion(top, sharedWithLastWritten);
+      const isOlderVersion = writer.isOlderVersion(winner, sharedWithLastWritten);
       // First read the value back if it is in a worn file. Then `separate` moves a large value to
       // the new value file. Older versions of a key have their own size threshold for that move.
-      const entry = valueSeparator.separate(wornValues.withInlinedValue(top), isOlderVersion);
+      const entry = valueSeparator.separate(wornValues.withInlinedValue(winner), isOlderVersion);
       const blockEnded = writer.append(
         entry,
         sharedWithLastWritten,
@@ -114,13 +114,13 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
         isOutputFull =
           writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytesMax;
       if (valueSeparator.storedBytes >= task.valueFileBytes) isOutputFull = true;
-      if (valueSeparator.values >= VALUES_MAX) isOutputFull = true;
+      if (valueSeparator.separatedCount >= VALUES_MAX) isOutputFull = true;
       isOutputEmpty = false;
       sharedWithLastWritten = keyLength;
     }
-    // With 'drop changes', all change-log records before `firstChange` are obsolete, so skip them
+    // With 'drop changes', all change-log records before `firstRetainedChangeKey` are obsolete, so skip them
     // unread.
-    if (verdict === 'drop changes') tree.seek(historyFilter.firstChange);
+    if (verdict === 'drop changes') tree.seek(historyFilter.firstRetainedChangeKey);
     else tree.next();
   }
   return isOutputEmpty ? { properties: [], next: undefined } : finish(undefined);

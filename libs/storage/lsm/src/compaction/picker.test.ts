@@ -22,7 +22,7 @@ import {
   Compression,
   type SegmentMetadata,
   VALUE_LEVEL,
-  type ValueShare,
+  type ValueFileUsage,
 } from '../segment/segment-metadata.ts';
 import { pickCompaction, writeLimit, type Compaction, type PickerState } from './picker.ts';
 
@@ -81,7 +81,7 @@ function segmentOf(text: string, level: number): SegmentMetadata {
   };
 }
 
-function valuesOf(id: number, level: number, text = ''): readonly ValueShare[] {
+function valuesOf(id: number, level: number, text = ''): readonly ValueFileUsage[] {
   if (level === VALUE_LEVEL) return [{ file: id, bytes: Number(text) * MB }];
   const shares = text.split('+').filter((share) => share !== '');
   return shares.map((share) => {

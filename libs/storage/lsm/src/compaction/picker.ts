@@ -13,12 +13,12 @@
  *   - value file: a separate file of large values, to which segments refer.
  *   - run: a series of adjacent segments of one level.
  *
- * `LevelMetadata.all` lists every segment of each level. `LevelMetadata.merged` lists the segments
+ * `LevelMetadata.all` lists every segment of each level. `LevelMetadata.mergeable` lists the segments
  * that take part in merges, which leaves out those that hold only changes.
  *
  * Invariants
  *   1. A version never moves to a deeper level than an older version of its key. If a key's
- *      versions continue in the following segments, those segments move too (`cleanRun`).
+ *      versions continue in the following segments, those segments move too (`runToCleanCut`).
  *   2. `isLowest` means that no segment outside of the compaction has older versions of its keys.
  *   3. A compaction changes the metadata so that the same compaction is not chosen again.
  */
@@ -110,7 +110,7 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   const wear = new ValueWear(state.valueFiles, state.levels.flat());
   const choice =
     pickObsoleteChanges(state) ??
-    mostUrgent([levelZero(levels, config), ...pickOversizedLevels(levels, state, config)]) ??
+    mostUrgent([pickLevelZero(levels, config), ...pickOversizedLevels(levels, state, config)]) ??
     pickUnencrypted(levels, state, config) ??
     pickObsoleteHistory(levels, state) ??
     pickHiddenByTombstones(levels, state, config) ??
@@ -169,12 +169,12 @@ function mostUrgent(compactions: readonly (Choice | undefined)[]): Choice | unde
 }
 
 /** Picks level 0 if it has too many segments, or is large compared with the deeper levels. */
-function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined {
+function pickLevelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined {
   const segments = levels.all[0] ?? [];
   if (segments.length === 0) return undefined;
   const currentFormatCount = segments.filter(hasHistoryMetadata).length;
-  const deeperBytes = levels.bytesOf(levels.all.slice(1).flat());
-  const isLarge = levels.bytesOf(segments) >= LEVEL_ZERO_SHARE * deeperBytes;
+  const deeperBytes = levels.mergeBytesOf(levels.all.slice(1).flat());
+  const isLarge = levels.mergeBytesOf(segments) >= LEVEL_ZERO_SHARE * deeperBytes;
   const urgency = Math.max(currentFormatCount / config.levelZeroSegments, isLarge ? 1 : 0);
   if (urgency >= 1) return mergeLevelZero(levels, config, urgency);
   // Segments of format 1 are not counted above. If there are any, they are merged down with low
@@ -188,7 +188,7 @@ function levelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined
 function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: number): Choice {
   const segments = levels.all[0] ?? [];
   const exceedsInputLimit = (takenCount: number): boolean =>
-    levels.bytesOf(segments.slice(-takenCount)) > LEVEL_ZERO_INPUTS_MAX * config.segmentBytes;
+    levels.mergeBytesOf(segments.slice(-takenCount)) > LEVEL_ZERO_INPUTS_MAX * config.segmentBytes;
   let takenCount = segments.length;
   while (takenCount > 1 && exceedsInputLimit(takenCount)) takenCount -= 1;
   const upper = segments.slice(-takenCount);
@@ -213,9 +213,9 @@ function targetLevelForLevelZero(
   config: LsmConfig,
 ): number {
   const firstLevelInUse = levels.nextLevelInUse(0);
-  const overlapped = levels.bytesOf(levels.overlapped(firstLevelInUse, upper));
+  const overlapped = levels.mergeBytesOf(levels.overlappingSegments(firstLevelInUse, upper));
   const isOverlapLarge =
-    overlapped > levelRatioOf(config) * levels.bytesOf(upper) &&
+    overlapped > levelRatioOf(config) * levels.mergeBytesOf(upper) &&
     overlapped > SMALL_LEVEL_SEGMENTS * config.segmentBytes;
   return isOverlapLarge && firstLevelInUse > 1 ? firstLevelInUse - 1 : firstLevelInUse;
 }
@@ -230,9 +230,9 @@ function* pickOversizedLevels(
   config: LsmConfig,
 ): Generator<Choice> {
   for (let from = 1; from < LOWEST_LEVEL; from++) {
-    const bytes = levels.bytesOf(levels.merged[from] ?? []);
+    const bytes = levels.mergeBytesOf(levels.mergeable[from] ?? []);
     const to = levels.nextLevelInUse(from);
-    const targetBytes = levels.bytesOf(levels.merged[to] ?? []) / levelRatioOf(config);
+    const targetBytes = levels.mergeBytesOf(levels.mergeable[to] ?? []) / levelRatioOf(config);
     if (bytes <= targetBytes) continue;
     // If the level's target size is this small, the level is not needed, so all of it counts as
     // excess.
@@ -262,13 +262,14 @@ function cheapestRun(
   wantedBytes: number,
   cursor: Uint8Array | undefined,
 ): Segments {
-  const count = (levels.merged[from] ?? []).length;
+  const count = (levels.mergeable[from] ?? []).length;
   const begin = levels.indexAfter(from, cursor);
   let chosen: Segments = [];
   let leastCost = Infinity;
   for (let n = 0; n < count; n++) {
     const run = levels.runOfSize(from, (begin + n) % count, wantedBytes);
-    const cost = levels.bytesOf(levels.overlapped(to, run)) / levels.bytesOf(run);
+    const cost =
+      levels.mergeBytesOf(levels.overlappingSegments(to, run)) / levels.mergeBytesOf(run);
     if (cost >= leastCost) continue;
     chosen = run;
     leastCost = cost;
@@ -291,7 +292,7 @@ function planMoveOrMerge(
   if (upper.every(hasHistoryMetadata) && levels.canMoveUnchanged(to, upper)) {
     return { kind: 'move', from, to, upper, lower: [], isLowest: false, urgency };
   }
-  const overlapped = levels.overlapped(to, upper);
+  const overlapped = levels.overlappingSegments(to, upper);
   const isLowest = levels.isLowest(to, [...upper, ...overlapped]);
   const lower =
     from === 0 ? [...overlapped, ...smallChangeSegment(levels, to, config)] : overlapped;
@@ -304,8 +305,8 @@ function planMoveOrMerge(
  */
 function smallChangeSegment(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
   const last = levels.all[level]?.at(-1);
-  const isSmall = last !== undefined && 2 * levels.bytesOf([last]) < config.segmentBytes;
-  return isSmall && !(levels.merged[level] ?? []).includes(last) ? [last] : [];
+  const isSmall = last !== undefined && 2 * levels.mergeBytesOf([last]) < config.segmentBytes;
+  return isSmall && !(levels.mergeable[level] ?? []).includes(last) ? [last] : [];
 }
 
 /**
@@ -348,14 +349,18 @@ function pickObsoleteHistory(
       const share = historyBytes / levels.bytesWithValuesOf([segment]) + tombstoneShare;
       return isBelowWatermark(segment, watermark) && share >= WASTE_SHARE;
     };
-    const segments = levels.merged[level] ?? [];
+    const segments = levels.mergeable[level] ?? [];
     const begin = segments.findIndex(isWasteful);
     if (begin === -1) continue;
     // Take the consecutive wasteful segments from `begin` on. This is not level 0, but the same
     // limit on inputs is used.
     const candidates = segments.slice(begin, begin + LEVEL_ZERO_INPUTS_MAX);
     const end = candidates.findIndex((segment) => !isWasteful(segment));
-    const upper = levels.cleanRun(level, begin, begin + (end === -1 ? candidates.length : end));
+    const upper = levels.runToCleanCut(
+      level,
+      begin,
+      begin + (end === -1 ? candidates.length : end),
+    );
     const isLowest = levels.isLowest(level, upper);
     const urgency = LOW_URGENCY;
     return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
@@ -374,16 +379,16 @@ function pickHiddenByTombstones(
 ): Choice | undefined {
   for (let from = 0; from < LOWEST_LEVEL; from++) {
     const to = levels.nextLevelInUse(from);
-    const segments = levels.merged[from] ?? [];
+    const segments = levels.mergeable[from] ?? [];
     // The segments of level 0 may overlap, so they are taken together. In other levels, each
     // segment begins a candidate run.
     const candidateRuns =
-      from === 0 ? [segments] : segments.map((_, n) => levels.cleanRun(from, n, n + 1));
+      from === 0 ? [segments] : segments.map((_, n) => levels.runToCleanCut(from, n, n + 1));
     for (const upper of candidateRuns) {
       const tombstones = sumOf(upper, (segment) => segment.tombstones);
       if (tombstones === 0 || !upper.every((segment) => isBelowWatermark(segment, watermark)))
         continue;
-      const lower = levels.overlapped(to, upper);
+      const lower = levels.overlappingSegments(to, upper);
       const bytes = levels.bytesWithValuesOf(lower);
       // Estimate that each tombstone hides one entry of average size.
       const lowerEntries = sumOf(lower, ({ entries }) => entries);
@@ -401,12 +406,12 @@ function pickHiddenByTombstones(
  */
 function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefined {
   for (let level = LOWEST_LEVEL; level > 0; level--) {
-    const segments = levels.merged[level] ?? [];
+    const segments = levels.mergeable[level] ?? [];
     const n = segments.findIndex(
-      (segment) => wear.reclaimableBytesOf(segment) > levels.bytesOf([segment]),
+      (segment) => wear.reclaimableBytesOf(segment) > levels.mergeBytesOf([segment]),
     );
     if (n === -1) continue;
-    const upper = levels.cleanRun(level, n, n + 1);
+    const upper = levels.runToCleanCut(level, n, n + 1);
     const isLowest = levels.isLowest(level, upper);
     const urgency = LOW_URGENCY;
     return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };

@@ -36,7 +36,7 @@ export class WornValues {
   withInlinedValue(entry: PlacedEntry): PlacedEntry {
     if (!entry.isSeparated || this.#cursors.size === 0) return entry;
     const { key, keyLength } = entry;
-    const { file, length } = readReference(entry.bytes, entry.valueAt, entry.valueLength);
+    const { file, length } = readReference(entry.bytes, entry.valueOffset, entry.valueLength);
     const cursor = this.#cursors.get(file);
     if (cursor === undefined) return entry;
     cursor.seek(key.subarray(0, keyLength), EMPTY_BYTES);
@@ -44,7 +44,7 @@ export class WornValues {
       const detail = 'is missing a value that a segment refers to';
       throw new SegmentError('SEGMENT_CORRUPT', cursor.segment.file, detail);
     }
-    const { bytes, valueAt, valueLength } = cursor;
-    return { key, keyLength, bytes, valueAt, valueLength, isSeparated: false };
+    const { bytes, valueOffset, valueLength } = cursor;
+    return { key, keyLength, bytes, valueOffset, valueLength, isSeparated: false };
   }
 }

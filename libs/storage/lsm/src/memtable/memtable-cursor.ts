@@ -9,7 +9,7 @@ export interface MemtableNodes {
   nextOf(node: number): number;
   previousOf(node: number): number;
   /** The next node that does not share the first `length` bytes of this node's `key`. */
-  nextAfter(node: number, key: Uint8Array, length: number): number;
+  nextNodeAfterPrefix(node: number, key: Uint8Array, length: number): number;
 }
 
 export class MemtableCursor implements Cursor {
@@ -36,7 +36,7 @@ export class MemtableCursor implements Cursor {
     const memtable = this.#memtable;
     if (this.#reverse) this.#moveTo(memtable.previousOf(this.#node));
     else if (skipPrefixLength > 0)
-      this.#moveTo(memtable.nextAfter(this.#node, this.entry.key, skipPrefixLength));
+      this.#moveTo(memtable.nextNodeAfterPrefix(this.#node, this.entry.key, skipPrefixLength));
     else this.#moveTo(memtable.nextOf(this.#node));
   }
 

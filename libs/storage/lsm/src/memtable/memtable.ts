@@ -225,14 +225,14 @@ export class Memtable implements Layer {
     if (entry.valueLength === TOMBSTONE_LENGTH) return;
     const address = words[at + VALUE_ADDRESS] as number;
     entry.bytes = this.#values.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
-    entry.valueAt = (address & WORD_MASK) << 2;
+    entry.valueOffset = (address & WORD_MASK) << 2;
   }
 
   /**
    * `key` must be the key of `node`. Skips the following nodes that share its first `length` bytes,
    * and returns the next node after them.
    */
-  nextAfter(node: number, key: Uint8Array, length: number): number {
+  nextNodeAfterPrefix(node: number, key: Uint8Array, length: number): number {
     const oldest = this.#word(node, OLDEST);
     const canSkipVersions = oldest !== END && length <= this.filterPrefixLengthOf(node);
     let next = this.#nextOnLevel(canSkipVersions ? oldest : node, 0);

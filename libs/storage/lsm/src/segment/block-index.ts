@@ -24,7 +24,7 @@ export function encodeBlockIndex(blocks: readonly IndexedBlock[]): Uint8Array {
 }
 
 export class BlockIndex {
-  readonly blocks: number;
+  readonly blockCount: number;
   readonly byteLength: number;
   readonly #bytes: Uint8Array;
   /** The offsets of the keys: slot 2n is the first key of block n, and slot 2n + 1 its last key. */
@@ -48,14 +48,14 @@ export class BlockIndex {
       }
     }
     reader.end();
-    this.blocks = blockCount;
+    this.blockCount = blockCount;
     this.byteLength = bytes.length + this.#keysAt.byteLength;
   }
 
   /** The first block whose last key is at or after `key`. Returns the number of blocks if there is none. */
   blockAtOrAfter(key: Uint8Array): number {
     let low = 0;
-    let high = this.blocks;
+    let high = this.blockCount;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#compare(2 * middle + 1, key) < 0) low = middle + 1;
@@ -67,7 +67,7 @@ export class BlockIndex {
   /** The last block whose first key is below `key`, or -1. */
   blockBelow(key: Uint8Array): number {
     let low = 0;
-    let high = this.blocks;
+    let high = this.blockCount;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#compare(2 * middle, key) < 0) low = middle + 1;

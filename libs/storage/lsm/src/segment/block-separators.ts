@@ -19,10 +19,10 @@ export class BlockSeparators {
   readonly #ends: Uint32Array;
 
   constructor(index: BlockIndex) {
-    const writer = new ByteWriter(8 * index.blocks);
-    this.#prefixLength = sharedLength(index.firstKey(0), index.lastKey(index.blocks - 1));
-    this.#ends = new Uint32Array(index.blocks);
-    for (let block = 1; block < index.blocks; block++) {
+    const writer = new ByteWriter(8 * index.blockCount);
+    this.#prefixLength = sharedLength(index.firstKey(0), index.lastKey(index.blockCount - 1));
+    this.#ends = new Uint32Array(index.blockCount);
+    for (let block = 1; block < index.blockCount; block++) {
       const first = index.firstKey(block);
       // The separator is the block's first key, up to and including the first byte that differs
       // from the previous block's last key.

@@ -17,7 +17,7 @@ import { putU32 } from './u32.ts';
 
 export const RESTART_INTERVAL = 16;
 /** Added to the unshared length to flag a value reference. No real key is this long. */
-export const SEPARATED = KEY_BYTES_MAX + 1;
+export const SEPARATED_FLAG = KEY_BYTES_MAX + 1;
 const CAPACITY = 32 * 1024;
 /** Three varints of at most five bytes, one more restart, and the number of restarts. */
 const OVERHEAD_MAX = 3 * 5 + 4 + 4;
@@ -86,16 +86,16 @@ export class BlockWriter {
       if (this.#entries === 0) this.#firstKey = key.slice(0, keyLength);
     }
     at = putVarint(into, at, shared);
-    at = putVarint(into, at, keyLength - shared + (entry.isSeparated ? SEPARATED : 0));
+    at = putVarint(into, at, keyLength - shared + (entry.isSeparated ? SEPARATED_FLAG : 0));
     // A tombstone has a `valueLength` of -1, and is therefore stored as 0.
     at = putVarint(into, at, valueLength + 1);
     for (let i = shared; i < keyLength; i++) into[at++] = key[i] as number;
     for (let i = sharedWithLast; i < keyLength; i++) last[i] = key[i] as number;
     if (valueLength > 0) {
-      const { bytes, valueAt } = entry;
+      const { bytes, valueOffset } = entry;
       if (valueLength > LOOP_BYTES_MAX)
-        into.set(bytes.subarray(valueAt, valueAt + valueLength), at);
-      else for (let i = 0; i < valueLength; i++) into[at + i] = bytes[valueAt + i] as number;
+        into.set(bytes.subarray(valueOffset, valueOffset + valueLength), at);
+      else for (let i = 0; i < valueLength; i++) into[at + i] = bytes[valueOffset + i] as number;
       at += valueLength;
     }
     this.#length = at;

@@ -37,7 +37,14 @@ function referring(added: Uint8Array, { file, length }: SeparatedValue): PlacedE
   const bytes = new Uint8Array(REFERENCE_BYTES);
   writeReference(bytes, 7, file, length);
   const valueLength = bytes.length;
-  return { key: added, keyLength: added.length, bytes, valueAt: 0, valueLength, isSeparated: true };
+  return {
+    key: added,
+    keyLength: added.length,
+    bytes,
+    valueOffset: 0,
+    valueLength,
+    isSeparated: true,
+  };
 }
 
 function build(entries: readonly Entry[]): Uint8Array {

@@ -15,7 +15,7 @@ import { DecodeError } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor } from '../cursor.ts';
 import { TOMBSTONE, type Placed } from '../stored.ts';
-import { RESTART_INTERVAL, SEPARATED } from './block-writer.ts';
+import { RESTART_INTERVAL, SEPARATED_FLAG } from './block-writer.ts';
 import { compareSlice } from './byte-slice.ts';
 import { u32At } from './u32.ts';
 import { readReference, REFERENCE_BYTES } from './value-reference.ts';
@@ -33,10 +33,10 @@ const LINEAR_SKIPS_MAX = 2;
  */
 const SHORTCUT_BYTES_MIN = 1024;
 
-/** A cached skip: the run of entries that share a prefix of `sharing` bytes ends at offset `to`. */
+/** A cached skip: the run of entries that share a prefix of `prefixLength` bytes ends at offset `endOffset`. */
 interface Shortcut {
-  readonly sharing: number;
-  readonly to: number;
+  readonly prefixLength: number;
+  readonly endOffset: number;
 }
 
 export class Block {
@@ -120,13 +120,13 @@ export class Block {
    * the new entry's end offset, or `NO_ENTRY`. If `skipPrefixLength` is positive, keys that share
    * that many leading bytes with the current key are skipped.
    */
-  step(end: number, entry: CursorEntry, skipPrefixLength: number): number {
+  stepForward(end: number, entry: CursorEntry, skipPrefixLength: number): number {
     const shortcut = this.#shortcuts?.get(end);
-    const start = shortcut?.sharing === skipPrefixLength ? shortcut.to : end;
+    const start = shortcut?.prefixLength === skipPrefixLength ? shortcut.endOffset : end;
     // This call is needed even after a shortcut, because it decodes the entry for `#fillEntry`.
     const offset = this.#skipPrefix(start, entry.key, skipPrefixLength);
     if (offset - start >= SHORTCUT_BYTES_MIN)
-      this.#cacheShortcut(end, { sharing: skipPrefixLength, to: offset });
+      this.#cacheShortcut(end, { prefixLength: skipPrefixLength, endOffset: offset });
     if (offset === this.#entriesEnd) return NO_ENTRY;
     this.#fillEntry(entry);
     return this.#nextOffset;
@@ -310,7 +310,7 @@ export class Block {
     if (this.#sharedLength > entry.keyLength) throw new DecodeError('block key');
     entry.setKey(this.#sharedLength, this.bytes, this.#suffixAt, this.#suffixLength);
     entry.bytes = this.bytes;
-    entry.valueAt = this.#suffixAt + this.#suffixLength;
+    entry.valueOffset = this.#suffixAt + this.#suffixLength;
     entry.valueLength = this.#valueLength;
     entry.isSeparated = this.#isSeparated && this.#valueLength >= 0;
     if (entry.isSeparated && this.#valueLength !== REFERENCE_BYTES) {
@@ -326,15 +326,15 @@ export class Block {
   }
 
   /**
-   * An entry begins with three varints: the shared key length, the suffix length (plus `SEPARATED`
+   * An entry begins with three varints: the shared key length, the suffix length (plus `SEPARATED_FLAG`
    * for a value reference), and the value length plus 1 (0 for a tombstone).
    */
   #decode(offset: number): void {
     this.#nextOffset = offset;
     this.#sharedLength = this.#readVarint();
     const flaggedSuffixLength = this.#readVarint();
-    this.#isSeparated = flaggedSuffixLength >= SEPARATED;
-    this.#suffixLength = flaggedSuffixLength % SEPARATED;
+    this.#isSeparated = flaggedSuffixLength >= SEPARATED_FLAG;
+    this.#suffixLength = flaggedSuffixLength % SEPARATED_FLAG;
     this.#valueLength = this.#readVarint() - 1;
     this.#suffixAt = this.#nextOffset;
     this.#nextOffset += this.#suffixLength + Math.max(0, this.#valueLength);
@@ -381,6 +381,6 @@ class BlockCursor implements Cursor {
   next(skipPrefixLength = 0): void {
     this.#offset = this.#reverse
       ? this.#block.stepBack(this.#offset, this.entry)
-      : this.#block.step(this.#offset, this.entry, skipPrefixLength);
+      : this.#block.stepForward(this.#offset, this.entry, skipPrefixLength);
   }
 }

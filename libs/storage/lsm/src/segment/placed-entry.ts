@@ -12,9 +12,9 @@ export interface PlacedEntry {
   /** A buffer whose first `keyLength` bytes are the key. */
   readonly key: Uint8Array;
   readonly keyLength: number;
-  /** A buffer with the value, or the reference to it, at `valueAt`. */
+  /** A buffer with the value, or the reference to it, at `valueOffset`. */
   readonly bytes: Uint8Array;
-  readonly valueAt: number;
+  readonly valueOffset: number;
   /** -1 for a tombstone. */
   readonly valueLength: number;
   /** Whether the value is in a value file. */
@@ -28,7 +28,7 @@ export function placedEntry(key: Uint8Array, value: Stored): PlacedEntry {
     key,
     keyLength: key.length,
     bytes: isTombstone ? EMPTY_BYTES : value,
-    valueAt: 0,
+    valueOffset: 0,
     valueLength: isTombstone ? -1 : value.length,
     isSeparated: false,
   };

@@ -39,7 +39,7 @@ export type Compression = (typeof Compression)[keyof typeof Compression];
 export const VALUE_LEVEL = 7;
 
 /** How much of a value file a segment refers to. */
-export interface ValueShare {
+export interface ValueFileUsage {
   /** The id of the value file. */
   readonly file: number;
   /** Size of the values before they were compressed. */
@@ -74,7 +74,7 @@ export interface SegmentProperties {
   /** Size of the blocks before they were compressed. 0 in format 1, which compresses nothing. */
   readonly rawBytes: number;
   /** The value files to which the segment refers. A value file lists itself, with all its values. */
-  readonly values: readonly ValueShare[];
+  readonly values: readonly ValueFileUsage[];
 }
 
 export interface SegmentMetadata extends SegmentProperties {
@@ -137,14 +137,14 @@ export function decodeProperties(bytes: Uint8Array): SegmentProperties {
     historyBytes: formatVersion >= 2 ? reader.u64() : 0,
     newestRevision: formatVersion >= 2 ? reader.u64() : 0,
     rawBytes: formatVersion >= 2 ? reader.u64() : 0,
-    values: formatVersion >= 2 ? decodeShares(reader) : [],
+    values: formatVersion >= 2 ? decodeValueFileUsages(reader) : [],
   };
   reader.end();
   return properties;
 }
 
-function decodeShares(reader: ByteReader): readonly ValueShare[] {
-  const shares: ValueShare[] = [];
+function decodeValueFileUsages(reader: ByteReader): readonly ValueFileUsage[] {
+  const shares: ValueFileUsage[] = [];
   for (let left = reader.u32(); left > 0; left--) {
     shares.push({ file: reader.u32(), bytes: reader.u64() });
   }

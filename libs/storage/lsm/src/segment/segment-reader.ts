@@ -124,7 +124,7 @@ export class SegmentReader implements Layer {
   first(from: Uint8Array, prefixLength: number): Stored | undefined {
     const { index } = this.#indexAndFilter();
     const block = index.blockAtOrAfter(from);
-    if (block === index.blocks) return undefined;
+    if (block === index.blockCount) return undefined;
     try {
       const entry = this.block(block).first(from, prefixLength, scratchEntry);
       if (entry === undefined) return undefined;
@@ -139,17 +139,23 @@ export class SegmentReader implements Layer {
 
   /** The cursor writes each of its entries into `entry`. */
   ascend(from: Uint8Array, entry = new CursorEntry()): Cursor {
-    return new SegmentCursor(this, entry, /* reverse */ false, this.blockFrom(from), from);
+    return new SegmentCursor(
+      this,
+      entry,
+      /* reverse */ false,
+      this.blockNumberAtOrAfter(from),
+      from,
+    );
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
     const { index } = this.#indexAndFilter();
-    const block = before === undefined ? index.blocks - 1 : index.blockBelow(before);
+    const block = before === undefined ? index.blockCount - 1 : index.blockBelow(before);
     return new SegmentCursor(this, entry, /* reverse */ true, block, before);
   }
 
   /** The number of the first block that has a key at or after `key`. */
-  blockFrom(key: Uint8Array): number {
+  blockNumberAtOrAfter(key: Uint8Array): number {
     return this.#indexAndFilter().index.blockAtOrAfter(key);
   }
 
@@ -200,7 +206,7 @@ export class SegmentReader implements Layer {
     if (cached instanceof BlockSeparators) return cached.blockOf(key);
     const { index } = cached;
     const block = index.blockAtOrAfter(key);
-    return block < index.blocks && index.covers(block, key) ? block : undefined;
+    return block < index.blockCount && index.covers(block, key) ? block : undefined;
   }
 
   #indexAndFilter(): SegmentIndex {
@@ -216,7 +222,7 @@ export class SegmentReader implements Layer {
     if (cached !== undefined) return cached;
     try {
       const index = new BlockIndex(this.#readPart(SegmentPart.index, PART_NAMES.index));
-      if (index.blocks !== blocks) throw new DecodeError('block count');
+      if (index.blockCount !== blocks) throw new DecodeError('block count');
       if (level === VALUE_LEVEL) {
         const separators = new BlockSeparators(index);
         indexes.add(id, separators, separators.byteLength);
@@ -321,7 +327,7 @@ class SegmentCursor implements Cursor {
   #skipPrefix(length: number): void {
     const end = prefixEnd(this.entry.key, length);
     if (end === undefined) this.#blockCursor = undefined;
-    else this.#seekFromBlock(this.#segment.blockFrom(end), end);
+    else this.#seekFromBlock(this.#segment.blockNumberAtOrAfter(end), end);
   }
 
   /**

@@ -196,7 +196,7 @@ export class SegmentWriter {
     if (!entry.isSeparated && !isValueFile) return 0;
     const { file, length } = isValueFile
       ? { file: this.#options.id, length: entry.valueLength }
-      : readReference(entry.bytes, entry.valueAt, entry.valueLength);
+      : readReference(entry.bytes, entry.valueOffset, entry.valueLength);
     this.#bytesByValueFile.set(file, (this.#bytesByValueFile.get(file) ?? 0) + length);
     return length;
   }

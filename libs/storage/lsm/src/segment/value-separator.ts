@@ -44,7 +44,7 @@ export class ValueSeparator {
   }
 
   /** The number of values moved to the value file. */
-  get values(): number {
+  get separatedCount(): number {
     return this.#count;
   }
 
@@ -61,7 +61,7 @@ export class ValueSeparator {
     const values = this.#valueOptions;
     if (values === undefined || entry.isSeparated) return entry;
     if (entry.valueLength < (isOlder ? values.historyThreshold : values.threshold)) return entry;
-    const { key, keyLength, bytes, valueAt, valueLength } = entry;
+    const { key, keyLength, bytes, valueOffset, valueLength } = entry;
     this.#count += 1;
     this.#writer ??= this.#createWriter(values);
     // The last argument is how many bytes of the key go into the Bloom filter. 0 keeps the key out
@@ -70,12 +70,12 @@ export class ValueSeparator {
     // A reference holds the value's first byte, the id of the value file, and the value's length.
     // The first byte says whether the version is a deletion, so a merge need not read the value
     // file to find out.
-    writeReference(this.#reference, bytes[valueAt] as number, values.id, valueLength);
+    writeReference(this.#reference, bytes[valueOffset] as number, values.id, valueLength);
     return {
       key,
       keyLength,
       bytes: this.#reference,
-      valueAt: 0,
+      valueOffset: 0,
       valueLength: REFERENCE_BYTES,
       isSeparated: true,
     };

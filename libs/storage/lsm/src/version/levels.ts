@@ -22,7 +22,7 @@ export const LEVELS_MAX = LEVEL_MAX + 1;
 export type Run = readonly SegmentReader[];
 
 export class Levels {
-  readonly zero: readonly SegmentReader[];
+  readonly levelZero: readonly SegmentReader[];
   /** The deeper levels that have segments, from the upper to the lower ones. */
   readonly runs: readonly Run[];
   /**
@@ -42,17 +42,17 @@ export class Levels {
       level.push(segment);
     }
     const [zero, ...runs] = levels as [SegmentReader[], ...SegmentReader[][]];
-    this.zero = zero.sort((a, b) => b.metadata.id - a.metadata.id);
+    this.levelZero = zero.sort((a, b) => b.metadata.id - a.metadata.id);
     this.runs = runs.filter(({ length }) => length > 0).map(toSortedRun);
     this.valueFiles = valueFiles;
   }
 
   get isEmpty(): boolean {
-    return this.zero.length === 0 && this.runs.length === 0;
+    return this.levelZero.length === 0 && this.runs.length === 0;
   }
 
   *all(): Iterable<SegmentReader> {
-    yield* this.zero;
+    yield* this.levelZero;
     for (const run of this.runs) yield* run;
     yield* this.valueFiles;
   }
@@ -61,7 +61,7 @@ export class Levels {
    * Returns new levels without `removed` and with `added`. A segment that moves to another level is
    * passed in both arguments.
    */
-  change(removed: ReadonlySet<SegmentReader>, added: readonly SegmentReader[]): Levels {
+  withChanges(removed: ReadonlySet<SegmentReader>, added: readonly SegmentReader[]): Levels {
     return new Levels([...[...this.all()].filter((segment) => !removed.has(segment)), ...added]);
   }
 }

@@ -9,7 +9,7 @@
  *      data, because a crash takes the store back to that data.
  */
 import { assert, type Timers } from '@kvstore/std';
-import { type CompactionWork, Compactor } from '../compaction/compactor.ts';
+import { type CompactionStatistics, Compactor } from '../compaction/compactor.ts';
 import { writeLimit, type WriteLimit } from '../compaction/picker.ts';
 import type { KeyRules } from '../key-rules.ts';
 import type { LsmConfig } from '../lsm-config.ts';
@@ -134,7 +134,7 @@ export class LiveSegments {
     return this.#flushedBytes;
   }
 
-  get compactionWork(): CompactionWork {
+  get compactionStatistics(): CompactionStatistics {
     return this.#compactor.statistics;
   }
 
@@ -200,11 +200,11 @@ export class LiveSegments {
     added: readonly SegmentReader[],
   ): void {
     this.#manifestState = applyEdit(this.#manifestState, edit);
-    if (removed.size + added.length > 0) this.#levels = this.#levels.change(removed, added);
+    if (removed.size + added.length > 0) this.#levels = this.#levels.withChanges(removed, added);
     // Nothing is compacted while the manifest has format 2, because that format, from the first
     // release, supports only level 0.
     if (this.#manifestState.format === 2) return;
-    const levelZero = this.#levels.zero.map(({ metadata }) => metadata);
+    const levelZero = this.#levels.levelZero.map(({ metadata }) => metadata);
     this.#writeLimit = writeLimit(levelZero, this.#options.config);
     this.#compactor.wake();
   }

@@ -69,7 +69,7 @@ export function manifestFault(state: AnyState): string | undefined {
       return 'a segment with an empty key range';
     if (level > LEVEL_MAX && level !== VALUE_LEVEL) return 'an unknown level';
     if (format === 2 && level > 0) return 'levels in format 2';
-    if (last !== undefined && !follows(last, segment, format)) return 'segments out of order';
+    if (last !== undefined && !isOrderedPair(last, segment, format)) return 'segments out of order';
     ids.add(id);
     last = segment;
   }
@@ -90,7 +90,7 @@ function isSortedRun(level: number): boolean {
  * Whether `next` may come right after `last` in the manifest. In format 2 every segment comes from
  * its own flush, so log positions must ascend too.
  */
-function follows(last: SegmentProperties, next: SegmentProperties, format: 2 | 3): boolean {
+function isOrderedPair(last: SegmentProperties, next: SegmentProperties, format: 2 | 3): boolean {
   if (next.level !== last.level) return next.level > last.level;
   if (isSortedRun(next.level)) return compareBytes(last.lastKey, next.firstKey) < 0;
   return next.id > last.id && (format === 3 || next.position.index > last.position.index);

@@ -1,7 +1,7 @@
 /**
  * A super version (RocksDB's term) is an immutable list of the layers that a read searches: the
  * active memtable, the sealed memtables from newest to oldest, and the levels. The segments in
- * `levels.zero` may overlap. Each of `levels.runs` is a sorted list of segments that do not
+ * `levels.levelZero` may overlap. Each of `levels.runs` is a sorted list of segments that do not
  * overlap. A seal, a flush or a compaction creates a new super version, and readers keep the one
  * that they have.
  *
@@ -62,7 +62,7 @@ export class SuperVersion {
   #findInSegments(key: Uint8Array, filterPrefixLength: FilterPrefixLength): Stored | undefined {
     const prefixLength = filterPrefixLength(key);
     const prefix = prefixLength === 0 ? undefined : hashPrefix(key, prefixLength);
-    for (const segment of this.levels.zero) {
+    for (const segment of this.levels.levelZero) {
       const stored = findIn(segment, key, prefix);
       if (stored !== undefined) return stored;
     }
@@ -93,7 +93,7 @@ export class SuperVersion {
     }
     if (this.levels.isEmpty) return undefined;
     const prefix = usableFilterPrefix > 0 ? hashPrefix(from, usableFilterPrefix) : undefined;
-    for (const segment of this.levels.zero) {
+    for (const segment of this.levels.levelZero) {
       const stored = firstIn(segment, from, prefixLength, prefix);
       if (stored !== undefined) return stored;
     }
@@ -114,7 +114,7 @@ export class SuperVersion {
     for (const memtable of [this.active, ...this.sealed]) {
       cursors.push(reverse ? memtable.descend(to) : memtable.ascend(from));
     }
-    for (const segment of this.levels.zero) {
+    for (const segment of this.levels.levelZero) {
       if (!segment.overlaps(from, to)) continue;
       if (prefix !== undefined && !segment.mayContain(prefix)) continue;
       cursors.push(reverse ? segment.descend(to) : segment.ascend(from));

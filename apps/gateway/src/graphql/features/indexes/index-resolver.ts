@@ -5,9 +5,13 @@ import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../../execution/plan.ts';
 import type { GraphqlContext } from '../../graphql-context.ts';
 import { requestOf } from '../../messages.ts';
-import { askedFields, needsOnlyCount } from '../../resolvers/asked-fields.ts';
+import { selectedFieldsOf, needsOnlyCount } from '../../resolvers/asked-fields.ts';
 import { connectionOf, type ListedEntry } from '../../resolvers/connection.ts';
-import { pageArguments, pastMarker, currentVersionsOfKeys } from '../../resolvers/later-pages.ts';
+import {
+  pageArguments,
+  createPastVersionMarker,
+  currentVersionsOfKeys,
+} from '../../resolvers/later-pages.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
 
@@ -24,7 +28,7 @@ export class IndexResolver {
     const pageArgs = pageArguments(args, (given) =>
       unpinIndexCursor(requestOf('IndexQuery', given)),
     );
-    const { own: pageFields, ofEntries } = askedFields(info);
+    const { directFields: pageFields, entryFields } = selectedFieldsOf(info);
     const countAt = (revision: unknown) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });
     // Skip reading the page if only its count is needed. With a cursor (`after`), the page is still
@@ -37,14 +41,14 @@ export class IndexResolver {
     const page = (await context.run('IndexQuery', pageArgs)) as IndexPage;
     // A page read at an earlier revision may hold outdated entries. `markPast` marks them, so that
     // a client's cache does not take them for the current versions.
-    const markPast = await pastMarker(page, args, ofEntries, (keys) =>
+    const markPast = await createPastVersionMarker(page, args, entryFields, (keys) =>
       currentVersionsOfKeys(keys, args, context),
     );
     const { next_cursor: next, revision } = page;
     const connection = connectionOf(
       {
         entries: () => page.entries.map(markPast),
-        next,
+        nextCursor: next,
         endsAtLastEntry: args['present'] === true,
       },
       requestOf('IndexQuery', pageArgs),

@@ -7,11 +7,11 @@
  * an `id` is held as a bigint.
  */
 import { StringDecoder } from 'node:string_decoder';
-import { itemsIn } from '@kvstore/api';
+import { itemCountUpperBound } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { EtcdErrors } from '../errors.ts';
 import { isPaged, type LargeRow } from '../paged-rows.ts';
-import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
+import { setField, type Layout, type Message, NestingLimit, type FieldLayout } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
 /**
@@ -46,19 +46,19 @@ export function encodeJson(layout: Layout, message: object): string {
  */
 export function jsonPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [Buffer.from(encodeJson(layout, message))];
-  const members = layout.slots.flatMap((field) => {
+  const members = layout.fields.flatMap((field) => {
     const pieces = fieldPieces(message, field);
     return pieces === undefined ? [] : [[Buffer.from(`"${field.name}":`), ...pieces]];
   });
-  return enclosed('{', members, '}');
+  return joinInBrackets('{', members, '}');
 }
 
 /**
  * Encodes one field, or returns undefined if it has its default value. The field holds a scalar,
  * paged rows, one nested message, or a list of messages.
  */
-function fieldPieces(message: Message, field: Slot): Piece[] | undefined {
-  const { name, of: nestedLayout, isList } = field;
+function fieldPieces(message: Message, field: FieldLayout): Piece[] | undefined {
+  const { name, nestedLayout, isList } = field;
   const value = message[name];
   if (nestedLayout === undefined)
     return value ? [Buffer.from(JSON.stringify(toJsonValue(field, value)))] : undefined;
@@ -69,12 +69,12 @@ function fieldPieces(message: Message, field: Slot): Piece[] | undefined {
     const encodeLarge = (large: LargeRow, isFirst: boolean) =>
       largeRowParts(nestedLayout, large, isFirst);
     const pieces = [{ rows, encode, encodeLarge }];
-    return isList ? enclosed('[', [pieces], ']') : pieces;
+    return isList ? joinInBrackets('[', [pieces], ']') : pieces;
   }
   if (value === undefined) return undefined;
   if (!isList) return jsonPieces(nestedLayout, value as Message);
   const items = (value as Message[]).map((item) => jsonPieces(nestedLayout, item));
-  return enclosed('[', items, ']');
+  return joinInBrackets('[', items, ']');
 }
 
 /** Streams a row whose value is stored in chunks: first its other fields, then the value in base64. */
@@ -92,14 +92,14 @@ async function* largeRowParts(
   yield Buffer.from(`${base64Encoder.end()}"}`);
 }
 
-function enclosed(open: string, items: readonly Piece[][], close: string): Piece[] {
+function joinInBrackets(open: string, items: readonly Piece[][], close: string): Piece[] {
   const separated = items.flatMap((item, at) => (at === 0 ? item : [Buffer.from(','), ...item]));
   return [Buffer.from(open), ...separated, Buffer.from(close)];
 }
 
 function parse(text: string): unknown {
   // An item takes at least one character, so a short text needs no counting.
-  if (text.length > ITEMS_MAX && itemsIn(text) > ITEMS_MAX) {
+  if (text.length > ITEMS_MAX && itemCountUpperBound(text) > ITEMS_MAX) {
     throw new FailureException(EtcdErrors.tooManyOperations);
   }
   try {
@@ -120,28 +120,28 @@ function readMessage(
   nestingLimit: NestingLimit,
   depth: number,
 ): Message {
-  nestingLimit.count(depth);
+  nestingLimit.countMessage(depth);
   if (typeof input !== 'object' || input === null || Array.isArray(input))
     refuse('A message is not a JSON object.');
-  const message = { ...layout.blank };
+  const message = { ...layout.defaults };
   for (const [name, value] of Object.entries(input)) {
     const field = layout.byName.get(name);
     if (field === undefined || value === null) continue;
     if (field.isList !== Array.isArray(value))
       refuse(`${name} must ${field.isList ? '' : 'not '}be a list.`);
     for (const item of field.isList ? (value as unknown[]) : [value]) {
-      const decoded = field.of
-        ? readMessage(field.of, item, nestingLimit, depth + 1)
+      const decoded = field.nestedLayout
+        ? readMessage(field.nestedLayout, item, nestingLimit, depth + 1)
         : scalarOf(field, item);
       if (decoded === undefined) refuse(`${name} must be ${expectedOf(field)}.`);
-      assign(message, layout, field, decoded);
+      setField(message, layout, field, decoded);
     }
   }
   return message;
 }
 
 /** Returns undefined if the value does not fit the kind of the field. */
-function scalarOf({ kind, names: enumNames }: Slot, value: unknown): unknown {
+function scalarOf({ kind, names: enumNames }: FieldLayout, value: unknown): unknown {
   if (kind === 'bool') return typeof value === 'boolean' ? value : undefined;
   if (kind === 'text') return typeof value === 'string' ? value : undefined;
   if (kind === 'bytes') {
@@ -156,11 +156,11 @@ function scalarOf({ kind, names: enumNames }: Slot, value: unknown): unknown {
   return kind === 'id' ? exact : Number(exact);
 }
 
-function expectedOf({ kind, names: enumNames }: Slot): string {
+function expectedOf({ kind, names: enumNames }: FieldLayout): string {
   return kind === 'enum' || kind === 'message' ? `one of ${enumNames.join(', ')}` : EXPECTED[kind];
 }
 
-function toJsonObject({ slots: fields }: Layout, message: Message): Message {
+function toJsonObject({ fields }: Layout, message: Message): Message {
   const json: Message = {};
   for (const field of fields) {
     const value = message[field.name];
@@ -172,7 +172,10 @@ function toJsonObject({ slots: fields }: Layout, message: Message): Message {
   return json;
 }
 
-function toJsonValue({ kind, names: enumNames, of: nestedLayout }: Slot, value: unknown): unknown {
+function toJsonValue(
+  { kind, names: enumNames, nestedLayout }: FieldLayout,
+  value: unknown,
+): unknown {
   if (nestedLayout !== undefined) return toJsonObject(nestedLayout, value as Message);
   if (kind === 'enum') return enumNames[value as number] ?? value;
   if (kind === 'bool') return value;

@@ -1,27 +1,27 @@
 /** The declaration of a message, prepared for the codecs. */
 import { FailureException } from '@kvstore/contract';
 import { EtcdErrors } from '../errors.ts';
-import { blank, type Field, type Schema } from '../schema.ts';
+import { defaultMessage, type Field, type Schema } from '../schema.ts';
 
 export type Message = Record<string, unknown>;
 
 /** One field of a message. For an enum field, `enumNames` lists the enum's values by number. */
-export interface Slot extends Pick<Field, 'number' | 'kind'> {
+export interface FieldLayout extends Pick<Field, 'number' | 'kind'> {
   readonly name: string;
   readonly isList: boolean;
   readonly names: readonly string[];
   /** The layout of a nested message. */
-  of: Layout | undefined;
+  nestedLayout: Layout | undefined;
 }
 
 export interface Layout {
   readonly schema: Schema;
-  readonly slots: readonly Slot[];
-  readonly byNumber: readonly (Slot | undefined)[];
+  readonly fields: readonly FieldLayout[];
+  readonly byNumber: readonly (FieldLayout | undefined)[];
   /** Fields by declared name and by lowerCamelCase name. */
-  readonly byName: ReadonlyMap<string, Slot>;
+  readonly byName: ReadonlyMap<string, FieldLayout>;
   /** Every field with its default. */
-  readonly blank: Readonly<Message>;
+  readonly defaults: Readonly<Message>;
 }
 
 const DEPTH_MAX = 64;
@@ -34,33 +34,33 @@ export function layoutOf(schema: Schema): Layout {
   const known = layouts.get(schema);
   if (known !== undefined) return known;
   const fields = Object.entries(schema.fields).map(
-    ([name, { number, kind, isList = false, names = [] }]): Slot => ({
+    ([name, { number, kind, isList = false, names = [] }]): FieldLayout => ({
       name,
       number,
       kind,
       isList,
       names,
-      of: undefined,
+      nestedLayout: undefined,
     }),
   );
-  const byNumber: Slot[] = [];
+  const byNumber: FieldLayout[] = [];
   for (const field of fields) byNumber[field.number] = field;
   const layout: Layout = {
     schema,
-    slots: fields,
+    fields,
     byNumber,
     byName: new Map(
       fields.flatMap((field) =>
         [field.name, camelCase(field.name)].map((name) => [name, field] as const),
       ),
     ),
-    blank: blank(schema) as Message,
+    defaults: defaultMessage(schema) as Message,
   };
   // The layout is cached first, because its fields may refer back to it.
   layouts.set(schema, layout);
   for (const field of fields) {
-    const nested = schema.fields[field.name]?.of?.();
-    field.of = nested && layoutOf(nested);
+    const nested = schema.fields[field.name]?.nestedSchema?.();
+    field.nestedLayout = nested && layoutOf(nested);
   }
   return layout;
 }
@@ -69,11 +69,16 @@ export function layoutOf(schema: Schema): Layout {
  * Sets a field, or appends to it if it is a list. In a oneof, the other fields are reset. The
  * default empty list is shared, so the first item replaces it with a new list.
  */
-export function assign(message: Message, layout: Layout, field: Slot, value: unknown): void {
+export function setField(
+  message: Message,
+  layout: Layout,
+  field: FieldLayout,
+  value: unknown,
+): void {
   const { name } = field;
-  if (layout.schema.isOneOf) Object.assign(message, layout.blank);
+  if (layout.schema.isOneOf) Object.assign(message, layout.defaults);
   if (!field.isList) message[name] = value;
-  else if (message[name] === layout.blank[name]) message[name] = [value];
+  else if (message[name] === layout.defaults[name]) message[name] = [value];
   else (message[name] as unknown[]).push(value);
 }
 
@@ -87,7 +92,7 @@ export class NestingLimit {
   }
 
   /** Counts one nested message. Throws `FailureException`. */
-  count(depth: number): void {
+  countMessage(depth: number): void {
     if (depth > DEPTH_MAX || ++this.#count > this.#messagesMax)
       throw new FailureException(EtcdErrors.tooManyOperations);
   }

@@ -4,7 +4,7 @@
  */
 import { KeyValue } from '../messages.ts';
 import type { LargeRow, MaybePaged, PagedRows } from '../paged-rows.ts';
-import type { Slot } from './layout.ts';
+import type { FieldLayout } from './layout.ts';
 
 export type Piece = Buffer | RowsPiece;
 
@@ -18,11 +18,11 @@ interface RowsPiece {
 
 /**
  * Returns the paged rows to send in one field of a message. `slot` describes the field, and
- * `slot.of` is the layout of the field's message type. Returns undefined if that type is not
+ * `slot.nestedLayout` is the layout of the field's message type. Returns undefined if that type is not
  * `KeyValue`, or if the message's paged rows are absent or empty (their encoded size is 0).
  */
-export function pagedRowsOf({ paged }: MaybePaged, slot: Slot): PagedRows | undefined {
-  return slot.of?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
+export function pagedRowsOf({ paged }: MaybePaged, slot: FieldLayout): PagedRows | undefined {
+  return slot.nestedLayout?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
 }
 
 /** Yields the encoded response, reading rows page by page. Throws `FailureException`. */

@@ -7,7 +7,7 @@
 import { ProtoReader, ProtoWriter, WireType } from '@kvstore/api';
 import { KeyValue, ResponseHeader } from '../messages.ts';
 import { isPaged, type LargeRow } from '../paged-rows.ts';
-import { assign, type Layout, type Message, NestingLimit, type Slot } from './layout.ts';
+import { setField, type Layout, type Message, NestingLimit, type FieldLayout } from './layout.ts';
 import { pagedRowsOf, type Piece } from './paged-message.ts';
 
 /**
@@ -37,8 +37,8 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
  */
 export function protobufPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [encodeProtobuf(layout, message)];
-  return layout.slots.flatMap((field): Piece[] => {
-    const { name, number: fieldNumber, of: nestedLayout } = field;
+  return layout.fields.flatMap((field): Piece[] => {
+    const { name, number: fieldNumber, nestedLayout } = field;
     const encode = (value: unknown) => encodeProtobuf(layout, { [name]: value });
     const rows = pagedRowsOf(message, field);
     if (rows !== undefined) {
@@ -102,28 +102,33 @@ function readMessage(
   limit: NestingLimit,
   depth: number,
 ): Message {
-  limit.count(depth);
-  const message = { ...layout.blank };
+  limit.countMessage(depth);
+  const message = { ...layout.defaults };
   for (let fieldNumber = reader.nextField(); fieldNumber !== 0; fieldNumber = reader.nextField()) {
     const field = layout.byNumber[fieldNumber];
     if (field === undefined) reader.skip();
-    else if (field.of !== undefined) {
+    else if (field.nestedLayout !== undefined) {
       if (!reader.matchOrSkip(WireType.bytes)) continue;
-      assign(message, layout, field, readMessage(field.of, reader.message(), limit, depth + 1));
+      setField(
+        message,
+        layout,
+        field,
+        readMessage(field.nestedLayout, reader.message(), limit, depth + 1),
+      );
     } else if (field.kind === 'enum' && field.isList && reader.wireType === WireType.bytes) {
       // A packed list: the enum values follow each other within one length-prefixed field.
       const packed = reader.message();
-      while (!packed.done) assign(message, layout, field, packed.int64());
+      while (!packed.done) setField(message, layout, field, packed.int64());
     } else {
       const value = readScalar(field, reader);
-      if (value !== undefined) assign(message, layout, field, value);
+      if (value !== undefined) setField(message, layout, field, value);
     }
   }
   return message;
 }
 
 /** Skips a field of the wrong wire type, and returns undefined for it. */
-function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
+function readScalar({ kind }: FieldLayout, reader: ProtoReader): unknown {
   if (kind === 'bytes') return reader.matchOrSkip(WireType.bytes) ? reader.bytes() : undefined;
   if (kind === 'text') return reader.matchOrSkip(WireType.bytes) ? reader.text() : undefined;
   if (!reader.matchOrSkip(WireType.varint)) return undefined;
@@ -135,7 +140,7 @@ function readScalar({ kind }: Slot, reader: ProtoReader): unknown {
  * Writes a message's fields. As usual in protobuf, default values (0, false, empty text or bytes)
  * are omitted, except as items of a list.
  */
-function writeFields(writer: ProtoWriter, { slots: fields }: Layout, message: Message): void {
+function writeFields(writer: ProtoWriter, { fields }: Layout, message: Message): void {
   for (const field of fields) {
     const value = message[field.name];
     if (!value) continue;
@@ -147,7 +152,7 @@ function writeFields(writer: ProtoWriter, { slots: fields }: Layout, message: Me
 
 function writeValue(
   writer: ProtoWriter,
-  { number: fieldNumber, kind, of: nestedLayout }: Slot,
+  { number: fieldNumber, kind, nestedLayout }: FieldLayout,
   value: unknown,
 ): unknown {
   if (nestedLayout === undefined) {

@@ -1,14 +1,14 @@
 /**
  * etcd's Election service. Each candidate writes a key below the election's name. These keys form a
- * `Queue`, and the candidate with the oldest key (the queue's "holder") is the leader.
+ * `CandidateQueue`, and the candidate with the oldest key (the queue's "holder") is the leader.
  */
 import { GrpcStatus } from '@kvstore/contract';
 import type { OperationContext, WatchMemory } from '@kvstore/service';
 import { etcdError, EtcdErrors } from '../errors.ts';
 import type { KvService } from '../kv/kv-service.ts';
 import type { EtcdRegistry, EtcdStream } from '../registry.ts';
-import { blank } from '../schema.ts';
-import { hasKey, type Holder, Queue } from './queue.ts';
+import { defaultMessage } from '../schema.ts';
+import { hasKey, type Holder, CandidateQueue } from './queue.ts';
 import * as m from '../messages.ts';
 
 const { unknown } = GrpcStatus;
@@ -26,9 +26,9 @@ interface Announced {
 }
 
 export function serveElection(registry: EtcdRegistry, kv: KvService): void {
-  const queueOf = (name: Uint8Array, context: OperationContext): Queue =>
-    new Queue(kv, registry.keyspace, name, context);
-  registry.waiting('Campaign', async ({ name, lease, value }, context, signal) => {
+  const queueOf = (name: Uint8Array, context: OperationContext): CandidateQueue =>
+    new CandidateQueue(kv, registry.keyspace, name, context);
+  registry.blockingUnary('Campaign', async ({ name, lease, value }, context, signal) => {
     const { header, kv: candidate } = await queueOf(name, context).acquire(lease, value, signal);
     // The candidate's key was removed during the wait, as happens when its lease ends.
     if (candidate === undefined) return EtcdErrors.leaseNotFound;
@@ -42,23 +42,28 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
     // Leadership is checked by comparing the key's create revision with `rev`. A missing key has
     // create revision 0, so `rev` 0 would wrongly pass.
     if (leader.rev === 0) return NOT_LEADER;
-    const request_put = { ...blank(m.PutRequest), key: leader.key, lease: leader.lease, value };
-    const { header, succeeded } = await kv.txn(asLeader(leader, { request_put }), context);
+    const request_put = {
+      ...defaultMessage(m.PutRequest),
+      key: leader.key,
+      lease: leader.lease,
+      value,
+    };
+    const { header, succeeded } = await kv.txn(txnIfStillLeader(leader, { request_put }), context);
     return succeeded === true ? { header } : NOT_LEADER;
   });
   registry.unary('Resign', async ({ leader }, context) => {
     if (leader === undefined) return NO_LEADER_KEY;
-    const request_delete_range = { ...blank(m.DeleteRangeRequest), key: leader.key };
-    return kv.txn(asLeader(leader, { request_delete_range }), context);
+    const request_delete_range = { ...defaultMessage(m.DeleteRangeRequest), key: leader.key };
+    return kv.txn(txnIfStillLeader(leader, { request_delete_range }), context);
   });
   registry.unary('Leader', async ({ name }, context) => {
-    const holder = await queueOf(name, context).holder();
+    const holder = await queueOf(name, context).readHolder();
     return holder.kv === undefined ? NO_LEADER : holder;
   });
   registry.serverStream('Observe', async ({ name }, stream) => {
     const queue = queueOf(name, stream.context);
     const { memory } = registry.watches;
-    const first = announce(await queue.holder(), stream, memory);
+    const first = announce(await queue.readHolder(), stream, memory);
     observe(queue, first, stream, memory).catch((error: unknown) =>
       stream.end(stream.failureOf(error)),
     );
@@ -66,9 +71,9 @@ export function serveElection(registry: EtcdRegistry, kv: KvService): void {
 }
 
 /** Builds a Txn that runs `operation` only if the leader's key still exists with create revision `rev`. */
-function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnRequest {
+function txnIfStillLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnRequest {
   const compare = {
-    ...blank(m.Compare),
+    ...defaultMessage(m.Compare),
     key,
     target: m.CompareTarget.CREATE,
     create_revision: rev,
@@ -78,10 +83,10 @@ function asLeader({ key, rev }: m.LeaderKey, operation: m.RequestOp): m.TxnReque
 
 /**
  * Sends the leader whenever it or its value changes. Never returns: when the stream ends,
- * `nextChange` throws.
+ * `waitForChange` throws.
  */
 async function observe(
-  queue: Queue,
+  queue: CandidateQueue,
   first: Announced,
   stream: EtcdStream<m.LeaderResponse>,
   memory: WatchMemory,
@@ -91,13 +96,13 @@ async function observe(
     await drained;
     // Wait for a change of the leader's key. If there is no leader, wait for any change in the
     // queue.
-    revision = await queue.nextChange(
+    revision = await queue.waitForChange(
       revision,
       (change) => key === undefined || hasKey(change, key),
       stream.signal,
     );
     ({ key, drained } = await queue
-      .holder(revision)
+      .readHolder(revision)
       .then((holder) => announce(holder, stream, memory)));
   }
 }
@@ -117,6 +122,6 @@ function announce(
   if (kv === undefined) return { ...announced, drained: undefined };
   const hasRoom = stream.send(holder);
   if (hasRoom) return { ...announced, drained: undefined };
-  memory.countUnsent(stream.connection);
+  memory.chargeUnsentBytes(stream.connection);
   return { ...announced, drained: new Promise((resolve) => (stream.onDrain = resolve)) };
 }

@@ -4,13 +4,13 @@ import { etcdError } from '../errors.ts';
 import type { KvService } from '../kv/kv-service.ts';
 import { NO_BYTES } from '../kv/span.ts';
 import type { EtcdRegistry } from '../registry.ts';
-import { Queue } from './queue.ts';
+import { CandidateQueue } from './queue.ts';
 
 const EXPIRED = etcdError('LEASE_NOT_FOUND', 'mutex: session is expired', GrpcStatus.unknown);
 
 export function serveLock(registry: EtcdRegistry, kv: KvService): void {
-  registry.waiting('Lock', async ({ name, lease }, context, signal) => {
-    const queue = new Queue(kv, registry.keyspace, name, context);
+  registry.blockingUnary('Lock', async ({ name, lease }, context, signal) => {
+    const queue = new CandidateQueue(kv, registry.keyspace, name, context);
     // Wait to be first in the queue. The result has no `kv` if the caller's key was removed
     // meanwhile.
     const { header, kv: ownEntry } = await queue.acquire(lease, NO_BYTES, signal);

@@ -14,7 +14,7 @@ import type { Change } from '@kvstore/state-machine';
 import { compareBytes, type Revision } from '@kvstore/std';
 import type { EtcdKeyspace } from '../keyspace.ts';
 import type { KvService } from '../kv/kv-service.ts';
-import { blank } from '../schema.ts';
+import { defaultMessage } from '../schema.ts';
 import * as m from '../messages.ts';
 
 export interface Holder {
@@ -31,7 +31,7 @@ const NAME_TOO_LONG = failure(
   `The name does not fit into a key of ${Limits.keyBytesMax} bytes. Use a shorter name.`,
 );
 
-export class Queue {
+export class CandidateQueue {
   readonly #kvService: KvService;
   readonly #keyspace: EtcdKeyspace;
   readonly #context: OperationContext;
@@ -49,7 +49,7 @@ export class Queue {
     this.#keyspace = keyspace;
     this.#context = context;
     this.#candidatesRequest = {
-      ...blank(m.RangeRequest),
+      ...defaultMessage(m.RangeRequest),
       key: suffixed(name, '/'),
       // '0' is the byte after '/', so the range covers exactly the prefix `name/`.
       range_end: suffixed(name, '0'),
@@ -59,7 +59,7 @@ export class Queue {
   }
 
   /** Reads the oldest candidate at a revision, by default the current one. */
-  async holder(revision = 0): Promise<Holder> {
+  async readHolder(revision = 0): Promise<Holder> {
     const request = { ...this.#candidatesRequest, limit: 1, revision, keys_only: true };
     const { header, kvs } = await this.#kvService.range(request, this.#context);
     const key = kvs?.[0]?.key;
@@ -67,7 +67,7 @@ export class Queue {
     // Read the value separately, because a sorted range with values would load every candidate's
     // value.
     const valueRequest = {
-      ...blank(m.RangeRequest),
+      ...defaultMessage(m.RangeRequest),
       key,
       revision: revision || (header?.revision ?? 0),
     };
@@ -78,7 +78,7 @@ export class Queue {
   async acquire(requestedLease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
     const lease = requestedLease || (await this.#grantLease());
     const key = suffixed(this.#candidatesRequest.key, lease.toString(16));
-    const request_put = { ...blank(m.PutRequest), key, value, lease };
+    const request_put = { ...defaultMessage(m.PutRequest), key, value, lease };
     const request_range = { ...this.#candidatesRequest, keys_only: true };
     // One transaction writes the caller's key and lists the candidates. The listing is its second
     // response.
@@ -97,7 +97,7 @@ export class Queue {
         // again, because older ones may remain.
         const isRelevant = (change: Change): boolean =>
           isRemoval(change) && (hasKey(change, predecessor.key) || hasKey(change, key));
-        await this.nextChange(header?.revision ?? 0, isRelevant, signal);
+        await this.waitForChange(header?.revision ?? 0, isRelevant, signal);
         ({ header, kvs } = await this.#kvService.range(request_range, this.#context));
       }
     } catch (error) {
@@ -107,7 +107,7 @@ export class Queue {
   }
 
   /** Waits for the first revision above `after` with a relevant change. */
-  async nextChange(
+  async waitForChange(
     after: number,
     isRelevant: (change: Change) => boolean,
     signal: AbortSignal,
@@ -158,8 +158,10 @@ export class Queue {
    * example because access was revoked, the key stays until its lease expires.
    */
   async #leave(key: Uint8Array, mod_revision: number): Promise<void> {
-    const compare = [{ ...blank(m.Compare), key, target: m.CompareTarget.MOD, mod_revision }];
-    const success = [{ request_delete_range: { ...blank(m.DeleteRangeRequest), key } }];
+    const compare = [
+      { ...defaultMessage(m.Compare), key, target: m.CompareTarget.MOD, mod_revision },
+    ];
+    const success = [{ request_delete_range: { ...defaultMessage(m.DeleteRangeRequest), key } }];
     await this.#kvService
       .txn({ compare, success, failure: [] }, this.#context)
       .catch((error: unknown) => {

@@ -24,19 +24,19 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   const repeatsKey = keys.some(
     (key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0,
   );
-  // Puts of distinct keys cannot conflict. In any other case, walk the Txn: `writtenBy` throws on a
+  // Puts of distinct keys cannot conflict. In any other case, walk the Txn: `checkOperation` throws on a
   // duplicate, and its result is not needed here.
-  if (hasDeletes || repeatsKey) writtenBy({ kind: 'branch', ...root }, keys);
+  if (hasDeletes || repeatsKey) checkOperation({ kind: 'branch', ...root }, keys);
 }
 
 /**
  * Returns which of `keys` the operation may put or delete, and throws on a duplicate. The two sides
  * of a branch never both run, so they may write the same key.
  */
-function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): WriteMasks {
+function checkOperation(operation: NestedOperation, keys: readonly Uint8Array[]): WriteMasks {
   if (operation.kind === 'range') return { put: 0n, deleted: 0n };
   if (operation.kind === 'branch')
-    return union(writtenByAll(operation.success, keys), writtenByAll(operation.failure, keys));
+    return union(checkSequence(operation.success, keys), checkSequence(operation.failure, keys));
   // An undefined `end` means a single key, and an empty one means no upper bound.
   const end = operation.kind === 'put' ? undefined : operation.end;
   const before = leadingMask(keys, (key) => compareBytes(key, operation.key) < 0);
@@ -48,13 +48,13 @@ function writtenBy(operation: NestedOperation, keys: readonly Uint8Array[]): Wri
   return operation.kind === 'put' ? { put: mask, deleted: 0n } : { put: 0n, deleted: mask };
 }
 
-function writtenByAll(
+function checkSequence(
   operations: readonly NestedOperation[],
   keys: readonly Uint8Array[],
 ): WriteMasks {
   let all = { put: 0n, deleted: 0n };
   for (const operation of operations) {
-    const next = writtenBy(operation, keys);
+    const next = checkOperation(operation, keys);
     const putsWrittenKey = (next.put & (all.put | all.deleted)) !== 0n;
     const deletesPutKey = (next.deleted & all.put) !== 0n;
     if (putsWrittenKey || deletesPutKey) throw new FailureException(EtcdErrors.duplicateKey);

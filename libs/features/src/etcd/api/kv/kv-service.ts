@@ -22,9 +22,9 @@ import { ifRegionIsCurrent } from '../region-fence.ts';
 import { decisionOf, toFlatTransaction } from './flat-txn.ts';
 import { checkReadable, historyOf } from './history.ts';
 import { checkRange, readRange } from './range.ts';
-import { decide, isSerializable } from './read-only-txn.ts';
-import { type Delivery, Reads } from './reads.ts';
-import { TxnAnswer } from './txn-answer.ts';
+import { decideReadOnlyTxn, isSerializable } from './read-only-txn.ts';
+import { type Delivery, RequestReader } from './reads.ts';
+import { TxnResponseBuilder } from './txn-answer.ts';
 import { commandOf, clampToSafeInteger } from './txn-command.ts';
 import type * as m from '../messages.ts';
 
@@ -58,7 +58,7 @@ export class KvService {
       if (readPoint !== undefined) {
         const historyBounds = await historyOf(keyspace, context, options);
         checkReadable(revision, historyBounds);
-        keyReader.follow(historyBounds.currentRevision);
+        keyReader.continueFromRevision(historyBounds.currentRevision);
       }
       return await readRange(
         request,
@@ -122,11 +122,12 @@ export class KvService {
     const hasChangedKeys = revision !== before.revision;
     const keyReader = this.#openKeyReader(context, LINEARIZABLE);
     // The rows of a large response are read while it is sent, after this method has returned.
-    // `lateFailureOf` makes a failure at that stage also say that the write was committed.
-    if (hasChangedKeys) keyReader.lateFailureOf = (why) => readFailedAfterCommit(revision, why);
+    // `mapFailureWhileSending` makes a failure at that stage also say that the write was committed.
+    if (hasChangedKeys)
+      keyReader.mapFailureWhileSending = (why) => readFailedAfterCommit(revision, why);
     try {
-      keyReader.follow(revision);
-      return await new TxnAnswer(decision, keyReader).buildResponse(
+      keyReader.continueFromRevision(revision);
+      return await new TxnResponseBuilder(decision, keyReader).buildResponse(
         request,
         this.#keyspace.header(revision),
       );
@@ -165,9 +166,9 @@ export class KvService {
     const keyReader = this.#openKeyReader(context, options);
     try {
       const historyBounds = await historyOf(keyspace, context, options);
-      keyReader.follow(historyBounds.currentRevision);
-      const decision = await decide(rootBranch, historyBounds, keyReader);
-      return await new TxnAnswer(decision, keyReader).buildResponse(
+      keyReader.continueFromRevision(historyBounds.currentRevision);
+      const decision = await decideReadOnlyTxn(rootBranch, historyBounds, keyReader);
+      return await new TxnResponseBuilder(decision, keyReader).buildResponse(
         request,
         keyspace.header(historyBounds.currentRevision),
       );
@@ -177,8 +178,8 @@ export class KvService {
   }
 
   /** Creates the object through which one request reads its keys. */
-  #openKeyReader(context: OperationContext, options: QueryOptions): Reads {
-    return new Reads(this.#keyspace.namespace, context, options, this.#delivery);
+  #openKeyReader(context: OperationContext, options: QueryOptions): RequestReader {
+    return new RequestReader(this.#keyspace.namespace, context, options, this.#delivery);
   }
 }
 

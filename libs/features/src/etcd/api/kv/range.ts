@@ -15,7 +15,7 @@ import {
   SortTarget,
 } from '../messages.ts';
 import type { MaybePaged } from '../paged-rows.ts';
-import type { Reads, Row, Scan, Scanned } from './reads.ts';
+import type { RequestReader, Row, ScanOptions, ScanResult } from './reads.ts';
 import { byKey, NO_BYTES, spanOf } from './span.ts';
 import { RANK_BYTES, sortedByValue } from './value-order.ts';
 
@@ -36,7 +36,7 @@ export function checkRange({ key, sort_order: order, sort_target: target }: Rang
     throw new FailureException(EtcdErrors.invalidSort);
 }
 
-export function scanOf(request: RangeRequest): Scan {
+export function scanOf(request: RangeRequest): ScanOptions {
   const { sort_order: order, sort_target: target } = request;
   if (request.count_only) return { give: 'count', reverse: false, limit: 0 };
   const give = request.keys_only && target !== SortTarget.VALUE ? 'attributes' : 'entries';
@@ -52,7 +52,7 @@ export async function readRange(
   request: RangeRequest,
   readPoint: ReadPoint | undefined,
   headerOf: () => ResponseHeader,
-  reads: Reads,
+  reads: RequestReader,
 ): Promise<RangeResponse & MaybePaged> {
   const span = spanOf(request);
   const scan = scanOf(request);
@@ -77,14 +77,14 @@ async function pagedByKey(
   request: RangeRequest,
   readPoint: ReadPoint,
   header: ResponseHeader,
-  reads: Reads,
+  reads: RequestReader,
 ): Promise<RangeResponse & MaybePaged> {
   const limit = limitOf(request);
   let count = 0;
   let matchCount = 0;
   // The generator runs twice, to measure and to send, so it resets the counters. `count` is the
   // number of keys in the range, and `matchCount` the number of rows that match the filters.
-  const paged = await reads.paged(async function* () {
+  const paged = await reads.measurePagedRows(async function* () {
     count = 0;
     matchCount = 0;
     for await (const page of reads.pages(spanOf(request), readPoint, scanOf(request))) {
@@ -109,15 +109,15 @@ async function pagedByAttribute(
   request: RangeRequest,
   readPoint: ReadPoint,
   header: ResponseHeader,
-  reads: Reads,
+  reads: RequestReader,
 ): Promise<RangeResponse & MaybePaged> {
   const keyRows = await reads.scan(spanOf(request), readPoint, {
     ...scanOf(request),
     give: 'attributes',
   });
   const { kvs = [], more, count } = selectRows(request, keyRows, header);
-  const paged = await reads.paged(() =>
-    request.keys_only ? [kvs] : reads.batches(kvs, readPoint),
+  const paged = await reads.measurePagedRows(() =>
+    request.keys_only ? [kvs] : reads.readKeysInBatches(kvs, readPoint),
   );
   return { header, paged, more, count };
 }
@@ -130,7 +130,7 @@ async function pagedByValue(
   request: RangeRequest,
   readPoint: ReadPoint,
   header: ResponseHeader,
-  reads: Reads,
+  reads: RequestReader,
 ): Promise<RangeResponse & MaybePaged> {
   const [span, scan] = [spanOf(request), scanOf(request)];
   const rowsOrReadPoint = await reads.scanIfSmall(span, readPoint, scan, reads.sortedBytesMax);
@@ -139,15 +139,15 @@ async function pagedByValue(
   const matching = rows.filter((row) => matchesFilters(request, row));
   await reads.reserve(matching.length * RANK_BYTES);
   async function* valuesOf(keyRows: readonly Row[]): AsyncGenerator<Uint8Array> {
-    for await (const batch of reads.batches(keyRows, readPoint)) {
+    for await (const batch of reads.readKeysInBatches(keyRows, readPoint)) {
       for await (const { value } of reads.eachWithValue(batch)) yield value;
     }
   }
   const direction = request.sort_order === SortOrder.DESCEND ? -1 : 1;
   const limit = limitOf(request);
   const kvs = (await sortedByValue(matching, valuesOf, direction)).slice(0, limit);
-  const paged = await reads.paged(() =>
-    request.keys_only ? [kvs.map(withoutValue)] : reads.batches(kvs, readPoint),
+  const paged = await reads.measurePagedRows(() =>
+    request.keys_only ? [kvs.map(withoutValue)] : reads.readKeysInBatches(kvs, readPoint),
   );
   return { header, paged, more: (hasFilter(request) ? matching.length : count) > limit, count };
 }
@@ -160,26 +160,28 @@ async function pagedByValue(
  */
 export async function rangeResponse(
   request: RangeRequest,
-  scanned: Scanned,
+  scanned: ScanResult,
   header: ResponseHeader,
-  reads: Reads,
+  reads: RequestReader,
 ): Promise<RangeResponse & MaybePaged> {
   const { rows, count } = scanned;
   const hasChunks = rows.some((row) => row.chunked);
   const sortsByChunkedValues = hasChunks && request.sort_target === SortTarget.VALUE;
-  const sortable = sortsByChunkedValues ? { rows: await reads.whole(rows), count } : scanned;
+  const sortable = sortsByChunkedValues
+    ? { rows: await reads.withFullValues(rows), count }
+    : scanned;
   const response = selectRows(request, sortable, header);
   const { kvs } = response;
   if (kvs === undefined || kvs.length === 0) return response;
   if (!reads.tryAdmitUnpaged(kvs))
-    return { ...response, kvs: undefined, paged: await reads.paged(() => [kvs]) };
-  return hasChunks ? { ...response, kvs: await reads.whole(kvs) } : response;
+    return { ...response, kvs: undefined, paged: await reads.measurePagedRows(() => [kvs]) };
+  return hasChunks ? { ...response, kvs: await reads.withFullValues(kvs) } : response;
 }
 
 /** Applies the filters, the order and the limit. Keys that sort as equal stay in ascending order. */
 export function selectRows(
   request: RangeRequest,
-  { rows, count }: Scanned,
+  { rows, count }: ScanResult,
   header: ResponseHeader,
 ): RangeResponse {
   if (request.count_only) return { header, kvs: undefined, more: false, count };

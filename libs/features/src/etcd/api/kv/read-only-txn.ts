@@ -3,7 +3,7 @@ import { type Branch, type SpanCompare, spanCompareHolds } from '@kvstore/state-
 import type { TxnRequest } from '../messages.ts';
 import type { History } from '../watch/watch-source.ts';
 import { checkReadable } from './history.ts';
-import type { Reads, Row } from './reads.ts';
+import type { RequestReader, Row } from './reads.ts';
 import { NO_BYTES } from './span.ts';
 import type { Decision } from './txn-answer.ts';
 
@@ -17,7 +17,11 @@ export function isSerializable({ success, failure }: TxnRequest): boolean {
 }
 
 /** Evaluates the compares and records which branches are taken. Throws `FailureException`. */
-export async function decide(root: Branch, history: History, reads: Reads): Promise<Decision> {
+export async function decideReadOnlyTxn(
+  root: Branch,
+  history: History,
+  reads: RequestReader,
+): Promise<Decision> {
   // The state before the Txn is the present state, because the Txn writes nothing.
   const before = { revision: history.currentRevision, logTime: undefined };
   const branches: boolean[] = [];
@@ -25,7 +29,7 @@ export async function decide(root: Branch, history: History, reads: Reads): Prom
   // the chosen side. Ranges are not read here: only their revisions are checked.
   const evaluateBranch = async ({ compares, success, failure }: Branch): Promise<void> => {
     let succeeded = true;
-    for (const compare of compares) succeeded &&= await holds(compare, before, reads);
+    for (const compare of compares) succeeded &&= await compareHoldsForSpan(compare, before, reads);
     branches.push(succeeded);
     for (const operation of succeeded ? success : failure) {
       if (operation.kind === 'branch') await evaluateBranch(operation);
@@ -40,7 +44,11 @@ export async function decide(root: Branch, history: History, reads: Reads): Prom
  * Whether the compare is true for every key in its range. An empty range is compared as one missing
  * key.
  */
-async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads): Promise<boolean> {
+async function compareHoldsForSpan(
+  compare: SpanCompare,
+  at: Decision['before'],
+  reads: RequestReader,
+): Promise<boolean> {
   // `give` selects what is read for each key: 'entries' includes the value, and 'attributes' does
   // not.
   const give = compare.target === 'value' ? 'entries' : 'attributes';
@@ -52,13 +60,13 @@ async function holds(compare: SpanCompare, at: Decision['before'], reads: Reads)
   })) {
     isEmpty &&= rows.length === 0;
     for await (const row of give === 'entries' ? reads.eachWithValue(rows) : rows) {
-      if (!holdsFor(compare, row)) return false;
+      if (!compareHoldsForRow(compare, row)) return false;
     }
   }
   return !isEmpty || spanCompareHolds(compare, undefined, () => NO_BYTES);
 }
 
-function holdsFor(compare: SpanCompare, row: Row): boolean {
+function compareHoldsForRow(compare: SpanCompare, row: Row): boolean {
   const { mod_revision: modRevision, create_revision: createRevision, version, lease } = row;
   // A row has its lease's etcd id, which the state machine calls `leaseAlias`.
   const subject = { modRevision, createRevision, version, leaseAlias: lease };

@@ -12,11 +12,16 @@
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
  * one page at a time, and a large value one chunk.
  */
-import { followUp, type GetResult, type KvEntry, type QueryOptions } from '@kvstore/cluster-client';
+import {
+  followUpOptions,
+  type GetResult,
+  type KvEntry,
+  type QueryOptions,
+} from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import { AnswerMemory, type OperationContext, sizeOf, TimeLeft } from '@kvstore/service';
 import {
-  RangeItems,
+  RangeItemCursor,
   type RangeQuery,
   type RangeResult,
   type ReadPoint,
@@ -62,19 +67,19 @@ export interface Row extends KeyValue {
 }
 
 /** `give` selects what the scan returns: entries, only keys, or only a count. */
-export interface Scan extends Pick<RangeQuery, 'give' | 'reverse'> {
+export interface ScanOptions extends Pick<RangeQuery, 'give' | 'reverse'> {
   /** The maximum number of rows, or `Infinity`. */
   readonly limit: number;
 }
 
-export interface Scanned {
+export interface ScanResult {
   readonly rows: readonly Row[];
   /** The number of keys in the whole span, regardless of the limit. */
   readonly count: number;
 }
 
 /** The counts of all pages add up to the count of the span. */
-interface Page extends Scanned {
+interface Page extends ScanResult {
   readonly at: ReadPoint;
   /** The size of the page in memory. */
   readonly bytes: number;
@@ -83,15 +88,15 @@ interface Page extends Scanned {
 type RowSource = () => AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;
 
 /**
- * How a response may be delivered. With `whole`, it is always built in memory. With `paged`, the
+ * How a response may be delivered. With `withFullValues`, it is always built in memory. With `measurePagedRows`, the
  * caller also accepts a response with `PagedRows`.
  */
 export type Delivery = 'whole' | 'paged';
 
-export class Reads {
+export class RequestReader {
   /** Maps a failure that occurs while the response is sent. */
-  lateFailureOf: ((why: Failure) => Failure) | undefined;
-  /** The revision of the store at the first read, or the revision that was last passed to `follow`. */
+  mapFailureWhileSending: ((why: Failure) => Failure) | undefined;
+  /** The revision of the store at the first read, or the revision that was last passed to `continueFromRevision`. */
   revision = 0 as Revision;
   readonly #namespace: string;
   readonly #context: OperationContext;
@@ -128,7 +133,7 @@ export class Reads {
     this.#timeLeft = new TimeLeft(context.timeoutMs);
     this.#queryOptions = options;
     // Locks and elections use 'whole' delivery. They read many times in one long call, and the
-    // reservations would pile up in the call's `AnswerMemory`. So each `Reads` gets its own
+    // reservations would pile up in the call's `AnswerMemory`. So each `RequestReader` gets its own
     // `AnswerMemory`, which `close` frees.
     const { memory, call } = context;
     this.#memory = delivery === 'paged' ? memory : new AnswerMemory(memory.budget, call);
@@ -145,9 +150,9 @@ export class Reads {
   }
 
   /** Lets further reads skip the leader and use any storage that has reached `minRevision`. */
-  follow(minRevision: Revision): void {
+  continueFromRevision(minRevision: Revision): void {
     this.revision = minRevision;
-    this.#queryOptions = followUp(minRevision);
+    this.#queryOptions = followUpOptions(minRevision);
   }
 
   /**
@@ -155,9 +160,9 @@ export class Reads {
    * revision, and must be the request's only scan. For a span of one key, the row is returned even
    * if only a count was asked for.
    */
-  scan(span: Span, at: ReadPoint | undefined, scanOptions: Scan): Promise<Scanned> {
+  scan(span: Span, at: ReadPoint | undefined, scanOptions: ScanOptions): Promise<ScanResult> {
     // Without a size limit, the scan never gives up, so the cast is safe.
-    return this.scanIfSmall(span, at, scanOptions, Infinity) as Promise<Scanned>;
+    return this.scanIfSmall(span, at, scanOptions, Infinity) as Promise<ScanResult>;
   }
 
   /**
@@ -168,9 +173,9 @@ export class Reads {
   async scanIfSmall(
     span: Span,
     at: ReadPoint | undefined,
-    scanOptions: Scan,
+    scanOptions: ScanOptions,
     bytesMax = this.#smallBytesMax,
-  ): Promise<Scanned | ReadPoint> {
+  ): Promise<ScanResult | ReadPoint> {
     // A span without an end is a single key.
     if (span.end === undefined) {
       const page = await this.#readKey(span.key, at);
@@ -211,7 +216,7 @@ export class Reads {
    * Runs `read` now to measure its rows, and again while they are sent. Both runs must yield the
    * same rows.
    */
-  async paged(read: RowSource): Promise<PagedRows> {
+  async measurePagedRows(read: RowSource): Promise<PagedRows> {
     this.#isLarge = true;
     let protobufBytes = 0;
     for await (const rows of read()) {
@@ -228,7 +233,7 @@ export class Reads {
   }
 
   /** Returns the rows with their complete values, by reading the values that are stored in chunks. */
-  async whole(rows: readonly Row[]): Promise<readonly Row[]> {
+  async withFullValues(rows: readonly Row[]): Promise<readonly Row[]> {
     await this.reserve(chunkedBytesOf(rows));
     const all: Row[] = [];
     for (const row of rows) {
@@ -241,7 +246,7 @@ export class Reads {
   /** Yields each row with its value. A chunked value is released when the next row is asked for. */
   async *eachWithValue(rows: readonly Row[]): AsyncGenerator<Row> {
     for (const row of rows) {
-      const withValue = row.chunked === undefined ? [row] : await this.whole([row]);
+      const withValue = row.chunked === undefined ? [row] : await this.withFullValues([row]);
       try {
         yield* withValue;
       } finally {
@@ -257,7 +262,7 @@ export class Reads {
   }
 
   /** Reads a span at one point. A page is released when the next one is asked for. */
-  async *pages(span: Span, at: ReadPoint, scanOptions: Scan): AsyncGenerator<Scanned> {
+  async *pages(span: Span, at: ReadPoint, scanOptions: ScanOptions): AsyncGenerator<ScanResult> {
     const pages =
       span.end === undefined
         ? [await this.#readKey(span.key, at)]
@@ -272,7 +277,7 @@ export class Reads {
   }
 
   /** Reads these keys in batches. A batch is released when the next one is asked for. */
-  async *batches(keys: readonly Row[], at: ReadPoint): AsyncGenerator<readonly Row[]> {
+  async *readKeysInBatches(keys: readonly Row[], at: ReadPoint): AsyncGenerator<readonly Row[]> {
     const concurrency = this.#memory.budget.maxConcurrentReads(
       Limits.inlineBytesMax,
       READ_CONCURRENCY_MAX,
@@ -306,7 +311,7 @@ export class Reads {
     this.#isLarge = true;
     const { at } = pages[0] as Page;
     // The first read has fixed the revision, so the repeated reads can skip the leader.
-    this.follow(this.revision);
+    this.continueFromRevision(this.revision);
     return at;
   }
 
@@ -383,7 +388,7 @@ export class Reads {
   async *#rangePages(
     { key, end }: Span,
     requestedPoint: ReadPoint | undefined,
-    scanOptions: Scan,
+    scanOptions: ScanOptions,
   ): AsyncGenerator<Page> {
     let returnedRows = 0;
     let at = requestedPoint;
@@ -410,7 +415,7 @@ export class Reads {
         countsRest: true,
       };
       const page = await this.#readPage(query);
-      if (at === undefined) this.follow(page.at.revision);
+      if (at === undefined) this.continueFromRevision(page.at.revision);
       ({ at } = page);
       count += page.count;
       returnedRows += page.rows.length;
@@ -457,7 +462,7 @@ export class Reads {
 
   #mapErrorWhileSending(error: unknown): unknown {
     if (!(error instanceof FailureException)) return error;
-    return new FailureException(this.lateFailureOf?.(error.failure) ?? error.failure);
+    return new FailureException(this.mapFailureWhileSending?.(error.failure) ?? error.failure);
   }
 
   /** Reads the rows a second time, to send them. Runs after `close`. */
@@ -508,7 +513,7 @@ function foundBytesOf(found: Exclude<GetResult, Failure>): number {
 
 function rowsOf(page: RangeResult): Row[] {
   const rows: Row[] = [];
-  const items = new RangeItems(page.items);
+  const items = new RangeItemCursor(page.items);
   while (items.nextEntry() && items.record) {
     const { key, record } = items;
     const row = keyValueOf(key, record);
@@ -517,7 +522,7 @@ function rowsOf(page: RangeResult): Row[] {
   return rows;
 }
 
-function joinPages(pages: readonly Page[]): Scanned {
+function joinPages(pages: readonly Page[]): ScanResult {
   if (pages.length === 1) return pages[0] as Page;
   const count = pages.reduce((sum, page) => sum + page.count, 0);
   return { rows: pages.flatMap(({ rows }) => rows), count };

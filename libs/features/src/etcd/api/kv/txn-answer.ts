@@ -26,10 +26,10 @@ import {
   type TxnResponse,
 } from '../messages.ts';
 import type { MaybePaged } from '../paged-rows.ts';
-import { blank } from '../schema.ts';
+import { defaultMessage } from '../schema.ts';
 import { keyValueOf } from './key-value.ts';
 import { rangeResponse, readRange, scanOf, selectRows } from './range.ts';
-import type { Reads, Scan, Scanned } from './reads.ts';
+import type { RequestReader, ScanOptions, ScanResult } from './reads.ts';
 import { byKey, contains, overlap, spanOf } from './span.ts';
 
 /**
@@ -48,16 +48,16 @@ export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 
 
 type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
 
-const PLAIN_RANGE = blank(RangeRequest);
+const PLAIN_RANGE = defaultMessage(RangeRequest);
 /**
  * A scan's `give` selects what is read for each key: `entries` includes the value, and `attributes`
  * does not.
  */
-const EVERYTHING: Scan = { give: 'entries', reverse: false, limit: Infinity };
+const EVERYTHING: ScanOptions = { give: 'entries', reverse: false, limit: Infinity };
 
-export class TxnAnswer {
+export class TxnResponseBuilder {
   readonly #decision: Decision;
-  readonly #reads: Reads;
+  readonly #reads: RequestReader;
   /** The spans (single keys or key ranges) of the operations that changed something, in order. */
   readonly #writtenSpans: Span[] = [];
   /** The reads that are still needed. Each fills in one response. */
@@ -65,7 +65,7 @@ export class TxnAnswer {
   #nextBranchIndex = 0;
   #nextDeleteIndex = 0;
 
-  constructor(decision: Decision, reads: Reads) {
+  constructor(decision: Decision, reads: RequestReader) {
     this.#decision = decision;
     this.#reads = reads;
   }
@@ -200,9 +200,9 @@ export class TxnAnswer {
     earlierWrites: readonly Span[],
     after: ReadPoint,
     span: Span,
-    scan: Scan,
-  ): Promise<Scanned> {
-    const fullScan: Scan =
+    scan: ScanOptions,
+  ): Promise<ScanResult> {
+    const fullScan: ScanOptions =
       scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
     const { rows: rowsBefore } = await this.#reads.scan(span, this.#decision.before, fullScan);
     const { rows: rowsAfter } = await this.#reads.scan(span, after, fullScan);
@@ -222,7 +222,7 @@ export class TxnAnswer {
 function scannedFromResult(
   result: OperationResult | undefined,
   key: Uint8Array,
-): Scanned | undefined {
+): ScanResult | undefined {
   if (result?.kind !== 'got') return undefined;
   if (result.modRevision === 0) return { rows: [], count: 0 };
   const record = result.record && decodeRecord(result.record);
@@ -232,10 +232,10 @@ function scannedFromResult(
 
 /** Selects the rows inside or outside the spans in one pass. `rows` must be in key order. */
 function filterBySpans(
-  rows: Scanned['rows'],
+  rows: ScanResult['rows'],
   spans: readonly Span[],
   keepInside: boolean,
-): Scanned['rows'] {
+): ScanResult['rows'] {
   // A stack with the lowest span on top. A span is popped once the rows have passed it.
   const remainingSpans = spans.toSorted((a, b) => byKey(b, a));
   return rows.filter((row) => {

@@ -8,7 +8,7 @@ import {
   NestedLimits,
   type NestedOperation,
   type NestedPut,
-  partsOf,
+  flattenBranch,
   type SpanCompare,
 } from '@kvstore/state-machine';
 import { EtcdErrors } from '../errors.ts';
@@ -38,10 +38,10 @@ export function commandOf(request: TxnRequest): {
   readonly isWrite: boolean;
 } {
   const root = branchOf(request);
-  // `leaves` lists the puts, deletes and ranges at all depths. `branches` is the number of nested
+  // `leaves` lists the puts, deletes and ranges at all depths. `nestedBranchCount` is the number of nested
   // Txns, each of which also counts as an operation.
-  const { compares, leaves, branches } = partsOf(root);
-  if (Math.max(leaves.length + branches, compares.length) > NestedLimits.operationsMax)
+  const { compares, leaves, nestedBranchCount } = flattenBranch(root);
+  if (Math.max(leaves.length + nestedBranchCount, compares.length) > NestedLimits.operationsMax)
     throw new FailureException(TOO_MANY);
   let bytes = 0;
   for (const leaf of leaves) if (leaf.kind === 'put') bytes += leaf.key.length + leaf.value.length;

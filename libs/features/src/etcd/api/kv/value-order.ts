@@ -19,7 +19,7 @@ interface Rank<Item> {
   /** The sign of the comparison with the pivot. */
   readonly side: number;
   /** The length of the prefix that the value shares with the pivot. */
-  readonly shared: number;
+  readonly sharedPrefixLength: number;
   /** The bytes after that prefix, as Latin-1. */
   readonly excerpt: string;
 }
@@ -78,7 +78,12 @@ function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<It
     sharedPrefixLength += 1;
   const next = value.subarray(sharedPrefixLength, sharedPrefixLength + EXCERPT_BYTES);
   const side = Math.sign(compareBytes(next, pivot.subarray(sharedPrefixLength)));
-  return { item, side, shared: sharedPrefixLength, excerpt: Buffer.from(next).toString('latin1') };
+  return {
+    item,
+    side,
+    sharedPrefixLength: sharedPrefixLength,
+    excerpt: Buffer.from(next).toString('latin1'),
+  };
 }
 
 /**
@@ -88,7 +93,8 @@ function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<It
  */
 function compareRanks<Item>(a: Rank<Item>, b: Rank<Item>): number {
   if (a.side !== b.side) return a.side - b.side;
-  if (a.shared !== b.shared) return a.side * (b.shared - a.shared);
+  if (a.sharedPrefixLength !== b.sharedPrefixLength)
+    return a.side * (b.sharedPrefixLength - a.sharedPrefixLength);
   if (a.excerpt === b.excerpt) return 0;
   return a.excerpt < b.excerpt ? -1 : 1;
 }

@@ -2,7 +2,7 @@
  * The send queue of one watch stream, which carries the responses of several watches. The field
  * `to` of a queued item is the watch that the item is for. The outbox also fetches the data that is
  * missing from events (the key's previous entry, and values that are stored in chunks). It does so
- * for up to `batchEvents` queued events at a time, called a batch.
+ * for up to `batchEventsMax` queued events at a time, called a batch.
  *
  * An event moves from `#queue` into a batch, and then into `#partialEvents` until its response is
  * complete. An event from before its watch was created then also waits in `#gathered` (invariant
@@ -38,7 +38,7 @@ export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | '
    * The revision of the store when the watch was created. Revisions up to this one are "past", and
    * later ones are "new".
    */
-  readonly createdAt: number;
+  readonly createdAtRevision: number;
   /** The events of a failed watch are dropped. */
   readonly hasFailed: boolean;
 }
@@ -57,9 +57,9 @@ export interface OutboxOwner<Watch extends Recipient> {
 
 export interface OutboxLimits {
   /** How many previous entries are read concurrently. Each may be up to 320 KiB. */
-  readonly batchEvents: number;
+  readonly batchEventsMax: number;
   /** The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value. */
-  readonly waitingBytes: number;
+  readonly queueBytesMax: number;
   /**
    * The size above which a response is split into fragments, if its watch allows that. Also the
    * size limit for gathering past revisions (invariant 4).
@@ -69,7 +69,7 @@ export interface OutboxLimits {
    * The size limit of a response with several events. A watch fails if a revision exceeds this
    * limit and cannot be split.
    */
-  readonly responseBytes: number;
+  readonly responseBytesMax: number;
 }
 
 /** Events of one revision: all of them, or a slice. */
@@ -137,13 +137,13 @@ export class Outbox<Watch extends Recipient> {
   }
 
   /**
-   * The queue is normally full at `waitingBytes`. Queued bytes also count against a memory pool
+   * The queue is normally full at `queueBytesMax`. Queued bytes also count against a memory pool
    * that all streams share (`memory.revisions`). While that pool is exhausted, the queue is full
    * unless it is empty.
    */
   get isFull(): boolean {
     if (this.#source.memory.revisions.isFull) return this.#queuedBytes > 0;
-    return this.#queuedBytes >= this.#limits.waitingBytes;
+    return this.#queuedBytes >= this.#limits.queueBytesMax;
   }
 
   /** Whether everything was sent, and the output has room. */
@@ -166,21 +166,21 @@ export class Outbox<Watch extends Recipient> {
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
     const isReadyToSend =
       isSmall && changes.every((change) => !needsPrevious(recipient, change) && !hasChunks(change));
-    const isNewRevision = revision > recipient.createdAt;
+    const isNewRevision = revision > recipient.createdAtRevision;
     if (this.isIdle && isNewRevision && isReadyToSend) {
       const events = changes.map(({ key, record }) => ({ key, record, previous: undefined }));
       this.#send({ id: recipient.id, revision, events });
       return true;
     }
-    // A revision above `waitingBytes` fills the queue, and so pauses its watch. A paused watch
+    // A revision above `queueBytesMax` fills the queue, and so pauses its watch. A paused watch
     // keeps memory reserved for the whole revision, in a reservation that all streams share. The
-    // excess is counted there, so count at most `waitingBytes` here.
+    // excess is counted there, so count at most `queueBytesMax` here.
     this.#enqueue({
       to: recipient,
       revision,
       changes,
       isLast: true,
-      bytes: Math.min(bytes, this.#limits.waitingBytes),
+      bytes: Math.min(bytes, this.#limits.queueBytesMax),
     });
     return !this.isFull;
   }
@@ -214,14 +214,14 @@ export class Outbox<Watch extends Recipient> {
 
   #addQueuedBytes(bytes: number): void {
     this.#queuedBytes += bytes;
-    this.#source.memory.revisions.add(bytes);
+    this.#source.memory.revisions.adjustHeldBytes(bytes);
   }
 
   async #sendAll(): Promise<void> {
     while (this.#queue.length > 0) {
       await this.#drainWaiter?.promise;
       if (!this.#isClosed) await this.#sendBatch();
-      if (!this.isFull && this.#queuedBytes <= this.#limits.waitingBytes / 2)
+      if (!this.isFull && this.#queuedBytes <= this.#limits.queueBytesMax / 2)
         this.#owner.onRoomAvailable();
     }
     this.#isSending = false;
@@ -232,7 +232,7 @@ export class Outbox<Watch extends Recipient> {
    * items in order. The memory stays reserved if a response is still unfinished.
    */
   async #sendBatch(): Promise<void> {
-    const { batchEvents: batchEventsMax, fragmentBytes } = this.#limits;
+    const { batchEventsMax, fragmentBytes } = this.#limits;
     const batch = this.#takeBatch();
     // A response can span several batches, but only its first batch reserves memory: `reserve` has
     // no effect while a reservation is held. So if more items are queued, reserve enough for the
@@ -260,7 +260,7 @@ export class Outbox<Watch extends Recipient> {
 
   /** Takes whole items, or one slice of a revision with more events than a batch. */
   #takeBatch(): Item<Watch>[] {
-    const { batchEvents: batchEventsMax } = this.#limits;
+    const { batchEventsMax } = this.#limits;
     const [first] = this.#queue;
     if (first !== undefined && 'changes' in first && first.changes.length > batchEventsMax) {
       const changes = first.changes.slice(this.#eventsTaken, this.#eventsTaken + batchEventsMax);
@@ -301,7 +301,7 @@ export class Outbox<Watch extends Recipient> {
     { to: recipient, revision, changes, isLast }: RevisionEvents<Watch>,
     previousResults: readonly (KvEntry | Failure | undefined)[],
   ): Promise<void> {
-    const { fragmentBytes, responseBytes: responseBytesMax } = this.#limits;
+    const { fragmentBytes, responseBytesMax } = this.#limits;
     try {
       for (const [index, change] of changes.entries()) {
         const previousEntry = orThrow(previousResults[index]);
@@ -329,7 +329,7 @@ export class Outbox<Watch extends Recipient> {
         if (shouldFreeMemory) await this.#sendFragment(recipient, revision);
         return;
       }
-      if (revision <= recipient.createdAt) await this.#gather(recipient, revision);
+      if (revision <= recipient.createdAtRevision) await this.#gather(recipient, revision);
       else this.#send({ id: recipient.id, revision, events: this.#takePartialEvents() });
     } catch (error) {
       if (!(error instanceof FailureException)) throw error;
@@ -420,7 +420,7 @@ function canShareResponse<Watch extends Recipient>(
   item: Item<Watch>,
   { to: recipient }: Gathered<Watch>,
 ): boolean {
-  return 'changes' in item && item.to === recipient && item.revision <= recipient.createdAt;
+  return 'changes' in item && item.to === recipient && item.revision <= recipient.createdAtRevision;
 }
 
 /** Whether the watch asks for previous entries, and the key existed before the change. */

@@ -1,5 +1,5 @@
 /** The store as a watch stream sees it, with the permissions of the stream's caller. */
-import { boundsOf, followUp, type GetResult } from '@kvstore/cluster-client';
+import { boundsOf, followUpOptions, type GetResult } from '@kvstore/cluster-client';
 import { type Failure, FailureException } from '@kvstore/contract';
 import type { OperationContext } from '@kvstore/service';
 import type { Change } from '@kvstore/state-machine';
@@ -42,7 +42,7 @@ export function storeSource(
       const target = { range, after, previous: false, progressMs: PROGRESS_MS };
       // The callback describes the watch for the audit log. In etcd's notation, an end of one zero
       // byte means no upper bound.
-      return watches.watchInStream(context, target, output, () => {
+      return watches.watchInEtcdStream(context, target, output, () => {
         const { from: key, to = Uint8Array.of(0) } = boundsOf(range);
         return etcdSubjectOf(namespace, { key, range_end: range.kind === 'key' ? undefined : to });
       });
@@ -55,10 +55,10 @@ export function storeSource(
       if (found?.kind === 'found') return found;
       const { key, record } = change;
       const atRevision = (record.modRevision - 1) as Revision;
-      // `followUp` makes the storage wait until it has applied the change, without asking the
+      // `followUpOptions` makes the storage wait until it has applied the change, without asking the
       // leader.
       const read = client.get(
-        { namespace, key, atRevision, ...followUp(record.modRevision) },
+        { namespace, key, atRevision, ...followUpOptions(record.modRevision) },
         timeoutMs,
       );
       previousReads.set(change, read);

@@ -5,12 +5,12 @@ import type { EtcdKeyspace } from '../keyspace.ts';
 import { keyValueOf } from '../kv/key-value.ts';
 import * as m from '../messages.ts';
 import type { EtcdRegistry } from '../registry.ts';
-import { blank } from '../schema.ts';
+import { defaultMessage } from '../schema.ts';
 import { storeSource } from './store-source.ts';
 import type { CreateRequest, StreamOutput, StreamResponse, WatchEvent } from './watch-messages.ts';
 import { WatchStream } from './watch-stream.ts';
 
-const NO_ENTRY = blank(m.KeyValue);
+const NO_ENTRY = defaultMessage(m.KeyValue);
 
 export function serveWatch(registry: EtcdRegistry): void {
   registry.bidiStream('Watch', (stream) => {
@@ -27,7 +27,7 @@ export function serveWatch(registry: EtcdRegistry): void {
     stream.onDrain = () => watches.resume();
     stream.signal.addEventListener('abort', () => watches.close());
     return {
-      message({ create_request: create, cancel_request: cancel, progress_request: progress }) {
+      onMessage({ create_request: create, cancel_request: cancel, progress_request: progress }) {
         if (create !== undefined) watches.receive(toCreateRequest(create));
         else if (cancel !== undefined) watches.receive({ kind: 'cancel', id: cancel.watch_id });
         else if (progress !== undefined) watches.receive({ kind: 'progress' });

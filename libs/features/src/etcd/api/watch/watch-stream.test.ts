@@ -11,7 +11,12 @@ import type { WatchSource } from './watch-source.ts';
 import { rangeOf, WatchStream } from './watch-stream.ts';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f'];
-const LIMITS = { batchEvents: 3, waitingBytes: 2_000, fragmentBytes: 700, responseBytes: 10_000 };
+const LIMITS = {
+  batchEventsMax: 3,
+  queueBytesMax: 2_000,
+  fragmentBytes: 700,
+  responseBytesMax: 10_000,
+};
 const NOTHING = Buffer.alloc(0);
 const CREATE: CreateRequest = {
   kind: 'create',
@@ -311,7 +316,10 @@ test('a watch whose previous value is compacted is canceled, and gets no event w
 });
 
 test('a revision that is too large for one response cancels its watch, and names the limit', async () => {
-  const { store, client, stream, until } = opened(undefined, { ...LIMITS, responseBytes: 1_000 });
+  const { store, client, stream, until } = opened(undefined, {
+    ...LIMITS,
+    responseBytesMax: 1_000,
+  });
   stream.receive(CREATE);
   await until('it is created', () => client.responses.length === 1);
   store.write(KEYS);

@@ -27,12 +27,12 @@ import {
 import type { History, WatchSource } from './watch-source.ts';
 
 interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'> {
-  readonly isAssigned: boolean;
+  readonly hasServerAssignedId: boolean;
   /** If the stream broke, the client would resume this watch after this revision. */
   resumeAfter: number;
   hasFailed: boolean;
   /** The underlying watch on the store. Undefined once the watch has ended. */
-  open: Watch | undefined;
+  storeWatch: Watch | undefined;
 }
 
 const MIB = 1024 * 1024;
@@ -160,11 +160,11 @@ export class WatchStream {
       ...request,
       id,
       startRevision,
-      isAssigned: request.id === 0n,
-      createdAt: currentRevision,
+      hasServerAssignedId: request.id === 0n,
+      createdAtRevision: currentRevision,
       resumeAfter: startRevision - 1,
       hasFailed: false,
-      open: undefined,
+      storeWatch: undefined,
     };
     if (startRevision < oldest) return this.#cancelAsCompacted(watch, currentRevision, oldest);
     // A watch from a future revision opens now, and skips the events before its start.
@@ -222,13 +222,13 @@ export class WatchStream {
     };
     const storeWatch = this.#source.watch(range, after, output);
     if (isFailure(storeWatch)) resolve(storeWatch);
-    else watch.open = storeWatch;
+    else watch.storeWatch = storeWatch;
     return promise;
   }
 
   #registerAndSendCreated(watch: StreamWatch, currentRevision: Revision): void {
     this.#watches.set(watch.id, watch);
-    if (watch.isAssigned) this.#nextId = watch.id + 1n;
+    if (watch.hasServerAssignedId) this.#nextId = watch.id + 1n;
     this.#outbox.add({ id: watch.id, revision: currentRevision, isCreated: true });
   }
 
@@ -275,7 +275,7 @@ export class WatchStream {
     this.#outboxSpace?.resolve();
     const paused = [...this.#paused];
     this.#paused.clear();
-    for (const { open: storeWatch } of paused) storeWatch?.resume();
+    for (const { storeWatch } of paused) storeWatch?.resume();
   }
 
   /**
@@ -318,7 +318,7 @@ export class WatchStream {
       if (this.#watches.size === 0) return;
       let revision = Infinity;
       let lowestReportable = Math.max(1, currentRevision);
-      for (const { open: storeWatch, resumeAfter } of this.#watches.values()) {
+      for (const { storeWatch, resumeAfter } of this.#watches.values()) {
         revision = Math.min(revision, storeWatch?.delivered ?? 0);
         // After a reconnect, a client resumes every watch from the reported revision. If that
         // revision were below a watch's `resumeAfter`, the watch could get events twice.
@@ -384,8 +384,8 @@ export class WatchStream {
   }
 
   #closeStoreWatch(watch: StreamWatch): void {
-    watch.open?.close();
-    watch.open = undefined;
+    watch.storeWatch?.close();
+    watch.storeWatch = undefined;
     this.#paused.delete(watch);
   }
 
@@ -402,10 +402,10 @@ export class WatchStream {
 /** The fragment size equals etcd's request size limit. */
 function limitsOf({ readsMax, messageBytesMax }: WatchMemory): OutboxLimits {
   return {
-    batchEvents: readsMax,
-    waitingBytes: 2 * MIB,
+    batchEventsMax: readsMax,
+    queueBytesMax: 2 * MIB,
     fragmentBytes: 1.5 * MIB,
-    responseBytes: Math.min(128 * MIB, messageBytesMax),
+    responseBytesMax: Math.min(128 * MIB, messageBytesMax),
   };
 }
 

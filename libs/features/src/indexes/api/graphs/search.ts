@@ -6,7 +6,7 @@
  *      edges are paged.
  *   2. The result is a prefix of the complete result. `truncatedBy` is unset only if nothing is
  *      missing.
- *   3. Memory holds the result and one page for each of `window` nodes. Each edge is read at most once.
+ *   3. Memory holds the result and one page for each of `concurrentReads` nodes. Each edge is read at most once.
  */
 
 export interface NodeName {
@@ -27,7 +27,7 @@ export interface SearchLimits {
   /** The total size of the nodes in the answer. */
   readonly bytes: number;
   /** The number of nodes whose first pages are read concurrently. */
-  readonly window: number;
+  readonly concurrentReads: number;
 }
 
 export interface FoundNode {
@@ -69,7 +69,7 @@ export async function search(
   // truncated.
   let expanded = 0;
   while (expanded < nodes.length) {
-    const parents = nodes.slice(expanded, expanded + limits.window);
+    const parents = nodes.slice(expanded, expanded + limits.concurrentReads);
     const firstPages = await Promise.all(parents.map(({ id }) => edgesOf(id)));
     expanded += parents.length;
     for (const [at, parent] of parents.entries()) {

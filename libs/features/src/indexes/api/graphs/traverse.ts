@@ -19,8 +19,14 @@ import {
   decodeKey,
 } from '@kvstore/service';
 import type { IndexField, IndexQuery, ValueRecord } from '@kvstore/state-machine';
-import { fieldText, invalidIndexSpec, parseField } from '../../apply/index-definition.ts';
-import { askIndex, type FoundResult, indexName, pageFootprint, prefixOf } from '../index-lookup.ts';
+import { fieldText, whyIndexSpecIsInvalid, parseField } from '../../apply/index-definition.ts';
+import {
+  readIndexPage,
+  type FoundResult,
+  validatedIndexName,
+  pageFootprint,
+  prefixOf,
+} from '../index-lookup.ts';
 import { EdgeReader } from './edge-reader.ts';
 import { type EdgePage, type NodeName, search } from './search.ts';
 
@@ -46,7 +52,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   // The first query is only a probe, whose edge is not used. It fixes the revision, returns the
   // index's definition, and fails if the index cannot be used.
   const probeValues = [request.start[0] as string, ...request.eq];
-  const probe = await askIndex(queryRun, { ...query, equal: probeValues }, memory);
+  const probe = await readIndexPage(queryRun, { ...query, equal: probeValues }, memory);
   const { at: readPoint } = probe.page;
   const reader = new EdgeReader(withCaseSensitivityOf(probe, follow));
   let edgeCount = 0;
@@ -76,7 +82,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
 
   const readEdgePage = async (pageQuery: IndexQuery): Promise<EdgePage | 'timed-out'> => {
     if (queryRun.isNearDeadline || call.hasDisconnected()) return 'timed-out';
-    const found = await askIndex(queryRun, pageQuery, memory);
+    const found = await readIndexPage(queryRun, pageQuery, memory);
     const { resumeAt } = found.page;
     const next = resumeAt && (() => readEdgePage({ ...pageQuery, ...NEXT_PAGE, resumeAt }));
     return { edges: edgesIn(found), next };
@@ -89,7 +95,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
       depth,
       nodes: nodesMax,
       bytes: Limits.answerBytesMax,
-      window: memory.budget.maxConcurrentReads(Limits.entryBytesMax, CONCURRENT_READS_MAX),
+      concurrentReads: memory.budget.maxConcurrentReads(Limits.entryBytesMax, CONCURRENT_READS_MAX),
     },
     (bytes) => memory.forceReserve(bytes),
   );
@@ -168,7 +174,7 @@ function followedField(follow: string): IndexField {
     );
   }
   // Validate the field as if it were the only field of an index.
-  const invalidReason = invalidIndexSpec({
+  const invalidReason = whyIndexSpecIsInvalid({
     prefix: new Uint8Array(0),
     fields: [field],
     isUnique: false,
@@ -192,7 +198,7 @@ function baseQueryOf(request: RequestOf<'Traverse'>): IndexQuery {
   return {
     kind: 'index',
     namespace: validatedNamespace(request),
-    name: indexName(request.index),
+    name: validatedIndexName(request.index),
     prefix: prefixOf(request),
     equal: [],
     from: undefined,

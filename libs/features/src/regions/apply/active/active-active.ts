@@ -34,7 +34,7 @@ export function applyActiveAction(
   keyspace: Keyspace,
   { namespace, action }: ActiveActiveCommand,
 ): Outcome {
-  const activeTable = keyspace.table(ActiveTable);
+  const activeTable = keyspace.featureTable(ActiveTable);
   const state = activeTable.find(namespace);
   // Enforce the invariant. A step is also refused if the namespace's exchange with the peer is not
   // running.
@@ -62,7 +62,7 @@ function executeAction(
   state: ActiveState,
   action: Exclude<ActiveAction, AddActiveAction>,
 ): string | undefined {
-  const activeTable = keyspace.table(ActiveTable);
+  const activeTable = keyspace.featureTable(ActiveTable);
   const { namespace, step } = state;
   // The action `offer` is applied before local writes are sent to the peer, and records the highest
   // write timestamp so far (`clock`). So the peer never receives a timestamp above `offered`. If
@@ -123,8 +123,8 @@ function addNamespace(
   action: AddActiveAction,
 ): string | undefined {
   const { leases } = keyspace;
-  const activeTable = keyspace.table(ActiveTable);
-  const mirrorTable = keyspace.table(MirrorTable);
+  const activeTable = keyspace.featureTable(ActiveTable);
+  const mirrorTable = keyspace.featureTable(MirrorTable);
   const { epoch, peer, winsTies, backlogMax, emptyAt } = action;
   const existing = activeTable.find(namespace);
   if (existing?.phase === 'removed') return 'its former backlog is still being freed: try again';
@@ -133,7 +133,7 @@ function addNamespace(
     return `at most ${NAMESPACES_MAX} namespaces are active-active`;
   }
   if (leases.hasAnyIn(namespace)) return 'it has leases or locks: revoke them, or let them expire';
-  const uniqueIndex = keyspace.table(IndexTable).firstUnique(namespace);
+  const uniqueIndex = keyspace.featureTable(IndexTable).firstUnique(namespace);
   if (uniqueIndex !== undefined)
     return `it has the unique index ${uniqueIndex.name}: remove that first`;
   if (emptyAt !== undefined && keyspace.mayHaveChanged(namespace, emptyAt)) {

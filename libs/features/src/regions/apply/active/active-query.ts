@@ -18,9 +18,9 @@ import {
   namespacePrefix,
   newestVersionKey,
   readModRevision,
-  readVersion,
+  readLiveVersion,
   type Slice,
-  type Source,
+  type QueryableState,
   type StampedWrite,
   userKeyOf,
   versionPrefixLength,
@@ -30,7 +30,7 @@ import {
 import type { ByteWriter } from '@kvstore/std';
 import type { ActiveTable } from './active-table.ts';
 
-interface ActiveSource extends Pick<Source, 'store' | 'state' | 'uploads'> {
+interface ActiveSource extends Pick<QueryableState, 'store' | 'state' | 'uploads'> {
   readonly active: ActiveTable;
 }
 
@@ -122,7 +122,7 @@ class Page {
     const userKeyOffset = namespacePrefix(namespace).length;
     let resumeKey: Uint8Array | undefined;
     try {
-      while (resumeKey === undefined && walk.next()) {
+      while (resumeKey === undefined && walk.nextLive()) {
         const { versionKey, record = NOTHING } = walk;
         if (readModRevision(record) > since) continue;
         if (!this.#tryAdd({ stamp: 0, key: userKeyOf(versionKey, userKeyOffset), record }))
@@ -145,7 +145,7 @@ class Page {
     if (length === RESULT_MAX.writes || (length > 0 && this.#bytesLeft < 0)) return false;
     this.writes.push(write);
     // A value that is stored in chunks ends the page, because only the last write may have chunks.
-    if (record.length > 0 && readVersion(record)?.chunks !== undefined) this.#bytesLeft = 0;
+    if (record.length > 0 && readLiveVersion(record)?.chunks !== undefined) this.#bytesLeft = 0;
     return true;
   }
 }

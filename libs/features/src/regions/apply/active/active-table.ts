@@ -156,7 +156,7 @@ export class ActiveTable {
   }
 
   /** The stamp of the key's unacknowledged write, if it has one. */
-  stampOf(
+  unacknowledgedStampOf(
     { namespace, acknowledged: acknowledgedUpTo }: ActiveState,
     key: Uint8Array,
   ): number | undefined {

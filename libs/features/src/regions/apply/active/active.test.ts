@@ -153,9 +153,13 @@ test('a backlog above its limit stops the namespace, and is freed in steps', () 
   a.run(puts(300));
   expect(a.state).toMatchObject({ phase: 'running', backlog: 300 });
   expect(a.do(put('more', 'v')).kind).toBe('put');
-  expect([a.state.phase, a.state.backlog, a.machine.isBehind]).toEqual(['overflowed', 101, true]);
+  expect([a.state.phase, a.state.backlog, a.machine.hasBackgroundWork]).toEqual([
+    'overflowed',
+    101,
+    true,
+  ]);
   a.clock(1_000_001);
-  expect([a.pairs, a.machine.isBehind]).toEqual([1, false]);
+  expect([a.pairs, a.machine.hasBackgroundWork]).toEqual([1, false]);
   a.do(REMOVE);
   expect(a.pairs).toBe(0);
 });

@@ -15,11 +15,11 @@ import {
   type MirroredChange,
   type MirrorItem,
   REGION_CHECKS_LEVEL,
-  STEP_WORK,
+  STEP_WORK_BUDGET,
 } from '@kvstore/state-machine';
 import { DecodeError } from '@kvstore/std';
 import { addChunk, applyChanges, discardUpload, type UploadSlot } from '../mirror/apply-changes.ts';
-import { ChangeRoom } from '../mirror/change-room.ts';
+import { ChangeBatch } from '../mirror/change-room.ts';
 import { ActiveTable, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
 
@@ -40,7 +40,7 @@ export function merge(
   state: ActiveState,
   bytes: Uint8Array,
 ): string | typeof PARTIALLY_APPLIED | undefined {
-  const activeTable = keyspace.table(ActiveTable);
+  const activeTable = keyspace.featureTable(ActiveTable);
   const { namespace } = state;
   const part = tryDecodePart(bytes);
   if (part === undefined) return 'its writes cannot be decoded';
@@ -59,13 +59,13 @@ export function merge(
   if (firstItem?.kind === 'chunk')
     return addChunk(keyspace, namespace, firstItem.bytes, uploadSlot);
 
-  const changeBatch = new ChangeRoom(keyspace, STEP_WORK);
+  const changeBatch = new ChangeBatch(keyspace, STEP_WORK_BUDGET);
   // `changeBatch` keeps the writes that fit into one step. The call returns the rest.
   const [firstOmitted] = changeBatch.acceptWhileFitting(part.items as readonly MirroredChange[]);
   const writes = changeBatch.changes.map((change, n) => {
     const stamp = part.stamps[n] as number;
     // The stamp of the conflicting local write, or undefined if there is no conflict.
-    const localStamp = activeTable.stampOf(state, change.key);
+    const localStamp = activeTable.unacknowledgedStampOf(state, change.key);
     const peerWins =
       localStamp === undefined || stamp > localStamp || (stamp === localStamp && !state.winsTies);
     return { change, localStamp, peerWins };
@@ -106,7 +106,7 @@ function positionAfter({ stamps }: Part, writes: number, next: MirroredChange): 
 
 /** The slot remembers the upload that receives the chunks of the peer's next large value. */
 export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): UploadSlot {
-  const activeTable = keyspace.table(ActiveTable);
+  const activeTable = keyspace.featureTable(ActiveTable);
   return {
     get state() {
       const id = activeTable.find(namespace)?.upload;

@@ -37,7 +37,7 @@ function unsupportedIn(keyspace: Keyspace, command: WriteCommand): string | unde
   }
   if (command.kind !== 'change-definition' || command.change.kind !== 'set') return undefined;
   return keyspace
-    .table(DefinitionKinds)
-    .of(command.id.kind)
+    .featureTable(DefinitionKinds)
+    .byName(command.id.kind)
     .mirror.unsupportedIfActive?.(command.change.body);
 }

@@ -38,7 +38,7 @@ export interface UploadSlot {
 export function applyChanges(
   keyspace: Keyspace,
   changes: readonly MirroredChange[],
-  slot: UploadSlot = keyspace.table(MirrorTable),
+  slot: UploadSlot = keyspace.featureTable(MirrorTable),
 ): string | undefined {
   const reason = whyChangesAreInvalid(keyspace, changes, slot);
   if (reason !== undefined) return reason;
@@ -49,7 +49,7 @@ export function applyChanges(
     const loadedKey = keyspace.loadForWrite(namespace, key);
     if (lookups.length < CACHED_LOOKUPS_MAX) lookups.push(loadedKey);
   }
-  keyspace.atOnce(() => {
+  keyspace.inOneRevision(() => {
     for (const [n, change] of changes.entries())
       writeChange(
         keyspace,
@@ -66,7 +66,7 @@ export function addChunk(
   keyspace: Keyspace,
   namespace: string,
   bytes: Uint8Array,
-  slot: UploadSlot = keyspace.table(MirrorTable),
+  slot: UploadSlot = keyspace.featureTable(MirrorTable),
 ): string | undefined {
   const { uploads } = keyspace;
   if (!isNamespace(namespace) || bytes.length === 0 || bytes.length > CHUNK_BYTES_MAX) {
@@ -76,7 +76,7 @@ export function addChunk(
   // name its key, so that size is unknown.
   const upload = uploadInSlot(keyspace, slot) ?? uploads.begin(namespace, 0);
   if (upload.chunks === UPLOAD_CHUNKS_MAX) return 'a value with too many chunks';
-  uploads.add(upload, bytes);
+  uploads.appendChunk(upload, bytes);
   slot.update({ upload: { namespace: upload.namespace, id: upload.id } });
   return undefined;
 }
@@ -89,7 +89,7 @@ export function attachChunks(
   keyspace: Keyspace,
   change: Extract<MirroredChange, { kind: 'put-chunks' }>,
 ): MirroredChange {
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   // No upload has the id 0. So if no chunks have arrived, `whyChangesAreInvalid` later refuses the
   // change.
   const upload = mirror.state.upload?.id ?? 0;
@@ -101,8 +101,8 @@ export function attachChunks(
  * Discards a revision whose closing `commit` item has not arrived: drops its chunks and its staged
  * (stored but not yet applied) changes.
  */
-export function discardIncomplete(keyspace: Keyspace): void {
-  const mirror = keyspace.table(MirrorTable);
+export function discardIncompleteRevision(keyspace: Keyspace): void {
+  const mirror = keyspace.featureTable(MirrorTable);
   for (let part = 0; part < mirror.state.stagedParts; part++) {
     for (const change of mirror.stagedPart(part)) {
       if (change.kind !== 'put-upload') continue;
@@ -163,11 +163,11 @@ function writeChange(
     if (change.kind === 'put-upload')
       keyspace.uploads.discard(uploadOfChange(keyspace, change, slot) as Upload);
   } else if (change.kind === 'put') {
-    keyspace.put(loadedKey, valueOf(change.content, ttlMs));
+    keyspace.put(loadedKey, toNewValue(change.content, ttlMs));
   } else {
     const chunks = keyspace.uploads.complete(uploadOfChange(keyspace, change, slot) as Upload);
     keyspace.put(loadedKey, {
-      ...valueOf(change.content, ttlMs),
+      ...toNewValue(change.content, ttlMs),
       chunks,
       checksum: change.checksum,
     });
@@ -184,7 +184,7 @@ function writeChange(
  */
 function shouldWriteExpiredKey(keyspace: Keyspace, { live: liveRecord }: LoadedKey): boolean {
   const { featureLevel } = keyspace;
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   return (
     liveRecord === undefined &&
     mirror.state.role === 'standby' &&
@@ -192,7 +192,7 @@ function shouldWriteExpiredKey(keyspace: Keyspace, { live: liveRecord }: LoadedK
   );
 }
 
-export function valueOf(content: MirroredContent, ttlMs: number | undefined): NewValue {
+export function toNewValue(content: MirroredContent, ttlMs: number | undefined): NewValue {
   const { value, contentType, tags, contentEncoding } = content;
   return { value, contentType, tags, ttlMs, contentEncoding, lease: undefined };
 }
@@ -206,7 +206,7 @@ function whyChangesAreInvalid(
   for (const change of changes) {
     if (!isNamespace(change.namespace)) return 'an invalid namespace';
     if (change.kind === 'delete') continue;
-    const reason = invalidContent(valueOf(change.content, undefined));
+    const reason = invalidContent(toNewValue(change.content, undefined));
     if (reason !== undefined) return reason;
     if (change.kind === 'put') continue;
     const upload = uploadOfChange(keyspace, change, slot);

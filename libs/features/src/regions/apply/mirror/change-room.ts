@@ -8,9 +8,9 @@ import {
   type Keyspace,
   type MirroredChange,
 } from '@kvstore/state-machine';
-import { valueOf } from './apply-changes.ts';
+import { toNewValue } from './apply-changes.ts';
 
-export class ChangeRoom {
+export class ChangeBatch {
   /** The changes that fit, in order. The first one always does. */
   readonly changes: MirroredChange[] = [];
   readonly #keyspace: Keyspace;
@@ -48,7 +48,7 @@ export class ChangeRoom {
     if (!isNamespace(namespace)) return 0;
     const loadedKey = keyspace.peek(namespace, key);
     if (change.kind === 'delete') return changeWork(keyspace, loadedKey, undefined);
-    const content = valueOf(change.content, change.content.expiresAt);
+    const content = toNewValue(change.content, change.content.expiresAt);
     const earliestExpiry = Math.min(
       loadedKey.live?.expiresAt ?? Infinity,
       change.content.expiresAt ?? Infinity,

@@ -37,13 +37,18 @@ import {
   rejected,
   setAccess,
   setRetention,
-  STEP_WORK,
+  STEP_WORK_BUDGET,
   type Write,
   type WriteType,
 } from '@kvstore/state-machine';
 import { assertNever, compareBytes, DecodeError } from '@kvstore/std';
-import { addChunk, applyChanges, discardIncomplete, attachChunks } from './apply-changes.ts';
-import { ChangeRoom } from './change-room.ts';
+import {
+  addChunk,
+  applyChanges,
+  discardIncompleteRevision,
+  attachChunks,
+} from './apply-changes.ts';
+import { ChangeBatch } from './change-room.ts';
 import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 
 /**
@@ -76,7 +81,7 @@ export function applyMirrorStep(
   { turn, step, items }: MirrorApplyCommand,
 ): Outcome {
   const { revision, logTime } = keyspace;
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   const { state } = mirror;
   // Enforce invariant 1. `holder` is the gateway that has the claim, or empty if none has.
   if (state.holder === '' || turn !== state.turn || step !== state.step + 1) {
@@ -96,7 +101,7 @@ export function applyMirrorStep(
  * no backlog.
  */
 export function continueBacklog(keyspace: Keyspace): boolean {
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   const backlog = mirror.takeBacklog();
   if (backlog === undefined) return false;
   mirror.update({ claimExpiresAt: after(keyspace.logTime, MIRROR_CLAIM_MS) });
@@ -107,7 +112,7 @@ export function continueBacklog(keyspace: Keyspace): boolean {
 
 /** Rejects the step and ends the turn. An empty `holder` means that no gateway has a claim. */
 function refuseStep(keyspace: Keyspace, reason: string): Outcome {
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   mirror.update({ turn: mirror.state.turn + 1, holder: '' });
   return rejected(RejectCode.invalidArgument, keyspace.revision, reason);
 }
@@ -126,13 +131,13 @@ class StepApplier {
 
   constructor(keyspace: Keyspace) {
     this.#keyspace = keyspace;
-    this.#cursor = keyspace.table(MirrorTable).state.cursor;
-    this.#outcome = { kind: 'mirrored', turn: keyspace.table(MirrorTable).state.turn };
+    this.#cursor = keyspace.featureTable(MirrorTable).state.cursor;
+    this.#outcome = { kind: 'mirrored', turn: keyspace.featureTable(MirrorTable).state.turn };
   }
 
   /** Applies a stored backlog, or a new step, which is passed as a backlog without pending changes. */
   apply({ pending, items }: Backlog): Outcome {
-    const mirror = this.#keyspace.table(MirrorTable);
+    const mirror = this.#keyspace.featureTable(MirrorTable);
     this.#pending = [...pending];
     const invalidReason = this.#applyItems(items);
     mirror.update({ cursor: this.#cursor });
@@ -148,7 +153,7 @@ class StepApplier {
    */
   #applyItems(items: readonly MirrorItem[]): string | undefined {
     for (const [itemIndex, item] of items.entries()) {
-      const isOutOfBudget = itemIndex > 0 && this.#keyspace.work.isStepBudgetSpent;
+      const isOutOfBudget = itemIndex > 0 && this.#keyspace.work.mustDeferFurtherWork;
       const stopReason = isOutOfBudget ? UNFINISHED : this.#applyItem(item);
       if (stopReason === UNFINISHED) return this.#moveToBacklog(items.slice(itemIndex));
       if (stopReason !== undefined) return stopReason;
@@ -158,13 +163,13 @@ class StepApplier {
   }
 
   #moveToBacklog(items: readonly MirrorItem[]): undefined {
-    this.#keyspace.table(MirrorTable).setBacklog({ pending: this.#pending, items });
+    this.#keyspace.featureTable(MirrorTable).setBacklog({ pending: this.#pending, items });
     return undefined;
   }
 
   #applyItem(item: MirrorItem): StopReason {
     const keyspace = this.#keyspace;
-    const mirror = keyspace.table(MirrorTable);
+    const mirror = keyspace.featureTable(MirrorTable);
     // `copy` is set while a full copy of the source's keys is in progress.
     const { copy } = mirror.state;
     switch (item.kind) {
@@ -197,7 +202,7 @@ class StepApplier {
       // `copy.place` is an opaque position from which the source continues the copy.
       case 'copy':
         this.#pending = [];
-        discardIncomplete(keyspace);
+        discardIncompleteRevision(keyspace);
         this.#cursor = item.revision;
         mirror.update({ copy: { notAfter: keyspace.revision, place: '' } });
         return undefined;
@@ -241,8 +246,8 @@ class StepApplier {
         });
       case 'definition': {
         const { id, body } = item;
-        const kind = keyspace.table(DefinitionKinds).of(id.kind);
-        const level = kind.level(body);
+        const kind = keyspace.featureTable(DefinitionKinds).byName(id.kind);
+        const level = kind.requiredLevel(body);
         if (!kind.mirror.isCopied(id) || level > keyspace.featureLevel) {
           return `a definition of the kind ${id.kind} cannot be copied`;
         }
@@ -259,7 +264,7 @@ class StepApplier {
     type: WriteType<Command>,
     command: Command,
   ): string | undefined {
-    const invalidReason = type.invalidReason(command, this.#keyspace.table(DefinitionKinds));
+    const invalidReason = type.invalidReason(command, this.#keyspace.featureTable(DefinitionKinds));
     if (invalidReason !== undefined) return invalidReason;
     const outcome = type.apply(this.#keyspace, command);
     return outcome.kind === 'rejected' ? outcome.detail : undefined;
@@ -271,11 +276,14 @@ class StepApplier {
    */
   #writeChanges(): StopReason {
     const keyspace = this.#keyspace;
-    const mirror = keyspace.table(MirrorTable);
+    const mirror = keyspace.featureTable(MirrorTable);
     const { copy, stagedParts } = mirror.state;
     // A revision of the source should stay whole (invariant 2), so it may use the full work limit.
-    // The keys of a full copy can be split anywhere, and get only the usual budget, `STEP_WORK`.
-    const changeBatch = new ChangeRoom(keyspace, copy ? STEP_WORK : keyspace.work.limit.bytes);
+    // The keys of a full copy can be split anywhere, and get only the usual budget, `STEP_WORK_BUDGET`.
+    const changeBatch = new ChangeBatch(
+      keyspace,
+      copy ? STEP_WORK_BUDGET : keyspace.work.limit.bytes,
+    );
     for (let part = 0; part < stagedParts; part++) {
       // `acceptWhileFitting` adds the changes that fit the work limit to `changeBatch.changes`, and
       // returns the others, which stay staged.
@@ -293,7 +301,7 @@ class StepApplier {
   /** Stores the changes that are still pending at the end of a step as one part, for a later `#writeChanges`. */
   #stagePending(): StopReason {
     const { featureLevel } = this.#keyspace;
-    const mirror = this.#keyspace.table(MirrorTable);
+    const mirror = this.#keyspace.featureTable(MirrorTable);
     const { stagedParts } = mirror.state;
     if (this.#pending.length === 0) return undefined;
     if (featureLevel < TRANSACTION_UPLOADS_LEVEL && stagedParts === StagedPartsMax.upToLevel16)

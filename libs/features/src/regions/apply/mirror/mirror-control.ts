@@ -21,12 +21,12 @@ import {
   TIMED_IDS_LEVEL,
 } from '@kvstore/state-machine';
 import { assertNever, revision, type Revision } from '@kvstore/std';
-import { discardIncomplete } from './apply-changes.ts';
+import { discardIncompleteRevision } from './apply-changes.ts';
 import { MIRROR_CLAIM_MS, MirrorTable, NO_MIRROR } from './mirror-table.ts';
 import { notPrimary } from './not-primary.ts';
 
 export function applyMirrorControl(keyspace: Keyspace, { action }: MirrorControlCommand): Outcome {
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   const { role } = mirror.state;
   if (action.kind === 'restore' && role !== 'primary') return notPrimary(keyspace, role);
   const refusal = executeAction(keyspace, action);
@@ -37,7 +37,7 @@ export function applyMirrorControl(keyspace: Keyspace, { action }: MirrorControl
 /** Returns the reason if the action is refused. */
 function executeAction(keyspace: Keyspace, action: MirrorAction): string | undefined {
   const { logTime } = keyspace;
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   const { role, holder, claimExpiresAt, cursor } = mirror.state;
   const isMirror = role === 'standby' || role === 'edge';
   switch (action.kind) {
@@ -77,15 +77,15 @@ function executeAction(keyspace: Keyspace, action: MirrorAction): string | undef
  * collide with those of the source.
  */
 function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
-  const { keys: keyCount, revision: currentRevision, retention, leases } = keyspace;
-  const mirror = keyspace.table(MirrorTable);
+  const { keyCount, revision: currentRevision, retention, leases } = keyspace;
+  const mirror = keyspace.featureTable(MirrorTable);
   const { role, source, sourceLineage, namespace, base } = action;
   // A primary must be empty to become a mirror, even if the action allows discarding keys.
   const mayDiscardKeys = action.discards && mirror.state.role !== 'primary';
   if (keyCount > 0 && !mayDiscardKeys) return `the store is not empty (keys: ${keyCount})`;
   if (base <= currentRevision)
     return `revision ${base} is not above the present one, ${currentRevision}`;
-  retention.beginAt(base);
+  retention.jumpToRevision(base);
   leases.skipIdsTo(base);
   // From this feature level on, an id is the store's id base plus an offset that grows with log
   // time (`ids.ts`). The lease ids of both stores then already exceed `base`, so the call above
@@ -107,9 +107,10 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
  * its history.
  */
 function advance(keyspace: Keyspace, base: Revision): string | undefined {
-  if (keyspace.table(MirrorTable).state.role !== 'primary') return 'this store is no primary';
+  if (keyspace.featureTable(MirrorTable).state.role !== 'primary')
+    return 'this store is no primary';
   if (base <= keyspace.revision) return undefined;
-  keyspace.retention.beginAt(base);
+  keyspace.retention.jumpToRevision(base);
   keyspace.leases.skipIdsTo(base);
   keyspace.skipIdsTo(base);
   return undefined;
@@ -130,7 +131,7 @@ function promote(keyspace: Keyspace, promotion: Promotion): string | undefined {
     syncedAt,
     drained: drainedTurn,
     copy: fullCopy,
-  } = keyspace.table(MirrorTable).state;
+  } = keyspace.featureTable(MirrorTable).state;
   if (role === 'primary') return undefined;
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (fullCopy !== undefined && promotion.kind !== 'incomplete')
@@ -162,7 +163,7 @@ function promote(keyspace: Keyspace, promotion: Promotion): string | undefined {
 /** Changes the role. Fields of the former role are reset unless `newFields` sets them. */
 export function changeRole(keyspace: Keyspace, newFields: Partial<MirrorState>): void {
   const { logTime: changedAt, revision: changedRevision } = keyspace;
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   beginNextTurn(keyspace);
   const { role, lineage, turn } = mirror.state;
   const isPromotion = role === 'standby' && newFields.role === 'primary';
@@ -171,12 +172,12 @@ export function changeRole(keyspace: Keyspace, newFields: Partial<MirrorState>):
 }
 
 function beginNextTurn(keyspace: Keyspace): void {
-  const mirror = keyspace.table(MirrorTable);
+  const mirror = keyspace.featureTable(MirrorTable);
   // Discard the backlog (the unapplied rest of a mirror command). Normally there is none, because
   // commands, including this one, wait until the backlog is applied. Only a restore from files can
   // get here with a backlog.
   mirror.takeBacklog();
-  discardIncomplete(keyspace);
+  discardIncompleteRevision(keyspace);
   // `step` counts the mirror commands that have been applied in the turn.
   mirror.update({ turn: mirror.state.turn + 1, step: 0 });
 }

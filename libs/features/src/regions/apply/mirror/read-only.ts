@@ -54,7 +54,7 @@ function isAllowed(keyspace: Keyspace, role: MirrorState['role'], command: Write
     case 'set-access':
       return isEdge || keyspace.access.revision === 0;
     case 'change-definition': {
-      const policy = keyspace.table(DefinitionKinds).of(command.id.kind).mirror;
+      const policy = keyspace.featureTable(DefinitionKinds).byName(command.id.kind).mirror;
       // A demoted store is a former primary.
       if (role === 'demoted' && policy.isWritableWhenDemoted) return true;
       // Any role may claim a definition, which only takes a time-limited lock on it, and may change

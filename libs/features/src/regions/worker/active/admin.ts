@@ -5,13 +5,13 @@
 import { randomInt } from 'node:crypto';
 import type { ActiveReadResponse } from '@kvstore/api';
 import { orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import type { ActiveState } from '@kvstore/state-machine';
 import type { Peer } from '../mirror/peer.ts';
 import { ask, type MirrorClient, refuse } from '../mirror/store.ts';
 import { change } from './change.ts';
 import { REJOIN_REMEDY, whyStopped } from './document.ts';
-import { emptyAt } from './source.ts';
+import { revisionIfEmpty } from './source.ts';
 
 /** The maximum number of keys with writes that the peer has not acknowledged. */
 const BACKLOG_MAX = 10_000_000;
@@ -22,12 +22,12 @@ export async function addActive(
   namespace: string,
   timeoutMs: number,
 ): Promise<ActiveState> {
-  const existing = await stateOf(client, namespace);
+  const existing = await readActiveNamespace(client, namespace);
   const stopReason = existing && whyStopped(existing);
   if (stopReason !== undefined)
     refuse(`Nothing was changed. Replication has stopped: ${stopReason}. ${REJOIN_REMEDY}`);
   if (existing !== undefined) return existing;
-  const ownCluster = clusterOf(client);
+  const ownCluster = requireStoreId(client);
   // Request a page from the peer, only to learn its cluster id (13 hex digits) and whether the
   // namespace has keys there.
   const fields = { namespace, cluster: ownCluster };
@@ -36,7 +36,7 @@ export async function addActive(
   );
   if (!/^[\da-f]{13}$/.test(cluster)) refuse('The peer does not appear to be a KVStore.');
   // A revision at which the namespace was empty in this region, or undefined if it has keys here.
-  const emptyAtRevision = await emptyAt(client, namespace);
+  const emptyAtRevision = await revisionIfEmpty(client, namespace);
   if (emptyAtRevision === undefined && peerHasKeys === true) {
     refuse(
       `Nothing was changed: the namespace ${namespace} has keys in both regions. Export and delete the keys in one region, add the namespace in both regions, then import the keys.`,
@@ -49,7 +49,8 @@ export async function addActive(
   const epoch = randomInt(1, 2 ** 48);
   await change(client, namespace, { kind: 'add', epoch, ...settings, emptyAt: emptyAtRevision });
   return (
-    (await stateOf(client, namespace)) ?? refuse('Another request has since removed the namespace.')
+    (await readActiveNamespace(client, namespace)) ??
+    refuse('Another request has since removed the namespace.')
   );
 }
 
@@ -58,11 +59,11 @@ export async function addActive(
  * sent. Returns whether the namespace was active-active.
  */
 export async function removeActive(client: MirrorClient, namespace: string): Promise<boolean> {
-  const existed = (await stateOf(client, namespace)) !== undefined;
+  const existed = (await readActiveNamespace(client, namespace)) !== undefined;
   if (existed) await change(client, namespace, { kind: 'remove' });
   return existed;
 }
 
-export async function stateOf(client: MirrorClient, namespace: string) {
+export async function readActiveNamespace(client: MirrorClient, namespace: string) {
   return (await ask(client, { kind: 'active', namespace, after: undefined })).states[0];
 }

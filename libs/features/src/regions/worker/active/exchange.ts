@@ -17,18 +17,18 @@ import type { ActiveNamespace, ActiveReadResponse, Draft } from '@kvstore/api';
 import type { QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import { ACTIVE_LEVEL, type ActiveState } from '@kvstore/state-machine';
 import type { MirrorLink } from '../mirror/link.ts';
 import { ask, refuse } from '../mirror/store.ts';
-import type { TurnParts } from '../mirror/turn.ts';
-import { stateOf } from './admin.ts';
+import type { CopyTurnParts } from '../mirror/turn.ts';
+import { readActiveNamespace } from './admin.ts';
 import { change } from './change.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { activeDocument, REJOIN_REMEDY, whyStopped } from './document.ts';
 import { positionText } from './source.ts';
 
-interface ExchangeDependencies extends Pick<TurnParts, 'client' | 'log'> {
+interface ExchangeDependencies extends Pick<CopyTurnParts, 'client' | 'log'> {
   readonly link: MirrorLink;
   readonly gateway: string;
   readonly metrics: MetricRegistry;
@@ -37,9 +37,9 @@ interface ExchangeDependencies extends Pick<TurnParts, 'client' | 'log'> {
 interface ObservedState {
   readonly state: ActiveState;
   /** The log time at which this gateway first saw the namespace. */
-  readonly firstAt: number;
+  readonly firstSeenAt: number;
   /** The timestamp (`performance.now()`) at which this gateway first saw the current step. */
-  readonly stepMs: number;
+  readonly stepSeenAtMs: number;
 }
 
 /**
@@ -103,12 +103,12 @@ export class Exchange {
 
   /**
    * The replication lag of the namespace that lags most, or 0 without active-active namespaces. A
-   * namespace that has never been in sync counts from `firstAt`.
+   * namespace that has never been in sync counts from `firstSeenAt`.
    */
   get ageMs(): number {
     const { logTimeMs } = this.#dependencies.client;
     const ages = this.#observed.map(
-      ({ state, firstAt: firstSeenAt }) => logTimeMs - (state.syncedAt || firstSeenAt),
+      ({ state, firstSeenAt }) => logTimeMs - (state.syncedAt || firstSeenAt),
     );
     return Math.max(0, ...ages);
   }
@@ -124,7 +124,7 @@ export class Exchange {
     if (isFailure(found) || this.#signal.aborted) return;
     this.#observed = found.result.states.map((state) => this.#observe(state));
     if (!mayPull) return;
-    for (const { state, stepMs: stepSeenAtMs } of this.#observed) {
+    for (const { state, stepSeenAtMs } of this.#observed) {
       const { namespace, phase, holder } = state;
       const mayTakeNextStep =
         holder === '' || holder === gateway || performance.now() - stepSeenAtMs > SILENT_MS;
@@ -178,12 +178,17 @@ export class Exchange {
     const previous = this.#observed.find((each) => each.state.epoch === state.epoch);
     this.#logProblemChange(previous, state);
     if (previous === undefined)
-      return { state, firstAt: this.#dependencies.client.logTimeMs, stepMs: performance.now() };
+      return {
+        state,
+        firstSeenAt: this.#dependencies.client.logTimeMs,
+        stepSeenAtMs: performance.now(),
+      };
     // Ignore a stale state: this storage may lag behind the one that answered the previous poll.
     if (state.step < previous.state.step) return previous;
     this.#conflictCounter.add(state.conflicts - previous.state.conflicts);
-    const stepSeenAtMs = state.step === previous.state.step ? previous.stepMs : performance.now();
-    return { ...previous, state, stepMs: stepSeenAtMs };
+    const stepSeenAtMs =
+      state.step === previous.state.step ? previous.stepSeenAtMs : performance.now();
+    return { ...previous, state, stepSeenAtMs };
   }
 
   async #pull(namespace: string): Promise<void> {
@@ -201,7 +206,7 @@ export class Exchange {
    */
   async #pullFromCursor(namespace: string): Promise<'cut-short' | void> {
     const { client, gateway: holder } = this.#dependencies;
-    const state = await stateOf(client, namespace);
+    const state = await readActiveNamespace(client, namespace);
     if (state?.phase !== 'running') return;
     let { step, problem: storedProblem } = state;
     const storeProblem = async (why: string): Promise<void> => {
@@ -243,7 +248,7 @@ export class Exchange {
 
   async #fetch({ namespace, peer }: ActiveState, position: string) {
     const { client, link } = this.#dependencies;
-    const fields = { namespace, cluster: clusterOf(client), if_cluster: peer, position };
+    const fields = { namespace, cluster: requireStoreId(client), if_cluster: peer, position };
     const {
       parts,
       next,

@@ -10,7 +10,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import {
   type ActivePosition,
   type ActiveState,
@@ -22,7 +22,7 @@ import {
 import { isCount, type Revision } from '@kvstore/std';
 import { encodeActiveParts } from '../../apply/active/parts.ts';
 import { ask, type MirrorClient, NOTHING, refuse } from '../mirror/store.ts';
-import { inlineBytesOf, type PageRoom } from '../source/page-room.ts';
+import { inlineBytesOf, type PageReservation } from '../source/page-room.ts';
 import { change } from './change.ts';
 import { REJOIN_REMEDY, ROLLED_BACK, whyStopped } from './document.ts';
 
@@ -51,9 +51,9 @@ const POSITION = /^(\d{1,16})(?:[.]([\w-]{0,1400}))?$/;
 export async function readActivePage(
   client: MirrorClient,
   { namespace, cluster: requester, if_cluster: expectedCluster, position }: RequestOf<'ActiveRead'>,
-  room: PageRoom,
+  room: PageReservation,
 ): Promise<Page> {
-  const cluster = clusterOf(client);
+  const cluster = requireStoreId(client);
   if (requester === cluster)
     refuse('A store cannot be its own peer: give it the address of the other store.');
   if (expectedCluster !== '' && expectedCluster !== cluster) {
@@ -99,7 +99,7 @@ export async function readActivePage(
     const lastRecord = writes.at(-1)?.record;
     const largeBytes = lastRecord?.kind === 'value' ? (lastRecord.chunks?.bytes ?? 0) : 0;
     const bytesWithBatch = bytes + inlineBytesOf(writes) + largeBytes;
-    if (!room.fits(bytesWithBatch)) await room.reserveUnlessOverloaded(bytesWithBatch);
+    if (!room.tryReserve(bytesWithBatch)) await room.reserveUnlessOverloaded(bytesWithBatch);
     const chunks = await chunksOf(client, lastRecord);
     for (const part of encodeActiveParts(after, result, chunks)) {
       parts.push(Buffer.from(part.buffer, part.byteOffset, part.length).toString('base64'));
@@ -107,7 +107,7 @@ export async function readActivePage(
     }
     after = next;
     const wantsAnotherBatch = more && !isTimeUp && bytes < PAGE_LIMITS.bytes;
-    if (wantsAnotherBatch && room.fits(bytes + Limits.entryBytesMax)) continue;
+    if (wantsAnotherBatch && room.tryReserve(bytes + Limits.entryBytesMax)) continue;
     room.finish(bytes);
     // `state.offered` is the highest stamp that this store may have sent. If the peer came back
     // with a higher stamp, `checkPairing` would conclude that this store has lost writes. So before
@@ -133,7 +133,7 @@ export async function readActivePage(
  * Returns a revision at which the namespace is empty, or undefined if it has keys. Throws
  * `FailureException`.
  */
-export async function emptyAt(
+export async function revisionIfEmpty(
   client: MirrorClient,
   namespace: string,
 ): Promise<Revision | undefined> {
@@ -192,7 +192,7 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, reques
   // `isSeed` means that the namespace had keys when it was made active-active. `backlog` counts the
   // writes, including deletes, that wait for the peer.
   if (state !== undefined && (state.isSeed || state.backlog > 0)) return true;
-  return (await emptyAt(client, namespace)) === undefined;
+  return (await revisionIfEmpty(client, namespace)) === undefined;
 }
 
 /**

@@ -4,7 +4,7 @@
  * a failover. `pair` is an id that the two regions and their lock share.
  */
 import type { Answers, Region } from './facts.ts';
-import { isBound, grantsLease } from './protocol.ts';
+import { isBoundToLock, grantsLease } from './protocol.ts';
 
 /**
  * Returns the problem as text in which "it" is the peer. Returns undefined if the peer is the other
@@ -40,7 +40,7 @@ export function witnessProblem(
   if (state.pair !== undefined && lock.pair !== state.pair) {
     return 'its lock belongs to another pair of regions: set another failover.lock in both regions';
   }
-  return isBound(state, lock) ? undefined : 'the regions have not both accepted its lock yet';
+  return isBoundToLock(state, lock) ? undefined : 'the regions have not both accepted its lock yet';
 }
 
 export function whyNotServing(region: Region | undefined, hasActiveNamespaces: boolean): string {

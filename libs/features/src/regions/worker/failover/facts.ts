@@ -56,7 +56,7 @@ export interface FailoverState {
   readonly successor?: number | undefined;
 }
 
-export const BLANK: FailoverState = { phase: 'new' };
+export const INITIAL_FAILOVER_STATE: FailoverState = { phase: 'new' };
 
 /** The role and failover state of a region, from a linearizable read. */
 export interface Region {

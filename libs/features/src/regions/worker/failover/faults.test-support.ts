@@ -1,6 +1,6 @@
 /** A seeded history of faults and operator actions for the simulation. */
 import type { Dice } from '@kvstore/testing';
-import { BLANK } from './facts.ts';
+import { INITIAL_FAILOVER_STATE } from './facts.ts';
 import { type Site, Store, type World } from './simulation.test-support.ts';
 
 export const LINKS: readonly (readonly [Site, Site])[] = [
@@ -98,7 +98,7 @@ function faultsOf(world: World, dice: Dice) {
       source: source.cluster,
       generation,
       role: 'copying',
-      state: BLANK,
+      state: INITIAL_FAILOVER_STATE,
       version: 0,
     });
     if (next !== old) replace(old, next);

@@ -48,8 +48,8 @@ export class FencedClient implements KvClient {
     this.backups = client.backups.bind(client);
   }
 
-  get notReady(): string | undefined {
-    return this.#client.notReady;
+  get notReadyReason(): string | undefined {
+    return this.#client.notReadyReason;
   }
 
   get definitionKinds(): DefinitionKinds {

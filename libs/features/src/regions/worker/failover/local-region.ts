@@ -12,8 +12,8 @@ import { type Failure, isFailure } from '@kvstore/contract';
 import type { DefinitionId } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
-import { advance, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
-import { BLANK, type FailoverState, type Region } from './facts.ts';
+import { advanceGeneration, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
+import { INITIAL_FAILOVER_STATE, type FailoverState, type Region } from './facts.ts';
 
 export class LocalRegion {
   readonly #client: DefinitionsClient;
@@ -63,7 +63,10 @@ export class LocalRegion {
       generation,
       role: isCopying ? 'copying' : role,
       turn,
-      state: found === undefined ? BLANK : (JSON.parse(decodeUtf8(found.body)) as FailoverState),
+      state:
+        found === undefined
+          ? INITIAL_FAILOVER_STATE
+          : (JSON.parse(decodeUtf8(found.body)) as FailoverState),
       version: found?.version ?? 0,
     };
   }
@@ -109,7 +112,7 @@ export class LocalRegion {
     const body = encodeUtf8(JSON.stringify(state));
     const stored = await this.#definitions.set(id, body, 0, this.#timeoutMs);
     if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
-    const result = await advance(this.#client, generation, this.#timeoutMs);
+    const result = await advanceGeneration(this.#client, generation, this.#timeoutMs);
     return isFailure(result) ? result : undefined;
   }
 

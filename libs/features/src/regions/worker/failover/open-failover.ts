@@ -1,7 +1,7 @@
 /** Creates a gateway's `Failover` from the configuration. */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import type { FeatureConfig } from '../../../options.ts';
 import { type MirrorLink, openPeer } from '../mirror/link.ts';
 import { Failover, type FailoverParts } from './failover.ts';
@@ -13,7 +13,7 @@ export interface GatewayParts extends Pick<
   FailoverParts,
   'clock' | 'timers' | 'log' | 'hasActiveNamespaces'
 > {
-  readonly client: KvClient & Parameters<typeof clusterOf>[0];
+  readonly client: KvClient & Parameters<typeof requireStoreId>[0];
   readonly link: MirrorLink;
   readonly metrics: MetricRegistry;
 }
@@ -45,7 +45,7 @@ export function openFailover(
     times,
     timeoutMs,
     peer: link.peer,
-    localRegion: new LocalRegion(client, () => clusterOf(client), key, timeoutMs),
+    localRegion: new LocalRegion(client, () => requireStoreId(client), key, timeoutMs),
     witness: new Witness(witness, key, timeoutMs),
   });
   observeFailover(metrics, () => failover.health);

@@ -229,7 +229,7 @@ export class Protocol {
    * region now holds the lock.
    */
   *#tryTakeLock({ generation, role, state }: Region, lock: Answers['lock']): Steps<boolean> {
-    if (typeof lock !== 'object' || !isBound(state, lock)) return false;
+    if (typeof lock !== 'object' || !isBoundToLock(state, lock)) return false;
     const isPrimarySilent =
       this.#clock.monotonicMs() - this.#silentSinceMs >= this.#configuredTimes.promiseMs;
     // A standby takes the lock only once the old primary has fallen silent. If this region's role
@@ -299,14 +299,14 @@ export class Protocol {
     const isGrantedByWitness =
       isConfirmed &&
       typeof lock === 'object' &&
-      isBound(state, lock) &&
+      isBoundToLock(state, lock) &&
       lock.generation === generation;
     const lastsMs = Math.min(this.#configuredTimes.promiseMs, state.times?.promiseMs ?? 0);
     if (isGrantedByPeer || isGrantedByWitness) this.#lease = { ...roundStart, lastsMs };
     if (lock === undefined || !this.isServing) return;
     if (lock === 'missing') {
       yield* request('swap', lock, { pair, id: this.#randomId(), generation, beat: 0 });
-    } else if (!isBound(state, lock)) {
+    } else if (!isBoundToLock(state, lock)) {
       if (!isGrantedByPeer || lock.pair !== pair) return;
       const next = { lock: lock.id, serial: (binding?.serial ?? 0) + 1 };
       yield* request('store', region, { ...state, binding: next, isConfirmed: false });
@@ -342,7 +342,7 @@ export function grantsLease(region: Region, peer: Report | undefined): boolean {
   return isPassiveStandby || hasPeerYielded(region, peer);
 }
 
-export function isBound({ binding }: FailoverState, lock: Lock): boolean {
+export function isBoundToLock({ binding }: FailoverState, lock: Lock): boolean {
   return lock.id === binding?.lock;
 }
 

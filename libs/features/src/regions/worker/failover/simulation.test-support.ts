@@ -9,7 +9,7 @@
 import type { Clock } from '@kvstore/std';
 import type { Dice } from '@kvstore/testing';
 import {
-  BLANK,
+  INITIAL_FAILOVER_STATE,
   type FailoverState,
   type Lock,
   type Region,
@@ -31,7 +31,7 @@ export class Store {
   readonly cluster = `cluster-${Store.#count++}`;
   source: string;
   isUp = true;
-  state: FailoverState = BLANK;
+  state: FailoverState = INITIAL_FAILOVER_STATE;
   version = 0;
   turn = 0;
   generation: number;

@@ -6,7 +6,7 @@
  * grants that job to one gateway at a time, and only a node's main thread copies. In a primary or a
  * demoted store, the gateway watches the other region with the `PeerMonitor`.
  *
- * A "turn" lasts from one claim or role change to the next, and a `Turn` object does the copying
+ * A "turn" lasts from one claim or role change to the next, and a `CopyTurn` object does the copying
  * for one turn. A "step" is one write of the copying gateway within its turn.
  */
 import { setTimeout as delay } from 'node:timers/promises';
@@ -15,10 +15,10 @@ import type { QueryOptions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { type GatewayThread, StartError, type ThreadChannel } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
-import { heldCursor } from '../../../feed/api/index.ts';
+import { lowestStandbyCursor } from '../../../feed/api/index.ts';
 import { Exchange } from '../active/exchange.ts';
 import { standbyWarnings } from '../source/standby-warnings.ts';
 import { commonRevisionOf } from './divergence.ts';
@@ -26,12 +26,12 @@ import { ageMsOf, isMirror, lagOf, mirrorDocument, withWarnings } from './docume
 import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor } from './peer-monitor.ts';
-import { control, follow, isIncomplete, mirrorState } from './roles.ts';
+import { writeMirrorAction, follow, isIncomplete, readMirrorState } from './roles.ts';
 import { sharedRevision } from './shared-revision.ts';
 import { ask, catchFailure, TIMEOUT_MS } from './store.ts';
-import { Turn, type TurnParts } from './turn.ts';
+import { CopyTurn, type CopyTurnParts } from './turn.ts';
 
-export interface FollowerParts extends Pick<TurnParts, 'client' | 'log'> {
+export interface FollowerParts extends Pick<CopyTurnParts, 'client' | 'log'> {
   /**
    * The configured link to the other region. `link.edge` is set if this gateway is configured for
    * an edge, whatever role the store currently has.
@@ -60,7 +60,7 @@ const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision:
 
 export class Follower {
   /** Exchanges the writes of active-active namespaces. */
-  readonly active: Exchange;
+  readonly activeExchange: Exchange;
   readonly monitor: PeerMonitor;
   readonly #parts: FollowerParts;
   /** The channel to the main thread, which does the copying. Undefined in the main thread. */
@@ -71,7 +71,7 @@ export class Follower {
   #lastProgressMs = 0;
   /** When this gateway saw the role change. */
   #roleChangedMs: number | undefined;
-  #copyTurn: Turn | undefined;
+  #copyTurn: CopyTurn | undefined;
   #roleWork: Promise<void> | undefined;
   #pollLoopDone: Promise<void> | undefined;
   /**
@@ -88,20 +88,20 @@ export class Follower {
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
-    this.active = new Exchange(parts, this.#stopController.signal);
+    this.activeExchange = new Exchange(parts, this.#stopController.signal);
     // The callback tells the monitor whether any namespace is active-active, in which case two
     // primaries are expected.
     this.monitor = new PeerMonitor(
       parts,
       this.#stopController.signal,
-      () => this.active.documents.length > 0,
+      () => this.activeExchange.documents.length > 0,
     );
     const { thread } = parts;
     // Every thread opens the channel. The main thread (index 0) answers on it with this callback,
     // and the other threads ask.
     const reportChannel = thread?.channel<undefined, CopyReport>('mirror', () => ({
       problem: this.#localProblem,
-      skewMs: this.active.skew.currentMs,
+      skewMs: this.activeExchange.skew.currentMs,
     }));
     this.#channelToMainThread = thread?.index === 0 ? undefined : reportChannel;
     this.#registerMetrics(parts.metrics);
@@ -140,7 +140,7 @@ export class Follower {
       () => {
         const state = this.#state;
         if (state === undefined) return undefined;
-        if (!isMirror(state)) return this.active.ageMs / 1_000;
+        if (!isMirror(state)) return this.activeExchange.ageMs / 1_000;
         const { logTimeMs } = this.#parts.client;
         return (ageMsOf(state, logTimeMs) ?? Math.max(logTimeMs - state.changedAt, 0)) / 1_000;
       },
@@ -165,7 +165,7 @@ export class Follower {
         : undefined;
     return mirrorDocument(
       this.withProblem(this.#state),
-      clusterOf(client),
+      requireStoreId(client),
       client.logTimeMs,
       lastSharedRevision,
     );
@@ -177,12 +177,12 @@ export class Follower {
     return catchFailure(async () => {
       const [state, active] = await Promise.all([
         ask(client, { kind: 'mirror' }),
-        this.active.readDocuments(),
+        this.activeExchange.readDocuments(),
       ]);
       const lastSharedRevision = await sharedRevision(client, state);
       const mirror = mirrorDocument(
         this.withProblem(state),
-        clusterOf(client),
+        requireStoreId(client),
         client.logTimeMs,
         lastSharedRevision,
       );
@@ -197,7 +197,9 @@ export class Follower {
    */
   get relatedStores(): readonly string[] | undefined {
     if (this.#state === undefined || !this.#hasPolled) return undefined;
-    return [...new Set([this.#state.source, ...this.active.peers])].filter((id) => id !== '');
+    return [...new Set([this.#state.source, ...this.activeExchange.peers])].filter(
+      (id) => id !== '',
+    );
   }
 
   /**
@@ -263,7 +265,7 @@ export class Follower {
    * is the last revision that every standby has acknowledged. Throws `FailureException`.
    */
   async copiedRevision({ cursor }: MirrorState): Promise<number> {
-    return cursor || ((await heldCursor(this.#parts.client)) ?? 0);
+    return cursor || ((await lowestStandbyCursor(this.#parts.client)) ?? 0);
   }
 
   /**
@@ -307,14 +309,14 @@ export class Follower {
     this.#parts.link.peer.close();
     await this.#pollLoopDone;
     await this.#roleWork;
-    await this.active.waitUntilStopped();
+    await this.activeExchange.waitUntilStopped();
   }
 
   async #pollLoop(): Promise<void> {
     const { client, log } = this.#parts;
     const { signal } = this.#stopController;
     while (!signal.aborted) {
-      const state = await mirrorState(client, POLL_MS, EVENTUAL);
+      const state = await readMirrorState(client, POLL_MS, EVENTUAL);
       if (!isFailure(state) && client.clusterTag !== undefined && !signal.aborted) {
         this.#updateState(state);
         // Start the work for the role, unless it is still running from an earlier poll, as copying
@@ -325,7 +327,9 @@ export class Follower {
           .finally(() => (this.#roleWork = undefined));
         // Every thread reads the state of the active-active namespaces, but only the main thread of
         // a primary pulls the peer's writes.
-        await this.active.poll(state.role === 'primary' && this.#channelToMainThread === undefined);
+        await this.activeExchange.poll(
+          state.role === 'primary' && this.#channelToMainThread === undefined,
+        );
         this.#hasPolled = true;
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -392,7 +396,7 @@ export class Follower {
   ): Promise<void> {
     const { problem, skewMs } = await channelToMainThread.ask(0, undefined);
     this.#localProblem = problem;
-    this.active.skew.recordSkew(skewMs);
+    this.activeExchange.skew.recordSkew(skewMs);
     if (this.#parts.link.edge === undefined && !isMirror(state)) await this.#checkPeer(state);
   }
 
@@ -423,13 +427,13 @@ export class Follower {
       holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
     if (isClaimedByOther && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
       return this.#setLocalProblem('');
-    const state = await control(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
+    const state = await writeMirrorAction(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stopController.signal.aborted) return;
     // When an edge's source fails, this function looks for the region that has replaced the source.
     // Resolves with true if the edge now follows that region.
     const followReplacementSource = async () =>
       link.edge !== undefined && moveEdge(client, link, state, this.#stopController.signal);
-    this.#copyTurn = new Turn(
+    this.#copyTurn = new CopyTurn(
       {
         client,
         peer: link.peer,
@@ -459,7 +463,7 @@ export class Follower {
       // source is left empty until `#runRole` has contacted the other store.
       const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
       const unknownSource = { source: '', sourceLineage: 0, discards: false };
-      state = await control(
+      state = await writeMirrorAction(
         client,
         { kind: 'follow', role: 'edge', ...unknownSource, ...range },
         TIMEOUT_MS,

@@ -10,7 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KnownPeer } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { REGION_PEER } from '../../apply/local-kinds.ts';
@@ -18,7 +18,7 @@ import type { Status } from './status.ts';
 import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 import { runsEarlierRelease } from './succession.ts';
 
-interface Stored {
+interface PeerRecord {
   /** This store's `historyId` when it wrote the record. */
   readonly writer: string;
   readonly peer: KnownPeer;
@@ -26,7 +26,7 @@ interface Stored {
 
 const ID = { kind: REGION_PEER, namespace: '', name: '' } as const;
 
-export async function knownPeer(
+export async function readKnownPeer(
   client: MirrorClient,
   state: MirrorState,
 ): Promise<KnownPeer | undefined> {
@@ -34,14 +34,14 @@ export async function knownPeer(
   if (state.turn === 0) return undefined;
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
-  const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as Stored;
+  const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as PeerRecord;
   // The record is valid in two cases:
   //   1. This store is a promoted standby, and the record describes its former source. Even a
   //      restore of this store does not change how far it had copied that source.
   //   2. This store wrote the record, and has not started over since (see `historyId`).
   const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && describesSource) return peer;
-  return writer === historyId(clusterOf(client), state.lineage) ? peer : undefined;
+  return writer === historyId(requireStoreId(client), state.lineage) ? peer : undefined;
 }
 
 export async function rememberPeer(
@@ -49,8 +49,8 @@ export async function rememberPeer(
   state: MirrorState,
   peer: KnownPeer,
 ): Promise<void> {
-  if (isDeepStrictEqual(await knownPeer(client, state), peer)) return;
-  const stored: Stored = { writer: historyId(clusterOf(client), state.lineage), peer };
+  if (isDeepStrictEqual(await readKnownPeer(client, state), peer)) return;
+  const stored: PeerRecord = { writer: historyId(requireStoreId(client), state.lineage), peer };
   const body = encodeUtf8(JSON.stringify(stored));
   orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
 }

@@ -4,7 +4,12 @@
  */
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';
-import { type ReadFile, refusedAddress, reloading, type ReloadLog } from '@kvstore/outbound';
+import {
+  type ReadFile,
+  refusedAddress,
+  reloadingTlsFiles,
+  type ReloadLog,
+} from '@kvstore/outbound';
 import { DecodeError, tokensIn } from '@kvstore/std';
 import type { FeatureConfig } from '../../../options.ts';
 import { type Credentials, Peer } from './peer.ts';
@@ -65,7 +70,11 @@ export function openPeer(
     if (refusal !== undefined)
       refuse(`${option}: ${url} ${refusal}`, 'Specify gateways of the other store.');
   }
-  const credentials = reloading((readFile) => credentialsOf(login, readFile), login.section, log);
+  const credentials = reloadingTlsFiles(
+    (readFile) => credentialsOf(login, readFile),
+    login.section,
+    log,
+  );
   const { cert, ca } = credentials();
   if ((cert ?? ca) !== undefined && !urls.every((url) => url.startsWith('https:'))) {
     refuse(

@@ -24,8 +24,8 @@ export async function moveEdge(
   // allows the edge's keys to be overwritten by the new copy. The value of `isProtected` does not
   // matter here, because `follow` checks it only for standbys.
   const options = { discards: true, isProtected: true, timeoutMs: TIMEOUT_MS, ifReplaces, signal };
-  // `split` returns one peer for each configured address. Each must be closed.
-  for (const peer of link.peer.split()) {
+  // `splitByAddress` returns one peer for each configured address. Each must be closed.
+  for (const peer of link.peer.splitByAddress()) {
     const result = await follow(client, { ...link, peer }, options).finally(() => peer.close());
     if (!isFailure(result)) return true;
   }

@@ -10,18 +10,18 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ReplyOf } from '@kvstore/api';
 import { type Failure, failure, isFailure, orThrow } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import { manualPage } from '@kvstore/std';
 import { mirrorDocument } from './document.ts';
-import { knownPeer, rememberDemotion, rememberPeer } from './known-peer.ts';
+import { readKnownPeer, rememberDemotion, rememberPeer } from './known-peer.ts';
 import type { MirrorLink } from './link.ts';
-import { isNewStore, replacedRegion } from './replacement.ts';
+import { isNewStore, findRecreatedRegion } from './replacement.ts';
 import { demote, generationOf, peerStatus } from './roles.ts';
 import type { Status } from './status.ts';
 import { ask, catchFailure, type MirrorClient, TIMEOUT_MS } from './store.ts';
 import { runsEarlierRelease, mustYield } from './succession.ts';
-import { copiedBy } from './uncopied.ts';
+import { lastRevisionCopiedBy } from './uncopied.ts';
 
 interface Parts {
   readonly client: MirrorClient;
@@ -101,14 +101,14 @@ export class PeerMonitor {
    * Whether this store has asked the peer recently, since its last role change, without learning
    * that it must step down. An unreachable peer counts as asked.
    */
-  isConfirmed({ turn }: MirrorState): boolean {
+  isRoleConfirmed({ turn }: MirrorState): boolean {
     const last = this.#lastConfirmation;
     return last?.turn === turn && performance.now() - last.askedMs < CONFIRMATION_VALID_MS;
   }
 
   /** Asks the peer if a check is due. Called for a primary or a demoted store. */
   async poll(state: MirrorState): Promise<void> {
-    const isUrgent = state.role === 'primary' && !this.isConfirmed(state);
+    const isUrgent = state.role === 'primary' && !this.isRoleConfirmed(state);
     if (isUrgent || performance.now() - this.#lastAskedMs >= ASK_PEER_MS)
       await this.#startOrJoinCheck(state);
   }
@@ -128,7 +128,7 @@ export class PeerMonitor {
     if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
     // The risk exists only if this store's record of the peer has an empty fingerprint, as it does
     // for a peer on an earlier release.
-    if ((await knownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
+    if ((await readKnownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
     await Promise.race([
       this.#startOrJoinCheck(state),
       delay(STATUS_WAIT_MS, undefined, { ref: false }),
@@ -143,7 +143,7 @@ export class PeerMonitor {
     // Each pass asks one address of the peer. One extra pass sees the result of the last check.
     for (let asked = 0; asked <= link.peer.addressCount; asked++) {
       const state = await ask(client, { kind: 'mirror' });
-      if (this.isConfirmed(state) || !(await isNewStore(client, state))) return undefined;
+      if (this.isRoleConfirmed(state) || !(await isNewStore(client, state))) return undefined;
       // A check may fail while it writes the demotion. The caller would mistake that failure for
       // the outcome of its own write, so it gets `ROLES_UNKNOWN` instead.
       const checkFailure = await this.#startOrJoinCheck(state);
@@ -164,7 +164,7 @@ export class PeerMonitor {
    *   1. The peer does not answer: this store is confirmed once all addresses have failed.
    *   2. This store is new, and the peer was paired with another store: this store is demoted.
    *   3. The peer has succeeded this store as the primary: this store yields.
-   *   4. Otherwise, the alarm is updated, and this store is confirmed (see `isConfirmed`).
+   *   4. Otherwise, the alarm is updated, and this store is confirmed (see `isRoleConfirmed`).
    */
   async #checkPeer(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
@@ -186,7 +186,7 @@ export class PeerMonitor {
         const wasDemoted = await this.#demoteIfNew(state);
         if (wasDemoted) return;
       }
-      const isPeerRivalPrimary = isRivalPrimary(peerReply, state, clusterOf(client));
+      const isPeerRivalPrimary = isRivalPrimary(peerReply, state, requireStoreId(client));
       // Yielding demotes this store, and records the peer's promotion. A primary may always yield.
       //
       // A store that is already demoted must not yield if either region was recreated, because the
@@ -208,7 +208,9 @@ export class PeerMonitor {
     if (this.#isActiveActive()) return undefined;
     const readPeerSinks = () =>
       link.peer.call<ReplyOf<'SinkList'>>('GET', '/admin/sinks', {}, ASK_PEER_MS, this.#signal);
-    const found = await catchFailure(() => replacedRegion(client, state, peerReply, readPeerSinks));
+    const found = await catchFailure(() =>
+      findRecreatedRegion(client, state, peerReply, readPeerSinks),
+    );
     // An object is a `Failure`.
     return typeof found === 'object' ? 'unknown' : found;
   }
@@ -232,7 +234,11 @@ export class PeerMonitor {
     if (this.#isActiveActive()) return undefined;
     const isEitherRecreated = recreated === 'own' || recreated === 'peer';
     if (state.role === 'primary' && peerReply.role === 'primary') {
-      const isPeerRivalPrimary = isRivalPrimary(peerReply, state, clusterOf(this.#parts.client));
+      const isPeerRivalPrimary = isRivalPrimary(
+        peerReply,
+        state,
+        requireStoreId(this.#parts.client),
+      );
       return isPeerRivalPrimary || isEitherRecreated ? TWO_PRIMARIES : undefined;
     }
     // This store was set up in place of a lost primary. No alarm is needed here, because the peer,
@@ -252,8 +258,8 @@ export class PeerMonitor {
     const { client, link, hasWitness = false } = this.#parts;
     if (state.role === 'demoted') return true;
     const ownStatus = {
-      ...mirrorDocument(state, clusterOf(client), client.logTimeMs),
-      known_peer: await knownPeer(client, state),
+      ...mirrorDocument(state, requireStoreId(client), client.logTimeMs),
+      known_peer: await readKnownPeer(client, state),
     };
     if (!mustYield(ownStatus, peerReply)) return false;
     if (!hasWitness) return true;
@@ -291,7 +297,7 @@ export class PeerMonitor {
     // there.
     const inheritedRevision =
       state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
-    const copiedRevision = (await copiedBy(client, peerReply)) ?? inheritedRevision;
+    const copiedRevision = (await lastRevisionCopiedBy(client, peerReply)) ?? inheritedRevision;
     // Check again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
     // A store that is already demoted is demoted again only to record `copiedRevision` as its

@@ -89,7 +89,7 @@ export class Peer {
   }
 
   /** Returns one `Peer` per address, each with its own connections. The caller closes them. */
-  split(): Peer[] {
+  splitByAddress(): Peer[] {
     return this.#urls.map((url) => new Peer([url], this.#loadCredentials, this.#configSection));
   }
 

@@ -17,7 +17,7 @@ export interface Position {
   /** The number of chunks of the next value that have been read. */
   readonly chunk: number;
   /**
-   * The progress of a full copy: `<namespace>/<next key in base64url>`, or `END`. Empty outside a
+   * The progress of a full copy: `<namespace>/<next key in base64url>`, or `COPY_END_PLACE`. Empty outside a
    * full copy.
    */
   readonly place: string;
@@ -27,10 +27,11 @@ export interface Position {
  * The `place` once all keys have been read. The mirror still has to delete its keys that were not
  * in the copy.
  */
-export const END = '~';
+export const COPY_END_PLACE = '~';
 /** The whole text of a position that asks for a new full copy. */
-export const START = '';
-const TEXT = /^(\d{1,16})[.](\d{1,9})[.](\d{1,2})[.](|~|[a-z0-9._-]{0,63}\/[\w-]{0,1400})$/;
+export const NEW_COPY_POSITION = '';
+const POSITION_PATTERN =
+  /^(\d{1,16})[.](\d{1,9})[.](\d{1,2})[.](|~|[a-z0-9._-]{0,63}\/[\w-]{0,1400})$/;
 
 export function positionText({ revision, taken, chunk, place }: Position): string {
   return `${revision}.${taken}.${chunk}.${place}`;
@@ -38,7 +39,7 @@ export function positionText({ revision, taken, chunk, place }: Position): strin
 
 /** Throws `FailureException`. */
 export function parsePosition(text: string): Position {
-  const [, revision, taken, chunk, place = ''] = TEXT.exec(text) ?? [];
+  const [, revision, taken, chunk, place = ''] = POSITION_PATTERN.exec(text) ?? [];
   if (!isCount(Number(revision))) {
     throw new FailureException(
       failure('CURSOR_INVALID', 'Pass the previous page’s `next` unchanged.'),
@@ -51,7 +52,7 @@ export function parsePosition(text: string): Position {
 /** The position at which a gateway resumes copying after it has claimed the mirror. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
   // `copy` is set during a full copy, and its `place` is empty until that copy has made progress.
-  // In a `Position`, an empty `place` would mean "no full copy", so use `START` instead.
-  if (copy?.place === '') return START;
+  // In a `Position`, an empty `place` would mean "no full copy", so use `NEW_COPY_POSITION` instead.
+  if (copy?.place === '') return NEW_COPY_POSITION;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });
 }

@@ -7,7 +7,7 @@
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type Failure, orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import { holdsByName } from '../../../feed/api/index.ts';
 import { holdName, isHoldName } from '../../../feed/apply/index.ts';
@@ -19,14 +19,14 @@ import { ask, type MirrorClient } from './store.ts';
  * replaced this store's original partner, and undefined if neither is a replacement. `other` is the
  * peer's status.
  */
-export async function replacedRegion(
+export async function findRecreatedRegion(
   client: MirrorClient,
   state: MirrorState,
   other: Status,
   sinksOfPeer: () => Promise<ReplyOf<'SinkList'> | Failure>,
 ): Promise<'own' | 'peer' | undefined> {
   const { cluster: peer = '', source: peerSource = '' } = other;
-  const own = clusterOf(client);
+  const own = requireStoreId(client);
   // Nothing was replaced if the peer is only an edge or is this very cluster, or if either store
   // has the other as its source.
   if (other.role === 'edge' || peer === own || peerSource === own || state.source === peer)

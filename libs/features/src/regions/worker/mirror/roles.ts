@@ -9,7 +9,7 @@ import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, isFailure, orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import {
   type MirrorAction,
   type MirrorState,
@@ -23,7 +23,7 @@ import type { MirrorLink } from './link.ts';
 import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';
 import { catchFailure, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
-import { copiedBy } from './uncopied.ts';
+import { lastRevisionCopiedBy } from './uncopied.ts';
 
 type Client = Pick<KvClient, 'query' | 'write'>;
 type StateResult = Promise<MirrorState | Failure>;
@@ -46,7 +46,7 @@ export interface FollowOptions {
   readonly signal?: AbortSignal;
 }
 
-export const INCOMPLETE = failure(
+export const COPY_INCOMPLETE = failure(
   'CONDITION_FAILED',
   'Nothing was changed: its copy of the keys is incomplete. To accept the partial copy, promote with --force --incomplete.',
 );
@@ -68,7 +68,7 @@ export function generationOf(revisionNumber: number): number {
   return Math.floor(revisionNumber / REVISIONS_APART);
 }
 
-export async function mirrorState(
+export async function readMirrorState(
   client: Pick<KvClient, 'query'>,
   timeoutMs: number,
   options = LINEARIZABLE,
@@ -82,7 +82,7 @@ export async function mirrorState(
  * has copied.
  */
 export function demote(client: Client, timeoutMs: number, copied = 0): StateResult {
-  return control(client, { kind: 'demote', copied: revision(copied) }, timeoutMs);
+  return writeMirrorAction(client, { kind: 'demote', copied: revision(copied) }, timeoutMs);
 }
 
 /**
@@ -90,15 +90,20 @@ export function demote(client: Client, timeoutMs: number, copied = 0): StateResu
  * primaries.
  */
 export async function promote(client: Client, how: Promotion, timeoutMs: number): StateResult {
-  const state = await mirrorState(client, timeoutMs);
+  const state = await readMirrorState(client, timeoutMs);
   if (isFailure(state)) return state;
   // To accept an incomplete copy, the caller must ask for a promotion of the kind 'incomplete'.
-  if (how.kind === 'forced' && state.role === 'standby' && isIncomplete(state)) return INCOMPLETE;
-  return control(client, { kind: 'promote', how }, timeoutMs);
+  if (how.kind === 'forced' && state.role === 'standby' && isIncomplete(state))
+    return COPY_INCOMPLETE;
+  return writeMirrorAction(client, { kind: 'promote', how }, timeoutMs);
 }
 
 /** Moves a primary to a later generation. */
-export function advance(client: Client, generation: number, timeoutMs: number): StateResult {
+export function advanceGeneration(
+  client: Client,
+  generation: number,
+  timeoutMs: number,
+): StateResult {
   // When two regions have diverged, an export lists the changes since their last common revision.
   // If that is unknown, the export starts at the generation's first revision, and so would silently
   // miss the keys written in earlier generations.
@@ -106,7 +111,7 @@ export function advance(client: Client, generation: number, timeoutMs: number): 
   // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
   // unreadable, so that such an export fails instead.
   const base = revision(generation * REVISIONS_APART + 1);
-  return control(client, { kind: 'advance', base }, timeoutMs);
+  return writeMirrorAction(client, { kind: 'advance', base }, timeoutMs);
 }
 
 /**
@@ -122,7 +127,7 @@ export function follow(
   const { peer, edge } = link;
   const { timeoutMs } = options;
   return catchFailure(async () => {
-    const cluster = clusterOf(client);
+    const cluster = requireStoreId(client);
     // Ask the peer who it is. Without the field `source`, a page request returns no keys, and only
     // identifies the peer.
     const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
@@ -171,7 +176,7 @@ export function follow(
       base,
       discards,
     } as const;
-    const reply = await control(client, action, timeoutMs);
+    const reply = await writeMirrorAction(client, action, timeoutMs);
     if (!isFailure(reply) || !reply.detail.includes('not empty')) return reply;
     return { ...reply, detail: `${reply.detail} ${notEmptyRemedyOf(state)}` };
   });
@@ -195,14 +200,14 @@ export function peerStatus(peer: Peer, timeoutMs: number, signal?: AbortSignal) 
 }
 
 /** Writes `action` to the log, and returns the resulting mirror state. */
-export async function control(
+export async function writeMirrorAction(
   client: Client,
   action: MirrorAction,
   timeoutMs: number,
 ): StateResult {
   const reply = await client.write({ kind: 'mirror-control', ...ORIGIN, action }, timeoutMs);
   if (isFailure(reply)) return reply;
-  if (reply.outcome.kind !== 'rejected') return mirrorState(client, timeoutMs);
+  if (reply.outcome.kind !== 'rejected') return readMirrorState(client, timeoutMs);
   const { code, detail } = reply.outcome;
   const isTransient = code === RejectCode.featureLevel || code === RejectCode.accessChanged;
   return failure(
@@ -234,7 +239,7 @@ async function isDemotedAndFullyCopied(
   if (state.role !== 'demoted') return false;
   const statusOfPeer = orThrow(await peerStatus(peer, timeoutMs));
   // `changedRevision` is this store's revision at its demotion.
-  const copiedRevision = await copiedBy(client, statusOfPeer);
+  const copiedRevision = await lastRevisionCopiedBy(client, statusOfPeer);
   return copiedRevision !== undefined && copiedRevision >= state.changedRevision;
 }
 

@@ -1,5 +1,5 @@
 import type { MirrorState } from '@kvstore/state-machine';
-import { heldCursor } from '../../../feed/api/index.ts';
+import { lowestStandbyCursor } from '../../../feed/api/index.ts';
 import { commonRevisionOf } from './divergence.ts';
 import type { MirrorClient } from './store.ts';
 
@@ -8,6 +8,6 @@ export async function sharedRevision(
   client: MirrorClient,
   state: MirrorState,
 ): Promise<number | undefined> {
-  if (state.role === 'demoted') return heldCursor(client);
+  if (state.role === 'demoted') return lowestStandbyCursor(client);
   return state.isForced ? commonRevisionOf(client, state) : undefined;
 }

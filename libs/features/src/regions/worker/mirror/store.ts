@@ -39,7 +39,7 @@ export async function sharedDefinitions(client: MirrorClient): Promise<FoundDefi
   do {
     const page = await ask(client, { kind: 'definitions', prefix: [], resumeAt });
     found.push(
-      ...page.definitions.filter(({ id }) => DEFINITION_KINDS.of(id.kind).mirror.isCopied(id)),
+      ...page.definitions.filter(({ id }) => DEFINITION_KINDS.byName(id.kind).mirror.isCopied(id)),
     );
     ({ resumeAt } = page);
   } while (resumeAt !== undefined);

@@ -16,7 +16,7 @@
 import type { Status } from './status.ts';
 
 export function mustYield(own: Status, other: Status): boolean {
-  return other.role === 'primary' && knewOf(other, own) && !knewOf(own, other);
+  return other.role === 'primary' && knewOfPromotion(other, own) && !knewOfPromotion(own, other);
 }
 
 /**
@@ -37,7 +37,7 @@ export function isSuccessor(region: Status, other: Status): boolean {
  *      again).
  *   3. `region` had handed the primary role over to `other`.
  */
-function knewOf(region: Status, other: Status): boolean {
+function knewOfPromotion(region: Status, other: Status): boolean {
   // Case 1.
   const seenTurn = knownTurn(region, other);
   if (seenTurn !== undefined && seenTurn >= (other.turn ?? 0)) return true;

@@ -25,7 +25,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { KnownPeer, MirrorReadResponse } from '@kvstore/api';
 import { failure, type Failure, FailureException, isFailure, orThrow } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import {
   decodeMirrorItems,
   type DefinitionId,
@@ -37,10 +37,16 @@ import {
 } from '@kvstore/state-machine';
 import { compareBytes, decodeUtf8, revision } from '@kvstore/std';
 import { rememberDivergence } from './divergence.ts';
-import { knownPeer, rememberPeer } from './known-peer.ts';
+import { readKnownPeer, rememberPeer } from './known-peer.ts';
 import { partsOf } from './parts.ts';
 import type { Peer } from './peer.ts';
-import { END, parsePosition, positionText, START, storedPosition } from './position.ts';
+import {
+  COPY_END_PLACE,
+  parsePosition,
+  positionText,
+  NEW_COPY_POSITION,
+  storedPosition,
+} from './position.ts';
 import {
   ask,
   type MirrorClient,
@@ -51,7 +57,7 @@ import {
   TIMEOUT_MS,
 } from './store.ts';
 
-export interface TurnParts {
+export interface CopyTurnParts {
   readonly client: MirrorClient;
   readonly peer: Peer;
   readonly log: EventLog;
@@ -84,8 +90,8 @@ const ACKNOWLEDGE_MS = 1_000;
  */
 const BATCH_DELAY_MS = 25;
 
-export class Turn {
-  readonly #dependencies: TurnParts;
+export class CopyTurn {
+  readonly #dependencies: CopyTurnParts;
   readonly #stateAtClaim: MirrorState;
   readonly #abortController = new AbortController();
   readonly #inFlight: Promise<unknown>[] = [];
@@ -106,7 +112,7 @@ export class Turn {
   #knownSource: KnownPeer | undefined;
 
   /** `state` is the mirror state right after the claim. */
-  constructor(parts: TurnParts, state: MirrorState) {
+  constructor(parts: CopyTurnParts, state: MirrorState) {
     const { sourceRevision, syncedAt, drained, problem } = state;
     this.#dependencies = parts;
     this.#stateAtClaim = state;
@@ -139,24 +145,24 @@ export class Turn {
 
   /**
    * Fetches and applies pages. A position is a text that tells the source where to continue. The
-   * position `START` asks for a full copy: all of the source's keys, followed by its later changes.
-   * A position that ends with `END` means that a full copy has read all keys.
+   * position `NEW_COPY_POSITION` asks for a full copy: all of the source's keys, followed by its later changes.
+   * A position that ends with `COPY_END_PLACE` means that a full copy has read all keys.
    */
   async #followSource(): Promise<void> {
     const { signal } = this.#abortController;
     let position = storedPosition(this.#stateAtClaim);
     let prefetched: Promise<Page | Failure> | undefined;
-    this.#knownSource = await knownPeer(this.#dependencies.client, this.#stateAtClaim);
+    this.#knownSource = await readKnownPeer(this.#dependencies.client, this.#stateAtClaim);
     this.#fingerprint = this.#knownSource?.fingerprint ?? '';
     while (!signal.aborted) {
-      if (position.endsWith(END)) position = await this.#endFullCopy(position);
+      if (position.endsWith(COPY_END_PLACE)) position = await this.#endFullCopy(position);
       const page = await (prefetched ?? this.#fetch(position, 0));
       if (signal.aborted) return;
       // A failed fetch is retried within this turn, unless the store switches to another source. If
       // the source no longer has the next changes, start over with a full copy.
       if (isFailure(page)) {
         const isGap = page.code === 'REVISION_COMPACTED';
-        if (isGap) position = START;
+        if (isGap) position = NEW_COPY_POSITION;
         prefetched = this.#fetch(position, RETRY_MS);
         await this.#rememberDivergence(page);
         await this.#storeProgress({
@@ -173,7 +179,7 @@ export class Turn {
       this.#fingerprint = page.fingerprint ?? this.#fingerprint;
       // Prefetch the next page, except at the end of a full copy, where `#endFullCopy` must first
       // supply the next position.
-      prefetched = position.endsWith(END)
+      prefetched = position.endsWith(COPY_END_PLACE)
         ? undefined
         : this.#fetch(position, page.more ? 0 : BATCH_DELAY_MS);
       await this.#storeSourceInfo(page.turn);
@@ -222,7 +228,7 @@ export class Turn {
       this.#settingsDigest === '' || performance.now() - this.#acknowledgedAtMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;
     const fields = {
-      mirror: clusterOf(client),
+      mirror: requireStoreId(client),
       source,
       lineage,
       position,

@@ -5,10 +5,10 @@
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import { decodeMirrorItems, FEATURE_LEVEL, type MirrorItem } from '@kvstore/state-machine';
 import { DEFINITION_KINDS } from '../../../apply.ts';
-import { isForeign } from '../source/fingerprint.ts';
+import { isForeignFingerprint } from '../source/fingerprint.ts';
 import { settingItems } from '../source/settings.ts';
 import type { Peer } from './peer.ts';
 import type { Status } from './status.ts';
@@ -19,7 +19,10 @@ import { isSuccessor } from './succession.ts';
 export type Setting = readonly [name: string, content: string];
 
 /** Returns the last revision of this store that the other region has, or undefined if that is unknown. */
-export async function copiedBy(client: MirrorClient, other: Status): Promise<number | undefined> {
+export async function lastRevisionCopiedBy(
+  client: MirrorClient,
+  other: Status,
+): Promise<number | undefined> {
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
@@ -29,13 +32,13 @@ export async function copiedBy(client: MirrorClient, other: Status): Promise<num
   // `isSuccessor` checks that the cursor counts this store's revisions: the other region must have
   // followed this store until its own promotion, and this store must not have started over since.
   const { cursor = 0, known_peer: known } = other;
-  if (!isSuccessor(other, { cluster: clusterOf(client), lineage: result.lineage }))
+  if (!isSuccessor(other, { cluster: requireStoreId(client), lineage: result.lineage }))
     return undefined;
   // This store has lost writes if the cursor is beyond its revision, or if the fingerprint of the
   // copied history does not match this store's history. The store may then have reused revisions,
   // so the cursor proves nothing.
   const hasLostWrites =
-    cursor > revision || (await isForeign(client, known?.fingerprint ?? '', revision));
+    cursor > revision || (await isForeignFingerprint(client, known?.fingerprint ?? '', revision));
   return hasLostWrites ? undefined : cursor;
 }
 
@@ -52,7 +55,7 @@ export async function differingSettings(
 ): Promise<string[]> {
   // Ask for a page as a standby that does not follow the peer yet. Any number in `acknowledged`
   // marks such a request as a dry run, which the peer answers with its settings and access rules.
-  const fields = { mirror: clusterOf(client), acknowledged: 0, level: FEATURE_LEVEL };
+  const fields = { mirror: requireStoreId(client), acknowledged: 0, level: FEATURE_LEVEL };
   const { settings, rules = '' } = orThrow(
     await peer.call<Partial<MirrorReadResponse>>('GET', '/mirror/page', fields, timeoutMs),
   );

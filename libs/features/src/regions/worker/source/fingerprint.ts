@@ -39,7 +39,7 @@ export async function fingerprintAt(
  * Whether the fingerprint is known to belong to a history other than this store's. Throws
  * `FailureException`.
  */
-export async function isForeign(
+export async function isForeignFingerprint(
   client: MirrorClient,
   fingerprint: string,
   currentRevision: Revision,

@@ -40,7 +40,7 @@ export interface Standby {
 }
 
 /** Holds the history after `revision`. The cursor of an active hold never moves back. */
-export async function hold(
+export async function holdHistoryAfter(
   client: MirrorClient,
   standby: Standby,
   revision: Revision,

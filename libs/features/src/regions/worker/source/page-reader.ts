@@ -8,7 +8,7 @@
  *   revision  the last revision that was read completely, or the revision of the full copy
  *   taken     how many changes of the following revision were read
  *   chunk     the next chunk of a large value
- *   place     where a full copy continues: `END` once all keys are read, empty when reading changes
+ *   place     where a full copy continues: `COPY_END_PLACE` once all keys are read, empty when reading changes
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
  * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
@@ -18,9 +18,9 @@ import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Change, ChangesResult, StoredRecord } from '@kvstore/state-machine';
 import { encodeUtf8, type Revision, sharesPrefix } from '@kvstore/std';
 import { Parts } from '../mirror/parts.ts';
-import { END, type Position } from '../mirror/position.ts';
+import { COPY_END_PLACE, type Position } from '../mirror/position.ts';
 import { ask, type MirrorClient, NOTHING } from '../mirror/store.ts';
-import { inlineBytesOf, type PageRoom } from './page-room.ts';
+import { inlineBytesOf, type PageReservation } from './page-room.ts';
 
 export interface Range {
   /** Empty for all namespaces, in which case the prefix is empty too. */
@@ -52,7 +52,7 @@ export class PageReader {
   /** The encoded items of the page. */
   readonly parts = new Parts();
   readonly #client: MirrorClient;
-  readonly #reservation: PageRoom;
+  readonly #reservation: PageReservation;
   readonly #namespace: string;
   readonly #prefix: Uint8Array;
   readonly #endMs = performance.now() + PAGE_READ_MS_MAX;
@@ -64,7 +64,7 @@ export class PageReader {
    */
   #needsCommitItem = true;
 
-  constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageRoom) {
+  constructor(client: MirrorClient, { namespace, prefix }: Range, room: PageReservation) {
     this.#reservation = room;
     this.#client = client;
     this.#namespace = namespace;
@@ -86,8 +86,8 @@ export class PageReader {
     this.#lastReportedRevision = from.revision;
     const isCopy = from.place !== '';
     const isDone = (): boolean =>
-      isCopy ? position.place === END : position.revision >= currentRevision;
-    if (position.place === END) return position;
+      isCopy ? position.place === COPY_END_PLACE : position.revision >= currentRevision;
+    if (position.place === COPY_END_PLACE) return position;
     // Reserve memory for the page only if there is something to read. A mirror that has caught up
     // merely waits for a change, and should hold no memory meanwhile.
     if (!isDone()) await this.#reservation.reserve(2 * READ_BYTES_MAX);
@@ -105,7 +105,7 @@ export class PageReader {
     const { bytes } = this.parts;
     // Only a standby copies all namespaces.
     const bytesMax = this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge;
-    return bytes < bytesMax && this.#reservation.fits(bytes + READ_BYTES_MAX);
+    return bytes < bytesMax && this.#reservation.tryReserve(bytes + READ_BYTES_MAX);
   }
 
   /**
@@ -117,7 +117,7 @@ export class PageReader {
     const result = await this.#fetchChanges(from);
     if (result === undefined) return from;
     const bytes = Math.min(READ_BYTES_MAX, inlineBytesOf(result.changes));
-    if (!this.#reservation.fits(this.parts.bytes + bytes)) return from;
+    if (!this.#reservation.tryReserve(this.parts.bytes + bytes)) return from;
     // `revision` is the revision being read, whereas a `Position` names the complete one before it.
     // `chunk` can be above 0 only for the first change, if the previous page ended within its
     // value.
@@ -205,7 +205,7 @@ export class PageReader {
       // The query may stop before it has found a namespace with keys. Then continue where it
       // stopped.
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
-      if (nextNamespace === undefined) return recordProgress(END);
+      if (nextNamespace === undefined) return recordProgress(COPY_END_PLACE);
       namespace = nextNamespace;
       key = NOTHING;
     }
@@ -236,7 +236,9 @@ export class PageReader {
     // Without `resumeAt`, this namespace is finished. That ends the copy of a single namespace. A
     // copy of all namespaces looks for the next one in the next call.
     const isCopyComplete = resumeAt === undefined && this.#namespace !== '';
-    return recordProgress(isCopyComplete ? END : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS));
+    return recordProgress(
+      isCopyComplete ? COPY_END_PLACE : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS),
+    );
   }
 
   /**

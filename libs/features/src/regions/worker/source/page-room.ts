@@ -15,7 +15,7 @@ const CHANGE_BYTES = 64;
 /** `reserveUnlessOverloaded` fails instead of waiting if this many responses are already waiting for memory. */
 const WAITING_MAX = 16;
 
-export class PageRoom {
+export class PageReservation {
   readonly #memory: AnswerMemory;
   readonly #timeoutMs: number;
 
@@ -25,7 +25,7 @@ export class PageRoom {
   }
 
   /** Reserves memory for a page of this size, if that is possible without waiting. */
-  fits(pageBytes: number): boolean {
+  tryReserve(pageBytes: number): boolean {
     const missing = this.#unreservedBytes(pageBytes);
     return missing <= 0 || this.#memory.tryReserve(missing);
   }
@@ -45,7 +45,7 @@ export class PageRoom {
    * memory during the wait, so the call fails if too many responses are waiting.
    */
   async reserveUnlessOverloaded(pageBytes: number): Promise<void> {
-    if (this.#memory.budget.waiting < WAITING_MAX) return this.reserve(pageBytes);
+    if (this.#memory.budget.waiterCount < WAITING_MAX) return this.reserve(pageBytes);
     const detail =
       'Too many responses are waiting for memory on this node. Try again, or raise its memory limit.';
     throw new FailureException(failure('OVERLOADED', detail, { retryAfterMs: 1_000 }));

@@ -21,7 +21,7 @@ import { createHash } from 'node:crypto';
 import type { Draft, MirrorReadResponse, RequestOf } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
-import { clusterOf } from '@kvstore/service';
+import { requireStoreId } from '@kvstore/service';
 import {
   type FoundDefinition,
   type MirrorState,
@@ -30,14 +30,14 @@ import {
 import type { Revision } from '@kvstore/std';
 import { phaseOf, type Sink } from '../../../feed/api/index.ts';
 import { DEFINITION_KINDS } from '../../../apply.ts';
-import { historyId, knownPeer } from '../mirror/known-peer.ts';
+import { historyId, readKnownPeer } from '../mirror/known-peer.ts';
 import { partsOf } from '../mirror/parts.ts';
-import { parsePosition, positionText, START } from '../mirror/position.ts';
+import { parsePosition, positionText, NEW_COPY_POSITION } from '../mirror/position.ts';
 import { ask, type MirrorClient, refuse, sharedDefinitions, TIMEOUT_MS } from '../mirror/store.ts';
-import { fingerprintAt, isForeign } from './fingerprint.ts';
-import { hold } from './hold.ts';
+import { fingerprintAt, isForeignFingerprint } from './fingerprint.ts';
+import { holdHistoryAfter } from './hold.ts';
 import { PageReader, type Range } from './page-reader.ts';
-import type { PageRoom } from './page-room.ts';
+import type { PageReservation } from './page-room.ts';
 import { recordRollback } from './rollback.ts';
 import { settingItems } from './settings.ts';
 
@@ -64,13 +64,13 @@ export async function readPage(
   request: Request,
   range: Range,
   owner: Sink['owner'],
-  room: PageRoom,
+  room: PageReservation,
 ): Promise<Page> {
   const { result: state, revision: currentRevision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
   const sourceFields = {
-    source: clusterOf(client),
+    source: requireStoreId(client),
     lineage: state.lineage,
     turn: state.turn,
     revision: currentRevision,
@@ -85,7 +85,7 @@ export async function readPage(
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
   const reader = new PageReader(client, range, room);
-  const startsCopy = request.position === START;
+  const startsCopy = request.position === NEW_COPY_POSITION;
   const from = startsCopy
     ? reader.beginCopy(await revisionForNewCopy(client, state, currentRevision))
     : parsePosition(request.position);
@@ -110,7 +110,7 @@ export async function readPage(
   // periodically, so the revision is undefined for the requests in between.
   const revisionToHold = startsCopy ? from.revision : (request.acknowledged ?? undefined);
   if (isStandby && revisionToHold !== undefined) {
-    await hold(client, standby, Math.min(revisionToHold, currentRevision) as Revision);
+    await holdHistoryAfter(client, standby, Math.min(revisionToHold, currentRevision) as Revision);
   }
   // `read` collects the page's items in `reader.parts`, and returns the position after them.
   const next = await reader.read(from, currentRevision);
@@ -126,7 +126,7 @@ export async function readPage(
   // build has succeeded here.
   const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
-  const settings = checksSettings && (await settingsOf(client, request, readyDefinitions));
+  const settings = checksSettings && (await settingsIfChanged(client, request, readyDefinitions));
   // A fingerprint identifies this store's history up to a revision, and begins with that revision.
   // The mirror sends the fingerprint back in later requests, and a mismatch then reveals that this
   // store was rolled back. Gateways of earlier releases would refuse a request with a fingerprint,
@@ -136,7 +136,7 @@ export async function readPage(
     !request.fingerprint.startsWith(`${next.revision}.`);
   const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
   const stateAfterRead = await ask(client, { kind: 'mirror' });
-  checkIsExpectedSource(clusterOf(client), stateAfterRead, request);
+  checkIsExpectedSource(requireStoreId(client), stateAfterRead, request);
   // `access` is the revision of the access rules. Send the rules only if the standby has another
   // revision.
   const accessRules =
@@ -167,7 +167,8 @@ async function handshakeReply(
   isStandby: boolean,
 ): Promise<Page> {
   const isDryRun = isStandby && typeof request.acknowledged === 'number';
-  const settings = isDryRun && (await settingsOf(client, request, await sharedDefinitions(client)));
+  const settings =
+    isDryRun && (await settingsIfChanged(client, request, await sharedDefinitions(client)));
   const accessRules = isDryRun && (await accessRulesOf(client));
   const predecessor = await predecessorOf(client, state);
   return { ...settings, ...accessRules, predecessor, parts: [], next: '', more: false, drained: 0 };
@@ -186,7 +187,7 @@ async function proofOfRollback(
   if (mirrorRevision > currentRevision) {
     return `The source is at revision ${currentRevision}, and the mirror has ${mirrorRevision}: the source has lost writes.`;
   }
-  if (!(await isForeign(client, fingerprint, currentRevision))) return undefined;
+  if (!(await isForeignFingerprint(client, fingerprint, currentRevision))) return undefined;
   return 'The source has lost writes that the mirror has, for example by starting from an older copy of its disk.';
 }
 
@@ -213,7 +214,7 @@ async function predecessorOf(
 ): Promise<string | undefined> {
   if (state.role !== 'primary') return undefined;
   if (state.source !== '') return historyId(state.source, state.sourceLineage);
-  const peer = await knownPeer(client, state);
+  const peer = await readKnownPeer(client, state);
   return peer && historyId(peer.cluster, peer.lineage);
 }
 
@@ -248,17 +249,17 @@ function checkIsExpectedSource(
  * Returns the encoded settings with their digest, or no fields if the request's digest shows that
  * the standby has them already.
  */
-async function settingsOf(
+async function settingsIfChanged(
   client: MirrorClient,
   request: Request,
   definitions: readonly FoundDefinition[],
 ): Promise<Page> {
   const unsupported = definitions.find(
-    ({ id, body }) => DEFINITION_KINDS.of(id.kind).level(body) > request.level,
+    ({ id, body }) => DEFINITION_KINDS.byName(id.kind).requiredLevel(body) > request.level,
   );
   if (unsupported !== undefined) {
     refuse(
-      `The source has a definition of the kind ${unsupported.id.kind}, which needs feature level ${DEFINITION_KINDS.of(unsupported.id.kind).level(unsupported.body)}, and the standby has ${request.level}: upgrade the standby.`,
+      `The source has a definition of the kind ${unsupported.id.kind}, which needs feature level ${DEFINITION_KINDS.byName(unsupported.id.kind).requiredLevel(unsupported.body)}, and the standby has ${request.level}: upgrade the standby.`,
     );
   }
   const settings = Buffer.concat(partsOf(await settingItems(client, definitions)));

@@ -7,11 +7,14 @@ export async function standbyWarnings(client: MirrorClient, lineage: number): Pr
   const contacts = await contactsOf(client, lineage);
   const hasOlderStandby = contacts.some(({ level }) => level < client.featureLevel);
   const definitions = hasOlderStandby ? await sharedDefinitions(client) : [];
-  // A contact describes one standby. Its `silence` is a warning that the standby has stopped asking
+  // A contact describes one standby. Its `silenceWarning` is a warning that the standby has stopped asking
   // for changes.
   return contacts.flatMap(
     (contact) =>
-      rollbackWarning(contact) ?? levelWarning(contact, definitions) ?? contact.silence ?? [],
+      rollbackWarning(contact) ??
+      levelWarning(contact, definitions) ??
+      contact.silenceWarning ??
+      [],
   );
 }
 

@@ -29,9 +29,9 @@ export async function continueSinks(
   // the sinks resume just before the first such expiry, or at the promotion if no key expired in
   // between.
   const cursor = cursorAfter(
-    await beforeFirstExpiry(
+    await revisionBeforeFirstExpiry(
       client,
-      await revisionAt(client, demotedAt, promotionRevision),
+      await revisionAtLogTime(client, demotedAt, promotionRevision),
       promotionRevision,
     ),
   );
@@ -51,7 +51,11 @@ export async function continueSinks(
  * Binary-searches for the newest revision, at most `last`, that was written at or before log time
  * `time`. Keys that expired after `time` were removed at later revisions.
  */
-async function revisionAt(client: MirrorClient, time: number, last: Revision): Promise<Revision> {
+async function revisionAtLogTime(
+  client: MirrorClient,
+  time: number,
+  last: Revision,
+): Promise<Revision> {
   let { oldest: low } = await ask(client, { kind: 'retention' });
   let high = last;
   while (low < high) {
@@ -66,7 +70,7 @@ async function revisionAt(client: MirrorClient, time: number, last: Revision): P
 }
 
 /** Returns the revision just before the first key expiry that follows `after`, but at most `last`. */
-async function beforeFirstExpiry(
+async function revisionBeforeFirstExpiry(
   client: MirrorClient,
   after: Revision,
   last: Revision,

@@ -15,7 +15,10 @@ import type { Peer } from '../mirror/peer.ts';
 import { type MirrorClient, sharedDefinitions, TIMEOUT_MS } from '../mirror/store.ts';
 
 /** A sentence for each index of the primary that is not ready in both regions. */
-export async function unfinishedIndexes(client: MirrorClient, peer: Peer): Promise<string[]> {
+export async function describeUnfinishedIndexes(
+  client: MirrorClient,
+  peer: Peer,
+): Promise<string[]> {
   const { indexes } = orThrow(
     await peer.call<IndexListResponse>('GET', '/admin/indexes', {}, TIMEOUT_MS),
   );
@@ -41,7 +44,7 @@ export async function ownIndexes(
  * Lists the peer's sinks. Leaves out the ones that already need a resync, and the ones that belong
  * to standbys (`mirror-<standby>`, see `isHoldName`).
  */
-export async function sinksAt(peer: Peer): Promise<Sink[]> {
+export async function fetchPeerSinks(peer: Peer): Promise<Sink[]> {
   const { sinks } = orThrow(
     await peer.call<SinkListResponse>('GET', '/admin/sinks', {}, TIMEOUT_MS),
   );
@@ -52,7 +55,7 @@ export async function sinksAt(peer: Peer): Promise<Sink[]> {
 }
 
 /** The revision of the store when it listed these sinks. */
-export function revisionOf(sinks: readonly Sink[]): number {
+export function revisionAtListing(sinks: readonly Sink[]): number {
   return Math.max(0, ...sinks.map(({ cursor, lag }) => cursor + lag));
 }
 
@@ -64,7 +67,7 @@ export function hasDelivered(
 }
 
 /** A sentence for each sink that has not delivered everything up to the revision. */
-export function backlogs(sinks: readonly Sink[], revision: number): string[] {
+export function describeBacklogs(sinks: readonly Sink[], revision: number): string[] {
   return sinks
     .filter((sink) => !hasDelivered(sink, revision))
     .map(({ name, state, lag }) => `The sink ${name} has a backlog (state ${state}, lag ${lag}).`);

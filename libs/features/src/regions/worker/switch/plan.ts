@@ -10,9 +10,15 @@ import { SINK_KIND } from '../../../feed/apply/index.ts';
 import { commonRevisionOf } from '../mirror/divergence.ts';
 import { ageMsOf, lagOf } from '../mirror/document.ts';
 import type { Peer } from '../mirror/peer.ts';
-import { INCOMPLETE, isIncomplete } from '../mirror/roles.ts';
+import { COPY_INCOMPLETE, isIncomplete } from '../mirror/roles.ts';
 import { type MirrorClient, refuse, sharedDefinitions } from '../mirror/store.ts';
-import { backlogs, ownIndexes, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
+import {
+  describeBacklogs,
+  ownIndexes,
+  revisionAtListing,
+  fetchPeerSinks,
+  describeUnfinishedIndexes,
+} from './obstacles.ts';
 import { EDGE_NOT_PROMOTABLE, switchableSource, type SwitchOptions } from './switch-over.ts';
 
 interface ForceOptions {
@@ -38,12 +44,12 @@ export async function planSwitch(
 ): Promise<MirrorPlan> {
   if (state.role === 'primary') return NO_CHANGE;
   const source = await switchableSource(client, state, peer, timeoutMs);
-  const sinks = await sinksAt(peer);
+  const sinks = await fetchPeerSinks(peer);
   // The sinks must deliver up to the source's demotion or, if it is not demoted yet, up to its
   // current revision.
   const demotionRevision = source.role === 'demoted' ? source.changed_revision : undefined;
-  const backlogWarnings = backlogs(sinks, demotionRevision ?? revisionOf(sinks));
-  const waits = await unfinishedIndexes(client, peer);
+  const backlogWarnings = describeBacklogs(sinks, demotionRevision ?? revisionAtListing(sinks));
+  const waits = await describeUnfinishedIndexes(client, peer);
   if (lagOf(state) > 0) waits.push(`${lagOf(state)} revisions are not copied yet.`);
   const destinationWarnings = missingDestinationWarnings(sinks, destinations);
   return skipsSinks
@@ -70,7 +76,7 @@ export async function planForced(
       losses.push('If it was replaced, it drops its history, and its sinks need a resync.');
     return { waits_for: [], would_lose: losses };
   }
-  if (isIncomplete(state) && !allowsIncomplete) refuse(INCOMPLETE.detail);
+  if (isIncomplete(state) && !allowsIncomplete) refuse(COPY_INCOMPLETE.detail);
   const lastCopiedRevision = await commonRevisionOf(client, state);
   const seconds = Math.ceil((ageMsOf(state, client.logTimeMs) ?? 0) / 1_000);
   const lostWritesWarning = isIncomplete(state)

@@ -19,7 +19,13 @@ import { peerStatus, promote } from '../mirror/roles.ts';
 import { ask, catchFailure, type MirrorClient, refuse, TIMEOUT_MS } from '../mirror/store.ts';
 import type { Status } from '../mirror/status.ts';
 import { continueSinks } from './continue-sinks.ts';
-import { backlogs, hasDelivered, revisionOf, sinksAt, unfinishedIndexes } from './obstacles.ts';
+import {
+  describeBacklogs,
+  hasDelivered,
+  revisionAtListing,
+  fetchPeerSinks,
+  describeUnfinishedIndexes,
+} from './obstacles.ts';
 
 export interface SwitchOptions {
   readonly skipsSinks: boolean;
@@ -101,7 +107,7 @@ async function waitForBuildsAndSinks(
   endMs: number,
 ): Promise<Failure | undefined> {
   const unfinishedBuilds = await obstaclesLeftAfterWaiting(
-    () => unfinishedIndexes(client, peer),
+    () => describeUnfinishedIndexes(client, peer),
     endMs,
   );
   if (unfinishedBuilds !== '') {
@@ -113,9 +119,9 @@ async function waitForBuildsAndSinks(
   // revision keeps rising.
   let targetRevision: number | undefined;
   const sinkBacklogs = await obstaclesLeftAfterWaiting(async () => {
-    const sinks = await sinksAt(peer);
-    targetRevision ??= revisionOf(sinks);
-    return backlogs(sinks, targetRevision);
+    const sinks = await fetchPeerSinks(peer);
+    targetRevision ??= revisionAtListing(sinks);
+    return describeBacklogs(sinks, targetRevision);
   }, endMs);
   if (sinkBacklogs === '') return undefined;
   return failure('CONDITION_FAILED', `Nothing was changed. ${sinkBacklogs} ${SINK_REMEDY}`);
@@ -141,17 +147,18 @@ async function takeOver(
   // writes.
   const { turn: demotionTurn = 0 } = demotedStatus;
   // A primary that runs an earlier release does not report the revision at which it was demoted.
-  const lastRevision = demotedStatus.changed_revision ?? revisionOf(await sinksAt(peer));
+  const lastRevision =
+    demotedStatus.changed_revision ?? revisionAtListing(await fetchPeerSinks(peer));
   // The primary's sinks, as the last poll below found them.
   let sinks: readonly Sink[] = [];
   const remaining = await obstaclesLeftAfterWaiting(async () => {
-    const unfinishedBuilds = await unfinishedIndexes(client, peer);
+    const unfinishedBuilds = await describeUnfinishedIndexes(client, peer);
     if (unfinishedBuilds.length > 0) return unfinishedBuilds;
     const { drained: drainedTurn } = await ask(client, { kind: 'mirror' });
     if (drainedTurn !== demotionTurn)
       return ['This store has not copied all writes of its source.'];
-    sinks = await sinksAt(peer);
-    const sinkBacklogs = skipsSinks ? [] : backlogs(sinks, lastRevision);
+    sinks = await fetchPeerSinks(peer);
+    const sinkBacklogs = skipsSinks ? [] : describeBacklogs(sinks, lastRevision);
     return sinkBacklogs.length === 0 ? [] : [...sinkBacklogs, SINK_REMEDY];
   }, endMs);
   if (remaining !== '') refuse(remaining);

@@ -3,10 +3,10 @@ import { compile } from '../compile.ts';
 import { isObject, type Json, type JsonObject } from '../json.ts';
 import { normalize } from '../normalize/normalize.ts';
 import type { Compatibility } from '../task.ts';
-import { compare } from './compatibility.ts';
+import { checkCompatibility } from './compatibility.ts';
 
 const compared = (previous: Json, next: Json, rule: Compatibility = 'backward') =>
-  compare(normalize(previous, 2), normalize(next, 2), rule);
+  checkCompatibility(normalize(previous, 2), normalize(next, 2), rule);
 
 const integer = { type: 'integer' };
 const optional = (schema: Json) => ({ anyOf: [schema, { type: 'null' }] });

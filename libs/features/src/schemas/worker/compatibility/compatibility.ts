@@ -13,21 +13,21 @@
  * properties. Existing values are assumed not to use that name, and a warning reports the
  * assumption.
  */
-import { below, shortPointer } from '../json.ts';
+import { appendToPointer, shortPointer } from '../json.ts';
 import type { Definitions, Keywords, NormalForm, Subschema } from '../normalize/normal-form.ts';
 import type { Compatibility } from '../task.ts';
 import {
   branchesOf,
-  casesOf,
+  splitIntoCases,
   type Constraint,
   type Constraints,
   constraintsOf,
-  ofKind,
+  keywordsOfKind,
   requiredOf,
   typesOf,
 } from './constraints.ts';
-import { ASSERTIONS, constraintApplies, narrowing, numbersOf } from './narrowing.ts';
-import { isSame } from './sameness.ts';
+import { ASSERTIONS, constraintApplies, describeNarrowing, numbersOf } from './narrowing.ts';
+import { isSameSchema } from './sameness.ts';
 
 /** Why the reader may refuse a value of the writer. Undefined if it refuses none. */
 type Loss = string | undefined;
@@ -57,7 +57,7 @@ const DIRECTIONS = {
  * `next` may not replace `previous`. `assumed` has a warning for each added property that passes
  * only by the exception to the invariant.
  */
-export function compare(
+export function checkCompatibility(
   previous: NormalForm,
   next: NormalForm,
   rule: Compatibility,
@@ -70,7 +70,7 @@ export function compare(
     const comparison = new Comparison(writer.definitions, reader.definitions, wording.reader);
     const loss = comparison.findLoss([writer.root], reader.root, '#');
     if (loss !== undefined) return { loss, assumed: [] };
-    for (const pointer of comparison.assumed)
+    for (const pointer of comparison.assumedAbsentPointers)
       assumed.add(`At ${shortPointer(pointer)}, ${wording.risk}.`);
   }
   return { assumed: [...assumed] };
@@ -78,7 +78,7 @@ export function compare(
 
 class Comparison {
   /** The JSON pointers of the optional properties that values are assumed not to have. */
-  readonly assumed: string[] = [];
+  readonly assumedAbsentPointers: string[] = [];
   readonly #writerDefinitions: Definitions;
   readonly #readerDefinitions: Definitions;
   readonly #readerName: string;
@@ -152,10 +152,10 @@ class Comparison {
     // Skip a constraint that concerns only types that the writer excludes. For example, `minimum`
     // refuses nothing if the writer allows only strings.
     if (!constraintApplies(kind, writer)) return undefined;
-    // Assertions are keywords without subschemas, such as `type` or `minimum`. `narrowing`
+    // Assertions are keywords without subschemas, such as `type` or `minimum`. `describeNarrowing`
     // describes how the reader's assertion is stricter than the writer, if it is.
     if (ASSERTIONS.has(kind)) {
-      const restriction = narrowing(writer, reader);
+      const restriction = describeNarrowing(writer, reader);
       return restriction && this.#describeLoss(pointer, restriction);
     }
     switch (kind) {
@@ -167,11 +167,11 @@ class Comparison {
       case 'items':
         return this.#compareItems(writer, keywords, pointer);
       case 'propertyNames': {
-        const names = ofKind(writer, kind).map((each) => each[kind] ?? true);
+        const names = keywordsOfKind(writer, kind).map((each) => each[kind] ?? true);
         return this.findLoss(
           [{ type: ['string'] }, ...names],
           keywords[kind] ?? true,
-          below(pointer, kind),
+          appendToPointer(pointer, kind),
         );
       }
       // Other keywords pass only if they are unchanged. An `unevaluated*` keyword depends on its
@@ -193,7 +193,7 @@ class Comparison {
     const candidates = (branchesOf(union) ?? [])
       .map((branch, index) => ({
         reader: this.#readerConstraints(branch),
-        childPointer: below(below(pointer, union.kind), index),
+        childPointer: appendToPointer(appendToPointer(pointer, union.kind), index),
       }))
       .filter(({ reader }) => !this.#areDisjoint(writer, reader, DISCRIMINATOR_DEPTH_MAX));
     let loss: Loss;
@@ -208,7 +208,7 @@ class Comparison {
         loss ??= branchLoss;
       }
     }
-    const cases = casesOf(writer);
+    const cases = splitIntoCases(writer);
     if (cases.length > 1)
       return firstLoss(cases, (each) => this.#compareConstraints(each, [union], pointer));
     return (
@@ -229,7 +229,7 @@ class Comparison {
    * reader's patterns. Otherwise the result is undecidable.
    */
   #compareProperties(writer: Constraints, reader: Keywords, pointer: string): Loss {
-    const groups = ofKind(writer, 'properties');
+    const groups = keywordsOfKind(writer, 'properties');
     const required = requiredOf(writer);
     const patterns = patternsOf(reader);
     // A writer without groups counts as having one empty group, which has no patterns.
@@ -242,7 +242,7 @@ class Comparison {
       [reader, ...samePatternGroups].flatMap((each) => Object.keys(each.properties ?? {})),
     );
     const compareProperty = (name: string): Loss => {
-      const childPointer = below(below(pointer, 'properties'), name);
+      const childPointer = appendToPointer(appendToPointer(pointer, 'properties'), name);
       const ofReader = declaredSchema(reader, name) ?? reader.additionalProperties ?? true;
       const ofWriter = propertySchemas(writer, name);
       const isUnconstrainedByWriter =
@@ -251,7 +251,7 @@ class Comparison {
       if (loss === undefined || !isUnconstrainedByWriter) return loss;
       // The exception to the invariant: the writer says nothing about this property, so assume that
       // no value has it.
-      this.assumed.push(childPointer);
+      this.assumedAbsentPointers.push(childPointer);
       return undefined;
     };
     // `selectSchema` selects a group's schema for one pattern, or its `additionalProperties`.
@@ -269,18 +269,18 @@ class Comparison {
       firstLoss(patterns, (pattern) =>
         compareUnnamedProperties(
           (each) => each.patternProperties?.[pattern],
-          below(below(pointer, 'patternProperties'), pattern),
+          appendToPointer(appendToPointer(pointer, 'patternProperties'), pattern),
         ),
       ) ??
       compareUnnamedProperties(
         (each) => each.additionalProperties,
-        below(pointer, 'additionalProperties'),
+        appendToPointer(pointer, 'additionalProperties'),
       )
     );
   }
 
   #compareItems(writer: Constraints, reader: Keywords, pointer: string): Loss {
-    const groups = ofKind(writer, 'items');
+    const groups = keywordsOfKind(writer, 'items');
     const tupleLength = Math.max(
       ...[reader, ...groups].map((each) => each.prefixItems?.length ?? 0),
     );
@@ -290,7 +290,9 @@ class Comparison {
     return firstLoss(Array.from({ length: positionCount }).keys(), (index) => {
       const itemOf = (each: Keywords): Subschema => each.prefixItems?.[index] ?? each.items ?? true;
       const childPointer =
-        index < tupleLength ? below(below(pointer, 'prefixItems'), index) : below(pointer, 'items');
+        index < tupleLength
+          ? appendToPointer(appendToPointer(pointer, 'prefixItems'), index)
+          : appendToPointer(pointer, 'items');
       return this.findLoss(groups.map(itemOf), itemOf(reader), childPointer);
     });
   }
@@ -324,18 +326,18 @@ class Comparison {
    */
   #tryWithRollback(comparison: () => Loss): Loss {
     const visitedCountBefore = this.#visitOrder.length;
-    const assumedCountBefore = this.assumed.length;
+    const assumedCountBefore = this.assumedAbsentPointers.length;
     const loss = comparison();
     if (loss === undefined) return undefined;
     for (const pair of this.#visitOrder.splice(visitedCountBefore)) this.#visitedPairs.delete(pair);
-    this.assumed.length = assumedCountBefore;
+    this.assumedAbsentPointers.length = assumedCountBefore;
     return loss;
   }
 
   #isSameConstraint(ofWriter: Constraint, ofReader: Constraint): boolean {
     return (
       ofWriter.kind === ofReader.kind &&
-      isSame(
+      isSameSchema(
         [ofWriter.keywords, ofReader.keywords],
         [this.#writerDefinitions, this.#readerDefinitions],
       )
@@ -365,7 +367,7 @@ function firstLoss<Item>(items: Iterable<Item>, lossOf: (item: Item) => Loss): L
 
 /** Schemas that a property of this name is certain to match. Patterns are not evaluated. */
 function propertySchemas(constraints: Constraints, name: string): readonly Subschema[] {
-  return ofKind(constraints, 'properties').map((group) => {
+  return keywordsOfKind(constraints, 'properties').map((group) => {
     const additional = hasExactPatterns(group, []) ? group.additionalProperties : undefined;
     return declaredSchema(group, name) ?? additional ?? true;
   });

@@ -8,7 +8,7 @@ import { canonical } from '../keywords/equality.ts';
 import {
   type Definitions,
   type Keywords,
-  referredBy,
+  refTargetOrTrue,
   type Subschema,
 } from '../normalize/normal-form.ts';
 
@@ -49,15 +49,15 @@ export function constraintsOf(schema: Subschema, definitions: Definitions): Cons
       kind.startsWith('unevaluated') ? schema : { ...groups.get(kind), [keyword]: value },
     );
   }
-  // `referredBy` returns the target of `$ref`, or the schema `true` if there is no `$ref`.
-  const inner = [referredBy(schema, definitions), ...(schema.allOf ?? [])];
+  // `refTargetOrTrue` returns the target of `$ref`, or the schema `true` if there is no `$ref`.
+  const inner = [refTargetOrTrue(schema, definitions), ...(schema.allOf ?? [])];
   return [
     ...Array.from(groups, ([kind, keywords]) => foldLiterals({ kind, keywords }, definitions)),
     ...inner.flatMap((each) => constraintsOf(each, definitions)),
   ];
 }
 
-export function ofKind(constraints: Constraints, kind: string): readonly Keywords[] {
+export function keywordsOfKind(constraints: Constraints, kind: string): readonly Keywords[] {
   return constraints.filter((each) => each.kind === kind).map(({ keywords }) => keywords);
 }
 
@@ -79,7 +79,7 @@ export function typesOf(constraints: Constraints): readonly string[] {
  */
 export function choicesOf(constraints: Constraints): readonly Json[] | undefined {
   const types = declaredTypes(constraints);
-  const lists = ofKind(constraints, 'enum').map((each) => each.enum ?? []);
+  const lists = keywordsOfKind(constraints, 'enum').map((each) => each.enum ?? []);
   if (types.every((type) => type === 'null' || type === 'boolean')) lists.push([null, true, false]);
   const [first, ...others] = lists;
   const allowed = others.map((list) => new Set(list.map(canonical)));
@@ -89,11 +89,11 @@ export function choicesOf(constraints: Constraints): readonly Json[] | undefined
 }
 
 export function requiredOf(constraints: Constraints): readonly string[] {
-  return ofKind(constraints, 'required').flatMap(({ required = [] }) => required);
+  return keywordsOfKind(constraints, 'required').flatMap(({ required = [] }) => required);
 }
 
 /** Splits the constraints into one case per enum choice, or else one per type. */
-export function casesOf(constraints: Constraints): readonly Constraints[] {
+export function splitIntoCases(constraints: Constraints): readonly Constraints[] {
   const replacing = (kind: string, only: Json): Constraints => [
     ...constraints.filter((each) => each.kind !== kind),
     { kind, keywords: { [kind]: [only] } },
@@ -125,7 +125,7 @@ function foldLiterals(constraint: Constraint, definitions: Definitions): Constra
 }
 
 function declaredTypes(constraints: Constraints): readonly string[] {
-  const lists = ofKind(constraints, 'type').map(({ type = [] }) => type);
+  const lists = keywordsOfKind(constraints, 'type').map(({ type = [] }) => type);
   return TYPES.filter((type) =>
     lists.every((list) => list.includes(type) || (type === 'integer' && list.includes('number'))),
   );

@@ -4,23 +4,23 @@
  * subschemas are compared here.
  */
 import { isExactNumber } from '@kvstore/std';
-import { type Json, type JsonNumber, quoted, shortName } from '../json.ts';
+import { type Json, type JsonNumber, quoted, truncateText } from '../json.ts';
 import { canonical } from '../keywords/equality.ts';
 import { isMultiple } from '../keywords/multiple-of.ts';
-import { comparable } from '../large-integers.ts';
+import { toComparableNumber } from '../large-integers.ts';
 import { LOWER_BOUNDS, UPPER_BOUNDS } from '../normalize/normal-form.ts';
 import {
   choicesOf,
   type Constraint,
   type Constraints,
-  ofKind,
+  keywordsOfKind,
   requiredOf,
   typesOf,
 } from './constraints.ts';
 
 type Size = number | bigint;
 
-/** The kinds of constraints that `narrowing` can compare. */
+/** The kinds of constraints that `describeNarrowing` can compare. */
 export const ASSERTIONS = new Set([
   ...LOWER_BOUNDS,
   ...UPPER_BOUNDS,
@@ -72,7 +72,7 @@ export function constraintApplies(kind: string, writer: Constraints): boolean {
  * Returns undefined if it is not stricter. The caller has already skipped the constraints that are
  * the same in both schemas.
  */
-export function narrowing(writer: Constraints, reader: Constraint): string | undefined {
+export function describeNarrowing(writer: Constraints, reader: Constraint): string | undefined {
   const { kind, keywords } = reader;
   switch (kind) {
     case 'type': {
@@ -86,7 +86,7 @@ export function narrowing(writer: Constraints, reader: Constraint): string | und
       if (written === undefined) return 'allows only certain values';
       const allowed = new Set(keywords.enum?.map(canonical));
       const lost = written.find((each) => !allowed.has(each));
-      return lost && `does not allow ${shortName(lost)}`;
+      return lost && `does not allow ${truncateText(lost)}`;
     }
     case 'required': {
       const required = new Set(requiredOf(writer));
@@ -100,14 +100,14 @@ export function narrowing(writer: Constraints, reader: Constraint): string | und
         ? undefined
         : 'has a stricter multipleOf';
     default:
-      return impliesBound(writer, kind, comparable(keywords[kind] as JsonNumber))
+      return impliesBound(writer, kind, toComparableNumber(keywords[kind] as JsonNumber))
         ? undefined
         : `has a stricter ${kind}`;
   }
 }
 
 export function numbersOf(constraints: Constraints, kind: string): readonly JsonNumber[] {
-  return ofKind(constraints, kind).map((each) => each[kind] as JsonNumber);
+  return keywordsOfKind(constraints, kind).map((each) => each[kind] as JsonNumber);
 }
 
 /**
@@ -127,7 +127,7 @@ function impliesBound(writer: Constraints, kind: string, bound: Size): boolean {
   const meetsInclusive = (size: Size): boolean => (isLower ? size >= bound : size <= bound);
   const meetsExclusive = (size: Size): boolean => (isLower ? size > bound : size < bound);
   const meetsReaderBound = kind.startsWith('exclusive') ? meetsExclusive : meetsInclusive;
-  const boundsOf = (keyword: string) => numbersOf(writer, keyword).map(comparable);
+  const boundsOf = (keyword: string) => numbersOf(writer, keyword).map(toComparableNumber);
   // If the writer's values can be listed, as with `enum`, test each of them.
   if (choicesOf(writer)?.every((each) => meetsReaderBound(sizeOf(each)))) return true;
   // Kinds such as `minLength` and `maxItems` bound a length or a count, which always satisfies a
@@ -158,6 +158,6 @@ function ceil(size: Size): bigint {
 
 /** The quantity that bounds are compared with: a number's value, or else the length or size. */
 function sizeOf(value: Json): Size {
-  if (typeof value === 'number' || isExactNumber(value)) return comparable(value);
+  if (typeof value === 'number' || isExactNumber(value)) return toComparableNumber(value);
   return typeof value === 'string' ? Array.from(value).length : Object.keys(value ?? {}).length;
 }

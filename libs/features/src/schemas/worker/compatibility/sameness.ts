@@ -8,13 +8,13 @@ import {
   APPLICATORS,
   type Definitions,
   isCollection,
-  referredBy,
+  refTargetOrTrue,
   type Subschema,
 } from '../normalize/normal-form.ts';
 
 type Pair = readonly [Subschema, Subschema];
 
-export function isSame(
+export function isSameSchema(
   rootPair: Pair,
   [leftDefinitions, rightDefinitions]: readonly [Definitions, Definitions],
 ): boolean {
@@ -32,8 +32,11 @@ export function isSame(
       return false;
     seen.set(left, (seen.get(left) ?? new Set<Subschema>()).add(right));
     // `followReferences` does not follow a `$ref` that has other keywords beside it, so compare its targets
-    // here. Without a `$ref`, `referredBy` returns `true` for both sides.
-    pending.push([referredBy(left, leftDefinitions), referredBy(right, rightDefinitions)]);
+    // here. Without a `$ref`, `refTargetOrTrue` returns `true` for both sides.
+    pending.push([
+      refTargetOrTrue(left, leftDefinitions),
+      refTargetOrTrue(right, rightDefinitions),
+    ]);
     for (const keyword of Object.keys(left).filter((each) => each !== '$ref')) {
       const inner = pairsOf(keyword, left[keyword] as Json, right[keyword] as Json);
       if (inner === undefined) return false;
@@ -59,7 +62,7 @@ function pairsOf(keyword: string, left: Json, right: Json): readonly Pair[] | un
 
 function followReferences(schema: Subschema, definitions: Definitions): Subschema {
   const isReference = typeof schema === 'object' && Object.keys(schema).join() === '$ref';
-  return isReference ? followReferences(referredBy(schema, definitions), definitions) : schema;
+  return isReference ? followReferences(refTargetOrTrue(schema, definitions), definitions) : schema;
 }
 
 function haveSameNames(left: object, right: object): boolean {

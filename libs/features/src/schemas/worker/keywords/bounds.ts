@@ -1,6 +1,6 @@
 /** Exact checks of the numeric bound keywords, for schemas with integers that ajv would round. */
 import type { JsonNumber } from '../json.ts';
-import { comparable } from '../large-integers.ts';
+import { toComparableNumber } from '../large-integers.ts';
 import type { Check } from './replace-keyword.ts';
 
 type Numeric = number | bigint;
@@ -18,7 +18,7 @@ export const BOUNDS = new Map<string, Bound>([
 ]);
 
 export function boundCheck({ sign, holds }: Bound, written: JsonNumber): Check {
-  const limit = comparable(written);
+  const limit = toComparableNumber(written);
   const fault = { message: `must be ${sign} ${JSON.stringify(written)}` };
-  return (value) => (holds(comparable(value as JsonNumber), limit) ? undefined : fault);
+  return (value) => (holds(toComparableNumber(value as JsonNumber), limit) ? undefined : fault);
 }

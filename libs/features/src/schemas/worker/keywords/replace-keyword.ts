@@ -1,7 +1,7 @@
 /** Replaces one of ajv's keywords with our own implementation. */
 import type { Ajv, ErrorObject, FuncKeywordDefinition, ValidateFunction } from 'ajv';
 import type { Json } from '../json.ts';
-import { unrounded } from '../large-integers.ts';
+import { exactOriginalOf } from '../large-integers.ts';
 import type { Keywords } from '../normalize/normal-form.ts';
 
 /** A validation error, whose `instancePath` is relative to the value that was checked. */
@@ -24,7 +24,7 @@ export function replaceKeyword(
         // ajv validates a copy in which large integers are rounded. `check` gets the exact
         // original.
         const fault = check(
-          unrounded(value, context?.parentData, context?.parentDataProperty ?? ''),
+          exactOriginalOf(value, context?.parentData, context?.parentDataProperty ?? ''),
         );
         if (fault === undefined) return true;
         const instancePath = (context?.instancePath ?? '') + (fault.instancePath ?? '');

@@ -10,11 +10,11 @@
  * Invariant: each object or array is checked against a definition at most once. Otherwise the work
  * would double with each level of nesting.
  */
-import { below, isObject, type Json, type JsonObject } from '../json.ts';
+import { appendToPointer, isObject, type Json, type JsonObject } from '../json.ts';
 import {
   type Definitions,
   type Keywords,
-  referredBy,
+  refTargetOrTrue,
   type Subschema,
   subschemasOf,
 } from '../normalize/normal-form.ts';
@@ -84,10 +84,10 @@ export class Unevaluated {
     if (typeof schema === 'boolean') return [];
     const matches = (each: Subschema): boolean => this.#check(each, value) === undefined;
     // A value that matches `schema` also matches its `$ref` and every member of `allOf`, so only
-    // the alternatives need a test. Without a `$ref`, `referredBy` returns `true`, which adds
+    // the alternatives need a test. Without a `$ref`, `refTargetOrTrue` returns `true`, which adds
     // nothing.
     const inner = [
-      referredBy(schema, this.#definitions),
+      refTargetOrTrue(schema, this.#definitions),
       ...(schema.allOf ?? []),
       ...subschemasOf(schema, ['anyOf', 'oneOf']).filter(matches),
     ];
@@ -114,5 +114,5 @@ export class Unevaluated {
 }
 
 function prefixFaultPath(name: string | number, fault: Fault): Fault {
-  return { ...fault, instancePath: below('', name) + (fault.instancePath ?? '') };
+  return { ...fault, instancePath: appendToPointer('', name) + (fault.instancePath ?? '') };
 }

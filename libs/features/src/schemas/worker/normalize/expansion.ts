@@ -6,16 +6,16 @@
  * child. That recursion ends with the value's nesting. But a schema that refers to itself for the
  * same value, as in `{"allOf": [{"$ref": "#"}]}`, would recurse forever.
  *
- * `APPLICATORS` lists all keywords that apply subschemas. `IN_PLACE` lists only the keywords that
+ * `APPLICATORS` lists all keywords that apply subschemas. `IN_PLACE_APPLICATORS` lists only the keywords that
  * apply subschemas to the same value.
  */
 import { shortPointer } from '../json.ts';
 import {
   APPLICATORS,
   type Definitions,
-  IN_PLACE,
+  IN_PLACE_APPLICATORS,
   type Keywords,
-  referredBy,
+  refTargetOrTrue,
   type Subschema,
   subschemasOf,
   UnusableSchema,
@@ -53,15 +53,16 @@ export function checkExpansion(
       );
     }
     sizes.set(schema, undefined);
-    // Queue every subschema for a check of its own. Only the `$ref` target and the `IN_PLACE`
+    // Queue every subschema for a check of its own. Only the `$ref` target and the `IN_PLACE_APPLICATORS`
     // subschemas add to the size of this schema.
     for (const inner of subschemasOf(schema, APPLICATORS)) pending.push({ schema: inner, pointer });
     const targetPointer = pointers.get(schema.$ref ?? '');
     const refersToGenerated = schema.$ref !== undefined && targetPointer === undefined;
     let size =
       (refersToGenerated ? 0 : 1) +
-      checkedSizeOf(referredBy(schema, definitions), targetPointer ?? pointer);
-    for (const inner of subschemasOf(schema, IN_PLACE)) size += checkedSizeOf(inner, pointer);
+      checkedSizeOf(refTargetOrTrue(schema, definitions), targetPointer ?? pointer);
+    for (const inner of subschemasOf(schema, IN_PLACE_APPLICATORS))
+      size += checkedSizeOf(inner, pointer);
     if (size > EXPANDED_MAX) {
       throw new UnusableSchema(
         `${shortPointer(pointer)} expands to more than ${EXPANDED_MAX} subschemas for one value`,

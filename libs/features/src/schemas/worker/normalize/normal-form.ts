@@ -58,7 +58,7 @@ export const UPPER_BOUNDS = [
 ];
 
 /** Keywords whose subschemas apply to the value itself, not to its properties or items. */
-export const IN_PLACE = [
+export const IN_PLACE_APPLICATORS = [
   'allOf',
   'anyOf',
   'oneOf',
@@ -70,7 +70,7 @@ export const IN_PLACE = [
 ];
 /** All keywords that apply subschemas. */
 export const APPLICATORS = [
-  ...IN_PLACE,
+  ...IN_PLACE_APPLICATORS,
   'properties',
   'patternProperties',
   'additionalProperties',
@@ -83,7 +83,7 @@ export const APPLICATORS = [
 ];
 
 /** Keywords whose value is a map by name. Some occur only in schemas that are not normalized yet. */
-const BY_NAME = new Set([
+const MAP_VALUED_KEYWORDS = new Set([
   'properties',
   'patternProperties',
   'dependentSchemas',
@@ -98,7 +98,7 @@ export function isCollection(
   keyword: string,
   value: Json | undefined,
 ): value is JsonObject | readonly Json[] {
-  return Array.isArray(value) || (BY_NAME.has(keyword) && isObject(value));
+  return Array.isArray(value) || (MAP_VALUED_KEYWORDS.has(keyword) && isObject(value));
 }
 
 export function subschemasOf(schema: Keywords, keywords: readonly string[]): readonly Subschema[] {
@@ -109,6 +109,6 @@ export function subschemasOf(schema: Keywords, keywords: readonly string[]): rea
 }
 
 /** Returns the target of a schema's `$ref`, or `true` if it has no `$ref`. */
-export function referredBy({ $ref }: Keywords, definitions: Definitions): Subschema {
+export function refTargetOrTrue({ $ref }: Keywords, definitions: Definitions): Subschema {
   return $ref === undefined ? true : (definitions.get($ref) as Subschema);
 }

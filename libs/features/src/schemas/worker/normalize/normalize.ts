@@ -8,7 +8,7 @@
  * per scope.
  */
 import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
-import { rounded } from '../large-integers.ts';
+import { roundLargeIntegers } from '../large-integers.ts';
 import type { Dialect } from '../task.ts';
 import { checkExpansion } from './expansion.ts';
 import {
@@ -19,8 +19,8 @@ import {
   type Subschema,
   UnusableSchema,
 } from './normal-form.ts';
-import { type DynamicScope, type Located, References } from './references.ts';
-import { respell } from './respell.ts';
+import { type DynamicScope, type LocatedSchema, References } from './references.ts';
+import { canonicalizeKeywords } from './respell.ts';
 import { treatmentOf } from './vocabulary.ts';
 
 export interface Normalized extends NormalForm {
@@ -82,7 +82,10 @@ class Normalizer implements Normalized {
   readonly #references: References;
   readonly #hasUnevaluated: boolean;
   /** The targets of references, keyed by pointer and dynamic scope. */
-  readonly #targets = new Map<string, { name: string; located: Located; scope: DynamicScope }>();
+  readonly #targets = new Map<
+    string,
+    { name: string; located: LocatedSchema; scope: DynamicScope }
+  >();
   #subschemaCount = 0;
 
   constructor(schema: Json, dialect: Dialect) {
@@ -104,7 +107,7 @@ class Normalizer implements Normalized {
    * Returns a `$ref` to the definition for this subschema and scope. A new target is only
    * registered here: the loop in the constructor translates it.
    */
-  #referenceTo(located: Located, scope: DynamicScope): Keywords {
+  #referenceTo(located: LocatedSchema, scope: DynamicScope): Keywords {
     const anchors = Array.from(scope.values(), ({ pointer }) => pointer).sort();
     const key = JSON.stringify([located.pointer, anchors]);
     const target = this.#targets.get(key) ?? {
@@ -123,7 +126,7 @@ class Normalizer implements Normalized {
     return { $ref: name };
   }
 
-  #translate(located: Located, outerScope: DynamicScope): Subschema {
+  #translate(located: LocatedSchema, outerScope: DynamicScope): Subschema {
     const { schema, resource } = located;
     this.#subschemaCount += 1;
     if (this.#subschemaCount > SUBSCHEMAS_MAX) {
@@ -139,9 +142,9 @@ class Normalizer implements Normalized {
     const entries = this.#enforcedKeywords(located, schema).map(
       (keyword) => [keyword, this.#translateKeyword(keyword, located, scope)] as const,
     );
-    // `entries` has the subschemas in normal form. `respell` now converts this object's own
+    // `entries` has the subschemas in normal form. `canonicalizeKeywords` now converts this object's own
     // keywords, such as `nullable` and `dependencies`, to those of the normal form.
-    return respell(Object.fromEntries(entries), (part) => this.#addDefinition(part));
+    return canonicalizeKeywords(Object.fromEntries(entries), (part) => this.#addDefinition(part));
   }
 
   /**
@@ -149,7 +152,7 @@ class Normalizer implements Normalized {
    * value without subschemas is kept. Any other value is a subschema, or a list or map of them, and
    * each subschema is translated.
    */
-  #translateKeyword(keyword: string, parent: Located, scope: DynamicScope): Json {
+  #translateKeyword(keyword: string, parent: LocatedSchema, scope: DynamicScope): Json {
     const located = this.#references.child(parent, keyword);
     const value = located.schema;
     if (keyword === '$ref' || keyword === '$dynamicRef') {
@@ -166,10 +169,10 @@ class Normalizer implements Normalized {
       );
     }
     // A very large integer is parsed into an object that keeps all its digits. For a count,
-    // `rounded` converts that object to a plain number.
+    // `roundLargeIntegers` converts that object to a plain number.
     if (!KEYWORDS_WITH_SUBSCHEMAS.has(keyword))
-      return COUNT_KEYWORD.test(keyword) ? rounded(value) : value;
-    const translateChild = (child: Located): Json => {
+      return COUNT_KEYWORD.test(keyword) ? roundLargeIntegers(value) : value;
+    const translateChild = (child: LocatedSchema): Json => {
       // In `dependencies` and `dependentRequired`, a list of names means that they are required.
       const isDependencyKeyword = keyword.startsWith('dependen');
       if (isDependencyKeyword && Array.isArray(child.schema)) return { required: child.schema };
@@ -187,7 +190,7 @@ class Normalizer implements Normalized {
 
   /** Returns the keywords to enforce, and records those that are ignored or refused. */
   #enforcedKeywords(
-    { pointer, resource: { draft } }: Located,
+    { pointer, resource: { draft } }: LocatedSchema,
     schema: JsonObject,
   ): readonly string[] {
     const enforced: string[] = [];

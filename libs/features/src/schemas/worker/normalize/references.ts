@@ -4,12 +4,19 @@
  * standard meta-schemas. Nothing is ever fetched.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { below, isObject, type Json, type JsonObject, quoted, shortPointer } from '../json.ts';
+import {
+  appendToPointer,
+  isObject,
+  type Json,
+  type JsonObject,
+  quoted,
+  shortPointer,
+} from '../json.ts';
 import { type Draft, draftOf, metaSchema } from './drafts.ts';
 import { APPLICATORS, isCollection, UnusableSchema } from './normal-form.ts';
 
 /** A subschema as the user wrote it, and where it is. */
-export interface Located {
+export interface LocatedSchema {
   readonly schema: Json;
   readonly pointer: string;
   readonly resource: Resource;
@@ -19,11 +26,11 @@ export interface Located {
 interface Resource {
   readonly uri: string;
   readonly draft: Draft;
-  readonly dynamicAnchors: Map<string, Located>;
+  readonly dynamicAnchors: Map<string, LocatedSchema>;
 }
 
 /** Maps each dynamic anchor name to its outermost occurrence on the evaluation path. */
-export type DynamicScope = ReadonlyMap<string, Located>;
+export type DynamicScope = ReadonlyMap<string, LocatedSchema>;
 
 const DEFAULT_BASE = 'kvstore://schema/';
 const KEYWORDS_WITH_SUBSCHEMAS = [
@@ -35,27 +42,29 @@ const KEYWORDS_WITH_SUBSCHEMAS = [
 ];
 
 export class References {
-  readonly root: Located;
-  readonly #locationsBySchema = new Map<JsonObject, Located>();
+  readonly root: LocatedSchema;
+  readonly #locationsBySchema = new Map<JsonObject, LocatedSchema>();
   /** A URI maps to a list, because TypeBox repeats a type with its `$id` wherever it is used. */
-  readonly #byUri = new Map<string, Located[]>();
+  readonly #byUri = new Map<string, LocatedSchema[]>();
 
   constructor(schema: Json) {
     this.root = this.#addDocument(schema, DEFAULT_BASE, '#');
   }
 
   /** Returns the member or array element `name` of `parent`. That child must exist. */
-  child(parent: Located, name: string | number): Located {
+  child(parent: LocatedSchema, name: string | number): LocatedSchema {
     const schema = (parent.schema as JsonObject)[name] as Json;
     const known = isObject(schema) ? this.#locationsBySchema.get(schema) : undefined;
-    return known ?? { schema, pointer: below(parent.pointer, name), resource: parent.resource };
+    return (
+      known ?? { schema, pointer: appendToPointer(parent.pointer, name), resource: parent.resource }
+    );
   }
 
   /**
    * Returns the target of a reference that occurs in `from`. Pass `scope` only for a `$dynamicRef`.
    * Throws `UnusableSchema`.
    */
-  resolve(reference: string, from: Located, scope?: DynamicScope): Located {
+  resolve(reference: string, from: LocatedSchema, scope?: DynamicScope): LocatedSchema {
     const [uri, fragment] = splitUri(reference, from.resource.uri);
     const isPointer = fragment === '' || fragment.startsWith('/');
     const target = isPointer
@@ -72,7 +81,7 @@ export class References {
     return scope?.get(fragment) ?? target;
   }
 
-  #followPointer(uri: string, pointer: string, from: Located): Located | undefined {
+  #followPointer(uri: string, pointer: string, from: LocatedSchema): LocatedSchema | undefined {
     let found = this.#find(uri, from) ?? this.#addMetaSchema(uri);
     for (const part of pointer.split('/').slice(1)) {
       const name = decodeURIComponent(part).replaceAll('~1', '/').replaceAll('~0', '~');
@@ -86,7 +95,7 @@ export class References {
    * If several subschemas share the URI, the one in the reference's own resource wins. Otherwise
    * they must be equal.
    */
-  #find(uri: string, from: Located): Located | undefined {
+  #find(uri: string, from: LocatedSchema): LocatedSchema | undefined {
     const all = this.#byUri.get(uri) ?? [];
     const inOwnResource = all.filter(({ resource }) => resource === from.resource);
     const [first, ...others] = inOwnResource.length > 0 ? inOwnResource : all;
@@ -98,12 +107,12 @@ export class References {
     );
   }
 
-  #addMetaSchema(uri: string): Located | undefined {
+  #addMetaSchema(uri: string): LocatedSchema | undefined {
     const schema = metaSchema(uri);
     return schema === undefined ? undefined : this.#addDocument(schema, uri, `${uri}#`);
   }
 
-  #addDocument(schema: Json, uri: string, pointer: string): Located {
+  #addDocument(schema: Json, uri: string, pointer: string): LocatedSchema {
     const resource = { uri, draft: draftOf(schema), dynamicAnchors: new Map() };
     const root = this.#indexRecursively({ schema, pointer, resource });
     this.#register(uri, root);
@@ -111,7 +120,7 @@ export class References {
   }
 
   /** Records the location and names of a schema and, recursively, of all its subschemas. */
-  #indexRecursively(given: Located): Located {
+  #indexRecursively(given: LocatedSchema): LocatedSchema {
     const { schema } = given;
     if (!isObject(schema)) return given;
     const located = this.#registerIdAndAnchors(given, schema);
@@ -127,7 +136,7 @@ export class References {
   }
 
   /** Registers the names of a subschema, and returns it with the resource that it belongs to. */
-  #registerIdAndAnchors(given: Located, schema: JsonObject): Located {
+  #registerIdAndAnchors(given: LocatedSchema, schema: JsonObject): LocatedSchema {
     const { $id, $anchor, $dynamicAnchor } = schema;
     const outerResource = given.resource;
     // Draft 7 ignores the siblings of `$ref`, including `$id`.
@@ -153,7 +162,7 @@ export class References {
     return located;
   }
 
-  #register(uri: string, located: Located): void {
+  #register(uri: string, located: LocatedSchema): void {
     this.#byUri.set(uri, [...(this.#byUri.get(uri) ?? []), located]);
   }
 }

@@ -10,7 +10,10 @@ import type { Keywords, Subschema } from './normal-form.ts';
  * the values of `$ref` and `$dynamicRef` are objects `{ $ref: name }`, and every dependency is a
  * subschema. `define` stores a subschema as a definition, and returns a reference to it.
  */
-export function respell(given: JsonObject, define: (schema: Subschema) => Keywords): Subschema {
+export function canonicalizeKeywords(
+  given: JsonObject,
+  define: (schema: Subschema) => Keywords,
+): Subschema {
   const {
     $ref,
     $dynamicRef,

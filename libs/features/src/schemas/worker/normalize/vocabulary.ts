@@ -50,7 +50,7 @@ const ANNOTATIONS = new Set([
 ]);
 const AFTER_DRAFT_7 = /^(\$dynamicRef|prefixItems|dependent|unevaluated|m(in|ax)Contains)/;
 /** Keywords that have no effect without another one. */
-const NEEDS = new Map([
+const REQUIRED_SIBLING_BY_KEYWORD = new Map([
   ['then', 'if'],
   ['else', 'if'],
   ['minContains', 'contains'],
@@ -72,7 +72,7 @@ export function treatmentOf(keyword: string, schema: JsonObject, draft: Draft): 
       remedy: 'draft 7 does not support it, so set $schema to 2020-12',
     };
   }
-  const needed = NEEDS.get(keyword);
+  const needed = REQUIRED_SIBLING_BY_KEYWORD.get(keyword);
   if (needed !== undefined && !(needed in schema))
     return { kind: 'ignored', what: `${keyword} without ${needed}` };
   const { items, format } = schema;

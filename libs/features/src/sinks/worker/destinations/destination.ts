@@ -33,9 +33,9 @@ export interface SinkEvent {
 
 export interface Destination {
   /** The receiver's address as shown in logs and errors, without secrets. */
-  readonly place: string;
+  readonly displayAddress: string;
   /** Events leave this machine in plain text. */
-  readonly isPlain?: boolean;
+  readonly isUnencrypted?: boolean;
   /** Each sink has a connection of its own. `signal` aborts only this call. */
   open(sink: string, signal: AbortSignal): Promise<Connection>;
 }

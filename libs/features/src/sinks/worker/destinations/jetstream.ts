@@ -5,7 +5,7 @@ import { connectOnce } from '@kvstore/bus';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
 import { errorCode } from '@kvstore/lifecycle';
 import { parseDuration } from '@kvstore/options';
-import { checkedDialOptions, reloading } from '@kvstore/outbound';
+import { checkedDialOptions, reloadingTlsFiles } from '@kvstore/outbound';
 import { hostPort } from '@kvstore/std';
 import { type ConnectionOptions, credsAuthenticator, nanos } from 'nats';
 import type { DestinationType } from './destination.ts';
@@ -30,11 +30,7 @@ export const jetstream: DestinationType = {
     ...TLS_FIELDS,
   ],
   create(fields, log, siblings) {
-    const {
-      hasTls,
-      place: displayAddress,
-      isPlain: isUnencrypted,
-    } = serversOf(fields, 'nats', DEFAULT_PORT);
+    const { hasTls, displayAddress, isUnencrypted } = serversOf(fields, 'nats', DEFAULT_PORT);
     // `siblings` are the other `jetstream` destinations. A stream deduplicates by message id across
     // all its subjects, and an event has the same id at every destination. So if two destinations
     // share a stream, the second copy of an event would be dropped. To prevent that, their message
@@ -46,17 +42,17 @@ export const jetstream: DestinationType = {
       isShared ? 'digest' : 'event',
     );
     const stream: Stream = { ...streamOf(fields), messageId };
-    const readTls = reloading((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
+    const readTls = reloadingTlsFiles((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
     const options = {
       servers: serverUrls(fields),
       timeout: DIAL_MS,
-      dial: checkedDialOptions({ isLocal: false }),
+      dial: checkedDialOptions({ isLoopbackOnly: false }),
       ...credentialsOf(fields),
       ...(hasTls && { tls: {}, readTls }),
     };
     return {
-      place: `${stream.name} at ${displayAddress}`,
-      isPlain: isUnencrypted,
+      displayAddress: `${stream.name} at ${displayAddress}`,
+      isUnencrypted,
       async open(sink, signal) {
         // Set by `onSocket` during the dial, before `connecting` resolves.
         let socket: Socket;

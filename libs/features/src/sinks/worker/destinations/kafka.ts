@@ -13,7 +13,7 @@ import {
   checkedDialOptions,
   checkHostAllowed,
   RefusedError,
-  reloading,
+  reloadingTlsFiles,
   tlsOptions,
 } from '@kvstore/outbound';
 import type { DestinationType, SinkEvent } from './destination.ts';
@@ -36,16 +36,11 @@ const REFUSALS: Readonly<Record<string, RefusedError['code']>> = {
 export const kafka: DestinationType = {
   fields: ['url', 'topic', 'max_event_size', 'sasl', 'user', 'password', ...TLS_FIELDS],
   create(fields, log) {
-    const {
-      addresses,
-      hasTls,
-      place: displayAddress,
-      isPlain: isUnencrypted,
-    } = serversOf(fields, 'kafka', 9092);
+    const { addresses, hasTls, displayAddress, isUnencrypted } = serversOf(fields, 'kafka', 9092);
     const topic = fields.text('topic');
     if (!/^[\w.-]{1,249}$/.test(topic)) fields.refuse('topic does not match [A-Za-z0-9._-]{1,249}');
     const requestBytesMax = fields.size('max_event_size', '1MB');
-    const tls = reloading((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
+    const tls = reloadingTlsFiles((read) => fields.tlsFiles(hasTls, read), fields.origin, log);
     const options = {
       retries: 0,
       repeatOnStaleMetadata: false,
@@ -53,8 +48,8 @@ export const kafka: DestinationType = {
       ...saslOf(fields),
     };
     return {
-      place: `${topic} at ${displayAddress}`,
-      isPlain: isUnencrypted,
+      displayAddress: `${topic} at ${displayAddress}`,
+      isUnencrypted,
       async open(sink, signal) {
         const { Producer, ProduceAcks, compatibilityPartitioner } =
           await import('@platformatic/kafka');
@@ -67,7 +62,7 @@ export const kafka: DestinationType = {
               ...options,
               bootstrapBrokers: [address],
               ...(hasTls && {
-                tls: { ...tlsOptions(tls()), ...checkedDialOptions({ isLocal: false }) },
+                tls: { ...tlsOptions(tls()), ...checkedDialOptions({ isLoopbackOnly: false }) },
               }),
               clientId,
               partitioner: compatibilityPartitioner,

@@ -7,9 +7,9 @@ export interface Servers {
   readonly addresses: readonly { readonly host: string; readonly port: number }[];
   readonly hasTls: boolean;
   /** The addresses as shown in messages. */
-  readonly place: string;
+  readonly displayAddress: string;
   /** Whether traffic leaves this machine unencrypted. */
-  readonly isPlain: boolean;
+  readonly isUnencrypted: boolean;
 }
 
 /** Parses the `url` field: a comma-separated list of either `<scheme>://HOST:PORT` or `tls://HOST:PORT`. */
@@ -36,8 +36,10 @@ export function serversOf(fields: Fields, scheme: string, defaultPort: number): 
   return {
     addresses,
     hasTls,
-    place: addresses.map(({ host, port }) => schemePrefix + hostPort(host, port)).join(','),
-    isPlain: !hasTls && !addresses.every(({ host }) => isLoopback(host)),
+    displayAddress: addresses
+      .map(({ host, port }) => schemePrefix + hostPort(host, port))
+      .join(','),
+    isUnencrypted: !hasTls && !addresses.every(({ host }) => isLoopback(host)),
   };
 }
 

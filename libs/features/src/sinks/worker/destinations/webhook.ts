@@ -10,7 +10,7 @@ import {
   discardBody,
   HttpClient,
   refusedAddress,
-  reloading,
+  reloadingTlsFiles,
 } from '@kvstore/outbound';
 import type { DestinationType } from './destination.ts';
 
@@ -36,7 +36,7 @@ export const webhook: DestinationType = {
     if (reserved !== undefined) fields.refuse(`the header ${reserved} cannot be set`);
     const url = new URL(address);
     // The TLS settings, which are read again when their files change.
-    const tls = reloading(
+    const tls = reloadingTlsFiles(
       (read) => fields.tlsFiles(url.protocol === 'https:', read),
       fields.origin,
       log,
@@ -44,7 +44,7 @@ export const webhook: DestinationType = {
     const eventBytesMax = fields.size('max_event_size', '1MB');
     return {
       // Show only the origin, because the path and the query may hold a token.
-      place: url.origin,
+      displayAddress: url.origin,
       async open() {
         const client = new HttpClient({ tls, keepAlive: true });
         return {

@@ -19,7 +19,7 @@ import { ALL_LOGINS, assignsRoles, lockoutOf, mapsGroups } from '../../access/lo
 import { storedRole, warningsOfRole, writtenRole } from '../../access/written-role.ts';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { refuseField } from '../fields.ts';
-import { rejection } from '../../kv/rejection.ts';
+import { failureOfRejection } from '../../kv/rejection.ts';
 import type { Handlers, OperationContext } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 
@@ -167,7 +167,7 @@ async function editRules(
     const { outcome } = result;
     if (outcome.kind === 'access-set') return { access_revision: outcome.access, existed: true };
     if (outcome.kind === 'rejected' && outcome.code === RejectCode.notPrimary) {
-      return rejection(outcome);
+      return failureOfRejection(outcome);
     }
     const hasLostRace = outcome.kind === 'rejected' && outcome.code === RejectCode.conditionFailed;
     if (!hasLostRace) return conflictFailure('the store rejected the rules');
@@ -213,8 +213,8 @@ function conflictFailure(why: string): Failure {
 async function validateAndHashPassword(password: string): Promise<string | undefined> {
   if (password === '') return undefined;
   // Loaded on demand: few requests need it.
-  const { hashPassword, invalidPassword } = await import('@kvstore/identity');
-  const fault = invalidPassword(password);
+  const { hashPassword, whyPasswordIsInvalid } = await import('@kvstore/identity');
+  const fault = whyPasswordIsInvalid(password);
   return fault === undefined ? hashPassword(password) : refuseField(`password ${fault}`);
 }
 

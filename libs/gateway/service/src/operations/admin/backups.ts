@@ -29,7 +29,7 @@ export const backupHandlers = {
     // A ticket lets a caller without credentials follow the restore that it started. Such a caller
     // is not authenticated, and must see only the state of that restore.
     if (!ticket) return callBackupService({ kind: 'list' }, context);
-    const state = await context.restoreAccess.stateOf(ticket, context.timeoutMs);
+    const state = await context.restoreAccess.restoreStateOfTicket(ticket, context.timeoutMs);
     return isFailure(state) ? state : { backups: { restore: restoreDocument(state) } };
   },
   Backup: (_request, context) => callBackupService({ kind: 'make' }, context),

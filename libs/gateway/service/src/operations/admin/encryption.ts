@@ -3,7 +3,7 @@
  * the background, and the status shows its progress.
  */
 import { failure, isFailure } from '@kvstore/contract';
-import { encryptionStatus, keyMismatch } from '../../status/encryption-status.ts';
+import { encryptionStatus, masterKeyMismatchWarning } from '../../status/encryption-status.ts';
 import type { Handlers } from '../operation.ts';
 
 /** A member that is down must not use up the request's timeout. */
@@ -21,7 +21,7 @@ export const encryptionHandlers = {
     const memberTimeoutMs = Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS);
     const before = await client.encryption('check', memberTimeoutMs);
     if (isFailure(before)) return before;
-    const mismatch = keyMismatch(before);
+    const mismatch = masterKeyMismatchWarning(before);
     if (mismatch !== undefined) {
       return failure('CONDITION_FAILED', `${mismatch}. Restart them with the same key first.`);
     }

@@ -28,11 +28,11 @@ export const metrics: Handler<'Metrics'> = async (_request, context) => {
 
 /** When the caller is the console, console requests are excluded. Every other caller sees all requests. */
 async function requestFigures(
-  { recent, call }: OperationContext,
+  { recentRequests, call }: OperationContext,
   nowMs: number,
   wallMs: number,
 ): Promise<Pick<Reply, 'at' | 'requests' | 'operations' | 'seconds'>> {
-  const minute = await recent.lastMinute({ nowMs, includesConsoles: !isFromConsole(call) });
+  const minute = await recentRequests.lastMinute({ nowMs, includesConsoles: !isFromConsole(call) });
   const firstSecond = secondOf(wallMs) - MINUTE_SECONDS;
   return {
     at: wallMs,

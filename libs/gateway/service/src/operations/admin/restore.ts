@@ -13,7 +13,7 @@ import {
 import { newTicket } from '../../access/restore-ticket.ts';
 import { ANONYMOUS } from '../../auth/authenticator.ts';
 import { checkKey, DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
-import { bytesOf, count, validatedNamespace, refuseField } from '../fields.ts';
+import { bytesOf, checkedCount, validatedNamespace, refuseField } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { timeOf } from '../time-field.ts';
 
@@ -58,7 +58,7 @@ function requestOf(request: RequestOf<'Restore'>): RestoreRequest {
   return {
     kind: 'restore',
     time: points.time ? new Date(timeOf(time, 'time')).toISOString() : undefined,
-    revision: points.revision ? count(revision, 'revision') : undefined,
+    revision: points.revision ? checkedCount(revision, 'revision') : undefined,
     backup: points.backup ? backupIdOf(backup, 'backup') : undefined,
     namespace: isWholeStore
       ? undefined

@@ -5,7 +5,7 @@
 import type { Draft, RetentionResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
-import { HISTORY_AGE_MS_MIN, type Retained } from '@kvstore/state-machine';
+import { HISTORY_AGE_MS_MIN, type RetentionStatus } from '@kvstore/state-machine';
 import { isCount } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { refuseField, revisionOf } from '../fields.ts';
@@ -51,7 +51,7 @@ export const compact: Handler<'Compact'> = async (request, { kv, principal, time
   return reply;
 };
 
-function retentionReply(retained: Retained): Draft<RetentionResponse> {
+function retentionReply(retained: RetentionStatus): Draft<RetentionResponse> {
   const { revision, oldest, oldestAt, ageMs, revisions } = retained;
   return {
     age_seconds: ageMs / 1_000,

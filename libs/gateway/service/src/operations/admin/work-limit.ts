@@ -57,11 +57,13 @@ export const workLimitHandlers = {
 } satisfies Partial<Handlers>;
 
 /**
- * Chooses the automatic limit. A `silent` member, which did not answer, may have the least memory.
+ * Chooses the automatic limit. A `silentMembers` member, which did not answer, may have the least memory.
  * So the limit rises only if all members have answered.
  */
-function automaticBytes({ safeBytes, silent, limit }: WorkLimitView): number {
-  return silent.length === 0 ? safeBytes : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
+function automaticBytes({ safeBytes, silentMembers, limit }: WorkLimitView): number {
+  return silentMembers.length === 0
+    ? safeBytes
+    : Math.min(safeBytes, limit?.bytes ?? WORK_LIMIT_MIN);
 }
 
 function toReply({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView | undefined): Draft<Shown> {
@@ -77,10 +79,10 @@ function toReply({ bytes, isAutomatic }: WorkLimit, view: WorkLimitView | undefi
 }
 
 function warningOf(bytes: number, view: WorkLimitView): string | undefined {
-  const { safeBytes, smallestMember, memoryBytes, silent } = view;
+  const { safeBytes, smallestMember, memoryBytes, silentMembers } = view;
   if (bytes > safeBytes) {
     return `One write can kill ${smallestMember}: its ${sizeText(memoryBytes)} of memory allow a limit of ${sizeText(safeBytes)}. Give it more memory, or lower the limit.`;
   }
-  if (silent.length === 0) return undefined;
-  return `These members did not report their memory, and may have less: ${silent.join(', ')}.`;
+  if (silentMembers.length === 0) return undefined;
+  return `These members did not report their memory, and may have less: ${silentMembers.join(', ')}.`;
 }

@@ -1,5 +1,5 @@
 /** The lease operations. The keys of a lease expire together unless a client keeps the lease alive. */
-import { followUp, type KvClient } from '@kvstore/cluster-client';
+import { followUpOptions, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { footprint } from '../../answers/footprint.ts';
@@ -80,7 +80,7 @@ export async function checkLeaseExists(
   timeoutMs: number,
 ): Promise<Failure | undefined> {
   const query = { kind: 'lease' as const, namespace, lease, from: new Uint8Array(0) };
-  const answer = await client.query(query, followUp(revision), Math.max(timeoutMs, 1));
+  const answer = await client.query(query, followUpOptions(revision), Math.max(timeoutMs, 1));
   const isGone = answer.kind === 'answered' && answer.result.lease === undefined;
   return isGone ? leaseNotFound(answer.revision) : undefined;
 }

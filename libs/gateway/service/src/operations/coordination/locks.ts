@@ -35,7 +35,7 @@ export const lockHandlers = {
         return failure('DEADLINE_EXCEEDED', 'The client has disconnected.');
       const found = await takeLock({ ...context, time }, lock, { lease, value });
       if (isFailure(found)) return found;
-      if (found.isDone) return { name, revision: found.revision };
+      if (found.hasChangedLock) return { name, revision: found.revision };
       const { holder, revision } = found;
       assert(holder !== undefined, 'a lock that could not be taken must have a holder');
       // The caller already holds the lock, for example because this request is a retry.
@@ -87,7 +87,7 @@ export const lockHandlers = {
     // `holder` is set only if the key exists and does not belong to this lease. Releasing a free
     // lock succeeds, with `existed: false`.
     if (found.holder !== undefined) return lockHeld('The lock was not released', found.holder);
-    return { revision: found.revision, existed: found.isDone };
+    return { revision: found.revision, existed: found.hasChangedLock };
   },
 } satisfies Partial<Handlers>;
 

@@ -22,7 +22,7 @@ export const get: Handler<'Get'> = async ({ read, wait }, context) => {
   const found = await context.kv.get(read, context.timeoutMs);
   if (isFailure(found)) return found;
   // `wait` asks for a long poll, which waits only if the client already has the current version.
-  const shouldWait = wait !== undefined && wait.isKnown(found.entry.modRevision);
+  const shouldWait = wait !== undefined && wait.clientHasRevision(found.entry.modRevision);
   // Reserve memory for the entry. If none is free, wait for it and read the entry again.
   if (!shouldWait) return reserveOrReread(found, read, context);
   // The client has this value, so the wait need not keep it in memory.

@@ -18,16 +18,16 @@ const READ_POINT_BYTES = 16;
 const CURSOR = /^[A-Za-z0-9_-]+$/;
 
 /** The parameters that identify a listing. */
-export type Listing = readonly (string | number | boolean)[];
+export type ListingIdentity = readonly (string | number | boolean)[];
 
-export function encodeCursor(listing: Listing, position: Uint8Array): string {
+export function encodeCursor(listing: ListingIdentity, position: Uint8Array): string {
   return Buffer.concat([digestOf(listing, position), position]).toString('base64url');
 }
 
 /** `read` decodes the position and may throw `DecodeError`. Throws `FailureException`. */
 export function decodeCursor<Position>(
   cursor: string,
-  listing: Listing,
+  listing: ListingIdentity,
   read: (position: Uint8Array) => Position,
 ): Position {
   const bytes = Buffer.from(CURSOR.test(cursor) ? cursor : '', 'base64url');
@@ -47,12 +47,12 @@ export function decodeCursor<Position>(
  * Returns a cursor for the same position in a range or an index, but with revision 0, which reads
  * the current state. Throws `FailureException`.
  */
-export function unpinCursor(cursor: string, listing: Listing): string {
+export function unpinCursor(cursor: string, listing: ListingIdentity): string {
   const position = decodeCursor(cursor, listing, (bytes) => Uint8Array.from(bytes));
   return encodeCursor(listing, position.fill(0, 0, READ_POINT_BYTES));
 }
 
-function digestOf(listing: Listing, position: Uint8Array): Buffer {
+function digestOf(listing: ListingIdentity, position: Uint8Array): Buffer {
   const digestInput = Buffer.concat([Buffer.from(JSON.stringify(listing)), position]);
   return hash('sha256', digestInput, 'buffer').subarray(0, DIGEST_BYTES);
 }

@@ -4,7 +4,7 @@ import type { HistoryResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, type Revision } from '@kvstore/std';
 import { footprint } from '../../answers/footprint.ts';
 import { checkKey } from '../../kv/kv-input.ts';
-import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
+import { decodeCursor, encodeCursor, type ListingIdentity } from './cursor.ts';
 import { entryOf } from '../entry.ts';
 import { bytesOf, validatedNamespace, namespaceOf, readOptionsOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
@@ -53,7 +53,7 @@ export function historyCursor(request: HistoryRequest, revision: number): string
 }
 
 /** Identifies the listing to which a cursor belongs. */
-function listingOf(request: HistoryRequest): Listing {
+function listingOf(request: HistoryRequest): ListingIdentity {
   return ['history', namespaceOf(request), request.key];
 }
 

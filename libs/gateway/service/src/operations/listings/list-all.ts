@@ -7,8 +7,8 @@ import { Limits, orThrow } from '@kvstore/contract';
 import type { RangeQuery, RangeResult } from '@kvstore/state-machine';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { readOptionsOf, refuseField } from '../fields.ts';
-import { linesOf } from './list-page.ts';
-import { rangeOf } from './list.ts';
+import { jsonLinesOf } from './list-page.ts';
+import { rangeQueryOf } from './list.ts';
 import type { OperationContext, WholeListing } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
@@ -24,7 +24,7 @@ export async function listAll(
     if (request[name])
       refuseField(`${name} applies only to pages: a stream returns the whole listing`);
   }
-  const query = rangeOf(request);
+  const query = rangeQueryOf(request);
   const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const first = await queryRun.askReservingMemory(query, memory, footprintOf);
   return {
@@ -49,7 +49,7 @@ async function* partsOf(
     memory.finishGrowing();
     // Empty parts are yielded too, because the consumer can stop this generator only at a yield. A
     // long run of deleted keys may produce nothing but empty parts.
-    yield* linesOf(query.namespace, part, entriesLeft, form);
+    yield* jsonLinesOf(query.namespace, part, entriesLeft, form);
     entriesLeft -= part.count;
     if (resumeAt === undefined || entriesLeft <= 0) return;
     // Return the part's reservation to the memory budget, and then drop its buffers.

@@ -19,7 +19,7 @@ import { ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { forSeeds } from '@kvstore/testing';
 import { interleaved, randomRecord, randomText } from '../entry.test-support.ts';
 import { entryOf } from '../entry.ts';
-import { linesOf, ListPage } from './list-page.ts';
+import { jsonLinesOf, ListPage } from './list-page.ts';
 
 const REPLY = operationOf('List').reply;
 const ENTRY = REPLY.byName.get('entries')?.type as MessageSchema<object>;
@@ -71,7 +71,7 @@ test('a page encodes to the same bytes as its message, even concurrently with ot
     for (const items of parts) {
       const limit = dice.pick([Infinity, 3]);
       const lines = entriesOf(items, keysOnly).map((entry) => `${encodeJson(ENTRY, entry)}\n`);
-      const written = Buffer.concat([...linesOf('space', resultOf(items, keysOnly), limit)]);
+      const written = Buffer.concat([...jsonLinesOf('space', resultOf(items, keysOnly), limit)]);
       expect(written.toString()).toBe(lines.slice(0, limit).join(''));
     }
   });

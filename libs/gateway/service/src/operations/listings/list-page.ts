@@ -22,7 +22,7 @@ import {
   writeKeyFields,
   writeKeyJson,
 } from '@kvstore/api';
-import { RangeItems, type RangeResult } from '@kvstore/state-machine';
+import { RangeItemCursor, type RangeResult } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 import { writeLongEntry } from '../../answers/long-entry.ts';
 import { decodeKey, entryOf } from '../entry.ts';
@@ -91,7 +91,7 @@ export class ListPage {
     const entries: Draft<Entry>[] = [];
     for (const part of this.#parts) {
       const bytes = Buffer.from(part.items.buffer, part.items.byteOffset, part.items.length);
-      for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
+      for (const cursor = new RangeItemCursor(part.items); cursor.nextEntry();) {
         const { version, modRevision, record } = cursor;
         // `from` and `to` are the offsets of the current entry's key. In a keys-only listing, the
         // entry has no `record`.
@@ -111,7 +111,7 @@ export class ListPage {
     let count = 0;
     json.clear().literal(BEGIN);
     for (const part of this.#parts) {
-      for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
+      for (const cursor = new RangeItemCursor(part.items); cursor.nextEntry();) {
         if (json.length >= PIECE_BYTES_MIN) {
           yield json.finish();
           json.clear();
@@ -134,7 +134,7 @@ export class ListPage {
 
   /** Encodes the page as protobuf, and releases the buffers. */
   protobuf(): Buffer {
-    const writeFields = (to: ProtoWriter, cursor: RangeItems): void => {
+    const writeFields = (to: ProtoWriter, cursor: RangeItemCursor): void => {
       // The cursor is passed twice, because it provides both the key and the version.
       if (cursor.record === undefined) writeKeyFields(to, cursor, cursor);
       else writeEntryFields(to, this.#namespace, cursor, cursor.record);
@@ -142,7 +142,7 @@ export class ListPage {
     // The general codec encodes the summary, and the callback writes the entries.
     return encodeMessage(REPLY, this.#summary, (to) => {
       for (const part of this.#parts) {
-        for (const cursor = new RangeItems(part.items); cursor.nextEntry();) {
+        for (const cursor = new RangeItemCursor(part.items); cursor.nextEntry();) {
           to.entryMessage(ENTRIES_FIELD, writeFields, cursor);
         }
         part.release();
@@ -152,13 +152,13 @@ export class ListPage {
 }
 
 /** The first `limit` entries as lines of JSON, in pieces. There is at least one piece, which may be empty. */
-export function* linesOf(
+export function* jsonLinesOf(
   namespace: string,
   part: RangeResult,
   limit: number,
   form: ValueForm = 'text',
 ): Generator<Buffer> {
-  const cursor = new RangeItems(part.items);
+  const cursor = new RangeItemCursor(part.items);
   json.clear();
   for (let count = 0; count < limit && cursor.nextEntry(); count++) {
     if (json.length >= PIECE_BYTES_MIN) {
@@ -172,7 +172,7 @@ export function* linesOf(
   yield json.finish();
 }
 
-function writeJsonDirectly(namespace: string, cursor: RangeItems): void {
+function writeJsonDirectly(namespace: string, cursor: RangeItemCursor): void {
   // The cursor is passed twice, because it provides both the key and the version.
   if (cursor.record === undefined) writeKeyJson(json, cursor, cursor);
   else writeEntryJson(json, namespace, cursor, cursor.record);
@@ -182,12 +182,12 @@ function writeJsonDirectly(namespace: string, cursor: RangeItems): void {
  * Whether the entry can be written as JSON straight from its buffer. Other entries go through
  * `writeDecodedJson`. The result depends on `form`:
  *   - `text` shows values as strings. The entry qualifies if its record (from `cursor.to` to
- *     `cursor.end`) is short.
+ *     `cursor.itemEnd`) is short.
  *   - `json` shows JSON values inline, which the direct path cannot do. The entry qualifies only if
  *     it has no record, as in a keys-only listing.
  */
-function canWriteDirectly(cursor: RangeItems, form: ValueForm): boolean {
-  return form === 'text' ? cursor.end - cursor.to <= SLICE_BYTES : cursor.record === undefined;
+function canWriteDirectly(cursor: RangeItemCursor, form: ValueForm): boolean {
+  return form === 'text' ? cursor.itemEnd - cursor.to <= SLICE_BYTES : cursor.record === undefined;
 }
 
 /**
@@ -196,7 +196,7 @@ function canWriteDirectly(cursor: RangeItems, form: ValueForm): boolean {
  */
 function writeDecodedJson(
   namespace: string,
-  { key, record }: RangeItems,
+  { key, record }: RangeItemCursor,
   form: ValueForm,
 ): Generator<Buffer> {
   assert(record !== undefined, 'a long item has no record');

@@ -4,11 +4,11 @@
  */
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
-import { RangeItems, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
+import { RangeItemCursor, type RangeQuery, type RangeResult } from '@kvstore/state-machine';
 import { ByteReader, ByteWriter, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
-import { decodeCursor, encodeCursor, type Listing, unpinCursor } from './cursor.ts';
+import { decodeCursor, encodeCursor, type ListingIdentity, unpinCursor } from './cursor.ts';
 import { decodeKeys } from '../entry.ts';
 import {
   bytesOf,
@@ -34,7 +34,7 @@ const PART_BYTES_MAX = 1024 * 1024;
 const COUNTED_KEYS_MAX = 1_000_000;
 
 export const list: Handler<'List'> = async (request, { client, memory, timeoutMs }) => {
-  const query = rangeOf(request);
+  const query = rangeQueryOf(request);
   const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);
   const listingIdentity = listingIdentityOf(request);
   // With `every: n`, only every n-th key is listed. These keys are the split points at which
@@ -57,7 +57,11 @@ export const list: Handler<'List'> = async (request, { client, memory, timeoutMs
  * If the revision of a listing was compacted between two pages, adds a cursor to the error, so that
  * the client can continue at the current revision.
  */
-function withResumeCursor(error: unknown, listingIdentity: Listing, resumeAt: Uint8Array): unknown {
+function withResumeCursor(
+  error: unknown,
+  listingIdentity: ListingIdentity,
+  resumeAt: Uint8Array,
+): unknown {
   if (!(error instanceof FailureException)) return error;
   const { code, detail, extra } = error.failure;
   if (code !== 'REVISION_COMPACTED') return error;
@@ -86,7 +90,7 @@ async function pageOf(
   queryRun: QueryRun,
   query: RangeQuery,
   room: PageRoom,
-  listingIdentity: Listing,
+  listingIdentity: ListingIdentity,
   memory: AnswerMemory,
 ): Promise<ListPage> {
   const parts: RangeResult[] = [];
@@ -103,7 +107,7 @@ async function pageOf(
     // Stop if the range has ended or the entry limit is reached. Otherwise count this part's
     // entries against the page's limits.
     if (resumeAt === undefined || part.count >= limit) break;
-    for (const items = new RangeItems(part.items); items.next();)
+    for (const items = new RangeItemCursor(part.items); items.next();)
       room.countEntry(items.key, items.record);
     // Skipping many deleted keys can take long. Near the deadline, return a short page instead of
     // timing out.
@@ -144,7 +148,7 @@ export function unpinListCursor(request: ListRequest): string {
 }
 
 /** The requested range, without the position of the page. Throws `FailureException`. */
-export function rangeOf(request: ListRequest): RangeQuery {
+export function rangeQueryOf(request: ListRequest): RangeQuery {
   const { reverse, keys_only: keysOnly, count_only: countOnly } = request;
   if (countOnly && (keysOnly || request.cursor !== '')) {
     refuseField('count_only cannot be combined with keys_only or cursor');
@@ -184,7 +188,7 @@ export function boundOf<Name extends string>(
 }
 
 /** Returns the parameters that identify a listing. A cursor is valid only for the same parameters. */
-function listingIdentityOf(request: ListRequest): Listing {
+function listingIdentityOf(request: ListRequest): ListingIdentity {
   const { prefix, start, end, delimiter, reverse, revision } = request;
   return ['list', namespaceOf(request), prefix, start, end, delimiter, reverse, revision];
 }

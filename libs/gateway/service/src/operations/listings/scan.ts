@@ -8,7 +8,7 @@ import { failure, FailureException } from '@kvstore/contract';
 import type { Query, RangeQuery, ReadPoint, ResultOf } from '@kvstore/state-machine';
 import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
 import { type ReadFields, readOptionsOf, refuseField, revisionOf } from '../fields.ts';
-import { rangeOf } from './list.ts';
+import { rangeQueryOf } from './list.ts';
 import type { OperationContext } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
@@ -35,7 +35,7 @@ export class Scan {
    * Sets this scan's memory reservation to `bytes`. `readSlice` only adds to the reservation, so a
    * caller that has dropped slices reports here how much it still holds.
    */
-  retain(bytes: number): void {
+  setHeldBytes(bytes: number): void {
     // A negative difference releases memory.
     this.#context.memory.forceReserve(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
@@ -77,24 +77,28 @@ export function entriesQuery({
   prefix,
   revision,
 }: Pick<ListRequest, 'namespace' | 'prefix' | 'revision'>): RangeQuery {
-  return rangeOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
+  return rangeQueryOf({ ...newMessage(operationOf('List').request), namespace, prefix, revision });
 }
 
 /**
  * Returns the read point (the revision and log time at which to read) for a request's `revision`.
  * Returns undefined if the request reads the current state.
  */
-export function pointOf({ revision }: { readonly revision: number }): ReadPoint | undefined {
+export function requestedReadPoint({
+  revision,
+}: {
+  readonly revision: number;
+}): ReadPoint | undefined {
   const at = revisionOf(revision, 'revision');
   return at && { revision: at, logTime: undefined };
 }
 
 /** Writes a read point into a cursor: the u64 revision, then the u64 log time, or 0 if there is none. */
-export function writePoint(writer: ByteWriter, at: ReadPoint): ByteWriter {
+export function encodeReadPoint(writer: ByteWriter, at: ReadPoint): ByteWriter {
   return writer.u64(at.revision).u64(at.logTime ?? 0);
 }
 
-export function readPoint(reader: ByteReader): ReadPoint {
+export function decodeReadPoint(reader: ByteReader): ReadPoint {
   const revision = reader.u64() as Revision;
   return { revision, logTime: (reader.u64() || undefined) as LogTimeMs | undefined };
 }

@@ -19,7 +19,7 @@ import type { RangeQuery, RangeResult, ReadPoint } from '@kvstore/state-machine'
 import { ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { AnswerMemory } from '../../answers/answer-memory.ts';
 import { rangeFootprint } from '../../answers/footprint.ts';
-import { decodeCursor, encodeCursor, type Listing } from './cursor.ts';
+import { decodeCursor, encodeCursor, type ListingIdentity } from './cursor.ts';
 import { refuseField } from '../fields.ts';
 import { ListPage } from './list-page.ts';
 import { PageRoom } from './page-room.ts';
@@ -40,7 +40,7 @@ export async function splitPoints(
   run: QueryRun,
   query: RangeQuery,
   { every, cursor, limit }: ListRequest,
-  baseListing: Listing,
+  baseListing: ListingIdentity,
   memory: AnswerMemory,
 ): Promise<ListPage> {
   if (query.give !== 'keys') refuseField('every needs keys_only');
@@ -83,7 +83,7 @@ export async function splitPoints(
  * that point's key.
  */
 export function cursorAfterPoint(
-  baseListing: Listing,
+  baseListing: ListingIdentity,
   every: number,
   { next_cursor: next, revision }: ReplyOf<'List'>,
   resumeAt: Uint8Array,

@@ -17,7 +17,7 @@ const ALLOWED_FIELDS = {
   ADD: 'by, ttl_seconds',
 } as const;
 
-export function checkForm(request: TransactionRequest): void {
+export function checkTransactionForm(request: TransactionRequest): void {
   const { operations, compare, success, failure: otherwise } = request;
   const isBranching = compare.length + success.length + otherwise.length > 0;
   const isPlain = operations.length > 0;

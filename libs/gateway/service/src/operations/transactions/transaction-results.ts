@@ -4,7 +4,7 @@
  * each large one. Large values are read here, at that revision.
  */
 import type { TransactionOperation } from '@kvstore/api';
-import { followUp } from '@kvstore/cluster-client';
+import { followUpOptions } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, isFailure } from '@kvstore/contract';
 import { decodeRecord, type TransactionOutcome } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -64,7 +64,7 @@ export async function readLargeValues(
   const readIntoOperation = async (operation: ExecutedOperation): Promise<void> => {
     const key = bytesOf(operation.key);
     const atRevision = revisionToRead(operation);
-    const getRequest = { namespace, key, atRevision, ...followUp(revision) };
+    const getRequest = { namespace, key, atRevision, ...followUpOptions(revision) };
     const found = await entryReads.get(getRequest);
     if (isFailure(found)) throw readError(found);
     operation.entry = found.entry;

@@ -11,18 +11,18 @@ import {
   putOperation,
   type TransactionOutcome,
 } from '@kvstore/state-machine';
-import { keyState } from '../../kv/rejection.ts';
+import { describeKeyState } from '../../kv/rejection.ts';
 import { bytesOf, contentOf, namespaceOf, refuseField, ttlOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
 import { TransactionAnswer } from './transaction-answer.ts';
-import { checkForm } from './transaction-form.ts';
+import { checkTransactionForm } from './transaction-form.ts';
 import { executedOperations, needsSeparateRead, readLargeValues } from './transaction-results.ts';
 
 export const transaction: Handler<'Transaction'> = async (request, context) => {
   const { kv, principal, timeoutMs } = context;
   const timeLeft = new TimeLeft(timeoutMs);
-  checkForm(request);
+  checkTransactionForm(request);
   const isBranching = request.operations.length === 0;
   const conditions = conditionsOf(request.operations);
   const onSuccess = isBranching ? request.success : request.operations;
@@ -54,7 +54,7 @@ const HTTP_CONFLICT = 409;
 
 /** A condition of one operation of the request. */
 interface Condition {
-  readonly place: number;
+  readonly operationIndex: number;
   readonly key: string;
   /** The condition's field name in the request. */
   readonly name: string;
@@ -70,7 +70,7 @@ function conditionsOf(operations: readonly TransactionOperation[]): readonly Con
         if (given === undefined) continue;
         const operand = typeof given === 'boolean' ? Number(given) : given;
         const compare = { key: bytesOf(key), relation: 'equal', target, operand } as Compare;
-        all.push({ place: index, key, name, compare });
+        all.push({ operationIndex: index, key, name, compare });
       }
     }
   });
@@ -97,14 +97,14 @@ function conflictFailure(
     const { name, key } = condition;
     const actual = actualOf(name, version, modRevision);
     const current = { version, mod_revision: modRevision };
-    return [{ operation: condition.place, key, condition: name, actual, ...current }];
+    return [{ operation: condition.operationIndex, key, condition: name, actual, ...current }];
   });
   const operationIndexes = violations.map(({ operation }) => operation).join(', ');
   const onlyViolation = violations.length === 1 ? violations[0] : undefined;
   const stateSuffix =
     onlyViolation === undefined
       ? ''
-      : `: ${keyState(onlyViolation.version, onlyViolation.mod_revision)}`;
+      : `: ${describeKeyState(onlyViolation.version, onlyViolation.mod_revision)}`;
   const detail = `Nothing was changed: a condition of operation ${operationIndexes} does not hold${stateSuffix}.`;
   return failure('CONDITION_FAILED', detail, {
     extra: { failed: violations, revision },

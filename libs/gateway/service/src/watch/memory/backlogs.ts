@@ -12,7 +12,7 @@ import type { WatchConnection } from '../watch-output.ts';
 import type { Hold } from './memory-pool.ts';
 
 /** A connection may have this many unsent bytes without a `Hold`, which is a reservation of watch memory. */
-export const UNSENT_BYTES_FREE = 64 * 1024;
+export const UNRESERVED_BACKLOG_BYTES_MAX = 64 * 1024;
 /**
  * A connection counts as backed up, and is tracked here, once it has this many unsent bytes. A
  * connection with fewer never pauses a watch.
@@ -63,7 +63,7 @@ export class Backlogs {
 
   /**
    * Must be called after a write. Releases `hold` as soon as the connection has at most
-   * `UNSENT_BYTES_FREE` unsent bytes, which may be at once.
+   * `UNRESERVED_BACKLOG_BYTES_MAX` unsent bytes, which may be at once.
    */
   recordWrite(connection: WatchConnection, hold?: Pick<Hold, 'release'>): void {
     const { unsentBytes } = connection;
@@ -71,7 +71,7 @@ export class Backlogs {
     const backlog = this.#backlogs.get(connection) ?? { holds: [], stalledMs: 0, unsentBytes };
     this.#backlogs.set(connection, backlog);
     this.#sweeper ??= setInterval(() => this.#sweep(), SWEEP_MS).unref();
-    if (unsentBytes <= UNSENT_BYTES_FREE) hold?.release();
+    if (unsentBytes <= UNRESERVED_BACKLOG_BYTES_MAX) hold?.release();
     else if (hold !== undefined) backlog.holds.push(hold);
   }
 
@@ -80,17 +80,17 @@ export class Backlogs {
     const backlog = this.#backlogs.get(connection);
     if (backlog === undefined) return;
     backlog.stalledMs = 0;
-    if (connection.unsentBytes <= UNSENT_BYTES_FREE) releaseHolds(backlog);
+    if (connection.unsentBytes <= UNRESERVED_BACKLOG_BYTES_MAX) releaseHolds(backlog);
   }
 
   #sweep(): void {
-    // The total of unsent bytes that need no reservation: up to `UNSENT_BYTES_FREE` per connection.
+    // The total of unsent bytes that need no reservation: up to `UNRESERVED_BACKLOG_BYTES_MAX` per connection.
     let unreservedBytes = 0;
     for (const [connection, backlog] of this.#backlogs) {
       const { unsentBytes } = connection;
-      if (unsentBytes <= UNSENT_BYTES_FREE) releaseHolds(backlog);
+      if (unsentBytes <= UNRESERVED_BACKLOG_BYTES_MAX) releaseHolds(backlog);
       if (unsentBytes < BACKED_UP_BYTES) this.#backlogs.delete(connection);
-      unreservedBytes += Math.min(unsentBytes, UNSENT_BYTES_FREE);
+      unreservedBytes += Math.min(unsentBytes, UNRESERVED_BACKLOG_BYTES_MAX);
       const earnedMs = Math.max(0, backlog.unsentBytes - unsentBytes) / READ_BYTES_PER_MS;
       backlog.stalledMs = Math.max(0, backlog.stalledMs + SWEEP_MS - earnedMs);
       backlog.unsentBytes = unsentBytes;

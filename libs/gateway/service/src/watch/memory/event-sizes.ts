@@ -14,17 +14,17 @@ export class EventSizes {
   /** Bytes of names, values and attributes. */
   rawBytes = 0;
   /** The JSON size of namespaces and keys, plus the extra field of live queries (see `LIVE_FIELD_BYTES`). */
-  nameJson = 0;
-  valueJson = 0;
+  nameJsonBytes = 0;
+  valueJsonBytes = 0;
   /** Bytes of tags and content types in JSON. */
-  attributeJson = 0;
+  attributeJsonBytes = 0;
 
   add({ namespace, key, order, left }: WatchedChange, entry: KvEntry | undefined): this {
     const hasLiveField = order !== undefined || left;
     const liveBytes = hasLiveField ? LIVE_FIELD_BYTES + (order?.length ?? 0) : 0;
     this.events += 1;
     this.rawBytes += namespace.length + key.length + liveBytes;
-    this.nameJson += namespace.length + escapedLength(key, REPLACEMENT_BYTES) + liveBytes;
+    this.nameJsonBytes += namespace.length + escapedLength(key, REPLACEMENT_BYTES) + liveBytes;
     if (entry === undefined) return this;
     const { value, tags, contentType } = entry;
     // JSON escaping at most doubles the length of a content type.
@@ -32,8 +32,8 @@ export class EventSizes {
       2 * contentType.length + (tags.length === 0 ? 0 : Buffer.byteLength(JSON.stringify(tags)));
     this.entries += 1;
     this.rawBytes += value.length + attributes;
-    this.valueJson += jsonLengthOf(value);
-    this.attributeJson += attributes;
+    this.valueJsonBytes += jsonLengthOf(value);
+    this.attributeJsonBytes += attributes;
     return this;
   }
 
@@ -76,19 +76,19 @@ export const LARGEST_ENTRY: EventSizes = Object.assign(new EventSizes(), {
   events: 1,
   entries: 1,
   rawBytes: Limits.keyBytesMax + Limits.inlineBytesMax + ATTRIBUTE_JSON_MAX,
-  nameJson: ESCAPE_BYTES * Limits.keyBytesMax,
-  valueJson: ESCAPE_BYTES * Limits.inlineBytesMax,
-  attributeJson: ATTRIBUTE_JSON_MAX,
+  nameJsonBytes: ESCAPE_BYTES * Limits.keyBytesMax,
+  valueJsonBytes: ESCAPE_BYTES * Limits.inlineBytesMax,
+  attributeJsonBytes: ATTRIBUTE_JSON_MAX,
 });
 
 export const JSON_FORMAT: MessageFormat = {
   name: 'json',
-  bytesOf: ({ events, entries, nameJson, valueJson, attributeJson }) =>
+  bytesOf: ({ events, entries, nameJsonBytes, valueJsonBytes, attributeJsonBytes }) =>
     events * OVERHEAD.json.event +
     entries * OVERHEAD.json.entry +
-    nameJson +
-    valueJson +
-    attributeJson,
+    nameJsonBytes +
+    valueJsonBytes +
+    attributeJsonBytes,
 };
 
 export const PROTOBUF_FORMAT: MessageFormat = {

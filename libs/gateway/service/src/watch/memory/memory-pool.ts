@@ -77,7 +77,7 @@ export class MemoryPool<Value = unknown> {
    * Counts memory that is already allocated. A negative number releases memory. Unless `bytes` is
    * positive, the waiting reservations are checked again.
    */
-  add(bytes: number): void {
+  adjustHeldBytes(bytes: number): void {
     this.#memory.forceReserve(bytes);
     if (bytes <= 0) this.#grantWaiting();
   }
@@ -94,7 +94,7 @@ export class MemoryPool<Value = unknown> {
   #resize(reservation: Reservation<Value>, bytes: number): void {
     const growth = bytes - reservation.bytes;
     reservation.bytes = bytes;
-    if (reservation.isGranted) this.add(growth);
+    if (reservation.isGranted) this.adjustHeldBytes(growth);
   }
 
   #remove(reservation: Reservation<Value>): void {
@@ -106,13 +106,16 @@ export class MemoryPool<Value = unknown> {
     reservation.grant.resolve();
     // A reservation that was still waiting frees no memory, but may have blocked those behind it.
     // Adding 0 checks them again.
-    this.add(isGranted ? -bytes : 0);
+    this.adjustHeldBytes(isGranted ? -bytes : 0);
   }
 
   #grantWaiting(): void {
     for (const reservation of this.#waiting) {
       const { budget, bytes: heldBytes } = this.#memory;
-      const freeBytes = Math.min(this.#bytesMax - heldBytes, budget.bytesMax - budget.heldBytes);
+      const freeBytes = Math.min(
+        this.#bytesMax - heldBytes,
+        budget.bytesPerThread - budget.heldBytes,
+      );
       if (heldBytes > 0 && reservation.bytes > freeBytes) return;
       this.#waiting.delete(reservation);
       this.#memory.forceReserve(reservation.bytes);

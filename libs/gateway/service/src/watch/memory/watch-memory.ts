@@ -49,7 +49,7 @@ export class WatchMemory {
   constructor(budget: AnswerBudget) {
     // The four pools divide the budget in the ratio 1 : 1 : 4 : 2. `messages` has extra room for
     // one ordinary message of the largest size.
-    const eighth = Math.floor(budget.bytesMax / 8);
+    const eighth = Math.floor(budget.bytesPerThread / 8);
     this.revisions = new MemoryPool(budget, eighth);
     this.messages = new MemoryPool(budget, eighth + ORDINARY_BYTES_MAX);
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
@@ -68,10 +68,12 @@ export class WatchMemory {
    * Call this after writing a message for which no memory was reserved. Charges the connection's
    * unsent bytes to `largeMessages` until the client has read them.
    */
-  countUnsent(connection: WatchConnection): void {
+  chargeUnsentBytes(connection: WatchConnection): void {
     const bytes = connection.unsentBytes;
-    this.largeMessages.add(bytes);
-    this.backlogs.recordWrite(connection, { release: () => this.largeMessages.add(-bytes) });
+    this.largeMessages.adjustHeldBytes(bytes);
+    this.backlogs.recordWrite(connection, {
+      release: () => this.largeMessages.adjustHeldBytes(-bytes),
+    });
   }
 
   /** Reserves memory for a message. Calls with the same `key` share one reservation. */

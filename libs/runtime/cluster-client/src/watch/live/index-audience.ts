@@ -18,7 +18,7 @@ type Group = Set<Listener>;
 export class Matches {
   readonly events = new Map<Group, WatchedChange[]>();
   /** The estimated memory of the events, in units of `ELEMENT_BYTES`, the size of one array element. */
-  size = 0;
+  memoryUnits = 0;
   /** An estimate of the CPU work of matching. The caller limits both this number and `size`. */
   comparisons = 0;
 
@@ -33,11 +33,11 @@ export class Matches {
       if (events?.at(-1)?.key === event.key) continue;
       if (events === undefined) this.events.set(group, [event]);
       else events.push(event);
-      this.size += 1;
+      this.memoryUnits += 1;
       isAdded = true;
     }
     // The groups share the event object, so its memory is counted once.
-    if (isAdded) this.size += (EVENT_BYTES + (event.order?.length ?? 0)) / ELEMENT_BYTES;
+    if (isAdded) this.memoryUnits += (EVENT_BYTES + (event.order?.length ?? 0)) / ELEMENT_BYTES;
   }
 }
 
@@ -84,7 +84,7 @@ export class IndexAudience {
     if (byPrefix?.size === 0) this.#trees.delete(prefix.length);
   }
 
-  /** Whether `match` has to be called for the change. The change must be in the namespace of the index. */
+  /** Whether `tryAddEvents` has to be called for the change. The change must be in the namespace of the index. */
   covers({ key, record }: Change): boolean {
     const { prefix } = this.index;
     return (
@@ -97,7 +97,7 @@ export class IndexAudience {
    * new terms get a put. Queries that match only a previous term get a removal. Returns false if
    * the previous terms are unknown.
    */
-  match(change: Change, recentTerms: RecentTerms, matches: Matches): boolean {
+  tryAddEvents(change: Change, recentTerms: RecentTerms, matches: Matches): boolean {
     const key = mapKeyOf(change.key);
     const terms = this.index.termsOf(change.record);
     const termKeys = terms.map(mapKeyOf);
@@ -109,7 +109,7 @@ export class IndexAudience {
     matches.comparisons += this.#trees.size + terms.length;
     if (trees.length === 0) return true;
     for (const [position, term] of terms.entries()) {
-      const groups = groupsWith(trees, termKeys[position] as string, matches);
+      const groups = groupsMatchingTerm(trees, termKeys[position] as string, matches);
       if (groups.length > 0) matches.add(groups, putInResult(change, term));
     }
     // Removals must come after the puts. A group that matches both a previous and a new term
@@ -117,7 +117,7 @@ export class IndexAudience {
     for (const [position, term] of previous.entries()) {
       // Shortcut: the key still has this term, so all groups that match it already have their put.
       if (term === termKeys[position]) continue;
-      const groups = groupsWith(trees, term, matches);
+      const groups = groupsMatchingTerm(trees, term, matches);
       if (groups.length > 0) matches.add(groups, removalFromResult(change));
     }
     return true;
@@ -133,7 +133,7 @@ export class IndexAudience {
   }
 }
 
-function groupsWith(
+function groupsMatchingTerm(
   trees: readonly IntervalTree<Group>[],
   term: string,
   matches: Matches,

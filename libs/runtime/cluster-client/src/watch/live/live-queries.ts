@@ -2,8 +2,8 @@
  * The live queries (watches on the results of an index query) subscribed to `WatchHub` (ADR 39). A
  * change affects the queries that match its key before or after the change. The new terms (indexed
  * values) come from the change. The previous terms are cached or read from a storage, once for all
- * queries of an index. For each batch of revisions, the hub calls `prepare`, then `deliver` for
- * each revision, then `release`.
+ * queries of an index. For each batch of revisions, the hub calls `loadPreviousTerms`, then `deliver` for
+ * each revision, then `releasePreviousTerms`.
  *
  * Each live query has a listener, and all listeners of one index form its "audience". To dismiss a
  * listener is to stop notifying it. The listener then reads the changes by itself, or learns that
@@ -17,7 +17,7 @@
 import { isFailure } from '@kvstore/contract';
 import type { Change, IndexTermsQuery, KeyVersion } from '@kvstore/state-machine';
 import { type Random, type Revision, Semaphore } from '@kvstore/std';
-import { followUp, type QueryAnswer } from '../../kv-client.ts';
+import { followUpOptions, type QueryAnswer } from '../../kv-client.ts';
 import { COMPARISONS_MAX, type Listener, MATCHES_MAX } from '../audience.ts';
 import type { ChangeSource } from '../change-source.ts';
 import { mapKeyOf } from '../watch-range.ts';
@@ -78,10 +78,10 @@ export class LiveQueries {
 
   /**
    * Reads the previous terms that `deliver` will need for these revisions, and holds them until
-   * `release`. Only changes that an index covers count: the key must be in the index's namespace
+   * `releasePreviousTerms`. Only changes that an index covers count: the key must be in the index's namespace
    * and have its prefix.
    */
-  async prepare(changesByRevision: readonly (readonly Change[])[]): Promise<void> {
+  async loadPreviousTerms(changesByRevision: readonly (readonly Change[])[]): Promise<void> {
     const changesByAudience = new Map<IndexAudience, Change[]>();
     for (const revision of changesByRevision) {
       this.#forEachCovered(revision, (audience, change) => {
@@ -101,8 +101,8 @@ export class LiveQueries {
     );
   }
 
-  /** Frees the previous terms that `prepare` has read. */
-  release(): void {
+  /** Frees the previous terms that `loadPreviousTerms` has read. */
+  releasePreviousTerms(): void {
     for (const audience of this.#preparedAudiences) audience.previousTerms.clear();
     this.#preparedAudiences = [];
     this.#heldTermBytes = 0;
@@ -118,8 +118,9 @@ export class LiveQueries {
     if (this.isEmpty) return 0;
     const matches = new Matches();
     this.#forEachCovered(changes, (audience, change) => {
-      const isWithinLimits = matches.size <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
-      if (!isWithinLimits || !audience.match(change, this.#recentTerms, matches))
+      const isWithinLimits =
+        matches.memoryUnits <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
+      if (!isWithinLimits || !audience.tryAddEvents(change, this.#recentTerms, matches))
         this.#dismissAudience(audience);
     });
     let notifiedCount = 0;
@@ -135,9 +136,9 @@ export class LiveQueries {
 
   /**
    * Dismisses the listeners of indexes that have been removed. This separate check is needed
-   * because `prepare` notices a removal only when one of the index's keys changes.
+   * because `loadPreviousTerms` notices a removal only when one of the index's keys changes.
    */
-  async verify(): Promise<void> {
+  async dismissRemovedIndexes(): Promise<void> {
     if (this.#isCheckingIndexes) return;
     this.#isCheckingIndexes = true;
     for (const audience of this.#allAudiences()) {
@@ -148,7 +149,7 @@ export class LiveQueries {
     this.#isCheckingIndexes = false;
   }
 
-  dismiss(): void {
+  dismissAll(): void {
     for (const audience of this.#allAudiences()) this.#dismissAudience(audience);
   }
 
@@ -227,7 +228,7 @@ export class LiveQueries {
     const last = versions.at(-1);
     const minRevision = (last === undefined ? build.readyAt : last.revision + 1) as Revision;
     const query: IndexTermsQuery = { kind: 'index-terms', build, at, versions };
-    return this.#source.query(query, followUp(minRevision), TIMEOUT_MS);
+    return this.#source.query(query, followUpOptions(minRevision), TIMEOUT_MS);
   }
 }
 
