@@ -87,6 +87,8 @@ export class ValueSchema {
     // `stripped` describes the members that the schema has dropped from its output, if any.
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
+    // `stripped.output` is `output` with marks on its nested objects, so that a dropped member can
+    // return to its object even if `change` moves that object.
     const changedValue = await change(stripped.output);
     return changedValue === undefined
       ? undefined

@@ -17,16 +17,14 @@ import { planSettings, type Settings } from './settings-plan.ts';
  */
 const TRIES_MAX = 10;
 
-/** `definitions` is included in the progress report, but not applied here. Throws `BackupError`. */
+/** `definitionOutcomes` is only added to the progress report. Throws `BackupError`. */
 export async function restoreSettings(
   backup: Settings,
   cluster: Pick<RestoreTarget, 'settings' | 'setAccess' | 'setRetention'>,
   progress: RestoreProgress,
-  definitions: DefinitionOutcomes,
+  definitionOutcomes: DefinitionOutcomes,
 ): Promise<void> {
-  // After an interruption, `before.settings` may already report what was restored. That report is
-  // kept, because a new plan would mistake the restored settings for the cluster's own.
-  const { request, state: before } = progress.checkpoint;
+  const { request, state } = progress.checkpoint;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const clusterSettings = await cluster.settings();
     // A request without a namespace is a full restore. `document` (the access rules) and
@@ -36,8 +34,10 @@ export async function restoreSettings(
       clusterSettings,
       request.namespace === undefined,
     );
-    const settings = before.settings ?? { ...outcome, ...definitions };
-    progress.update({ settings, warnings: accessWarnings(settings, request) });
+    // An interrupted restore may have written the settings already, and a new plan would mistake
+    // them for the cluster's own. So the report in its checkpoint is kept.
+    const report = state.settings ?? { ...outcome, ...definitionOutcomes };
+    progress.update({ settings: report, warnings: accessWarnings(report, request) });
     if (document === undefined && retention === undefined) return;
     // Before the first write, record that the restore may have modified the cluster.
     await progress.save({ isChanging: true });

@@ -24,6 +24,6 @@ export async function advanceRevision(
   const { code, detail, revision } = outcome;
   const why = `The revision stays ${revision}: ${detail}.`;
   if (code === RejectCode.featureLevel) return failure('UNAVAILABLE', why);
-  const isEmpty = code !== RejectCode.notEmpty;
-  return failure(isEmpty ? 'INVALID_ARGUMENT' : 'CONDITION_FAILED', why, { extra: { revision } });
+  const hasKeys = code === RejectCode.notEmpty;
+  return failure(hasKeys ? 'CONDITION_FAILED' : 'INVALID_ARGUMENT', why, { extra: { revision } });
 }

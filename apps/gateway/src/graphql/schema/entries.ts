@@ -231,7 +231,7 @@ type Query {
   ): Entry
   "Fetches an entry by its id. Returns null if the key does not exist. If the id belongs to a past version, that version is returned."
   node(
-    "The id of an entry."
+    "The Relay global id of an entry, as returned in its \`id\` field."
     id: ID!
   ): Node
 }

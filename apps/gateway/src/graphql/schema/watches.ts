@@ -80,9 +80,9 @@ type Change {
   """
   events: [KeyEvent!]!
   """
-  The flags that tell whether this message is the first or last page of the existing keys that a
-  watch with \`current: true\` sends. Those keys arrive as PUT events, in key or index order. Null
-  if the message is not such a page.
+  A watch with \`current: true\` first sends the existing keys, as pages of PUT events in key or index
+  order. This field says whether the message is the first or last of those pages. Null if the
+  message is not such a page.
   """
   snapshot: SnapshotPage
 }

@@ -1,6 +1,9 @@
 /**
  * The quotas feature of the state machine: tracks each namespace's usage, and rejects growth beyond
  * its limits.
+ *
+ * A namespace may already have keys when it gets a quota. `countUsage` counts those in the
+ * background, in steps. Later changes arrive through `usageChanged`.
  */
 import type { ApplyFeature } from '@kvstore/state-machine';
 import { countUsage } from './counting.ts';

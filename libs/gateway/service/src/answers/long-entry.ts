@@ -25,7 +25,8 @@ export function* writeLongEntry(
   form: ValueForm,
 ): Generator<Buffer> {
   for (const part of jsonParts(ENTRY, entry, form)) {
-    if (json.raw(part).length < PIECE_BYTES_MIN) continue;
+    json.raw(part);
+    if (json.length < PIECE_BYTES_MIN) continue;
     yield json.finish();
     json.clear();
   }

@@ -25,8 +25,8 @@ extend type Query {
     "Whether to return the time series newest first. Default: false."
     reverse: Boolean
     """
-    The maximum number of samples (with \`step\`, aggregated time intervals) in a page, up to
-    10,000. Default: 1,000.
+    The maximum number of samples in a page, up to 10,000. Default: 1,000. If \`step\` is set, each
+    aggregated interval counts as one sample.
     """
     limit: Int
     "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
