@@ -112,6 +112,12 @@ test('configured sizes are kept, and the other sizes share the remaining memory'
   expect(set.warning).toBeUndefined();
 });
 
+test('a configured number of memtables shares the memory that is set aside for memtables', () => {
+  const many = budget(512, NODE, { numMemtables: 12 });
+  expect(many.numMemtables).toBe(12);
+  expect(heldBytes(many)).toBeLessThan((512 - 100) * MIB);
+});
+
 test('warns of a limit that the process cannot keep, and of settings that do not fit', () => {
   expect(budget(96).warning).toMatch(/^memory is limited to 96 MiB, but this process needs/);
   expect(budget(256).warning).toBeUndefined();

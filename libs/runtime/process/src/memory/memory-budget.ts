@@ -360,13 +360,9 @@ function memtablesWithin(
     clamp(MEMTABLE_BYTES_MIN, bytes / (count + FLUSH_COPIES), DEFAULTS.memtableBytes);
   const reachesPreferredSize = (count: number): boolean =>
     sizeOf(count) >= MEMTABLE_BYTES_PREFERRED;
-  const candidateCounts =
-    configured.numMemtables === undefined ? [DEFAULTS.numMemtables, 3] : [configured.numMemtables];
-  const countForSizing = candidateCounts.find(reachesPreferredSize) ?? 2;
-  return {
-    memtableBytes: sizeOf(countForSizing),
-    numMemtables: configured.numMemtables ?? countForSizing,
-  };
+  const numMemtables =
+    configured.numMemtables ?? [DEFAULTS.numMemtables, 3].find(reachesPreferredSize) ?? 2;
+  return { memtableBytes: sizeOf(numMemtables), numMemtables };
 }
 
 function clamp(min: number, bytes: number, max: number): number {
