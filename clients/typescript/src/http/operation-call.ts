@@ -78,7 +78,7 @@ interface CallDefaults {
 export function buildHttpCall<Name extends OperationName>(
   name: Name,
   request: RequestOf<Name>,
-  { namespace = '', keepsTtl: keepsTtl = false }: CallDefaults = {},
+  { namespace = '', keepsTtl = false }: CallDefaults = {},
 ): HttpCall {
   if (!Object.hasOwn(routes, name)) throw invalid(`there is no operation ${describeValue(name)}`);
   checkObject(request, 'the request');

@@ -58,7 +58,7 @@ export class Inspection {
    * destination fails.
    */
   async run(
-    { isFull = false, requiredLogIndex: requiredLogIndex = 0, trial }: CheckOptions,
+    { isFull = false, requiredLogIndex = 0, trial }: CheckOptions,
     nowMs: number,
   ): Promise<HealthRecord> {
     const { files, log } = this.#repository;
