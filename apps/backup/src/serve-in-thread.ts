@@ -21,7 +21,7 @@ import { GROUP, serveBackup } from './start-backup.ts';
 
 /**
  * Starts the service in three steps:
- *   1. This thread posts `onOpened` once the service accepts requests.
+ *   1. This thread posts `opened` once the service accepts requests.
  *   2. The main thread sends `begin`, which lets the service start its jobs.
  *   3. This thread posts `serves`, and the returned promise resolves.
  *

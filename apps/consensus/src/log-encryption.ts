@@ -173,13 +173,13 @@ export class LogEncryption implements SealedData {
     // nothing.
     const reasonToKeep = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(reasonToKeep);
-    // Old log files are not rewritten, but removed by compaction. `staleEncryptionUpTo` is the index up to
-    // which the log must be compacted to remove them all. `staleEncryptionUpTo` is 'none' if no old file
+    // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
+    // which the log must be compacted to remove them all. `staleUpTo` is 'none' if no old file
     // remains, and 'new-segment' if a new file must be started first and there is no space for it.
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
-    // Compact the log up to `staleEncryptionUpTo`, even if less than its usual reserve of entries remains.
+    // Compact the log up to `staleUpTo`, even if less than its usual reserve of entries remains.
     // The call returns a reader of the log that still needs those entries, if there is one.
     const blockingReader = sequencer.cutWithoutReserve(staleUpTo);
     const { leader } = sequencer.status();

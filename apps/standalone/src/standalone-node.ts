@@ -252,7 +252,7 @@ async function openBackups(
 ): Promise<BackupThread | undefined> {
   if (!hasBackups(start.config)) return undefined;
   const { clusterId } = context.directory.identity;
-  // The `externalBus` bus is for reaching other processes. There are none here, so an unconnected bus
+  // `externalBus` is for reaching other processes. There are none here, so an unconnected bus
   // is passed.
   const backups = new BackupThread(start, { ...context, clusterId, externalBus: new MemoryBus() });
   await backups.untilOpened();

@@ -17,7 +17,7 @@ import type { ExistingKey, RestoreTarget } from './restore-target.ts';
 
 export interface PlannedRestore {
   readonly cluster: Pick<RestoreTarget, 'definitions' | 'entries'>;
-  /** The temporary store that holds the backup. Its keys are read at revision `revision`. */
+  /** The temporary store that holds the backup. Its keys are read at `revision`. */
   readonly scratch: ScratchStore;
   readonly revision: Revision;
   readonly range: KeySelection;

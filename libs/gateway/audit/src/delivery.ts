@@ -47,7 +47,7 @@ export class Delivery {
   readonly #flushWaiters = new Map<() => void, number>();
   /** The sequence number and HMAC of the last record that the destination has accepted. */
   #lastAcceptedRecord = NO_RECORD;
-  /** How many of the dropped entries are already counted in a `droppedCount` record (invariant 2). */
+  /** How many of the dropped entries are already counted in a `dropped` record (invariant 2). */
   #droppedReported = 0;
   #timer: NodeJS.Timeout | undefined;
   readonly #batchSender = new BatchSender(BATCH_MAX.entries, systemTimers);

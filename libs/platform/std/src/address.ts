@@ -18,7 +18,7 @@ export function parseHostPort(
   return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
 }
 
-/** Formats an origin such as `http://[::1]:8080`. The scheme is `https` if `hasClusterTls`. */
+/** Formats an origin such as `http://[::1]:8080`. The scheme is `https` if `isSecure`. */
 export function httpOrigin(host: string, port: number, isSecure = false): string {
   return `${isSecure ? 'https' : 'http'}://${hostPort(host.replace('%', '%25'), port)}`;
 }

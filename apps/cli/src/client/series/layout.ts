@@ -179,7 +179,7 @@ function findTable(rows: readonly Row[], options: LayoutOptions): Table | undefi
   // A row such as `time,101,102` qualifies despite its numbers, which may be the names of sensors.
   const couldBeHeader = (row: Row): boolean =>
     !hasNumberOrDate(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
-  // Whether the row has a number or a date directly below a column name such as `timeIndexes`.
+  // Whether the row has a number or a date directly below a column name such as `time`.
   const followsTimeName = ({ cells }: Row, i: number): boolean =>
     cells.some(
       (cell, column) => isNumberOrDate(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''),
@@ -198,7 +198,7 @@ function findTable(rows: readonly Row[], options: LayoutOptions): Table | undefi
 
 /**
  * Chooses the header among the rows above the first sample. The row just above that sample may
- * itself be a malformed sample, so a row with a known column name, such as `timeIndexes` or `valueIndex`, is
+ * itself be a malformed sample, so a row with a known column name, such as `time` or `value`, is
  * preferred.
  */
 function headerAmong(possibleHeaders: readonly Row[], sample: Row): Row | undefined {
@@ -258,13 +258,13 @@ function resolveColumn({ first, hasHeader }: Table, name: string | undefined): n
 
 /**
  * Guesses the column of the times. The candidates, from best to worst, are the columns that:
- *   1. have both dates and a name such as `timeIndexes`
+ *   1. have both dates and a name such as `time`
  *   2. have dates
- *   3. have a name such as `timeIndexes`
+ *   3. have a name such as `time`
  *   4. have a cell that starts with eight digits, like a Unix time or 20261227 (without a header:
  *      the first column)
  *   5. have dates after `normalizeTimestamp`
- *   6. are not named `valueIndex`
+ *   6. are not named `value`
  */
 function guessTimeColumn(table: Table, valueIndex: number | undefined): number {
   const all = candidateColumns(table).filter((column) => column !== valueIndex);

@@ -16,7 +16,7 @@ const SETTLED_MS = 500;
 const REPORT_BACKOFF = { pauseMsMin: 10_000, pauseMsMax: 600_000 };
 
 /**
- * A member's current state. `what` is 'leads' if the member will take over, and otherwise the
+ * A member's current state. `state` is 'leads' if the member will take over, and otherwise the
  * reason why it will not.
  */
 interface ObservedState {

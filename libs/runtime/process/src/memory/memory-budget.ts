@@ -225,7 +225,7 @@ function pooledBudget(unpooled: MemoryBudget, configured: Partial<MemorySettings
 function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
   const { limitBytes, set: configured, gatewayThreads = 1 } = options;
   const garbageBytes = clamp(GARBAGE_BYTES_MIN, limitBytes * GARBAGE_SHARE, GARBAGE_BYTES_MAX);
-  const isShort = limitBytes * GARBAGE_SHARE < V8_DEFAULT_GARBAGE_BYTES * gatewayThreads;
+  const isLowMemory = limitBytes * GARBAGE_SHARE < V8_DEFAULT_GARBAGE_BYTES * gatewayThreads;
   const usableBytes = limitBytes * (1 - KERNEL_SHARE);
   // A single gateway runs on the main thread. With several, each is counted as an additional
   // thread.
@@ -273,8 +273,8 @@ function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
     answerBytes: clamp(ANSWER_BYTES_MIN, bytesFor.answers, DEFAULTS.answerBytes),
     proposalBytes: clamp(IN_FLIGHT_BYTES_MIN, proposals / SENT_COPIES, DEFAULTS.proposalBytes),
     garbageBytes,
-    isLowMemory: isShort,
-    pauseAboveBytes: isShort ? Math.max(0, usableBytes - marginBytes) : undefined,
+    isLowMemory,
+    pauseAboveBytes: isLowMemory ? Math.max(0, usableBytes - marginBytes) : undefined,
     warning:
       spareBytes < configuredBytes
         ? lowLimitWarning(limitBytes, baselineBytes, configuredBytes)

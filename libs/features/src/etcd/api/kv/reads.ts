@@ -88,7 +88,7 @@ interface Page extends ScanResult {
 type RowSource = () => AsyncIterable<readonly Row[]> | Iterable<readonly Row[]>;
 
 /**
- * How a response may be delivered. With `withFullValues`, it is always built in memory. With `measurePagedRows`, the
+ * How a response may be delivered. With `whole`, it is always built in memory. With `paged`, the
  * caller also accepts a response with `PagedRows`.
  */
 export type Delivery = 'whole' | 'paged';

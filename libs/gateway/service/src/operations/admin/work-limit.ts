@@ -57,7 +57,7 @@ export const workLimitHandlers = {
 } satisfies Partial<Handlers>;
 
 /**
- * Chooses the automatic limit. A `silentMembers` member, which did not answer, may have the least memory.
+ * Chooses the automatic limit. A silent member, which did not answer, may have the least memory.
  * So the limit rises only if all members have answered.
  */
 function automaticBytes({ safeBytes, silentMembers, limit }: WorkLimitView): number {
