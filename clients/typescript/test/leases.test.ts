@@ -7,8 +7,8 @@ test('a lease with a margin reports that it may be lost that long before it expi
   );
   const kv = new KvClient(store.address);
   const order: string[] = [];
-  const [late, early] = await Promise.all([kv.lease('2s'), kv.lease('2s', { margin: '1s' })]);
   const begin = performance.now();
+  const [late, early] = await Promise.all([kv.lease('2s'), kv.lease('2s', { margin: '1s' })]);
   await Promise.all(
     Object.entries({ late, early }).map(
       ([name, { signal }]) =>
