@@ -118,6 +118,16 @@ test('a configured number of memtables shares the memory that is set aside for m
   expect(heldBytes(many)).toBeLessThan((512 - 100) * MIB);
 });
 
+test.each([
+  [512, 1],
+  [1024, 2],
+  [2048, 5],
+])('a limit of %i MiB has room for %i memtables of a configured 64 MiB', (mib, count) => {
+  const sized = budget(mib, NODE, { memtableBytes: 64 * MIB });
+  expect(sized).toMatchObject({ memtableBytes: 64 * MIB, numMemtables: count });
+  expect(heldBytes(sized)).toBeLessThan((mib - 100) * MIB);
+});
+
 test('warns of a limit that the process cannot keep, and of settings that do not fit', () => {
   expect(budget(96).warning).toMatch(/^memory is limited to 96 MiB, but this process needs/);
   expect(budget(256).warning).toBeUndefined();
@@ -146,7 +156,7 @@ describe('tuning: auto', () => {
   test('keeps a memtable size that is set, and lends only what was kept free for it', () => {
     const set = { memtableBytes: 8 * MIB };
     const fixed = budget(512, NODE, set);
-    expect(auto(512, set)).toEqual({ ...fixed, poolBytes: fixed.blockCacheBytes + 24 * MIB });
+    expect(auto(512, set)).toEqual({ ...fixed, poolBytes: fixed.blockCacheBytes + 32 * MIB });
   });
 });
 

@@ -138,6 +138,8 @@ const FLUSH_COPIES = 2;
  */
 const MEMTABLE_BYTES_PREFERRED = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
+/** The share of the limit for memtables of a configured size, about what `WEIGHTS` would give them. */
+const MEMTABLES_SHARE = 1 / 4;
 /**
  * The share of the pool that the block cache keeps even when all memtables are full and waiting for
  * their flush.
@@ -177,11 +179,29 @@ const WEIGHTS = {
 type Consumer = keyof typeof WEIGHTS;
 
 export function budgetMemory(options: MemoryBudgetOptions): MemoryBudget {
-  const { tuning, set: configured } = options;
-  const unpooled = unpooledBudget(options);
-  return tuning === 'auto' && configured.blockCacheBytes === undefined
+  const configured = withMemtableCount(options);
+  const unpooled = unpooledBudget({ ...options, set: configured });
+  return options.tuning === 'auto' && configured.blockCacheBytes === undefined
     ? pooledBudget(unpooled, configured)
     : unpooled;
+}
+
+/**
+ * Returns the operator's settings. If they give the size of a memtable but not the number, adds the
+ * highest number that fits the memory limit, and at least 1.
+ */
+function withMemtableCount(options: MemoryBudgetOptions): Partial<MemorySettings> {
+  const { limitBytes, set: configured } = options;
+  const { memtableBytes } = configured;
+  if (memtableBytes === undefined || configured.numMemtables !== undefined) return configured;
+  const fits = (numMemtables: number): boolean => {
+    const { neededBytes } = unpooledBudget({ ...options, set: { ...configured, numMemtables } });
+    const allMemtableBytes = memoryNeededFor({ memtableBytes, numMemtables });
+    return neededBytes <= limitBytes && allMemtableBytes <= limitBytes * MEMTABLES_SHARE;
+  };
+  let numMemtables = memtablesWithin(Number.POSITIVE_INFINITY, configured).numMemtables;
+  while (numMemtables > 1 && !fits(numMemtables)) numMemtables -= 1;
+  return { ...configured, numMemtables };
 }
 
 /**
@@ -295,7 +315,7 @@ function baselineOf({ parts }: MemoryBudgetOptions): number {
 
 /**
  * Returns the total memory that the given caches and memtables need, including the copies made
- * during a flush. If `numMemtables` is absent, only one memtable is counted.
+ * during a flush.
  */
 function memoryNeededFor({
   memtableBytes = 0,
