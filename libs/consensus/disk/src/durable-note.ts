@@ -31,6 +31,7 @@ export class DurableNote {
   #writing: Promise<void> | undefined;
   /** Throttle timer, started with each write. No other write begins until it fires. */
   #throttle: Timer | undefined;
+  #isClosed = false;
 
   private constructor(
     file: DiskFile | undefined,
@@ -83,13 +84,14 @@ export class DurableNote {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#throttle?.cancel();
     await this.#writing;
     await this.#file?.close();
   }
 
   #maybeWrite(): void {
-    if (this.#file === undefined || this.#writing !== undefined) return;
+    if (this.#isClosed || this.#file === undefined || this.#writing !== undefined) return;
     if (this.#writtenSequence === this.#latestSequence) return;
     this.#throttle = this.#timers.after(PERIOD_MS, () => {
       this.#throttle = undefined;
