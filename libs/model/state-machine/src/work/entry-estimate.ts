@@ -3,7 +3,7 @@
  * while applying an entry uses the estimate to report how much memory the entry needs. The estimate
  * affects no outcome, and counts both branches of a transaction.
  */
-import { xxh32 } from '@kvstore/std';
+import { encodeUtf8, xxh32 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import { RANGE_KEYS_MAX } from '../commands/delete-range.ts';
 import type { ExpiryIndex } from '../expiry-index.ts';
@@ -103,11 +103,12 @@ export class EntryEstimate {
     to: Uint8Array | undefined,
     keysMax: number,
   ): void {
+    const namespaceHash = xxh32(encodeUtf8(namespace), 0);
     let keysLeft = keysMax;
     for (const { key, isLive } of this.#keyspace.storedKeys(namespace, from, to)) {
       this.#scanBudget -= 1;
       if (this.#scanBudget < 0 || keysLeft === 0) return;
-      const hash = xxh32(key, 0);
+      const hash = xxh32(key, namespaceHash);
       if (!isLive || this.#deletedHashes.has(hash)) continue;
       this.#deletedHashes.add(hash);
       keysLeft -= 1;

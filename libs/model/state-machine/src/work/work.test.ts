@@ -209,6 +209,18 @@ test.each<[string, (lease: number) => Command]>([
   expect(estimate / machine.machine.lastEntryWork).toBeCloseTo(1, 1);
 });
 
+test('the estimate for range deletes counts a key name once in each namespace', () => {
+  const machine = new MeasuredMachine();
+  machine.run([put('h', 'v', { namespace: 'a' }), put('h', 'v', { namespace: 'b' })]);
+  const session = machine.register();
+  const estimateFor = (...namespaces: string[]): number => {
+    const commands = namespaces.map((namespace) => ({ ...deleteAll(), namespace }));
+    const batches = [{ session, batchNo: 1, doneBelow: 1, commands }];
+    return machine.machine.estimateWork({ stamp: undefined, batches });
+  };
+  expect(estimateFor('a', 'b')).toBeGreaterThan(estimateFor('a', 'a'));
+});
+
 test('the prediction for a delete counts the indexes that scan its value and find no term', () => {
   const indexes = ['a', 'b', 'c', 'd'].map((name) => addIndex(name, [`/${name}`]));
   const machine = new MeasuredMachine();
