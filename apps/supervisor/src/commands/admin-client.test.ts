@@ -6,9 +6,10 @@ import { AdminClient } from './admin-client.ts';
 
 let server: Server;
 beforeAll(async () => {
-  server = createServer((_request, response) => {
+  server = createServer((request, response) => {
     response.statusCode = 401;
-    response.end(JSON.stringify({ code: 'UNAUTHENTICATED', detail: 'No.' }));
+    if (request.url?.includes('/status')) response.end('<html>');
+    else response.end(JSON.stringify({ code: 'UNAUTHENTICATED', detail: 'No.' }));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
 });
@@ -30,4 +31,10 @@ test('commands wait for gateways that do not answer, because they may be startin
     code: 'UNAVAILABLE',
     message: 'no gateway of the cluster answers',
   });
+});
+
+test('an answer that is not JSON is reported with its address', async () => {
+  const http = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = new AdminClient([{ name: 'gateway-1', http, grpc: '' }]);
+  await expect(client.status()).rejects.toThrow(`another program listens at ${http}`);
 });

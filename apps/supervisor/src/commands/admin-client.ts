@@ -114,7 +114,14 @@ export class AdminClient {
 }
 
 function answerOf<Answer>({ status, body }: GatewayAnswer, gateway: GatewayEntry): Answer {
-  const answer: unknown = JSON.parse(body);
+  let answer: unknown;
+  try {
+    answer = JSON.parse(body);
+  } catch {
+    throw new CommandError(
+      `${gateway.name} answered with status ${status} and no JSON: check whether another program listens at ${gateway.http}`,
+    );
+  }
   if (status >= 200 && status < 300) return answer as Answer;
   const { code, detail, reason } = answer as Problem;
   const needsUser = code === 'UNAUTHENTICATED' && gateway.auth_token_file === undefined;
