@@ -10,8 +10,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): [Entry]
@@ -29,8 +30,9 @@ extend type Mutation {
     input: BatchDeleteInput!
   ): BatchDeletePayload
   """
-  Deletes the keys that are in a range when the request starts. Ranges over 1,000 keys are deleted in
-  several atomic steps, each with its own revision.
+  Deletes the keys in a range, as they exist when the request starts. A range of over 1,000 keys, or
+  one above the work limit, is deleted in several steps. Each step is atomic and has its own
+  revision.
   """
   deleteRange(
     "The key range to delete."
@@ -87,8 +89,8 @@ type BatchPutPayload {
   "One result for each entry, in request order."
   results: [BatchPutResult!]!
   """
-  The highest store revision among the results of the batch. The store at this revision includes
-  every change that the batch reported as successful.
+  The highest store revision in the batch's results. A read at this revision sees all successful
+  changes of the batch.
   """
   revision: BigInt
 }
@@ -110,8 +112,8 @@ type BatchPutResult {
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
   """
-  The entry at the revision of this write, even if the key has changed since. Use it to update a
-  normalised cache. Selecting this field reads the key, which requires read permission.
+  The entry as this write left it, for updating a client cache. Later changes to the key are not
+  included. Selecting this field requires permission to read the key.
   """
   entry: Entry
   "The reason why the write failed, or null if it succeeded."
@@ -143,8 +145,8 @@ type BatchDeletePayload {
   "One result for each key, in request order."
   results: [BatchDeleteResult!]!
   """
-  The highest store revision among the results of the batch. The store at this revision includes
-  every change that the batch reported as successful.
+  The highest store revision in the batch's results. A read at this revision sees all successful
+  changes of the batch.
   """
   revision: BigInt
 }

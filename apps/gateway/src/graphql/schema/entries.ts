@@ -45,14 +45,15 @@ interface Node {
 }
 
 """
-A key with its value and metadata. In \`history\`, an entry can also record a removal, which has no
-value, content type, version, creation time or creation revision.
+A key with its value and metadata. The \`history\` query also returns an entry for each removal of
+the key. Such an entry has no value, content type, version, creation time or creation revision.
 """
 type Entry implements Node {
   """
-  The id of the entry, for normalised caches. All reads of a key's current state return the same id.
-  A past version (from \`history\`, a read at a given \`revision\`, or an event's \`previous\`) has
-  its own id.
+  The id under which a client cache, such as Apollo's or Relay's, stores the entry. The current
+  entry of a key always has the same id, even after a write. Each past version has a separate id.
+  Past versions come from \`history\`, from reads with \`revision\`, and from an event's
+  \`previous\`.
   """
   id: ID!
   "The namespace that the key is in."
@@ -65,9 +66,10 @@ type Entry implements Node {
   text: String
   ${JSON_FIELD}
   """
-  The size of the value in bytes, set only if the value was too large to include: \`value\`,
-  \`text\` and \`json\` are then null. Listings, batches, transactions and events omit values above
-  320 KiB. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
+  The size in bytes of a value that was too large to include, or null if the value is included.
+  Listings, batches, transactions and events omit values above 320 KiB, and return null for
+  \`value\`, \`text\` and \`json\`. To get such a value, use the \`key\` query or GET
+  /api/v1/keys/{key}.
   """
   omittedBytes: BigInt
   "The media type stored with the value; application/octet-stream if the write set none."
@@ -112,8 +114,10 @@ enum Removal {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A condition whose GraphQL variable is null or missing is not checked, so declare
-such variables non-null, as in \`$version: BigInt!\`.
+CONDITION_FAILED.
+
+A null condition is skipped. To keep a forgotten variable from skipping a check, declare it as
+required: \`$version: BigInt!\`.
 """
 input ConditionsInput {
   "If true, the key must exist. If false, it must not exist."
@@ -127,8 +131,8 @@ input ConditionsInput {
 }
 
 """
-The key to write, with its value and metadata. The write replaces the value and all metadata, except the time to
-live or lease if \`keepTtl\` is set.
+The key to write, with its value and metadata. The write replaces the old value and all old
+metadata. To keep the key's time to live or lease, set \`keepTtl\`.
 """
 input PutInput {
   "The key to write: 1 to 1,024 bytes of UTF-8."
@@ -181,8 +185,8 @@ type PutPayload {
   "The time when the key expires, or null if it has no time to live."
   expiresAt: DateTime
   """
-  The entry at the revision of this write, even if the key has changed since. Use it to update a
-  normalised cache. Selecting this field reads the key, which requires read permission.
+  The entry as this write left it, for updating a client cache. Later changes to the key are not
+  included. Selecting this field requires permission to read the key.
   """
   entry: Entry
 }
@@ -224,8 +228,9 @@ type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): Entry
@@ -237,8 +242,9 @@ type Query {
 }
 
 """
-The write operations. The fields of one mutation run one at a time, in document order. A failed
-field does not stop later ones, unless its type is non-null.
+The write operations. Several operations in one request run one at a time, in the order written. If
+an operation with a nullable result fails, the rest still run. If one with a non-null result fails,
+the rest are skipped.
 """
 type Mutation {
   "Writes a key."

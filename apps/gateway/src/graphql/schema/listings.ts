@@ -10,15 +10,15 @@ extend type Query {
     "Exclusive upper bound of the key range. Can be combined with \`prefix\`."
     end: String
     """
-    A separator, such as /, that groups keys like folders. A key that contains it after \`prefix\`
-    is not returned as an entry: its folder, such as users/ for users/ada, is listed once in
-    \`prefixes\`.
+    A separator that groups keys into folders. For example, with / the keys users/ada and users/bob
+    are not listed as entries. Their folder users/ is listed once in \`prefixes\` instead.
+    Separators within \`prefix\` itself are ignored.
     """
     delimiter: String
     """
-    The sampling interval: N returns the first key and every Nth key after it, which is useful for
-    splitting a range. The only entry fields that may then be selected are \`id\`, \`namespace\`,
-    \`key\`, \`version\` and \`modRevision\`.
+    Returns only every Nth key, starting with the first. Use this to split a range into equal parts.
+    With this argument, you can select only the entry fields \`id\`, \`namespace\`, \`key\`,
+    \`version\` and \`modRevision\`.
     """
     every: Int
     "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
@@ -29,10 +29,11 @@ extend type Query {
     """
     after: String
     """
-    Whether to read each page at the current revision, instead of at the revision of the first page.
-    Set it if you use a normalised cache. Otherwise a key that has changed since the first page is
-    returned as a past version with a different id, which mutations and events do not update in the
-    cache. Default: false.
+    If true, each page shows the latest data. By default, all pages show the store as it was when
+    the first page was read.
+
+    Set this to true with a normalised client cache, such as Apollo's. Otherwise later pages may
+    contain past versions of keys. These have separate ids, so the cache never updates them.
     """
     present: Boolean
     "If true, lists keys in descending order. Default: false."
@@ -44,8 +45,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): EntryConnection
@@ -65,8 +67,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): EntryConnection
@@ -75,16 +78,17 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): [Namespace!]
 }
 
 """
-A page of entries, as a Relay connection. The \`keys\` query avoids reading stored values if it
-selects no entry fields other than \`id\`, \`namespace\`, \`key\`, \`version\` and \`modRevision\`.
+A page of entries, as a Relay connection. The \`keys\` query is cheaper if you select only \`id\`,
+\`namespace\`, \`key\`, \`version\` and \`modRevision\`, because no values are read then.
 """
 type EntryConnection {
   "The entries with their cursors."
@@ -96,15 +100,15 @@ type EntryConnection {
   "The number of matching keys across all pages. Requires a scan of all matching keys. Null for \`history\`."
   totalCount: BigInt
   """
-  The folders that \`delimiter\` groups keys into, such as users/ for the key users/ada. Each ends
-  with the delimiter, and its keys are not returned as entries.
+  The folders in this page, if the query has a \`delimiter\`. For example, with the delimiter /, the
+  folder users/ is listed here in place of the keys users/ada and users/bob.
   """
   prefixes: [String!]!
   "The store revision at which the data was read."
   revision: BigInt
   """
-  The oldest store revision that can still be read. Set only by the \`history\` query, whose versions
-  go back to the one that was current at this revision.
+  The oldest store revision that can still be read. Earlier history has been discarded. Set only by
+  the \`history\` query.
   """
   oldest: BigInt
 }

@@ -63,8 +63,8 @@ input SetRetentionInput {
 "The revision before which history is discarded."
 input CompactInput {
   """
-  The oldest store revision to keep readable, from 1 to the current revision. It is lowered if
-  needed to keep the last two minutes of history, or history that the store still needs.
+  The oldest revision to keep, from 1 to the current revision. The store may keep more: it never
+  discards the last two minutes of history, or history that is still in use.
   """
   revision: BigInt!
 }

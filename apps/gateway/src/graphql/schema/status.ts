@@ -20,8 +20,8 @@ type ClusterStatus {
   "The status of the NATS server, or null if the cluster runs without one."
   nats: NatsStatus
   """
-  The names of the features that are disabled because the NATS server is too old. The single item
-  \`nats\` means that the gateway runs without a NATS server.
+  The features that are disabled because the NATS server is too old. If the gateway runs without
+  NATS, the list is \`["nats"]\`.
   """
   featuresOff: [String!]!
   "The software version of the gateway that served this request."
@@ -49,9 +49,9 @@ type Capacity {
   """
   used: BigInt!
   """
-  The capacity of the resource. For \`storage\`, the size of the node's disk in bytes. For
-  \`requests\`, the configured estimate of the requests per second that the node can serve, which is
-  not a rate limit.
+  The capacity of the resource. For \`storage\`, this is the disk size in bytes. For \`requests\`,
+  this is a configured estimate of the node's maximum requests per second. The estimate is not
+  enforced.
   """
   limit: BigInt!
   "The current usage of the node's disk space or request capacity, as a percentage."
@@ -67,25 +67,25 @@ type Capacity {
   """
   criticalPercent: Int!
   """
-  The growth rate of the node's use of \`resource\`, such as 10GB/month of storage or 15%/quarter of
-  requests. Null if unknown.
+  The rate at which usage grows, such as 10GB/month for storage or 15%/quarter for requests. Null if
+  unknown.
   """
   growth: String
   "The number of days that the usage projection looks ahead."
   horizonDays: Int!
   """
-  The projected usage at the end of the period that the projection covers (\`horizonDays\`): bytes
-  for disk space, or requests per second for request capacity. Null if the growth rate is unknown.
+  The expected usage \`horizonDays\` days from now, in bytes for storage or in requests per second.
+  Null if the growth rate is unknown.
   """
   projected: BigInt
   """
-  The projected number of days until the resource's usage reaches the alert level \`warning\`. Null
-  if unknown or beyond the period that the projection covers (\`horizonDays\`).
+  The expected number of days until usage reaches the warning threshold. Null if unknown, or more
+  than \`horizonDays\` days away.
   """
   warningInDays: Int
   """
-  The projected number of days until the resource's usage reaches the alert level \`critical\`. Null
-  if unknown or beyond the period that the projection covers (\`horizonDays\`).
+  The expected number of days until usage reaches the critical threshold. Null if unknown, or more
+  than \`horizonDays\` days away.
   """
   criticalInDays: Int
 }
@@ -129,11 +129,13 @@ type MemberStatus {
   "Whether the member keeps up with replication."
   healthy: Boolean!
   """
-  The reason why the member's consensus service is unhealthy: \`disk-stalled\` (a test write has
-  hung for 5 seconds), \`disk-failing\` (I/O error or read-only file system), \`disk-full\`,
-  \`directory-missing\` (the data directory was removed or moved), \`directory-replaced\` (another
-  directory took its place) or \`stuck\` (it is behind and makes no progress). Null if no fault is
-  known.
+  The reason why the member's consensus service is unhealthy, or null if no fault is known:
+  - \`disk-stalled\`: a test write has hung for 5 seconds.
+  - \`disk-failing\`: the disk reports I/O errors, or is read-only.
+  - \`disk-full\`: the disk has no free space.
+  - \`directory-missing\`: the data directory was removed or moved.
+  - \`directory-replaced\`: another directory took the place of the data directory.
+  - \`stuck\`: the service is behind, and makes no progress.
   """
   fault: String
   "The host name of the machine that runs the member's consensus service."
@@ -163,11 +165,13 @@ type StorageStatus {
   "Whether the storage replica can serve requests."
   healthy: Boolean!
   """
-  The reason why the storage replica is unhealthy: \`disk-stalled\` (a test write has hung for 5
-  seconds), \`disk-failing\` (I/O error or read-only file system), \`disk-full\`,
-  \`directory-missing\` (the data directory was removed or moved), \`directory-replaced\` (another
-  directory took its place) or \`stuck\` (it is behind and makes no progress). Null if no fault is
-  known.
+  The reason why the storage replica is unhealthy, or null if no fault is known:
+  - \`disk-stalled\`: a test write has hung for 5 seconds.
+  - \`disk-failing\`: the disk reports I/O errors, or is read-only.
+  - \`disk-full\`: the disk has no free space.
+  - \`directory-missing\`: the data directory was removed or moved.
+  - \`directory-replaced\`: another directory took the place of the data directory.
+  - \`stuck\`: the service is behind, and makes no progress.
   """
   fault: String
   "The host name of the machine that runs the storage replica."

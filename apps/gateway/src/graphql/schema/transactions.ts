@@ -2,9 +2,11 @@
 export const TRANSACTIONS = `
 extend type Mutation {
   """
-  Runs several operations atomically, in one revision. With \`operations\`, an unmet condition fails
-  the whole transaction with CONDITION_FAILED. With \`compare\` instead, the \`success\` operations
-  run if all comparisons are true, and the \`failure\` operations otherwise.
+  Runs several operations atomically, in one revision. A transaction has one of two forms:
+  - A list of \`operations\`. If a condition of any operation is not met, the transaction fails with
+    CONDITION_FAILED.
+  - If-then-else. If all comparisons in \`compare\` are true, the \`success\` operations run.
+    Otherwise the \`failure\` operations run.
   """
   transaction(
     "The transaction to run: at most 512 operations, and at most 352 KiB excluding their values."
@@ -75,8 +77,8 @@ input OperationInput {
   "The id of a lease that a PUT attaches the key to, instead of a time to live. The key expires with the lease."
   lease: BigInt
   """
-  The amount that an ADD adds to the key's value; may be negative. A null or missing amount adds 0,
-  so if you pass a variable, declare it non-null.
+  The amount that an ADD adds to the key's value; may be negative. Default: 0. If you use a
+  variable, declare it as required, so that a forgotten value is an error.
   """
   by: BigInt
   """
@@ -88,8 +90,10 @@ input OperationInput {
 
 """
 Preconditions on a key. If one is not met, nothing is written and the mutation fails with
-CONDITION_FAILED. A condition whose GraphQL variable is null or missing is not checked, so declare
-such variables non-null, as in \`$version: BigInt!\`.
+CONDITION_FAILED.
+
+A null condition is skipped. To keep a forgotten variable from skipping a check, declare it as
+required: \`$version: BigInt!\`.
 """
 input OperationConditionsInput {
   "If true, the key must exist. If false, it must not exist."
@@ -121,8 +125,8 @@ input CompareInput {
   "The comparison operator."
   op: CompareOp = EQUAL
   """
-  The number to compare with the key's version, creation revision, last write revision or existence,
-  as chosen by \`target\`. For EXISTS, use 1 (exists) or 0 (does not exist).
+  The number to compare with, for every \`target\` except VALUE. For the target EXISTS, use 1 (the
+  key exists) or 0 (it does not).
   """
   number: BigInt
   "The text to compare with the key's stored value, if \`target\` is VALUE."
@@ -199,9 +203,8 @@ type OperationResult {
   "The entry that a GET read. Null if the key does not exist, and for other operations."
   entry: Entry
   """
-  The entry at the revision of the transaction, even if the key has changed since. Use it to update
-  a normalised cache. Set only for PUT and ADD.
-  Selecting this field reads the key, which requires read permission.
+  The entry as the transaction left it, for updating a client cache. Later changes to the key are
+  not included. Set only for PUT and ADD. Selecting this field requires permission to read the key.
   """
   written: Entry
   "The id of the entry. Use it to evict the entry from a normalised cache after a DELETE."

@@ -23,9 +23,11 @@ type Subscription {
     """
     fromRevision: BigInt
     """
-    Whether the watch first sends a snapshot of the existing keys, and then their changes. Resuming
-    with a \`fromRevision\` above 0 skips the snapshot. If changes that the watch still needs have
-    been discarded from history, it sends a new snapshot instead of failing. Default: false.
+    If true, the watch first sends a snapshot of the existing keys, and then their changes. Default:
+    false.
+
+    A resumed watch (\`fromRevision\` above 0) skips the snapshot. A watch that falls behind the
+    retained history gets a new snapshot instead of an error.
     """
     current: Boolean
     "If true, each event includes the entry as it was before the change. Default: false."
@@ -35,19 +37,22 @@ type Subscription {
     "The name of an index, which turns the watch into a live query. A PUT event is sent when a key starts to match or a matching key changes, and a DELETE event when a key stops matching. Can be combined with \`prefix\`."
     index: String
     """
-    The values that the fields of the secondary index named by \`index\` must equal, in order from
-    the first field. Pass a number as a string, such as \`"42"\`. If \`eq\` is omitted or its
-    variable has no value, all indexed keys match, so declare the variable non-null.
+    The values to match when watching an index, in the order of the index's fields. For an index on
+    (city, age), pass \`["Oslo"]\` or \`["Oslo", "42"]\`. Numbers are passed as strings. Default:
+    all indexed keys match. If you use a variable, declare it as required, so that a forgotten value
+    is an error.
     """
     eq: [String!]
     """
-    Inclusive lower bound for the first field of the queried secondary index. If \`eq\` fixes the
-    values of the first N fields, the bound applies to field N + 1. Default: no bound.
+    Inclusive lower bound on an indexed field. For example, in an index on (city, age), the bound
+    applies to city. If \`eq\` gives the city, the bound applies to the next field, age. Default: no
+    bound.
     """
     from: String
     """
-    Exclusive upper bound for the first field of the queried secondary index. If \`eq\` fixes the
-    values of the first N fields, the bound applies to field N + 1. Default: no bound.
+    Exclusive upper bound on an indexed field. For example, in an index on (city, age), the bound
+    applies to city. If \`eq\` gives the city, the bound applies to the next field, age. Default: no
+    bound.
     """
     to: String
     """
@@ -56,50 +61,49 @@ type Subscription {
     """
     lease: BigInt
     """
-    Whether the subscription watches no keys and only keeps alive the lease given in the \`lease\`
-    argument. Default: false.
+    If true, the subscription only keeps \`lease\` alive, and watches no keys. Default: false.
     """
     leaseOnly: Boolean
   ): Change
 }
 
 """
-One message of a watch: the changes that one revision made to the watched keys, a page of the
-existing keys (with \`current: true\`), or a progress report without events.
+One message of a watch. There are three kinds:
+- The changes that one revision made to the watched keys.
+- A page of the initial snapshot, if the watch has \`current: true\`.
+- A progress report without events.
 """
 type Change {
   """
-  The store revision up to which all changes have been delivered. Pass it as \`fromRevision\` to
-  resume the watch. While a watch with \`current: true\` sends the existing keys, it is 0 on every
-  page except the last.
+  All changes up to this revision have been delivered. Pass it as \`fromRevision\` to resume the
+  watch. During an initial snapshot (\`current: true\`), the revision is 0 until the last page.
   """
   revision: BigInt!
   """
-  The changes to the watched keys. Empty in the first message, which reports the starting revision,
-  and in the progress message sent every 30 seconds while idle.
+  The changes to the watched keys. The list is empty in progress reports. A watch sends one when it
+  starts, and then every 30 seconds while idle.
   """
   events: [KeyEvent!]!
   """
-  A watch with \`current: true\` first sends the existing keys, as pages of PUT events in key or index
-  order. This field says whether the message is the first or last of those pages. Null if the
-  message is not such a page.
+  The position of this message in a snapshot, or null for other messages. A watch with \`current:
+  true\` begins with a snapshot: the existing keys as PUT events, in key or index order.
   """
   snapshot: SnapshotPage
 }
 
 """
-The flags that mark the first and last page of the existing keys that a watch with \`current: true\`
-sends. All pages are read at the same revision, and later changes are delivered only after the last
-page.
+The position of a page in a snapshot. A watch with \`current: true\` begins with a snapshot of the
+existing keys, all read at the same revision. Changes follow after the last page.
 """
 type SnapshotPage {
   """
-  Whether this is the first page of the existing keys that a watch with \`current: true\` sends. If
-  so, discard the keys received earlier from this watch: this page and the following pages replace
-  them.
+  Whether this page begins a snapshot of the watched keys. If so, clear your local copy of the keys,
+  because the snapshot replaces it.
   """
   first: Boolean!
-  "Whether this is the last page of the existing keys that a watch with \`current: true\` sends."
+  """
+  Whether this page completes the snapshot of the watched keys.
+  """
   last: Boolean!
 }
 
@@ -117,9 +121,10 @@ type KeyEvent {
   text: String
   ${JSON_FIELD}
   """
-  The size of the value in bytes, set only if the value was too large to include: \`value\`,
-  \`text\` and \`json\` are then null. Listings, batches, transactions and events omit values above
-  320 KiB. Read the value with the \`key\` query or GET /api/v1/keys/{key}.
+  The size in bytes of a value that was too large to include, or null if the value is included.
+  Listings, batches, transactions and events omit values above 320 KiB, and return null for
+  \`value\`, \`text\` and \`json\`. To get such a value, use the \`key\` query or GET
+  /api/v1/keys/{key}.
   """
   omittedBytes: BigInt
   "The media type stored with the value; application/octet-stream if the write set none."
@@ -145,8 +150,8 @@ type KeyEvent {
   "An opaque sort key, set on PUT events when watching an index. For index order, sort by this field, then by \`key\`."
   order: String
   """
-  Whether the key still exists but no longer matches the watched index query. True only on DELETE
-  events of a watch with \`index\`.
+  True if the key has dropped out of a watched index query, but still exists in the store. The event
+  then has the type DELETE. False for a real deletion, and for all other events.
   """
   left: Boolean!
 }

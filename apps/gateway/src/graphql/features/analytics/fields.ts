@@ -7,8 +7,8 @@ const SCAN_ARGUMENTS = `
     "The store revision to read at, for a historical read. Default: the current revision."
     revision: BigInt
     """
-    Whether a scan that is about to time out returns a partial result, with a \`nextCursor\` to
-    continue from. Default: false, so the scan fails with DEADLINE_EXCEEDED.
+    If true, a scan that runs out of time returns a partial result, with a \`nextCursor\` to
+    continue from. If false (the default), such a scan fails with DEADLINE_EXCEEDED.
     """
     paged: Boolean
     "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
@@ -16,8 +16,9 @@ const SCAN_ARGUMENTS = `
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt`;
 
@@ -52,9 +53,9 @@ extend type Query {
   "Computes the count, sum, minimum and maximum of a numeric field in JSON values. All keys are read at the same revision."
   aggregate(${SCAN_ARGUMENTS}
     """
-    A JSON pointer to the number to aggregate in each value, such as /price. With neither \`field\`
-    nor \`groupBy\`, each value must itself be a number. With only \`groupBy\`, the values are just
-    counted.
+    A JSON pointer to the number to aggregate in each value, such as /price. If omitted, each value
+    must be a plain number. A query with \`groupBy\` may also omit it, and then only counts the keys
+    in each group.
     """
     field: String
     """
@@ -79,8 +80,8 @@ type Usage {
   "The total size of the keys and their values, in bytes."
   bytes: BigInt!
   """
-  The folders (keys with a common prefix that ends in \`delimiter\`) and single keys under the
-  prefix given to \`usage\`, largest first.
+  The folders and single keys under the queried prefix, largest first. The \`delimiter\` argument
+  groups keys into folders.
   """
   groups: [UsageGroup!]!${PAGE_FIELDS}
 }
@@ -88,13 +89,11 @@ type Usage {
 "The usage of one folder (keys with a common prefix), or of a single key outside any folder."
 type UsageGroup {
   """
-  The name of this item of a \`usage\` result: the prefix that its keys share, such as users/, or
-  the key itself for a single key.
+  The name of the folder, such as users/, or of the single key.
   """
   name: String!
   """
-  Whether this item of a \`usage\` result is a folder (keys with a common prefix), rather than a
-  single key.
+  True for a folder (keys with a common prefix), and false for a single key.
   """
   folder: Boolean!
   "The number of keys in this folder (keys with a common prefix), or 1 for a single key."
@@ -132,11 +131,12 @@ type SkippedKeys {
     string of up to 256 characters.
   """
   reason: String!
-  "The number of keys that the \`aggregate\` query skipped for one reason, given in \`reason\`."
+  """
+  The number of keys that were skipped for this reason.
+  """
   keys: BigInt!
   """
-  The first key that the \`aggregate\` query skipped for the reason given in \`reason\`, as an
-  example.
+  The first key that was skipped for this reason, as an example.
   """
   firstKey: String!
 }

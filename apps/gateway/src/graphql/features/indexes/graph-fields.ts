@@ -2,24 +2,28 @@
 export const GRAPHS = `
 extend type Query {
   """
-  Finds reachable graph nodes by breadth-first search at a single revision. Each key in the
-  secondary index named by \`index\` stores an edge of the graph.
+  Finds the nodes of a graph that are reachable from the start nodes, by breadth-first search. Each
+  edge of the graph is stored as one key, with a value such as \`{"from": "web", "to": "api"}\`. A
+  secondary index on the source field (here \`from\`) is required. All edges are read at the same
+  revision.
   """
   traverse(
     """
-    The name of the secondary index that lists the graph's edges. Each indexed key stores an edge,
-    and the first indexed field holds the edge's source node.
+    The name of the secondary index that finds the outgoing edges of a graph node. For edges stored
+    as \`{"from": "web", "to": "api"}\`, the first field of the index must be \`/from\`.
     """
     index: String!
     """
-    The names of the graph nodes to start from, 1 to 1,000. They are looked up in the first field of
-    the secondary index named by \`index\`. Pass a number as a string, such as \`"42"\`.
+    The names of the graph nodes to start from, 1 to 1,000. Pass a numeric name as a string, such as
+    \`"42"\`.
     """
     start: [String!]!
     """
-    The field that holds the target node of a graph edge, read from the entry that stores the edge:
-    a JSON pointer such as \`/to\` for a string in the entry's value, \`number:/to\` for a number,
-    \`each:/to\` for an array of targets, or \`tag:to\` for the entry's tag named \`to\`.
+    The field of a stored edge that names its target node. For a field called \`to\`, use one of:
+    - \`/to\`: a string in the edge's JSON value.
+    - \`number:/to\`: a number in that value.
+    - \`each:/to\`: an array of targets in that value.
+    - \`tag:to\`: a tag of the edge's key.
     """
     follow: String!
     "The maximum number of edges to follow from a start node, up to 5. Default: 5."
@@ -27,16 +31,14 @@ extend type Query {
     "The maximum number of nodes to return, up to 10,000. Default: 100."
     first: Int
     """
-    The values that a graph edge must have to be followed. The secondary index named by \`index\`
-    has the edge's source node as its first field: the first value here must equal its second field,
-    and an optional second value its third. Default: all edges.
+    A filter on the edges to follow. For example, with an index on (source, type), \`["calls"]\`
+    follows only edges whose type is \`calls\`. A second value filters on the index's third field.
+    Default: all edges.
     """
     eq: [String!]
     """
-    The key prefix that limits which graph edges are followed. Each edge is stored under a key, such
-    as deps/web:api, and is followed only if that key has this prefix. If set, the caller needs
-    permissions only for keys with this prefix, instead of for all keys in the secondary index named
-    by \`index\`.
+    Follows only the edges that are stored under this key prefix. The caller then needs permission
+    only for this prefix, not for the whole index.
     """
     prefix: String
     "The namespace of the index. Default: \`default\`."
@@ -46,8 +48,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): Traversal!
@@ -63,33 +66,33 @@ type Traversal {
   """
   truncated: Boolean!
   """
-  The limit that stopped the traversal: \`depth\` (the maximum depth), \`limit\` (the maximum number
-  of nodes), \`size\` (3.5 MiB of node names and edge keys) or \`time\` (three quarters of the
-  request timeout). Null if it was not truncated.
+  The limit that stopped the traversal, or null if the traversal is complete:
+  - \`depth\`: the maximum depth.
+  - \`limit\`: the maximum number of nodes.
+  - \`size\`: 3.5 MiB of node names and edge keys.
+  - \`time\`: three quarters of the request timeout.
   """
   truncatedBy: String
   "The number of graph edges that \`traverse\` examined."
   edges: BigInt!
   """
-  The number of graph edges that were not followed because no target node could be read from the
-  field named by the \`follow\` argument of \`traverse\`, for example because it is missing or has
-  the wrong type.
+  The number of graph edges that were skipped because their target field is missing or invalid. The
+  \`follow\` argument names that field.
   """
   skippedEdges: BigInt!
   """
-  The number of keys that the secondary index used by \`traverse\` currently leaves out because they
-  lack an indexed field. They are never followed as graph edges, so a count above 0 means that the
-  result may be missing nodes. Null if the count is unknown: the \`prefix\` argument selects only
-  part of the index, or the index was built before the cluster was upgraded from KVStore 0.2.0
-  (remove it and add it again to get a count).
+  The number of keys that are missing from the traversed index because they lack an indexed field.
+  If these keys are edges, the result may be incomplete.
+
+  The count is null in two cases:
+  - \`prefix\` selects only part of the index.
+  - The index was built by KVStore 0.2.0. Remove the index and add it again to get a count.
   """
   leftOutKeys: BigInt
   """
-  A warning that the result of \`traverse\` may be missing graph nodes, or null if there is no
-  warning. It reports edges skipped because the field named by the \`follow\` argument holds no
-  valid target (for example, it is missing or has the wrong type), and names the first such edge. It
-  also reports when the traversed secondary index leaves out, or may leave out, edges that lack an
-  indexed field.
+  A warning that the traversal may have missed nodes, or null. There are two causes:
+  - Some edges have a missing or invalid target. The warning names the first one.
+  - Some edges may be missing from the index, because they lack an indexed field.
   """
   warning: String
   "The store revision at which the data was read."
@@ -101,21 +104,18 @@ type GraphNode {
   "The name of the graph node, as text."
   name: String!
   """
-  The name of the graph node, the same as \`name\`. With a normalised cache, select \`name\`
-  instead: the cache merges objects with equal ids, which mixes up the depths of different
-  traversals.
+  An alias of \`name\`. Prefer \`name\` if you use a normalised client cache. Such a cache merges
+  objects by \`id\`, so one traversal would overwrite the \`depth\` from another.
   """
   id: String!
   "The number of edges on a shortest path from a start node."
   depth: Int!
   """
-  The name of the graph node just before this one on a shortest path from a start node of the
-  traversal. Null for a start node.
+  The name of the node from which the traversal reached this node. Null for a start node.
   """
   parent: String
   """
-  The key of the edge that led to this graph node. That edge ends a shortest path from a start
-  node. Null for a start node.
+  The key that stores the edge from \`parent\` to this node. Null for a start node.
   """
   edge: String
 }

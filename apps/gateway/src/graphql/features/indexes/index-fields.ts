@@ -9,24 +9,26 @@ extend type Query {
     "The name of the index."
     name: String!
     """
-    The values that the index's fields must equal, in order from the first field. Pass a number as a
-    string, such as \`"42"\`. If omitted, all indexed keys match. To look up a single entry, use
-    \`findOne\`.
+    The values to look up, in the order of the index's fields. For an index on (city, age), pass
+    \`["Oslo"]\` or \`["Oslo", "42"]\`. Numbers are passed as strings. Default: all indexed keys
+    match. To look up a single entry, use \`findOne\`.
     """
     eq: [String!]
     """
-    Inclusive lower bound for the first field of the queried secondary index. If \`eq\` fixes the
-    values of the first N fields, the bound applies to field N + 1. Default: no bound.
+    Inclusive lower bound on an indexed field. For example, in an index on (city, age), the bound
+    applies to city. If \`eq\` gives the city, the bound applies to the next field, age. Default: no
+    bound.
     """
     from: String
     """
-    Exclusive upper bound for the first field of the queried secondary index. If \`eq\` fixes the
-    values of the first N fields, the bound applies to field N + 1. Default: no bound.
+    Exclusive upper bound on an indexed field. For example, in an index on (city, age), the bound
+    applies to city. If \`eq\` gives the city, the bound applies to the next field, age. Default: no
+    bound.
     """
     to: String
     """
-    The prefix that matching keys must have. If set, the caller needs permissions only for keys with
-    this prefix, instead of for all keys in the queried secondary index.
+    Returns only keys with this prefix. The caller then needs permission only for this prefix, not
+    for the whole index.
     """
     prefix: String
     "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
@@ -37,10 +39,11 @@ extend type Query {
     """
     after: String
     """
-    Whether to read each page at the current revision, instead of at the revision of the first page.
-    Set it if you use a normalised cache. Otherwise a key that has changed since the first page is
-    returned as a past version with a different id, which mutations and events do not update in the
-    cache. Default: false.
+    If true, each page shows the latest data. By default, all pages show the store as it was when
+    the first page was read.
+
+    Set this to true with a normalised client cache, such as Apollo's. Otherwise later pages may
+    contain past versions of keys. These have separate ids, so the cache never updates them.
     """
     present: Boolean
     "If true, returns keys in descending index order. Default: false."
@@ -52,8 +55,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): IndexPage
@@ -65,13 +69,14 @@ extend type Query {
     "The name of the index."
     index: String!
     """
-    The values that the index's fields must equal, in order from the first field. Pass a number as a
-    string, such as \`"42"\`. At least one value is required.
+    The values to look up, in the order of the index's fields. For an index on (city, age), pass
+    \`["Oslo"]\` or \`["Oslo", "42"]\`. Numbers are passed as strings. At least one value is
+    required.
     """
     eq: [String!]!
     """
-    The prefix that matching keys must have. If set, the caller needs permissions only for keys with
-    this prefix, instead of for all keys in the queried secondary index.
+    Returns only keys with this prefix. The caller then needs permission only for this prefix, not
+    for the whole index.
     """
     prefix: String
     "The namespace of the index. Default: \`default\`."
@@ -79,8 +84,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency = LINEARIZABLE
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): Entry

@@ -72,9 +72,11 @@ type ValueSchema {
   "The oldest version of the schema that is still stored."
   oldestVersion: Int!
   """
-  The compatibility rule for changes to the schema: \`backward\` (the new schema must accept the
-  values that the previous one allows), \`forward\` (the previous schema must accept the values that
-  the new one allows), \`full\` (both) or \`none\` (no check).
+  The compatibility rule for changes to the schema:
+  - \`backward\`: the new schema must accept all values that the previous one allows.
+  - \`forward\`: the previous schema must accept all values that the new one allows.
+  - \`full\`: both rules apply.
+  - \`none\`: changes are not checked.
   """
   compatibility: String!
   "The JSON Schema, as JSON text. Null in the results of the \`schemas\` query."
@@ -138,13 +140,19 @@ input SchemaSetInput {
   "The JSON Schema (2020-12 or draft 7), as JSON text."
   schema: String!
   """
-  The compatibility rule for this and later changes to the schema: \`backward\` (the new schema must
-  accept the values that the previous one allows), \`forward\` (the previous schema must accept the
-  values that the new one allows), \`full\` (both) or \`none\` (no check). Default: the current
-  rule, or \`backward\` for a new schema.
+  The compatibility rule for this and later changes to the schema:
+  - \`backward\`: the new schema must accept all values that the previous one allows.
+  - \`forward\`: the previous schema must accept all values that the new one allows.
+  - \`full\`: both rules apply.
+  - \`none\`: changes are not checked.
+
+  Default: the current rule, or \`backward\` for a new schema.
   """
   compatibility: String
-  "Sets the schema only if this is its current version. 0 requires that no schema exists."
+  """
+  The version that the stored schema must have for this change to succeed. 0 requires that no schema
+  exists yet.
+  """
   ifVersion: Int
   """
   Whether to skip the check that the new JSON Schema is compatible with its previous version, for

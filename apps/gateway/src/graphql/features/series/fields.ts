@@ -38,8 +38,9 @@ extend type Query {
     "The consistency level of the read. Default: LINEARIZABLE."
     consistency: Consistency
     """
-    The store revision that the read must at least see, such as that of your last write. The read
-    waits until the store has reached it. Required with SESSION consistency.
+    The minimum store revision for this read. The read waits until the store has reached that
+    revision. To be sure to see your own write, pass its revision. Required with SESSION
+    consistency.
     """
     minRevision: BigInt
   ): SeriesPage!
@@ -103,8 +104,8 @@ type Sample {
   """
   timeMs: BigInt!
   """
-  The value of the sample or, in a \`series\` query with \`step\`, the aggregate of the samples in
-  one time interval.
+  The value of the sample. If the query has a \`step\`, this is the aggregate of one time interval,
+  such as its average.
   """
   value: Float!
 }
@@ -114,8 +115,7 @@ type SeriesAppended {
   "The store revision in which all the samples were written."
   revision: BigInt!
   """
-  Whether any appended sample set \`keepOthers\`, which keeps the samples already stored at its
-  timestamp. Null instead of false.
+  True if at least one sample was appended with \`keepOthers: true\`, otherwise null.
   """
   keptOthers: Boolean
   "A warning if a sample's time appears to be in seconds instead of milliseconds, otherwise null."
@@ -127,8 +127,8 @@ input SeriesAppendInput {
   "The name of the time series. The first append creates the series."
   name: String!
   """
-  The samples to append, in any order. A sample replaces a previously appended one with the same
-  timestamp, unless it sets \`keepOthers\`.
+  The samples to append, in any order. By default, a new sample replaces a stored one with the same
+  timestamp. To keep both, set \`keepOthers\` on the new sample.
   """
   samples: [SampleInput!]!
   "How long to keep these samples, in seconds from now. Default: they do not expire."
@@ -164,8 +164,8 @@ input SeriesDeleteInput {
 "The result of \`seriesDelete\`."
 type SeriesDeleted {
   """
-  The number of deleted samples. It can exceed the number that a read returned, because it includes
-  samples that had been replaced at the same timestamp but were still stored.
+  The number of deleted samples. The count includes overwritten samples, which remain stored
+  although reads do not show them.
   """
   deleted: BigInt!
   "The store revision at which the deletion was complete."
