@@ -30,11 +30,7 @@ const LISTED_BACKUPS_MAX = 1_000;
 /** An empty list for the reply to a restore request, which does not wait for the real list. */
 const EMPTY_LIST: BackupList = { backups: [], unreadable: [] };
 
-/**
- * Starts the job that the request asks for, if any, and returns the state of the service. The
- * reply's `trouble` is the first of these that exists: the error of the listing, the service's own
- * error, or the error of an unreadable backup.
- */
+/** Starts the job that the request asks for, if any, and returns the state of the service. */
 export async function answerBackupRequest(
   { service, restores, targetName, clusterTag }: OpenedService,
   { clusterTag: wantedTag = clusterTag, ...request }: AddressedBackupRequest,
@@ -57,7 +53,7 @@ export async function answerBackupRequest(
   const isRestoreRequest = request.kind === 'restore' || request.kind === 'restore-state';
   const listOrError = isRestoreRequest ? EMPTY_LIST : await service.list().catch(toErrorReport);
   const {
-    running = runningBefore,
+    running: runningAfter,
     nextAtMs,
     archived,
     lag,
@@ -67,6 +63,8 @@ export async function answerBackupRequest(
     ranges,
     isVerifyingAll,
   } = service.state;
+  const running = runningAfter ?? runningBefore;
+  const listingTrouble = 'message' in listOrError ? listOrError : undefined;
   // If listing fails, use the last known list. An empty list would claim that there are no backups.
   const list = 'backups' in listOrError ? listOrError : service.lastList;
   const knownError = error ?? list?.unreadable[0];
@@ -92,7 +90,7 @@ export async function answerBackupRequest(
       trouble: copy.error && toErrorReport(copy.error),
       health: copy.health && toHealthReport(copy.health),
     },
-    trouble: 'message' in listOrError ? listOrError : knownError && toErrorReport(knownError),
+    trouble: listingTrouble ?? (knownError && toErrorReport(knownError)),
   };
 }
 

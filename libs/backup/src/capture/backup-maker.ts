@@ -41,6 +41,19 @@ export interface MadeBackup {
   readonly sentBytes: number;
 }
 
+const NOTHING_APPLIED = logIndex(0);
+/**
+ * The maximum number of rounds, each of which tries all storages. Another round follows only if a
+ * storage answered `behind`. A storage gives that answer if the flush that precedes its snapshot
+ * takes over five seconds, as on a busy disk.
+ */
+const ROUNDS_MAX = 6;
+const SECOND_MS = 1_000;
+const SET_BACK_MS = 60_000;
+/** An idle storage broadcasts its progress within this time. */
+const SOURCES_WAIT_MS = 10_000;
+const SOURCES_POLL_MS = 50;
+
 export class BackupMaker {
   readonly #options: BackupMakerOptions;
   /** The last result of `#nextBackupTimeMs`. */
@@ -54,7 +67,6 @@ export class BackupMaker {
   async make(repository: Repository): Promise<MadeBackup> {
     const { fetchCommitIndex, latestMark } = this.#options;
     // The snapshot must include this log index: the highest that is known to be committed.
-    // `latestMark()` returns the leader's latest mark.
     const minIndex = logIndex(
       Math.max(1, await fetchCommitIndex(), latestMark()?.commitIndex ?? 0),
     );
@@ -66,7 +78,8 @@ export class BackupMaker {
         if (typeof backupOrReason !== 'string') return backupOrReason;
         outcomes.set(source, backupOrReason);
       }
-      if (![...outcomes.values()].includes(ReceiveOutcome.behind)) break;
+      const isWorthRetrying = [...outcomes.values()].includes(ReceiveOutcome.behind);
+      if (!isWorthRetrying) break;
     }
     const tried = [...outcomes].map((each) => each.join(': ')).join(', ') || 'none serves';
     throw new BackupError(
@@ -147,16 +160,3 @@ export class BackupMaker {
     }
   }
 }
-
-const NOTHING_APPLIED = logIndex(0);
-/**
- * The maximum number of rounds, each of which tries all storages. Another round follows only if a
- * storage answered `behind`. A storage gives that answer if the flush that precedes its snapshot
- * takes over five seconds, as on a busy disk.
- */
-const ROUNDS_MAX = 6;
-const SECOND_MS = 1_000;
-const SET_BACK_MS = 60_000;
-/** An idle storage broadcasts its progress within this time. */
-const SOURCES_WAIT_MS = 10_000;
-const SOURCES_POLL_MS = 50;

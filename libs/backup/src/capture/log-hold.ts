@@ -7,14 +7,12 @@ import type { ConsensusPulls } from '@kvstore/replica';
 import { crash, logIndex, type LogIndex, type Timer, type Timers } from '@kvstore/std';
 
 const RENEW_MS = 5_000;
+const UNKNOWN_POSITION = logIndex(0);
 
 export class LogHold {
   readonly #pulls: ConsensusPulls;
   readonly #timers: Timers;
-  /**
-   * The first entry to retain. Undefined until a hold is requested. 0 if `ensureHeld` has requested
-   * one before the position was known.
-   */
+  /** The first entry to retain, or `UNKNOWN_POSITION`. Undefined until a hold is requested. */
   #firstNeeded: LogIndex | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -26,7 +24,7 @@ export class LogHold {
 
   /** Sets the first entry that the members must retain. */
   holdFrom(firstNeeded: LogIndex): void {
-    const wasKnown = (this.#firstNeeded ?? 0) > 0;
+    const wasKnown = this.#firstNeeded !== undefined && this.#firstNeeded !== UNKNOWN_POSITION;
     this.#firstNeeded = firstNeeded;
     // The first known position is sent at once. Later ones are sent by the timer.
     if (wasKnown || this.#isStopped) return;
@@ -34,9 +32,9 @@ export class LogHold {
     this.#renew();
   }
 
-  /** Holds the log even if the position is unknown, which is sent as index 0. */
+  /** Holds the log even if the first entry to retain is not known yet. */
   ensureHeld(): void {
-    this.holdFrom(this.#firstNeeded ?? logIndex(0));
+    this.holdFrom(this.#firstNeeded ?? UNKNOWN_POSITION);
   }
 
   stop(): void {

@@ -51,6 +51,9 @@ export class LogTail {
   #position: LogPosition;
   /** The commit index when `stop` was called. Entries up to it are still read. */
   #stopIndex: LogIndex | undefined;
+  #pullsAfterStop = 0;
+  /** Counts towards `GAP_ROUNDS`, and is reset whenever entries arrive. */
+  #gapRounds = 0;
 
   /** `position`: the last entry that is known already. */
   constructor(position: LogPosition, options: LogTailOptions) {
@@ -77,34 +80,33 @@ export class LogTail {
    * Throws `LogGapError` or `LogChainError`.
    */
   async *read(): AsyncGenerator<readonly LogEntry[]> {
-    let gapRounds = 0;
-    let pullsLeft = PULLS_AFTER_STOP_MAX;
-    while (!this.#hasFinished(pullsLeft)) {
+    while (!this.#hasFinished()) {
       const from = logIndex(this.#position.index + 1);
       const mark = this.#options.latestMark();
       const isCommitted = mark !== undefined && mark.commitIndex >= from;
-      const found = isCommitted ? await this.#pullFromMembers(from) : [];
-      const foundNothing = found === 'gone' || found.length === 0;
-      if (this.#stopIndex !== undefined) {
-        if (foundNothing) return;
-        pullsLeft -= 1;
-      }
-      const entries =
-        found === 'gone' ? await this.#readFromArchive(mark?.epoch ?? 0, from) : found;
-      if (entries.length > 0) {
-        gapRounds = 0;
-        yield this.#verifyAndAdvance(entries);
-        continue;
-      }
-      if (found === 'gone') gapRounds += 1;
-      if (gapRounds === GAP_ROUNDS) throw new LogGapError(from);
-      yield await this.#pause();
+      const pulled = isCommitted ? await this.#pullFromMembers(from) : [];
+      const isStopping = this.#stopIndex !== undefined;
+      if (isStopping) this.#pullsAfterStop += 1;
+
+      if (pulled !== 'gone' && pulled.length > 0) yield this.#verifyAndAdvance(pulled);
+      else if (isStopping) return;
+      else if (pulled === 'gone') yield await this.#fallBackToArchive(mark?.epoch ?? 0, from);
+      else yield await this.#pause();
     }
   }
 
-  #hasFinished(pullsLeft: number): boolean {
+  #hasFinished(): boolean {
     if (this.#stopIndex === undefined) return false;
-    return this.#position.index >= this.#stopIndex || pullsLeft <= 0;
+    return this.#position.index >= this.#stopIndex || this.#pullsAfterStop >= PULLS_AFTER_STOP_MAX;
+  }
+
+  /** Returns the archive's entries. If the archive has none, the round counts towards a gap. */
+  async #fallBackToArchive(epoch: number, from: LogIndex): Promise<readonly LogEntry[]> {
+    const entries = await this.#readFromArchive(epoch, from);
+    if (entries.length > 0) return this.#verifyAndAdvance(entries);
+    this.#gapRounds += 1;
+    if (this.#gapRounds >= GAP_ROUNDS) throw new LogGapError(from);
+    return this.#pause();
   }
 
   /**
@@ -147,6 +149,7 @@ export class LogTail {
         throw new LogChainError(`entry ${index} does not continue entry ${last.index}`);
       this.#position = { index, term, chain };
     }
+    this.#gapRounds = 0;
     return entries;
   }
 

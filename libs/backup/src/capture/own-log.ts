@@ -1,6 +1,9 @@
 /**
- * Checks whether an archived entry belongs to this cluster's log. An entry's `chain` is a running
- * hash, so equal values at one index mean that the logs are equal up to that index.
+ * Checks whether an archived entry belongs to this cluster's log. The backup service needs to know
+ * this before it continues an archive, or it could mix the entries of two different logs.
+ *
+ * An entry's `chain` is a running hash, so equal values at one index mean that the logs are equal
+ * up to that index.
  */
 import { logIndex, type LogPosition, nextChain } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -25,6 +28,8 @@ export type ArchivedEntry = Pick<LogPosition, 'index'> & Partial<Pick<LogPositio
 
 const ROUNDS_MAX = 20;
 const PAUSE_MS = 250;
+/** The size limit that pulls just one entry: the first is returned even if it exceeds the limit. */
+const ONE_ENTRY_BYTES = 1;
 
 /**
  * Repeats the comparison until a member's log or a confirmed commit index decides it. Throws
@@ -63,20 +68,17 @@ async function compare(
   };
   let isCompactedAway = false;
   for (const node of pulls.nodes) {
-    // A size limit of 1 byte still returns one entry.
-    const reply = await pulls.pull(node, index, 1);
+    const reply = await pulls.pull(node, index, ONE_ENTRY_BYTES);
     if (reply === undefined) continue;
     const [memberEntry] = reply.entries;
     if (memberEntry?.index === index) return verdict(memberEntry.chain === chain);
-    // If this member's log begins right after the archived entry, the archived chain can still be
-    // checked:
-    //   - If the leader's latest mark is at the archived index, compare with the mark's chain.
-    //   - Otherwise, extend the archived chain by the member's first entry. The result must equal
-    //     that entry's chain.
+    // The member lacks the entry. If its log begins right after it, there are two other checks.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
+      // If the archived entry is the last committed one, the leader's mark has its chain.
       const mark = latestMark();
       if (mark?.commitIndex === index) return verdict(mark.chain === chain);
-      const next = (await pulls.pull(node, logIndex(index + 1), 1))?.entries[0];
+      // Otherwise the member's first entry must continue the archived chain.
+      const next = (await pulls.pull(node, logIndex(index + 1), ONE_ENTRY_BYTES))?.entries[0];
       if (next?.index !== index + 1) continue;
       return verdict(nextChain(chain, next.index, next.term, next.kind, next.body) === next.chain);
     }

@@ -73,7 +73,7 @@ export interface CopySource extends Pick<History, 'repository' | 'claim'> {
 export interface CopyState {
   /** The folder, or `s3://bucket/prefix`. */
   readonly target: string;
-  /** How far the copy lags behind the source. Until the first round ends, this is the time since startup. */
+  /** How far the copy lags behind the source. Until a round ends, the time since startup. */
   readonly lagMs: number;
   /** The newest backup in the copy. Undefined if there is none, or the copy was not read yet. */
   readonly newest: BackupRecord | undefined;
@@ -154,10 +154,10 @@ export class BackupCopier {
   /** Resolves after a full round that has read the newest backup of the copy and its log. */
   verify(): Promise<void> {
     if (this.#isStopped) return Promise.resolve();
-    // Between rounds, start the next one now. If a round is running, `start` schedules the next one
-    // without a delay.
     this.#pendingVerification ??= Promise.withResolvers();
     const { promise } = this.#pendingVerification;
+    // Between rounds, start the next one now. If a round is running, `start` schedules the next one
+    // without a delay.
     if (this.#timer !== undefined) {
       this.#timer.cancel();
       this.start();
@@ -259,16 +259,10 @@ export class BackupCopier {
     // Copy only the backups that retention keeps. Others would be copied and removed again in every
     // round.
     const kept = retainedBackups([...backupsInCopy, ...missing], rule, nowMs, forkIndex);
-    const [newest, ...olderMissing] = missing.filter((backup) => kept.has(backup));
-    // `kept` includes backups that only a forked history needs. This second call omits `forkIndex`,
-    // and so returns just the backups that the retention rule itself keeps.
-    const keptByRule = retainedBackups([...kept], rule, nowMs);
-    // Copy only the log pieces that retention would keep. The empty set means that there are no
-    // unfinished backups to consider.
-    const isUnneeded = unneededObjectPredicate([...kept], new Set(), forkIndex, keptByRule);
-    const isWanted = (piece: LogPiece): boolean => !isUnneeded(pieceName(piece));
+    const [newestMissing, ...olderMissing] = missing.filter((backup) => kept.has(backup));
+    const isWanted = wantedPiecePredicate([...kept], rule, nowMs, forkIndex);
     const transfer = new Transfer(repository, copy);
-    if (newest !== undefined) await transfer.copyBackup(newest, clock.wallMs());
+    if (newestMissing !== undefined) await transfer.copyBackup(newestMissing, clock.wallMs());
     const listFromIndex = await transfer.copyLog(0, isWanted);
     for (const backup of olderMissing) await transfer.copyBackup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
@@ -390,4 +384,18 @@ export class BackupCopier {
     await copy.writeAbout({ name: newest.cluster.name, version: newest.version });
     return { copy, claim };
   }
+}
+
+/** Returns a test for the pieces of the log that retention would keep with the backups `kept`. */
+function wantedPiecePredicate(
+  kept: readonly BackupRecord[],
+  rule: RetentionRule,
+  nowMs: number,
+  forkIndex: number,
+): (piece: LogPiece) => boolean {
+  // A backup that is kept only for a forked history needs no log after `forkIndex`.
+  const keptIgnoringFork = retainedBackups(kept, rule, nowMs);
+  const filesOfUnfinished = new Set<string>();
+  const isUnneeded = unneededObjectPredicate(kept, filesOfUnfinished, forkIndex, keptIgnoringFork);
+  return (piece) => !isUnneeded(pieceName(piece));
 }

@@ -2,6 +2,10 @@
  * Copies backups and pieces (files) of the archived log from one repository to another, byte for
  * byte. Paths stay the same, because an object's checksum covers its path.
  *
+ * The source's archiver merges small pieces, even during a copy: the pieces with the entries 1-10
+ * and 11-20 may become one with 1-20. The merged piece is then copied too, and the pieces that it
+ * contains are removed from the destination.
+ *
  * Invariants
  *   1. A backup's record is written after all its files. Pieces are written in log order.
  *   2. An object that fails its checksums is not stored.
@@ -55,7 +59,8 @@ export class Transfer {
       await folder.undoWriteIfClaimLost(name);
     } catch (error) {
       // A backup that retention has removed meanwhile does not count as a failure.
-      if (!isNotFound(error) || (await this.#isStillInSource(record))) this.#skipOrRethrow(error);
+      const wasRemoved = isNotFound(error) && !(await this.#isStillInSource(record));
+      if (!wasRemoved) this.#skipOrRethrow(error);
     }
     await backups.removeInProgressMarker(record.id);
   }
@@ -67,16 +72,12 @@ export class Transfer {
   async copyLog(from: number, isWanted: (piece: LogPiece) => boolean): Promise<number> {
     const { log, folder } = this.#destination;
     const copiedPieces = await log.list(from);
-    let pieces = await this.#source.log.list(from);
+    let sourcePieces = await this.#source.log.list(from);
     // List again, because a listing taken during a merge may miss both the merged piece and some of
     // its inputs.
-    if (hasGap(withoutContainedPieces([...copiedPieces, ...pieces])))
-      pieces = await this.#source.log.list(from);
-    // The set compares by identity. That is enough: if both repositories have a piece, `withoutContainedPieces`
-    // keeps the first object, which is the one from `copiedPieces`.
-    const inDestination = new Set(copiedPieces);
-    for (const piece of withoutContainedPieces([...copiedPieces, ...pieces.filter(isWanted)])) {
-      if (inDestination.has(piece)) continue;
+    if (hasGap(withoutContainedPieces([...copiedPieces, ...sourcePieces])))
+      sourcePieces = await this.#source.log.list(from);
+    for (const piece of piecesToCopy(sourcePieces.filter(isWanted), copiedPieces)) {
       try {
         await this.#copyObject(pieceName(piece));
         await folder.undoWriteIfClaimLost(pieceName(piece));
@@ -90,7 +91,7 @@ export class Transfer {
     }
     const needed = new Set(withoutContainedPieces(copiedPieces));
     await log.remove(copiedPieces.filter((piece) => !needed.has(piece)));
-    return pieces.at(-RECENT_PIECES)?.first ?? from;
+    return sourcePieces.at(-RECENT_PIECES)?.first ?? from;
   }
 
   /** Re-copies the pieces that contain the log entry at `index`. Throws `BackupError` if a target fails. */
@@ -106,9 +107,10 @@ export class Transfer {
   }
 
   /**
-   * Copies the stored bytes unchanged. `openSealedObject` decodes them only to verify their checksums, and its
-   * output is discarded. The raw parts wait in `pendingParts` until `openSealedObject` has produced its next
-   * output.
+   * Copies the stored bytes unchanged, and verifies them on the way (invariant 2). Each part that
+   * is read goes both to `pendingParts` and to the decoder, `openSealedObject`, which throws on a
+   * wrong checksum. The decoder's output is discarded: it only signals that the pending parts can
+   * be passed on.
    */
   async #copyObject(name: string, bytes?: number): Promise<void> {
     const { target, keys } = this.#source.folder;
@@ -138,6 +140,14 @@ export class Transfer {
     if (!isObjectError) throw error;
     this.firstSkipError ??= error;
   }
+}
+
+/** Returns the `wanted` pieces that no copied piece and no other wanted piece contains. */
+function piecesToCopy(wanted: readonly LogPiece[], copied: readonly LogPiece[]): LogPiece[] {
+  // Comparing by identity is enough: of two equal pieces, the one from `copied` is kept.
+  const inDestination = new Set(copied);
+  const needed = withoutContainedPieces([...copied, ...wanted]);
+  return needed.filter((piece) => !inDestination.has(piece));
 }
 
 /** Returns the pieces that no other piece contains, in log order. Keeps the first of any duplicates. */

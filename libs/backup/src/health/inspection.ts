@@ -2,6 +2,9 @@
  * One check of a destination. It finds the backup that a restore would use, and verifies that
  * backup and the log after it. The check is read-only.
  *
+ * The result includes a restore point (`point`): that backup, and the last log entry that was read
+ * intact. The next check continues from this point, so that it need not read everything again.
+ *
  * Invariants
  *   1. A restore point is reported only if its files and log were read with the current encryption
  *      keys, and are still listed at the destination.
@@ -69,13 +72,23 @@ export class Inspection {
     if (isFull && newest !== undefined) await this.#readFiles(newest);
     // Continue from the point up to which the previous check verified the log. But if the newest
     // backup has just been read in full, verify its log from the start too.
-    const previouslyKnown = this.#hasReadAllFiles(newest) ? undefined : this.#previous.point;
-    const intactBackup = await this.#newestIntactBackup(backups, previouslyKnown?.backup);
+    const previousPoint = this.#hasReadAllFiles(newest) ? undefined : this.#previous.point;
+    const intactBackup = await this.#newestIntactBackup(backups, previousPoint?.backup);
     // Verify the log after the intact backup. The previous check's point applies only if it belongs
     // to the same backup.
-    const resumePoint = previouslyKnown?.backup === intactBackup?.id ? previouslyKnown : undefined;
+    const resumePoint = previousPoint?.backup === intactBackup?.id ? previousPoint : undefined;
     const logVerification =
       intactBackup && (await proveLog(log, intactBackup, requiredLogIndex, resumePoint));
+    return this.#buildRecord(backups, logVerification, nowMs);
+  }
+
+  #buildRecord(
+    backups: readonly BackupRecord[],
+    logVerification: LogProof | undefined,
+    nowMs: number,
+  ): HealthRecord {
+    const [newest] = backups;
+    // A fault of the newest backup is reported even if an older backup is intact.
     const fault =
       newest === undefined ? NO_BACKUP : (this.#faultOfBackup(newest) ?? logVerification?.fault);
     const damageIdsInUse = new Set(backups.flatMap(damageIdsOf));
@@ -110,6 +123,7 @@ export class Inspection {
 
   async #applyTrial({ backup, error }: Trial): Promise<void> {
     if (error === undefined) {
+      // A successful restore has read every file of the backup intact.
       for (const damageId of damageIdsOf(backup)) this.#damage.delete(damageId);
       for (const sha256 of fileHashesOf(backup)) this.#checkedFiles.add(sha256);
       return;
@@ -134,6 +148,7 @@ export class Inspection {
     for (const backup of backups) {
       if (this.#faultOfBackup(backup) !== undefined) continue;
       if (backup.id !== verifiedBackupId) await this.#readFiles(backup);
+      // Check again, because reading the files may have found damage.
       if (this.#faultOfBackup(backup) === undefined) return backup;
     }
     return undefined;
@@ -161,8 +176,10 @@ export class Inspection {
       (damageId) => this.#damage.has(damageId) || this.#missingFiles.has(damageId),
     );
     if (faultyId === undefined) return undefined;
+    const damage = this.#damage.get(faultyId);
+    if (damage !== undefined) return damage;
     const path = this.#repository.folder.pathOf(fileName(faultyId));
-    return this.#damage.get(faultyId) ?? { code: 'NOT_FOUND', message: `${path} is missing` };
+    return { code: 'NOT_FOUND', message: `${path} is missing` };
   }
 }
 

@@ -2,6 +2,9 @@
  * Proves that the archived log continues a backup: the log has no gap, it can be decrypted, and
  * each entry continues the hash chain. The log is stored in files called pieces. A piece that an
  * earlier proof has read is not read again, but must still exist.
+ *
+ * For example, a backup ends at entry 100, and an earlier proof has reached 500. This proof lists
+ * the pieces from entry 101 on, to see that none is missing, and reads those that go beyond 500.
  */
 import { decodeEntryHeader } from '@kvstore/contract';
 import { logIndex, nextChain } from '@kvstore/std';
@@ -19,6 +22,8 @@ export interface LogProof {
 
 /** The archiver merges pieces concurrently, so one listing may show a gap that does not exist. */
 const ATTEMPTS_MAX = 3;
+/** The value of `listFrom` that skips no piece. */
+const LIST_ALL = 0;
 
 /**
  * Returns the point up to which the log is intact, and a fault if the log is broken or ends before
@@ -33,29 +38,30 @@ export async function proveLog(
 ): Promise<LogProof> {
   const { id, position, time } = backup;
   // `point` is how far the log is proven. Without an earlier proof, that is the backup's own
-  // position. `listFrom` shortens later listings: pieces that begin before this log index are not
-  // needed.
-  let point = provenEarlier ?? { backup: id, position, timeMs: Date.parse(time), listFrom: 0 };
+  // position.
+  let point: ProvenPoint = provenEarlier ?? {
+    backup: id,
+    position,
+    timeMs: Date.parse(time),
+    listFrom: LIST_ALL,
+  };
   const firstAfterBackup = logIndex(position.index + 1);
   for (let attempt = 1; ; attempt++) {
     // The index up to which this attempt has found pieces without a gap. `point` may be further
     // ahead, because it includes what earlier proofs and attempts have read.
     let listedUpTo = position.index;
     try {
-      // A retry lists from 0, because a merge may have moved the entries into a piece that begins
-      // before `point.listFrom`.
-      const listFrom = attempt === 1 ? point.listFrom : 0;
-      for await (const step of log.coveringPieces(
-        firstAfterBackup,
-        /* last */ undefined,
-        listFrom,
-      )) {
-        // Each `step` is a piece that holds the entries `step.first` to `step.last`. `step.firstNeeded` is
-        // the first of them that is needed. Later proofs can start their listing at the piece that
-        // holds the first entry after the backup.
-        if (step.firstNeeded === firstAfterBackup) point = { ...point, listFrom: step.first };
-        if (step.last > point.position.index) point = await readPiece(log, step, backup, point);
-        listedUpTo = step.last;
+      // To save time, the listing skips the pieces that begin before the index `listFrom`. A retry
+      // skips none, because a merge may have moved needed entries into such a piece.
+      const listFrom = attempt === 1 ? point.listFrom : LIST_ALL;
+      const pieces = log.coveringPieces(firstAfterBackup, /* last */ undefined, listFrom);
+      for await (const piece of pieces) {
+        // Later proofs can begin their listing at the first piece that this backup needs.
+        const isFirstPiece = piece.firstNeeded === firstAfterBackup;
+        if (isFirstPiece) point = { ...point, listFrom: piece.first };
+        const hasUnprovenEntries = piece.last > point.position.index;
+        if (hasUnprovenEntries) point = await readPiece(log, piece, backup, point);
+        listedUpTo = piece.last;
       }
       const requiredUpTo = Math.max(requiredLogIndex, point.position.index);
       if (listedUpTo < requiredUpTo) throw log.gapError(listedUpTo + 1, requiredUpTo);

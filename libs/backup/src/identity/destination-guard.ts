@@ -31,7 +31,8 @@ export class DestinationGuard {
   #registryRecord: KnownDestination | undefined;
   #recordedBackupId: string | undefined;
   #failures = 0;
-  /** Earliest time of the next write, on the monotonic clock. Infinite while a write is in flight. */
+  #isWriting = false;
+  /** After a failed write, the earliest time of the next one, on the monotonic clock. */
   #nextWriteAtMs = -Infinity;
 
   constructor(target: BackupTarget, options: GuardOptions) {
@@ -68,7 +69,8 @@ export class DestinationGuard {
     const { clock } = this.#options;
     if (backup === undefined || backup === this.#recordedBackupId) return;
     if (!this.#isVerified || clock.monotonicMs() < this.#nextWriteAtMs) return;
-    this.#nextWriteAtMs = Infinity;
+    if (this.#isWriting) return;
+    this.#isWriting = true;
     try {
       await this.#writeRegistryRecord(backup);
       this.#recordedBackupId = backup;
@@ -79,6 +81,7 @@ export class DestinationGuard {
       this.#nextWriteAtMs = clock.monotonicMs() + backoffMs(RETRY, this.#failures);
       this.#failures += 1;
     }
+    this.#isWriting = false;
   }
 
   async #writeRegistryRecord(backup: string): Promise<void> {

@@ -3,6 +3,9 @@
  * went. The target's name does not prove that: the same path may be on a different disk on each
  * node, and the same address may reach a different server. So for each destination the cluster
  * remembers the id of the newest backup there (`known.backup`), and looks for that backup.
+ *
+ * The backup may be in any of the cluster's histories. A history is one sequence of backups with
+ * their archived log. A new one, called a fork, starts when the previous one cannot be continued.
  */
 import { join } from 'node:path';
 import { BackupError, ignoreBackupError } from '../backup-error.ts';
@@ -28,7 +31,8 @@ export async function recognizeDestination(
   writer?: string,
 ): Promise<'same' | 'emptied'> {
   const ids = await backupIdsIn(target, known.clusterId);
-  if (ids.some((id) => !isOlder(id, known.backup))) return 'same';
+  const hasKnownOrNewer = ids.some((id) => !isOlder(id, known.backup));
+  if (hasKnownOrNewer) return 'same';
   // Only older backups are left. Accept that from the service that wrote here last, so that it can
   // replace the lost backup.
   if (ids.length > 0 && writer !== undefined && writer === known.writer) return 'same';
@@ -76,11 +80,7 @@ export async function checkKeys(
   }
 }
 
-/**
- * Returns a repository for each of the cluster's histories. A history is one sequence of backups
- * with their archived log. The first history has the cluster's id. A later one, called a fork, is
- * started when the previous history cannot be continued.
- */
+/** Returns a repository for each history. The first history has the cluster's id. */
 async function historiesIn(target: BackupTarget, clusterId: string): Promise<Repository[]> {
   // No encryption keys are passed (`[]`), because the callers' reads need none.
   const forks = await new Forks(target, clusterId, []).list();

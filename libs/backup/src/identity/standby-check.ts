@@ -2,6 +2,10 @@
  * Checks whether a standby node (one that is not running the backup service) could take over the
  * backups. This file is an entry point of its own, so that such a node does not load the service.
  *
+ * The same path may lead to different folders on different nodes. So the cluster keeps a registry,
+ * which records each destination's name (`place`) and a backup that was stored there. A destination
+ * is the cluster's if it has that backup, or a newer one.
+ *
  * Invariant: nothing is written to a destination that is not the cluster's.
  */
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -46,10 +50,9 @@ export async function readExpectedDestinations({
   const registry = clusterRegistry(client, clusterId);
   try {
     const known = await registry.list();
-    // Ask the active service for its destination (`report.target`). There are two cases:
-    //   - The registry has records. The cheap request `restore-state` is enough. Its report lists
-    //     no backups, so `inUse` is looked up in the registry.
-    //   - The registry is empty. `list` is sent, and `inUse` is built from the newest backup.
+    // Both requests name the active service's destination (`report.target`). `restore-state` is
+    // cheap, because it lists no backups. But with an empty registry there is no record to look up,
+    // and one must be built from the newest backup. That needs `list`.
     const report = await client.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
       REPLY_TIMEOUT_MS,
@@ -59,10 +62,10 @@ export async function readExpectedDestinations({
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };
-    // A service of version 0.3.0 does not record its destination in the registry, so record it
-    // here, before that service is stopped for its upgrade. Such a service is recognised by a
-    // report without `ranges`.
-    if (report.ranges === undefined) await registry.set(inUse);
+    // Version 0.3.0, whose report has no `ranges`, does not record its destination in the registry.
+    // So record it here, before that service is stopped for its upgrade.
+    const isOldService = report.ranges === undefined;
+    if (isOldService) await registry.set(inUse);
     return { known, inUse };
   } catch (error) {
     if (error instanceof BackupError) return undefined;
@@ -121,11 +124,7 @@ export class DestinationProbe {
     );
   }
 
-  /**
-   * Throws `BackupError` if the target is unusable, or is not the cluster's. If `recognizeDestination` returns
-   * 'emptied', the old backups are gone but new ones may be written. Such a target passes without
-   * further tests.
-   */
+  /** Throws `BackupError` if the target is unusable, or is not the cluster's. */
   async #probe(
     target: BackupTarget,
     { known, inUse }: ExpectedDestinations,
@@ -133,20 +132,21 @@ export class DestinationProbe {
   ): Promise<void> {
     const { clusterId, config, isEncrypted } = this.#options;
     // Find the cluster's record of this destination. For the primary destination, prefer the one
-    // that the active service uses. A record's `place` is the name of its target.
+    // that the active service uses.
     const expected =
       (this.#isPrimary ? inUse : undefined) ?? known.find(({ place }) => place === target.name);
     if (expected === undefined) {
       // There is no record to compare with, so only test that the target can be listed.
       await backupIdsIn(target, clusterId);
-    } else if ((await recognizeDestination(target, expected)) === 'same') {
-      // The target has the backup that the cluster remembers, or a newer one, so it is the
-      // cluster's. Check this node's encryption keys against the target.
-      await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
-      if (!shouldTestWrite) return;
-      const path = `${clusterId}/standby-probe`;
-      await target.put(path, onePart(Uint8Array.of(0)), 1);
-      await target.remove(path);
+      return;
     }
+    const recognition = await recognizeDestination(target, expected);
+    // The old backups are gone, but new ones may be written. Such a target is not tested further.
+    if (recognition === 'emptied') return;
+    await checkKeys(target, expected, destinationOf(config, isEncrypted)?.keys ?? []);
+    if (!shouldTestWrite) return;
+    const path = `${clusterId}/standby-probe`;
+    await target.put(path, onePart(Uint8Array.of(0)), 1);
+    await target.remove(path);
   }
 }

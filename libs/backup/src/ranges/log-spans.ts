@@ -1,4 +1,9 @@
-/** Finds the restorable spans of the archived log, using only the names of its pieces (files). Does no IO. */
+/**
+ * Finds the spans of the log to which a cluster can be restored. A restore loads a backup and
+ * replays the archived log after it, so a missing piece (file) of the log ends a span. For example,
+ * backups at the indexes 10, 30 and 70 with the pieces 1-40 and 61-90 give the spans 10-40 and
+ * 70-90. Uses only the names of the pieces, and does no IO.
+ */
 import type { LogPiece } from '../repository/log-archive.ts';
 
 interface Positioned {
@@ -33,6 +38,7 @@ export function logSpans<Backup extends Positioned>(
   archiveEnd: number,
 ): readonly LogSpan<Backup>[] {
   const spans: LogSpan<Backup>[] = [];
+  // The last log index of the latest span. Starts below every index.
   let spanEnd = -1;
   let pieceIndex = 0;
   for (const backup of backups) {
@@ -43,7 +49,8 @@ export function logSpans<Backup extends Positioned>(
     // there.
     for (; pieceIndex < pieces.length; pieceIndex++) {
       const piece = pieces[pieceIndex] as LogPiece;
-      if (piece.first > spanEnd + 1) break;
+      const followsGap = piece.first > spanEnd + 1;
+      if (followsGap) break;
       if (piece.last <= spanEnd) continue;
       used = { first: used?.first ?? piece, last: piece };
       spanEnd = piece.last;

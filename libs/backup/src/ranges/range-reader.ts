@@ -3,6 +3,10 @@
  * backups and all pieces (files) of the archived log. It reads only the pieces at the ends of
  * ranges, and the pieces that were found damaged before.
  *
+ * A range begins at a backup, and lasts as long as the log continues without a gap. An unreadable
+ * piece is a gap too, but is discovered only when it is read. So the reader works in passes: it
+ * computes the ranges, reads their ends, and starts over without any piece that proved unreadable.
+ *
  * Invariant: both ends of a range are valid target times for a restore. The exception is a range of
  * zero length, as for a backup with no log after it.
  */
@@ -17,16 +21,14 @@ import { type LogSpan, logSpans } from './log-spans.ts';
 
 export type KnownDamage = Pick<HealthRecord, 'damagedBackups' | 'damagedEntries'>;
 
-/**
- * The ranges are computed again whenever a pass finds more unreadable pieces, up to this many
- * passes in all.
- */
 const PASSES_MAX = 8;
+/** Stands in for a timestamp in an unreadable piece. A range computed from it is discarded. */
+const UNREADABLE_STAMP = 0;
 
 export class RangeReader {
   /**
-   * Caches entry timestamps by piece name and log index, for the current `read`. `#stampsOfPreviousRead`
-   * is the cache of the previous `read`.
+   * Caches entry timestamps by piece name and log index. Each `read` starts a new map, and takes
+   * over only the timestamps that it uses, so that the cache does not grow.
    */
   #stamps = new Map<string, number>();
   #stampsOfPreviousRead = new Map<string, number>();
@@ -48,7 +50,7 @@ export class RangeReader {
       const pieces = await repository.log.listWithSizes();
       for (const index of damage?.damagedEntries ?? []) {
         const suspects = pieces.filter(({ first, last }) => first <= index && index <= last);
-        // Read only for the side effect: a piece that is still damaged is added to `#unreadablePieces`.
+        // The timestamp is not needed. Reading it finds out whether the piece is still damaged.
         for (const piece of suspects) await this.#readStamp(repository, piece, index);
       }
       const unreadableBefore = this.#unreadablePieces.size;
@@ -97,18 +99,16 @@ export class RangeReader {
     return { backup: backup.id, fromMs, toMs, endsAtGap };
   }
 
-  /** Returns the timestamp of an entry. If the piece is unreadable, records that and returns 0. */
+  /** Returns the timestamp of an entry. Adds the piece to `#unreadablePieces` if that fails. */
   async #readStamp({ log }: Repository, piece: LogPiece, index: number): Promise<number> {
     const name = pieceName(piece);
-    if (this.#unreadablePieces.has(name)) return 0;
+    if (this.#unreadablePieces.has(name)) return UNREADABLE_STAMP;
     const key = `${name} ${index}`;
     let stamp = this.#stamps.get(key) ?? this.#stampsOfPreviousRead.get(key);
     if (stamp === undefined) {
       try {
-        for await (const entry of decodeEntries(
-          log.read(piece, /* mustBeEncrypted */ false),
-          name,
-        )) {
+        const parts = log.read(piece, /* mustBeEncrypted */ false);
+        for await (const entry of decodeEntries(parts, name)) {
           if (entry.index === index) stamp = decodeEntryHeader(entry.body).stamp;
         }
       } catch (error) {
@@ -121,7 +121,7 @@ export class RangeReader {
     }
     if (stamp === undefined) this.#unreadablePieces.add(name);
     else this.#stamps.set(key, stamp);
-    return stamp ?? 0;
+    return stamp ?? UNREADABLE_STAMP;
   }
 }
 

@@ -61,7 +61,8 @@ export class RangeSurvey {
    */
   async refresh(cause: keyof typeof PAUSES): Promise<void> {
     const { factor, msMin, msMax } = PAUSES[cause];
-    const pauseMs = Math.min(Math.max(factor * Math.min(...this.#durationsMs), msMin), msMax);
+    const surveyMs = Math.min(...this.#durationsMs);
+    const pauseMs = Math.min(Math.max(factor * surveyMs, msMin), msMax);
     if (this.#options.clock.monotonicMs() - this.#endedAtMs < pauseMs) return;
     if (cause === 'request' || this.#running === undefined) await this.#run();
   }
@@ -93,7 +94,8 @@ export class RangeSurvey {
     this.#durationsMs = [this.#endedAtMs - beganMs, this.#durationsMs[0]];
     for (const [at, range] of ranges.entries()) {
       if (!this.#endsAtUnreportedGap(range)) continue;
-      this.#options.onGap(range.toMs, ranges[at + 1]?.fromMs, this.#reportedGaps !== undefined);
+      const isNew = this.#reportedGaps !== undefined;
+      this.#options.onGap(range.toMs, ranges[at + 1]?.fromMs, isNew);
     }
     this.#reportedGaps = new Set(
       ranges.filter(({ endsAtGap }) => endsAtGap).map(({ toMs }) => toMs),

@@ -106,34 +106,39 @@ export class LogArchive {
    * Yields the pieces that cover all entries from `first` to `last`, or to the end of the archive.
    * At a gap, yields the pieces before it and then throws `BackupError` OUT_OF_RANGE. Pieces that
    * begin before `listFrom` are not considered.
+   *
+   * For example, from entry 5 on, the pieces 1-6, 3-9 and 8-12 give 3-9 (needed from 5), and then
+   * 8-12 (needed from 10).
    */
   async *coveringPieces(
     first: LogIndex,
     last?: LogIndex,
     listFrom = 0,
   ): AsyncGenerator<CoveringPiece, void, undefined> {
-    let from = first;
-    // The furthest-reaching piece that contains entry `from`.
+    // The first entry that no yielded piece contains.
+    let needed = first;
+    // The furthest-reaching piece that contains entry `needed`.
     let best: LogPiece | undefined;
     for await (const piece of this.pieces(listFrom)) {
-      if (piece.last < from) continue;
-      // Pieces arrive ordered by their first entry. Once a piece starts after `from`, no later
-      // piece can contain `from`, so `best` is final.
-      if (piece.first > from && best !== undefined) {
-        yield { ...best, firstNeeded: from };
-        from = logIndex(best.last + 1);
+      if (piece.last < needed) continue;
+      // Pieces arrive ordered by their first entry. Once a piece starts after `needed`, no later
+      // piece can contain `needed`, so `best` is final.
+      if (piece.first > needed && best !== undefined) {
+        yield { ...best, firstNeeded: needed };
+        needed = logIndex(best.last + 1);
         best = undefined;
-        if (last !== undefined && from > last) return;
-        if (piece.last < from) continue;
+        if (last !== undefined && needed > last) return;
+        // `needed` has advanced, possibly past this piece too.
+        if (piece.last < needed) continue;
       }
-      if (piece.first > from) throw this.gapError(from, piece.first - 1);
+      if (piece.first > needed) throw this.gapError(needed, piece.first - 1);
       if (best === undefined || piece.last > best.last) best = piece;
     }
     if (best !== undefined) {
-      yield { ...best, firstNeeded: from };
-      from = logIndex(best.last + 1);
+      yield { ...best, firstNeeded: needed };
+      needed = logIndex(best.last + 1);
     }
-    if (last !== undefined && from <= last) throw this.gapError(from, last);
+    if (last !== undefined && needed <= last) throw this.gapError(needed, last);
   }
 
   /** The error for entries that are missing. */

@@ -2,8 +2,8 @@
  * Stores snapshot segments and manifests as `files/<sha256>`, named by the SHA-256 of their plain
  * content. A file that several backups have in common is stored once.
  *
- * `sealObject` converts plain content to its stored form, which may be compressed and encrypted. `openSealedObject`
- * converts it back.
+ * `sealObject` converts plain content to its stored form, which may be compressed and encrypted.
+ * `openSealedObject` converts it back.
  */
 import { createHash } from 'node:crypto';
 import { BackupError } from '../backup-error.ts';
@@ -107,13 +107,11 @@ export class StoredFiles {
   getSegment(sha256: string, from: number): AsyncIterable<Uint8Array> {
     const path = this.#folder.pathOf(fileName(sha256));
     // Read from offset 0, because `from` is an offset in the plain content, not in the stored form.
-    // The buffer allocated here receives the stored bytes, and `doubleBuffer` receives the plain
-    // content.
-    const parts = this.#folder.target.get(path, 0, Buffer.allocUnsafe(FRAME_BYTES));
-    return skipBytes(
-      openSealedObject(parts, { path, keys: this.#folder.keys, allocate: doubleBuffer() }),
-      from,
-    );
+    const storedBuffer = Buffer.allocUnsafe(FRAME_BYTES);
+    const storedParts = this.#folder.target.get(path, 0, storedBuffer);
+    const { keys } = this.#folder;
+    const plainParts = openSealedObject(storedParts, { path, keys, allocate: doubleBuffer() });
+    return skipBytes(plainParts, from);
   }
 
   /** Returns the files that are missing from the target's listing. */

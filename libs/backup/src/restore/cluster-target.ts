@@ -1,5 +1,6 @@
 /**
- * A `RestoreTarget` backed by a running cluster.
+ * The reads and writes with which a restore puts a backup's keys and settings into a running
+ * cluster. `#retrier` repeats an operation after a transient failure, such as a timeout.
  *
  * The last argument of `write` and `writeIf`, such as 'retained', is the kind of outcome that the
  * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
@@ -61,7 +62,9 @@ export interface ClusterTargetOptions {
 }
 
 const EMPTY = new Uint8Array(0);
-/** Origin of store-wide commands. The namespace is a placeholder, because every write must name one. */
+/**
+ * Origin of store-wide commands. The namespace is a placeholder, because every write must name one.
+ */
 const STORE_ORIGIN = { ...RESTORE_ORIGIN, namespace: 'default' } as const;
 /**
  * The highest revision at which a store may still count as new (see `isNew`). Even without user
@@ -97,7 +100,10 @@ export class ClusterTarget implements RestoreTarget {
     this.#definitions = new Definitions(client, RESTORE_ORIGIN.principal);
   }
 
-  /** Throws unless the store is a primary. A cluster that is too old for mirrors counts as a primary. */
+  /**
+   * Throws unless the store is a primary. A cluster that is too old for mirrors counts as a
+   * primary.
+   */
   async requirePrimary(): Promise<void> {
     const role = await this.#retrier.run(async () =>
       this.#isHeldBelowLevel(MIRRORS_LEVEL)
@@ -112,7 +118,10 @@ export class ClusterTarget implements RestoreTarget {
     );
   }
 
-  /** Detaches standbys and edges. The action `restore` starts a new lineage, which they do not follow. */
+  /**
+   * Detaches standbys and edges. The action `restore` starts a new lineage, which they do not
+   * follow.
+   */
   async detachMirrors(): Promise<void> {
     const request = {
       kind: 'mirror-control',
@@ -124,7 +133,10 @@ export class ClusterTarget implements RestoreTarget {
     });
   }
 
-  /** Returns the store's revision. It is taken from the result of a count query, whose count is ignored. */
+  /**
+   * Returns the store's revision. It is taken from the result of a count query, whose count is
+   * ignored.
+   */
   async revision(): Promise<Revision> {
     return (await this.#countIn('default', EMPTY)).revision;
   }
@@ -176,9 +188,9 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Raises the cluster's revision to `targetRevision`, and its counter for new ids (such as lease ids) to
-   * `idBase`. Returns false, without effect, if the cluster's feature level is too low for the
-   * `skip-ahead` command.
+   * Raises the cluster's revision to `targetRevision`, and its counter for new ids (such as lease
+   * ids) to `idBase`. Returns false, without effect, if the cluster's feature level is too low for
+   * the `skip-ahead` command.
    */
   skipAhead(targetRevision: Revision, idBase: number): Promise<boolean> {
     const request = {
@@ -215,7 +227,7 @@ export class ClusterTarget implements RestoreTarget {
   }
 
   /**
-   * Stores the access rules, if the current rules still have the revision `replaces`. Returns
+   * Stores the access rules, if the current rules still have `expectedRevision`. Returns
    * whether `document` is now stored.
    */
   setAccess(document: Uint8Array, expectedRevision: number): Promise<boolean> {
@@ -244,10 +256,8 @@ export class ClusterTarget implements RestoreTarget {
       const found = await this.#definitions.list(kind, TIMEOUT_MS);
       if (!isFailure(found)) return found;
       // A cluster that is too old for this kind of definition has none.
-      if (
-        this.#isHeldBelowLevel(this.#client.definitionKinds.byName(kind).requiredLevel(undefined))
-      )
-        return [];
+      const levelOfKind = this.#client.definitionKinds.byName(kind).requiredLevel(undefined);
+      if (this.#isHeldBelowLevel(levelOfKind)) return [];
       throw unavailableError(found);
     });
   }
@@ -349,7 +359,10 @@ export class ClusterTarget implements RestoreTarget {
    * be overwritten.
    *
    * The first try requires the key to be absent. If the key exists without a lease, the next try
-   * requires it to still have the revision that was just read (`replaces`).
+   * requires it to still have the revision that was just read (`expectedRevision`).
+   *
+   * An older cluster adds a second reason to try again. It takes only a relative TTL, so a clock
+   * skew shifts the key's expiry. If the shift is too large, the next try corrects for the skew.
    */
   async #restoreKey(backupKey: LiveKey): Promise<boolean> {
     const { namespace, key, value, bytes, contentType, contentEncoding, tags, expiresAt } =
@@ -378,6 +391,7 @@ export class ClusterTarget implements RestoreTarget {
           ? await writeIf(this.#client, { kind: 'put', ...request, value }, 'put')
           : await this.#putChunks(request, value, bytes);
       if (result === undefined) {
+        // The condition has failed: the key exists, or has changed since it was read.
         const current = await readEntry(this.#client, backupKey);
         if (current?.lease !== undefined) return false;
         if (current !== undefined && isAlreadyWritten(current, backupKey)) return true;
@@ -385,8 +399,7 @@ export class ClusterTarget implements RestoreTarget {
         continue;
       }
       if (keepsMetadata || expiresAt === undefined || result.expiresAt === undefined) return true;
-      // An older cluster takes only a relative TTL. If the resulting expiry is too far off, write
-      // again with the measured clock skew.
+      // The key was written with a relative TTL: measure the skew, and check the expiry.
       this.#clockSkewMs = result.updatedAt - sentMs;
       if (Math.abs(result.expiresAt - expiresAt) <= EXPIRY_TOLERANCE_MS) return true;
       expectedRevision = result.revision;

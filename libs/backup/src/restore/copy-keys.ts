@@ -31,15 +31,17 @@ export interface CopyOptions {
   /** The progress of an earlier call with the same keys in the same order. */
   readonly earlierProgress: CopyProgress;
   /**
-   * Ids (`namespacedKeyId`) of the keys that were skipped, because the cluster has a key of the same name
-   * under a live lease. The copy adds to this set. When a copy resumes, the set must hold the ids
-   * from the earlier call, because they count towards its progress.
+   * Ids (`namespacedKeyId`) of the keys that were skipped, because the cluster has a key of the
+   * same name under a live lease. The copy adds to this set. When a copy resumes, the set must hold
+   * the ids from the earlier call, because they count towards its progress.
    */
   readonly blockedByLease: Set<string>;
   readonly nowMs: () => number;
   /** Called after each key. The copy awaits the callback. */
   readonly onCopied: (copied: CopyProgress) => Promise<void> | void;
 }
+
+type Outcome = 'restored' | 'expired' | 'blocked-by-lease' | KeyRefusedError;
 
 export async function copyKeys(
   keys: AsyncIterable<LiveKey>,
@@ -58,20 +60,18 @@ export async function copyKeys(
   // `inOrder` copies many keys concurrently, but yields their outcomes in key order. So the number
   // of processed keys is also the position at which to resume.
   for await (const [key, outcome] of inOrder(skipFirst(keys, processedCount), copy)) {
-    if (outcome === 'held') blockedByLease.add(namespacedKeyId(key));
-    else if (typeof outcome === 'string') copied = { ...copied, [outcome]: copied[outcome] + 1 };
+    if (outcome === 'blocked-by-lease') blockedByLease.add(namespacedKeyId(key));
+    else if (outcome === 'restored') copied = { ...copied, restored: copied.restored + 1 };
+    else if (outcome === 'expired') copied = { ...copied, expired: copied.expired + 1 };
     else copied = { ...copied, refused: withRefusal(copied.refused, key, outcome) };
     await onCopied(copied);
   }
   return copied;
 }
 
-/** The outcome 'held' means that the key was skipped, because a live lease holds a key of the same name. */
-type Outcome = 'restored' | 'expired' | 'held' | KeyRefusedError;
-
 async function put(target: CopyOptions['target'], key: LiveKey): Promise<Outcome> {
   try {
-    return (await target.put(key)) ? 'restored' : 'held';
+    return (await target.put(key)) ? 'restored' : 'blocked-by-lease';
   } catch (error) {
     if (error instanceof KeyRefusedError) return error;
     throw error;

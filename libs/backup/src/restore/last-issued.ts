@@ -11,7 +11,7 @@
  */
 import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
 import { type Command, FeatureLevelError, type StateMachine } from '@kvstore/state-machine';
-import { logIndex, revision, type Revision } from '@kvstore/std';
+import { logIndex, type LogIndex, revision, type Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { BackupRecord } from '../repository/backup-record.ts';
 import { entriesSince } from '../scratch/entries-since.ts';
@@ -39,17 +39,14 @@ export async function findLastIssued(
   signal: AbortSignal,
 ): Promise<LastIssued> {
   const highestRecorded = source.backups.reduce((last, each) => Math.max(last, each.revision), 0);
-  // A backup records only the revision of its last write, and misses any jump after that write. To
-  // find such a jump, the scan must begin before `highestRecorded` was written. So start at the
-  // newest backup with a lower revision. `source.backups` is sorted newest first.
+  // A backup records only the revision of its last write. If that was 500, and a jump followed, all
+  // backups until the next write say 500, whether made before or after the jump. So the scan starts
+  // at the newest backup that says less. `source.backups` is sorted newest first.
   const earlier = source.backups.find((each) => each.revision < highestRecorded);
-  const index = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
-  // `entriesSince` reads the log after a backup, so pass it a copy of the record with the index at
-  // which to start.
-  const start = { ...backup, position: { ...backup.position, index } };
+  const afterIndex = logIndex(Math.max(machine.appliedIndex, earlier?.position.index ?? 0));
   let highest = Math.max(highestRecorded, machine.revision);
   let { lastId } = machine;
-  for await (const commands of readableCommands(source, start)) {
+  for await (const commands of readableCommands(source, backup, afterIndex)) {
     signal.throwIfAborted();
     for (const command of commands) {
       highest = Math.max(highest, revisionSkippedTo(command));
@@ -68,16 +65,18 @@ function revisionSkippedTo(command: Command): number {
   return isFollow ? command.action.base : 0;
 }
 
-/** Yields the commands of each entry after `start`. After a gap or damage it continues with the next piece. */
+/** Yields the commands of each entry after `afterIndex`, and skips gaps and damaged pieces. */
 async function* readableCommands(
   { repository }: SourceCluster,
-  start: BackupRecord,
+  backup: BackupRecord,
+  afterIndex: LogIndex,
 ): AsyncGenerator<readonly Command[], void, undefined> {
-  let { index } = start.position;
+  let index = afterIndex;
   for (let failures = 0; failures < FAILURES_MAX; failures++) {
     try {
-      const position = { ...start.position, index };
-      for await (const entry of entriesSince(repository, { ...start, position })) {
+      // `entriesSince` reads the log after a backup, so pass it one that seems to end at `index`.
+      const position = { ...backup.position, index };
+      for await (const entry of entriesSince(repository, { ...backup, position })) {
         yield decodeEntryBody(entry.body).batches.flatMap((batch) => decodeBatch(batch).commands);
         ({ index } = entry);
       }

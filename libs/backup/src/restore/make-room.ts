@@ -1,9 +1,12 @@
 /**
- * Prepares the cluster for the keys of a restore: removes the existing keys in the range, and skips
- * the revisions and ids that clients of the old cluster may remember.
+ * Prepares the target cluster for the keys of a restore, and removes existing keys if asked to.
  *
- * Invariant: all checks that can refuse a restore run before `prepareClusterForKeys`, whose first step already
- * changes the cluster.
+ * Clients may remember revisions and lease ids of the old cluster, of which the backup was made.
+ * If the target issued those numbers again, a watch that resumes at a remembered revision would
+ * miss writes, and a client could use another client's lease. So both counters jump ahead.
+ *
+ * Invariant: all checks that can refuse a restore run before `prepareClusterForKeys`, whose first
+ * step already changes the cluster.
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -22,6 +25,8 @@ export interface PrepareOptions {
   readonly progress: RestoreProgress;
 }
 
+/** `skipAhead` raises a counter to at least the given value, so this value changes nothing. */
+const NO_SKIP = 0;
 const EMPTYING_TRIES_MAX = 5;
 const EMPTYING_PAUSE_MS = 500;
 const IDS_WARNING =
@@ -31,9 +36,8 @@ const IDS_WARNING =
  * Saves a checkpoint, removes the existing keys if the request says `replace`, and then skips
  * revisions and ids.
  *
- * The "old cluster" is the cluster of which the backup was made. `issuedByOldCluster` has the last revision
- * and id that the old cluster issued. `issuedByOldCluster` is undefined if the backup comes from the target
- * cluster's own history.
+ * `issuedByOldCluster` has the last revision and id that the old cluster issued. It is undefined if
+ * the backup comes from the target cluster's own history.
  */
 export async function prepareClusterForKeys(
   options: PrepareOptions,
@@ -50,12 +54,13 @@ export async function prepareClusterForKeys(
   const firstRevision = startsOver
     ? firstRevisionAfter(Math.max(oldClusterRevision, current))
     : undefined;
-  // `base` is the revision to jump to, if any. `undo` identifies the cluster's state before this
-  // restore, so that an operator can go back to it. A first attempt uses the defaults below. A
-  // resumed restore finds both values in its checkpoint.
-  const { base = firstRevision, undo = { history: clusterId, revision: current } } =
-    progress.checkpoint;
-  await progress.save({ isChanging: true, undo, base });
+  // A resumed restore must use the values that its first attempt has saved in the checkpoint.
+  const {
+    base: jumpTo = firstRevision,
+    // The cluster's state before this restore, so that an operator can go back to it.
+    undo = { history: clusterId, revision: current },
+  } = progress.checkpoint;
+  await progress.save({ isChanging: true, undo, base: jumpTo });
   // Detach and pause first. Otherwise sinks and mirrors would get the removal of every key, and
   // none of the restored ones.
   if (isFullRestore) {
@@ -65,15 +70,14 @@ export async function prepareClusterForKeys(
   await removeKeys(options, range);
 
   const warnings: string[] = [];
-  const isForeign = issuedByOldCluster !== undefined;
-  if (isForeign || base !== undefined) {
-    const idBase = isForeign ? idBaseAfter(issuedByOldCluster.lastId, randomInt) : 0;
-    // `skipAhead` raises the revision and the id counter to at least these values, so 0 changes
-    // nothing. It returns false if the cluster's feature level is too low.
-    const hasSkipped = await cluster.skipAhead(revision(base ?? 0), idBase);
+  const skipsIds = issuedByOldCluster !== undefined;
+  if (skipsIds || jumpTo !== undefined) {
+    const idBase = skipsIds ? idBaseAfter(issuedByOldCluster.lastId, randomInt) : NO_SKIP;
+    const hasSkipped = await cluster.skipAhead(revision(jumpTo ?? NO_SKIP), idBase);
     if (!hasSkipped) {
-      if (base !== undefined) await advanceWhenEmpty(options, range, revision(base));
-      if (isForeign) warnings.push(IDS_WARNING);
+      // The cluster's feature level is too low. Revisions have a fallback, but ids have none.
+      if (jumpTo !== undefined) await advanceWhenEmpty(options, range, revision(jumpTo));
+      if (skipsIds) warnings.push(IDS_WARNING);
     }
   }
   const reached = await cluster.revision();

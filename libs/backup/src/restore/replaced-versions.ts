@@ -19,6 +19,8 @@ import { scratchFailure } from '../scratch/scratch-failure.ts';
 import type { ExistingVersion, RestoreTarget } from './restore-target.ts';
 
 const NAME = 'replaced-versions';
+/** The saved version of a key that the cluster lacks. */
+const ABSENT = 0;
 const PAGE_BYTES = 64 * 1024;
 
 type Cluster = Pick<RestoreTarget, 'count' | 'versions'>;
@@ -61,8 +63,8 @@ async function* raiseVersions(
 ): AsyncGenerator<LiveKey> {
   try {
     for await (const key of keys) {
-      const { value: replaced = 0 } = await versions.next();
-      yield replaced === 0 ? key : { ...key, version: Math.max(key.version, replaced) + 1 };
+      const { value: replaced = ABSENT } = await versions.next();
+      yield replaced === ABSENT ? key : { ...key, version: Math.max(key.version, replaced) + 1 };
     }
   } finally {
     await versions.return(undefined);
@@ -88,7 +90,8 @@ async function* versionsInCluster(
     }
     while (clusterEntry && Buffer.compare(clusterEntry.key, key) < 0)
       clusterEntry = (await scan.rest.next()).value;
-    yield clusterEntry && Buffer.compare(clusterEntry.key, key) === 0 ? clusterEntry.version : 0;
+    if (clusterEntry && Buffer.compare(clusterEntry.key, key) === 0) yield clusterEntry.version;
+    else yield ABSENT;
   }
 }
 

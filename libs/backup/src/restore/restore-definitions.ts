@@ -17,6 +17,11 @@ import { settingOutcomeOf } from './settings-plan.ts';
 
 export type DefinitionOutcomes = Omit<RestoredSettings, 'users' | 'roles' | 'limits' | 'retention'>;
 
+interface Refusal {
+  readonly id: DefinitionId;
+  readonly why: string;
+}
+
 const WRITE_CONCURRENCY = 64;
 const LISTED_MAX = 20;
 
@@ -33,11 +38,11 @@ export async function planDefinitions(
   const kinds = scratch.definitionKinds;
   const outcomes: Record<string, SettingOutcome> = {};
   for (const { name: kind, restore } of kinds.all) {
-    // `reportField` names the field that has this kind's outcome in the restore's report. Some kinds
-    // are not reported.
+    // `reportField` names the field that has this kind's outcome in the restore's report. Some
+    // kinds are not reported.
     if (restore.reportField === undefined) continue;
     const existing = byId(await cluster.definitions(kind), kinds);
-    const backedUp = [...pagesOf(scratch, [kind])].flat();
+    const backedUp = backedUpOfKind(scratch, kind);
     const toAdd = backedUp.filter(({ id }) => !existing.has(kinds.describe(id)));
     outcomes[restore.reportField] = settingOutcomeOf(toAdd.length, existing.size, isFullRestore);
   }
@@ -54,15 +59,7 @@ export async function copyDefinitions(
 ): Promise<{ readonly warnings: readonly string[]; readonly outcomes: DefinitionOutcomes }> {
   const kinds = scratch.definitionKinds;
   const refused = await addAll(scratch, cluster);
-  // One warning for each distinct reason of refusal.
-  const warnings = [...new Set(refused.map(({ why }) => why))].map((why) => {
-    const names = formatNames(
-      refused.filter((each) => each.why === why),
-      kinds,
-    );
-    const cause = why.replace(/^Nothing was changed: /, '').replace(/[.]$/, '');
-    return `Not restored: ${names}. The cluster refused: ${cause}. Once that is fixed, add what is missing by hand.`;
-  });
+  const warnings = refusalWarnings(refused, kinds);
   const outcomes: Record<string, SettingOutcome> = {};
   // Adding never overwrites a definition, so the cluster may have kept versions that differ from
   // the backup's. Find those.
@@ -72,7 +69,7 @@ export async function copyDefinitions(
     if (restore.isEquivalent === undefined) continue;
     const inCluster = byId(await cluster.definitions(kind), kinds);
     let equivalentCount = 0;
-    for (const backedUp of [...pagesOf(scratch, [kind])].flat()) {
+    for (const backedUp of backedUpOfKind(scratch, kind)) {
       const existing = inCluster.get(kinds.describe(backedUp.id));
       if (existing === undefined) continue;
       if (restore.isEquivalent(backedUp.body, existing.body)) equivalentCount += 1;
@@ -93,9 +90,21 @@ export async function copyDefinitions(
   return { warnings, outcomes };
 }
 
+/** Returns one warning for each distinct reason of refusal. */
+function refusalWarnings(refused: readonly Refusal[], kinds: DefinitionKinds): string[] {
+  return [...new Set(refused.map(({ why }) => why))].map((why) => {
+    const names = formatNames(
+      refused.filter((each) => each.why === why),
+      kinds,
+    );
+    const cause = why.replace(/^Nothing was changed: /, '').replace(/[.]$/, '');
+    return `Not restored: ${names}. The cluster refused: ${cause}. Once that is fixed, add what is missing by hand.`;
+  });
+}
+
 /** Adds all of the backup's definitions, and returns those that the cluster refuses. */
 async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
-  const refused: { readonly id: DefinitionId; readonly why: string }[] = [];
+  const refused: Refusal[] = [];
   for (const page of pagesOf(scratch, [])) {
     for (let at = 0; at < page.length; at += WRITE_CONCURRENCY) {
       const adding = page.slice(at, at + WRITE_CONCURRENCY).map(async (each) => {
@@ -126,7 +135,7 @@ function formatNames(
 
 /** Lets the definitions of a scratch store be listed like those of a cluster. */
 export function definitionsIn(scratch: ScratchStore): Pick<RestoreTarget, 'definitions'> {
-  return { definitions: async (kind) => [...pagesOf(scratch, [kind])].flat() };
+  return { definitions: async (kind) => backedUpOfKind(scratch, kind) };
 }
 
 /** Returns warnings that list the definitions left paused in the restored store. */
@@ -147,6 +156,10 @@ export async function pauseWarnings(
 function asRestored(found: FoundDefinition, kinds: DefinitionKinds): FoundDefinition {
   const { pause } = kinds.byName(found.id.kind).restore;
   return pause === undefined ? found : { ...found, body: pause.pausedBody(found.body) };
+}
+
+function backedUpOfKind(scratch: ScratchStore, kind: string): FoundDefinition[] {
+  return [...pagesOf(scratch, [kind])].flat();
 }
 
 /**

@@ -62,7 +62,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: restoreRevision } = rebuilt;
     expectNoWriteAfter(scratch, restoreRevision);
-    // The new cluster has no definitions yet.
+    // The files already hold the definitions and settings. The two plans, made against an empty
+    // cluster, only describe them for the report.
     const definitions = await planDefinitions(
       scratch,
       { definitions: async () => [] },
@@ -113,11 +114,11 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
 }
 
 /**
- * Throws if the replay has applied a write after the requested revision `at`.
+ * Throws if the replay has applied a write after `restoreRevision`.
  *
  * A replay stops only between commands, and one command can use several revisions, so the replay
- * can end beyond `at`. That is harmless if the extra revisions are expiries, because expired keys
- * are not restored.
+ * can go too far. That is harmless if the extra revisions are expiries, because expired keys are
+ * not restored.
  *
  * But a write to an expired key uses two revisions: say, 10 for the expiry and 11 for the write. A
  * restore of revision 10 would then wrongly contain the write.

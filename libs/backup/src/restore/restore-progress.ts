@@ -23,7 +23,7 @@ export class RestoreProgress {
     return this.#checkpoint;
   }
 
-  /** Starts a phase. `of` is the total that `done` counts up to, if known. */
+  /** Starts a phase. Its progress, `done`, counts up to `total`, if that is known. */
   beginPhase(phase: RestorePhase, total?: number): void {
     this.update({ phase, done: 0, of: total });
   }
@@ -41,10 +41,10 @@ export class RestoreProgress {
     const { code } = error;
     const remedy = `${error.remedy}${undoAdvice(this.#checkpoint)}`;
     this.#failure = error;
-    const message = `${this.failureBeforeAnyChange === undefined ? '' : 'Nothing was changed: '}${error.message}`;
+    const isClusterUnchanged = this.#checkpoint.isChanging !== true;
+    const message = isClusterUnchanged ? `Nothing was changed: ${error.message}` : error.message;
     this.update({ phase: 'failed', trouble: { code, message, remedy } });
-    if (this.failureBeforeAnyChange !== undefined)
-      this.update({ settings: undefined, warnings: undefined });
+    if (isClusterUnchanged) this.update({ settings: undefined, warnings: undefined });
   }
 
   get failureBeforeAnyChange(): BackupError | undefined {

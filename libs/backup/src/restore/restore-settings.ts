@@ -25,24 +25,24 @@ export async function restoreSettings(
   definitionOutcomes: DefinitionOutcomes,
 ): Promise<void> {
   const { request, state } = progress.checkpoint;
+  const isFullRestore = request.namespace === undefined;
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const clusterSettings = await cluster.settings();
-    // A request without a namespace is a full restore. `document` (the access rules) and
-    // `retention` are undefined if they need no change.
-    const { outcome, document, retention } = planSettings(
-      backup,
-      clusterSettings,
-      request.namespace === undefined,
-    );
-    // An interrupted restore may have written the settings already, and a new plan would mistake
-    // them for the cluster's own. So the report in its checkpoint is kept.
+    // `accessRules` and `retention` are undefined if they need no change.
+    const plan = planSettings(backup, clusterSettings, isFullRestore);
+    const { outcome, document: accessRules, retention } = plan;
+    // A resumed restore keeps the report from its checkpoint. Its first run may have written the
+    // settings already, and the new plan would report them as settings that the cluster had before.
     const report = state.settings ?? { ...outcome, ...definitionOutcomes };
     progress.update({ settings: report, warnings: accessWarnings(report, request) });
-    if (document === undefined && retention === undefined) return;
+    if (accessRules === undefined && retention === undefined) return;
     // Before the first write, record that the restore may have modified the cluster.
     await progress.save({ isChanging: true });
-    // `setAccess` returns false if the rules have changed since they were read. Then plan again.
-    if (document && !(await cluster.setAccess(document, clusterSettings.access.revision))) continue;
+    if (accessRules) {
+      const isWritten = await cluster.setAccess(accessRules, clusterSettings.access.revision);
+      // If the cluster's rules have changed since they were read, plan again.
+      if (!isWritten) continue;
+    }
     if (retention) await cluster.setRetention(retention);
     return;
   }

@@ -20,7 +20,7 @@ export interface SourceOptions {
    * current history.
    */
   readonly clusterId: string;
-  /** True if no user has written to the destination cluster, so its own backups have nothing to restore. */
+  /** No user has written to the destination cluster, so its own backups have nothing to restore. */
   readonly isNew: boolean;
   /**
    * If true and the destination cluster has its own backups, they are used without looking for
@@ -59,19 +59,18 @@ export async function findSourceCluster(options: SourceOptions): Promise<SourceC
     if (own !== undefined) return own;
   }
   const found: SourceCluster[] = [];
-  // Collect the histories that have backups. If the destination cluster is new, its own history is
-  // skipped, unless the user has asked for it by id.
   for (const id of await historyIdsIn(target)) {
-    if (id === clusterId && isNew && from !== id) continue;
+    const isOwnEmptyHistory = id === clusterId && isNew;
+    if (isOwnEmptyHistory && from !== id) continue;
     const cluster = await readHistory(options, id);
     if (cluster !== undefined) found.push(cluster);
   }
   const wanted = found.filter(({ id, name }) => from === undefined || from === id || from === name);
-  const [first, second] = wanted;
-  if (first !== undefined && second === undefined) {
+  const [first] = wanted;
+  if (first !== undefined && wanted.length === 1) {
     return { ...first, warnings: await branchWarnings(options, first, found) };
   }
-  if (first !== undefined) {
+  if (wanted.length > 1) {
     throw new BackupError(
       'SEVERAL_CLUSTERS',
       `${target.name} has backups of ${wanted.length} clusters: ${describeClusters(wanted, clusterId)}`,
@@ -99,12 +98,12 @@ async function branchWarnings(
 ): Promise<readonly string[]> {
   const sameName = found.filter(({ name }) => name === source.name);
   if (sameName.length === 1) return [];
-  const ids = new Set<string>();
+  const branchIds = new Set<string>();
   for (const { id } of sameName) {
     const forks = await new Forks(target, id, keys).list();
-    for (const fork of forks) if (fork.parent === source.id) ids.add(fork.id);
+    for (const fork of forks) if (fork.parent === source.id) branchIds.add(fork.id);
   }
-  const branches = sameName.filter(({ id }) => ids.has(id));
+  const branches = sameName.filter(({ id }) => branchIds.has(id));
   if (branches.length === 0) return [];
   return [
     `Later writes may be in a history that has branched from the restored one: ${describeClusters(branches, clusterId)}. To restore that history, pass its id to \`--from\`.`,

@@ -49,19 +49,19 @@ const METADATA_WARNING =
  */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
-  // `isChanging` means that an earlier attempt may have modified the cluster, and `isEmptied` that
-  // it has already cleared the range.
-  const { request, isEmptied, state } = progress.checkpoint;
-  const isUntouched = progress.checkpoint.isChanging !== true && isEmptied !== true;
+  // `earlier` is what an interrupted attempt has recorded, if there was one. That attempt may have
+  // left the cluster untouched, begun to change it, or already emptied the range.
+  const { request, state: earlier, isChanging = false, isEmptied = false } = progress.checkpoint;
+  const isUntouched = !isChanging && !isEmptied;
   const range = rangeOf(request);
   const isFullRestore = range.namespace === undefined;
   progress.beginPhase('choosing');
-  if (isEmptied !== true) await options.cluster.requirePrimary();
+  if (!isEmptied) await options.cluster.requirePrimary();
   if (isUntouched) await expectEmptyUnlessReplacing(options, range);
-  // The source is the cluster whose backups are restored. `state.source` is set if an earlier
-  // attempt has already chosen it. A rollback returns some keys to an earlier point, and so prefers
-  // this cluster's own backups to those of other clusters.
-  const isRollback = state.source === undefined && looksLikeRollback(request);
+
+  // Step 1. The source is the cluster whose backups are restored. A rollback returns some keys to
+  // an earlier point, and so prefers this cluster's own backups to those of other clusters.
+  const isRollback = earlier.source === undefined && looksLikeRollback(request);
   const source = await chooseSource(options, isRollback);
   /**
    * Called when the chosen backups have nothing to restore. A request that looked like a rollback
@@ -77,7 +77,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     // A resumed restore uses the revision that the first attempt chose. The request itself might
     // now select a later revision, because the archived log keeps growing, even with this restore's
     // own writes.
-    const point = state.source === undefined ? request : { revision: state.source.revision };
+    const point = earlier.source === undefined ? request : { revision: earlier.source.revision };
     const rebuilt = await rebuild(scratch, { ...options, source, request: point }).catch(
       async (error: unknown) => {
         const code = error instanceof BackupError ? error.code : undefined;
@@ -85,21 +85,20 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
         throw error;
       },
     );
-    const { id, name: cluster } = source;
     const time = new Date(rebuilt.logTime).toISOString();
     const { backup, revision: restoreRevision } = rebuilt;
     warnings.push(...rebuilt.warnings, ...encryptionWarnings(backup, options.isEncrypted));
-    const keys = countLive(scratch, restoreRevision, range);
-    if (keys === 0) await throwIfSourceIsAmbiguous();
+    const keyCount = countLive(scratch, restoreRevision, range);
+    if (keyCount === 0) await throwIfSourceIsAmbiguous();
     progress.update({
       source: {
-        clusterId: id,
-        cluster,
+        clusterId: source.id,
+        cluster: source.name,
         backup: backup.id,
         revision: restoreRevision,
         time,
         // A resumed restore keeps the values that the first attempt recorded.
-        ...state.source,
+        ...earlier.source,
       },
     });
     // The last revision and id that the source cluster issued. This cluster must skip past them,
@@ -107,13 +106,14 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     //   - An earlier attempt has already skipped ahead, when it emptied the range.
     //   - The backup is this cluster's own, and a cluster never reuses its revisions and ids.
     const issuedBySource =
-      isEmptied === true || id === options.clusterId
+      isEmptied || source.id === options.clusterId
         ? undefined
         : await findLastIssued(source, backup, scratch.machine, options.signal);
-    // Check again that the range is empty, because clients may have written during the rebuild.
-    // This whole block is skipped if an earlier attempt may have modified the cluster: keys may
-    // already be removed, and a refusal would leave them missing.
+
+    // Step 2. The checks run only on an untouched cluster. Otherwise keys may already be removed,
+    // and a refusal would leave them missing.
     if (isUntouched) {
+      // Clients may have written to the range during the rebuild.
       await expectEmptyUnlessReplacing(options, range);
       const nowMs = scratchOptions.clock.wallMs();
       await expectAllowedByDefinitions({
@@ -128,16 +128,18 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       // key must get a higher version than the key that it replaces.
       await saveReplacedVersions(scratchOptions.folder, restored, options.cluster, range);
     }
-    // Restore users and roles before keys, so that keys that need credentials are never readable
-    // without them. The other settings are restored with them.
-    if (isEmptied !== true || state.settings === undefined) {
+
+    // Step 3. The settings include users and roles. They come before the keys, so that keys that
+    // need credentials are never readable without them.
+    if (!isEmptied || earlier.settings === undefined) {
       const plannedDefinitions = await planDefinitions(scratch, options.cluster, isFullRestore);
       await restoreSettings(settingsOf(scratch), options.cluster, progress, plannedDefinitions);
     }
-    // `prepareClusterForKeys` removes the existing keys in the range, and skips the revisions and ids of
-    // `issuedBySource`.
-    if (isEmptied !== true) await prepareClusterForKeys(options, range, issuedBySource);
-    progress.beginPhase('copying', keys);
+    // Remove the existing keys in the range, and skip the revisions and ids of `issuedBySource`.
+    if (!isEmptied) await prepareClusterForKeys(options, range, issuedBySource);
+
+    // Step 4.
+    progress.beginPhase('copying', keyCount);
     await copyToCluster(options, scratch, restoreRevision, range);
     if (options.cluster.hasResetMetadata) warnings.push(METADATA_WARNING);
     if (isFullRestore) {
@@ -150,6 +152,8 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
       );
     }
     expectNoneRefused(progress, warnings);
+
+    // Step 5.
     await compareWithCluster(options, scratch, restoreRevision, range);
   } finally {
     await scratch.close();
@@ -236,7 +240,7 @@ export function settingsOf(scratch: ScratchStore): Settings {
 /**
  * Copies the keys from the scratch store, continuing with the counts in the checkpoint. A key is
  * skipped if the cluster has a leased key of the same name. `copyKeys` adds such keys to
- * `blockedByLease`.
+ * `blockedByLease`, which the checkpoint stores as `held`.
  */
 async function copyToCluster(
   { cluster: target, progress, scratch: { clock, folder }, signal }: RestoreOptions,
@@ -260,7 +264,7 @@ async function copyToCluster(
         await progress.save({ held: [...blockedByLease], refused: copied.refused });
     },
   });
-  // `leftOut.keys` counts the keys that had a lease in the backup. Such keys are not restored.
+  // `leasedKeys` counts the keys that had a lease in the backup. Such keys are not restored.
   progress.update({ leasedKeys: keys.leftOut.leasedKeys });
   await progress.save({ held: [...blockedByLease], refused });
 }

@@ -51,51 +51,59 @@ export function planSettings(
   cluster: Settings,
   isFullRestore: boolean,
 ): SettingsPlan {
-  const [fromBackup, fromCluster] = [rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster')];
-  const restoresRules = isFullRestore && fromCluster.users.length === 0;
+  const rules = planRules(rulesOf(backup, 'backup'), rulesOf(cluster, 'cluster'), isFullRestore);
+  const retention = planRetention(backup, cluster, isFullRestore);
+  return {
+    outcome: { ...rules.outcomes, retention: retention.outcome },
+    document: rules.toWrite,
+    retention: retention.toWrite,
+  };
+}
+
+function planRules(fromBackup: Rules, fromCluster: Rules, isFullRestore: boolean) {
+  const isRestored = isFullRestore && fromCluster.users.length === 0;
   // If the backup and the cluster both have a role of the same name, the backup's wins, because
   // restored users must keep their permissions.
   const keptRoles = fromCluster.roles.filter(
     ({ name }) => !fromBackup.roles.some((role) => role.name === name),
   );
+  const keptRoleCount = isRestored ? keptRoles.length : fromCluster.roles.length;
+  // If both limit the same namespace, the cluster's limit wins (invariant 2).
   const addedLimits = fromBackup.limits.filter(
     ({ namespace }) => !fromCluster.limits.some((limit) => limit.namespace === namespace),
   );
-  const [backupHasRetention, clusterHasRetention] = [
-    hasCustomRetention(backup),
-    hasCustomRetention(cluster),
-  ];
-  const restoresRetention = isFullRestore && !clusterHasRetention && backupHasRetention;
-  const changesRules =
-    restoresRules && fromBackup.users.length + fromBackup.roles.length + addedLimits.length > 0;
+  const hasAdditions = fromBackup.users.length + fromBackup.roles.length + addedLimits.length > 0;
   const merged = {
+    ...fromCluster,
+    ...fromBackup,
     roles: [...fromBackup.roles, ...keptRoles],
     limits: [...fromCluster.limits, ...addedLimits],
   };
+  return {
+    outcomes: {
+      users: settingOutcomeOf(fromBackup.users.length, fromCluster.users.length, isRestored),
+      roles: settingOutcomeOf(fromBackup.roles.length, keptRoleCount, isRestored),
+      limits: settingOutcomeOf(addedLimits.length, fromCluster.limits.length, isRestored),
+    },
+    toWrite: isRestored && hasAdditions ? encodeRules(merged) : undefined,
+  };
+}
+
+/** A retention that differs from the default counts as one item, and the default as none. */
+function planRetention(backup: Settings, cluster: Settings, isFullRestore: boolean) {
+  const isSetInBackup = hasCustomRetention(backup);
+  const isSetInCluster = hasCustomRetention(cluster);
+  const isRestored = isFullRestore && isSetInBackup && !isSetInCluster;
   const { ageMs, revisions } = backup.retention;
   return {
-    outcome: {
-      users: settingOutcomeOf(fromBackup.users.length, fromCluster.users.length, restoresRules),
-      roles: settingOutcomeOf(
-        fromBackup.roles.length,
-        (restoresRules ? keptRoles : fromCluster.roles).length,
-        restoresRules,
-      ),
-      limits: settingOutcomeOf(addedLimits.length, fromCluster.limits.length, restoresRules),
-      retention: settingOutcomeOf(
-        Number(backupHasRetention),
-        Number(clusterHasRetention),
-        restoresRetention,
-      ),
-    },
-    document: changesRules ? encodeRules({ ...fromCluster, ...fromBackup, ...merged }) : undefined,
-    retention: restoresRetention ? { ageMs, revisions } : undefined,
+    outcome: settingOutcomeOf(Number(isSetInBackup), Number(isSetInCluster), isRestored),
+    toWrite: isRestored ? { ageMs, revisions } : undefined,
   };
 }
 
 /**
- * `fromBackup` is the number of items in the backup, and `isRestored` says whether they are restored. `fromCluster`
- * is the number of existing items that the cluster keeps.
+ * `fromBackup` is the number of items in the backup, and `isRestored` says whether they are
+ * restored. `fromCluster` is the number of existing items that the cluster keeps.
  */
 export function settingOutcomeOf(
   fromBackup: number,

@@ -34,18 +34,21 @@ const OBJECTS_PER_BATCH = 1_000;
  * would delete the first, which may have been made as a safeguard before a risky change.
  */
 const RECENT_MS = 24 * 3_600_000;
+/** A `forkIndex` below every log index, so that nothing is kept for a fork. */
+const NO_FORK = -1;
 
 /**
  * Prunes one history, which is a sequence of backups with their archived log. `forkIndex` is the
- * log index at which another history has forked from this one, or -1 if there is no fork. The other
- * history still needs the backups and the log up to that index, so they are kept. Throws
- * `BackupError` if the backup destination fails.
+ * log index at which another history has forked from this one. The other history still needs the
+ * backups and the log up to that index, so they are kept.
+ *
+ * Throws `BackupError` if the backup destination fails.
  */
 export async function prune(
   repository: Repository,
   rule: RetentionRule,
   nowMs: () => number,
-  forkIndex = -1,
+  forkIndex = NO_FORK,
 ): Promise<PruneResult> {
   const { backups, unreadable } = await repository.backups.list();
   const kept = retainedBackups(backups, rule, nowMs(), forkIndex);
@@ -58,32 +61,34 @@ export async function prune(
 }
 
 /**
- * Returns the backups that `prune` does not remove: those that the rule selects (`selectByCalendar`),
- * the recent ones, and those that a fork needs. Without `forkIndex`, forks are ignored.
+ * Returns the backups that `prune` does not remove: those that the rule selects, the recent ones,
+ * and those that a fork needs. Without `forkIndex`, forks are ignored.
  */
 export function retainedBackups(
   backups: readonly BackupRecord[],
   rule: RetentionRule,
   nowMs: number,
-  forkIndex = -1,
+  forkIndex = NO_FORK,
 ): ReadonlySet<BackupRecord> {
+  // A forward jump of the clock makes the backups before it look older than they are: after a jump
+  // of a year, yesterday's backup seems a year old. So the rule is applied twice, to the recorded
+  // times and to times with the jumps subtracted. A backup survives if either pass keeps it.
   const oldestMs = Math.min(...backups.map(({ time }) => Date.parse(time)));
-  const jumps = (rule.jumps ?? []).filter(({ atMs }) => atMs > oldestMs);
-  // A forward jump of the clock makes backups look older than they are. So the rule is also applied
-  // to times with the jumps subtracted, and a backup survives if either pass keeps it.
-  const withoutJumps = (timeMs: number): number =>
-    jumps.reduce(
-      (correctedMs, { atMs, ms }) => (atMs < timeMs ? correctedMs - ms : correctedMs),
-      timeMs,
-    );
-  const timeWithoutJumps = ({ time }: BackupRecord): number => withoutJumps(Date.parse(time));
-  const recentFromMs = withoutJumps(nowMs) - RECENT_MS;
+  const clockJumps = (rule.jumps ?? []).filter(({ atMs }) => atMs > oldestMs);
+  const subtractEarlierJumps = (timeMs: number): number => {
+    let correctedMs = timeMs;
+    for (const jump of clockJumps) if (jump.atMs < timeMs) correctedMs -= jump.ms;
+    return correctedMs;
+  };
+  const correctedTimeOf = ({ time }: BackupRecord): number =>
+    subtractEarlierJumps(Date.parse(time));
+  const recentFromMs = subtractEarlierJumps(nowMs) - RECENT_MS;
+  const isRecent = (backup: BackupRecord): boolean => correctedTimeOf(backup) > recentFromMs;
+  const isNeededByFork = (backup: BackupRecord): boolean => backup.position.index <= forkIndex;
   return new Set([
     ...selectByCalendar(backups, rule),
-    ...(jumps.length === 0 ? [] : selectByCalendar(backups, rule, timeWithoutJumps)),
-    ...backups.filter(
-      (each) => timeWithoutJumps(each) > recentFromMs || each.position.index <= forkIndex,
-    ),
+    ...(clockJumps.length === 0 ? [] : selectByCalendar(backups, rule, correctedTimeOf)),
+    ...backups.filter((backup) => isRecent(backup) || isNeededByFork(backup)),
   ]);
 }
 
@@ -117,7 +122,7 @@ async function nextUnneeded(
   if (unreadable.length > 0) return names;
   // Find the backups that would be kept even without a fork. A backup that is kept only for the
   // fork needs no log after `forkIndex`.
-  const keptIgnoringFork = retainedBackups(backups, rule, nowMs);
+  const keptIgnoringFork = retainedBackups(backups, rule, nowMs, NO_FORK);
   const isUnneeded = unneededObjectPredicate(
     backups,
     filesOfUnfinished,

@@ -1,11 +1,11 @@
 /**
- * The clock that retention uses to age backups: log time (the cluster's clock), together with its
- * jumps (ADR 42).
+ * Retention deletes backups by age, so a clock that is wrongly set a year ahead could expire them.
+ * To prevent that, this clock reports log time (the cluster's clock) together with its jumps, and
+ * retention discounts the jumps (ADR 42).
  *
- * A jump is an advance of log time without a matching advance of the monotonic clock. Retention
- * discounts jumps, so that a wrong clock cannot expire backups. A single-node store cannot tell
- * downtime from a clock that was set ahead while it was down, so its downtime also counts as a
- * jump.
+ * A jump is an advance of log time without a matching advance of the monotonic clock. A single-node
+ * store cannot tell downtime from a clock that was set ahead while it was down, so its downtime
+ * also counts as a jump.
  *
  * Invariant: a reading includes every jump up to its `nowMs`.
  */
@@ -16,13 +16,19 @@ import { readStateFile, writeStateFile } from '../state-file.ts';
 import type { ClockJump, DatedBackup } from './kept-backups.ts';
 
 export interface RetentionTime {
-  /** The log time of this reading. 0 while log time is unknown, so that every backup counts as recent. */
+  /**
+   * The log time of this reading. 0 while log time is unknown, so that every backup counts as
+   * recent.
+   */
   readonly nowMs: number;
   readonly jumps: readonly ClockJump[];
 }
 
 export interface RetentionClockOptions {
-  /** Once `isKnown` is true, the `wallMs` of this clock returns log time, not the time of this machine. */
+  /**
+   * Once `isKnown` is true, the `wallMs` of this clock returns log time, not the time of this
+   * machine.
+   */
   readonly clock: Pick<LogClock, 'isKnown' | 'wallMs' | 'monotonicMs'>;
   /** The file that keeps the last reading across restarts. */
   readonly stateFilePath: string;
@@ -36,9 +42,10 @@ export interface RetentionClockOptions {
 }
 
 /**
- * The longest time between two readings. A jump is dated at the midpoint of the two readings around
- * it. This interval is shorter than any jump (`JUMP_MS_MIN`), so the midpoint lies within the
- * skipped time. The date thus separates the backups before the jump from those after it.
+ * The longest time between two readings. Must be shorter than `JUMP_MS_MIN`, because a jump is
+ * dated at the midpoint of the readings around it. Take readings of 12:00 and 12:20, with 5 real
+ * minutes between them. Backups before the jump are dated up to 12:05, and those after it from
+ * 12:15 on. So the midpoint, 12:10, separates them.
  */
 export const RETENTION_CLOCK_MS = 5 * 60_000;
 const JUMP_MS_MIN = 15 * 60_000;
@@ -79,12 +86,13 @@ export class RetentionClock {
     const last = this.#lastReading ?? (await this.#readBaseline());
     if (last === undefined) return UNKNOWN;
     const [nowMs, monotonicNowMs] = [clock.wallMs(), clock.monotonicMs()];
-    // How much further log time has advanced than the monotonic clock since the last reading.
-    const ms = Math.round(nowMs - last.nowMs - (monotonicNowMs - this.#lastReadMonotonicMs));
+    const logElapsedMs = nowMs - last.nowMs;
+    const realElapsedMs = monotonicNowMs - this.#lastReadMonotonicMs;
+    const jumpMs = Math.round(logElapsedMs - realElapsedMs);
     let { jumps } = last;
-    if (ms >= JUMP_MS_MIN) {
-      jumps = [...jumps, { atMs: (last.nowMs + nowMs) / 2, ms }].slice(-JUMPS_MAX);
-      onJump(ms);
+    if (jumpMs >= JUMP_MS_MIN) {
+      jumps = [...jumps, { atMs: (last.nowMs + nowMs) / 2, ms: jumpMs }].slice(-JUMPS_MAX);
+      onJump(jumpMs);
     }
     this.#lastReading = { nowMs, jumps };
     this.#lastReadMonotonicMs = monotonicNowMs;
@@ -106,17 +114,23 @@ export class RetentionClock {
     if (!isSingleNode()) return { nowMs: startMs, jumps: saved?.jumps ?? [] };
     if (saved !== undefined) return saved;
     try {
-      const times = (await backups()).map(({ time }) => Date.parse(time));
-      // Find the newest backup that was made clearly before this start. A more recent backup may
-      // already be dated after a jump, and would hide that jump.
-      const newestMs = times.find((ms) => ms < startMs - JUMP_MS_MIN) ?? startMs;
-      // Older versions wrote no state file, so the last backup stands in for the time of shutdown.
-      // The service may have run for a day after that backup, so only a longer gap counts as a
-      // jump.
-      return { nowMs: startMs - newestMs > DAY_MS ? newestMs : startMs, jumps: [] };
+      return { nowMs: estimateShutdownMs(await backups(), startMs), jumps: [] };
     } catch (error) {
       if (error instanceof BackupError) return undefined;
       throw error;
     }
   }
+}
+
+/**
+ * Estimates when the service last ran, if there is no state file, as after an upgrade from a
+ * version that writes none. Returns `startMs` if the backups give no sign of a jump.
+ */
+function estimateShutdownMs(newestFirst: readonly DatedBackup[], startMs: number): number {
+  const times = newestFirst.map(({ time }) => Date.parse(time));
+  // Ignore the most recent backups. They may already be dated after a jump, and would hide it.
+  const lastBackupMs = times.find((ms) => ms < startMs - JUMP_MS_MIN);
+  if (lastBackupMs === undefined) return startMs;
+  // The service may have run for a day after that backup, so only a longer gap counts as a jump.
+  return startMs - lastBackupMs > DAY_MS ? lastBackupMs : startMs;
 }

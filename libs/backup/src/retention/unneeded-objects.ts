@@ -16,7 +16,11 @@ export type KeptBackup = Pick<BackupRecord, 'position' | 'manifest' | 'files'>;
  * Another line of backups may have forked from this one, and shares its log up to the index
  * `forkIndex`. Some backups are then kept only for that fork: they are in `kept`, but not in
  * `keptByRule`, which has the backups that the retention rule keeps. A backup that is kept only for
- * the fork needs the log only up to `forkIndex`.
+ * the fork needs the log only up to `forkIndex`. For example, with such a backup at index 100, the
+ * fork at 150, and the next backup at 300:
+ *
+ *   entries   up to 100   101 to 150          151 to 300   from 301
+ *   pieces    removed     kept for the fork   removed      kept
  */
 export function unneededObjectPredicate(
   kept: readonly KeptBackup[],
@@ -38,9 +42,9 @@ export function unneededObjectPredicate(
     if (sha256 !== undefined) return !files.has(sha256) && !unfinished.has(sha256);
     const piece = pieceOfName(name);
     if (piece === undefined || kept.length === 0) return false;
-    // A backup needs only the log after its own index. For a piece after `forkIndex`, backups that
-    // are kept only for a fork do not count. For example, with such a backup at 100, `forkIndex` at
-    // 150 and the next backup at 300, the pieces within 151 to 300 can be removed.
-    return piece.last <= (piece.first > forkIndex ? oldestNonForkIndex : oldestIndex);
+    // A backup needs only the log after its own index.
+    const isAfterFork = piece.first > forkIndex;
+    const logNeededAfter = isAfterFork ? oldestNonForkIndex : oldestIndex;
+    return piece.last <= logNeededAfter;
   };
 }

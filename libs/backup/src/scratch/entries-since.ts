@@ -1,9 +1,10 @@
 /**
  * Reads the archived log after a backup, for `replay`.
  *
- * The archiver concurrently merges small log pieces and removes the originals. So a listed piece
- * may be gone by the time it is read, or a listing may miss both a piece and its merged
- * replacement. In either case the pieces are listed again.
+ * The archive consists of pieces, which are files of consecutive entries. The archiver concurrently
+ * merges small pieces and removes the originals. So a listed piece may be gone by the time it is
+ * read (NOT_FOUND). Or a listing may miss both a piece and its merged replacement, which looks like
+ * a gap (OUT_OF_RANGE). In either case the pieces are listed again.
  */
 import type { LogEntry } from '@kvstore/contract';
 import { logIndex } from '@kvstore/std';
@@ -14,8 +15,7 @@ import { pieceName } from '../repository/log-archive.ts';
 import { decodeEntries } from '../repository/log-entries.ts';
 import type { Repository } from '../repository/repository.ts';
 
-/** Limit on consecutive listings that yield no new entry. */
-const TRIES_MAX = 3;
+const LISTINGS_WITHOUT_PROGRESS_MAX = 3;
 
 /**
  * Yields entries at least up to the current end of the archive. Throws `BackupError` where entries
@@ -27,22 +27,26 @@ export async function* entriesSince(
 ): AsyncGenerator<LogEntry, void, undefined> {
   const lastIndex = await log.lastArchivedIndex();
   let nextIndex = logIndex(position.index + 1);
-  for (let tries = 1; nextIndex <= lastIndex; tries++) {
+  // The log after an encrypted backup must be encrypted too.
+  const mustBeEncrypted = keyId !== undefined;
+  let listingsWithoutProgress = 0;
+  while (nextIndex <= lastIndex) {
+    listingsWithoutProgress += 1;
     try {
       for await (const piece of log.coveringPieces(nextIndex, lastIndex)) {
-        // If the backup is encrypted (it has a `keyId`), the piece must be encrypted too.
-        const parts = log.read(piece, keyId !== undefined);
+        const parts = log.read(piece, mustBeEncrypted);
         for await (const entry of decodeEntries(parts, pieceName(piece))) {
           if (entry.index < nextIndex) continue;
           yield entry;
           nextIndex = logIndex(entry.index + 1);
-          tries = 0;
+          listingsWithoutProgress = 0;
         }
         if (nextIndex <= piece.last)
           throw damaged(pieceName(piece), `does not have entry ${nextIndex}`);
       }
     } catch (error) {
-      if (tries >= TRIES_MAX || !mayBeCausedByMerge(error)) throw error;
+      if (listingsWithoutProgress >= LISTINGS_WITHOUT_PROGRESS_MAX) throw error;
+      if (!mayBeCausedByMerge(error)) throw error;
     }
   }
 }

@@ -47,11 +47,11 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   const { source, request } = options;
   const restorePoint = restorePointOf(request);
   const backups = await backupsBefore(source, request, restorePoint);
-  // `verifiedPoint` is the position up to which the last health check found the log intact. If a replay to
-  // the end stops before that position, the log has lost entries. Read `verifiedPoint` before the replay:
-  // a later health check might cover entries that were archived after the replay, and cause a false
-  // warning.
-  const replaysToEnd = restorePoint.kind === 'end' && request.backup === undefined;
+  const replaysLog = request.backup === undefined;
+  const replaysToEnd = replaysLog && restorePoint.kind === 'end';
+  // The last health check found the log intact up to `verifiedPoint`, so the replay should get at
+  // least that far. Read the point first: a check after the replay could cover newer entries, and
+  // cause a false warning.
   const verifiedPoint = replaysToEnd
     ? (await readHealth(source.repository.folder)).point
     : undefined;
@@ -66,16 +66,16 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
       if (!isBackupSpecific) throw error;
       firstError ??= error;
-      // `OUT_OF_RANGE` means that the backup is intact but newer than the restore point, so it gets
-      // no warning. `backupsBefore` can select such a backup because it goes by `backup.revision`,
-      // the revision of the last write. The store in the backup is at a higher revision if its
-      // counter jumped ahead without a write, as it can while a cluster is empty.
-      if (error.code !== 'OUT_OF_RANGE') skipped.push({ backup, error });
+      // A backup may be intact but too new, which needs no warning. `backupsBefore` goes
+      // by the revision of a backup's last write. But a store's revision can jump ahead without a
+      // write, as it can while the cluster is empty.
+      const isTooNew = error.code === 'OUT_OF_RANGE';
+      if (!isTooNew) skipped.push({ backup, error });
       continue;
     }
-    const entries = request.backup === undefined ? entriesAfter(backup, options) : NO_ENTRIES;
+    const entries = replaysLog ? entriesAfter(backup, options) : NO_ENTRIES;
     const replayed = await replay(scratch, await entries, restorePoint);
-    const unreadable = request.backup === undefined ? source.unreadable.slice(0, LISTED_MAX) : [];
+    const unreadable = replaysLog ? source.unreadable.slice(0, LISTED_MAX) : [];
     const warnings = [
       ...skipped.slice(0, LISTED_MAX).map((each) => skippedWarning(each, replayed)),
       ...unreadable.map(({ message }) => `A backup that cannot be read was skipped: ${message}.`),

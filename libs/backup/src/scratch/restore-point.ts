@@ -101,10 +101,11 @@ export function revisionAt(scratch: ScratchStore, time: LogTimeMs): Revision {
  */
 function changeTime(scratch: ScratchStore, revision: Revision): number {
   // The empty namespace selects all namespaces. With `bytesMax: 0`, a page holds at most one
-  // change. In the cursor `at` below, `taken` counts the changes of its revision that were already
-  // read.
+  // change.
   const all = { namespace: '', from: new Uint8Array(0), to: undefined, bytesMax: 0 };
-  for (let at = { revision, taken: 0 }; at.revision <= scratch.machine.revision;) {
+  // `taken` counts the changes of the revision that were already read.
+  let at = { revision, taken: 0 };
+  while (at.revision <= scratch.machine.revision) {
     const { changes, next } = scratch.query({ kind: 'changes', ...all, at });
     const record = changes[0]?.record;
     if (record !== undefined) return writtenAt(record);

@@ -16,11 +16,11 @@ const MIB = 1024 ** 2;
  */
 const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;
+/** A memtable gets 1/128 of the memory: 8 MiB in a container of 1 GiB. */
 const MEMORY_PER_MEMTABLE_BYTE = 128;
 /**
- * The work limit caps the bytes that applying a command may take. That limit is set well below the
- * process's memory, to leave room for caches and requests, so exceeding it slightly is not fatal.
- * An entry that takes this multiple of the limit would run the process out of memory.
+ * A process's work limit is the bytes that it can afford for applying one command. The limit leaves
+ * room for caches and requests, so memory runs out only at about this multiple of it.
  */
 const FATAL_LIMIT_FACTOR = 3;
 
@@ -64,11 +64,11 @@ export function replayMemoryGuard(
       // True would request an estimate of the entry's work before it is applied.
       return false;
     },
-    // Called when an entry's work exceeds `threshold`. `machine.workLimit` is the limit of the
-    // cluster that wrote the entry. If that limit is no higher than this process's, the entry is
-    // applied anyway.
+    // Called when an entry's work exceeds `threshold`.
     onHeavyWork() {
-      if ((machine.workLimit?.bytes ?? Infinity) <= ownLimit) return;
+      // If the cluster that wrote the entry managed with no higher a limit, so can this process.
+      const writerLimit = machine.workLimit?.bytes ?? Infinity;
+      if (writerLimit <= ownLimit) return;
       throw new BackupError(
         'SCRATCH_FAILED',
         `entry ${currentEntryIndex} of the archived log needs more than the ${sizeText(memoryBytes)} of memory that this process has`,

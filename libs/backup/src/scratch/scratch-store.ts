@@ -86,6 +86,8 @@ export interface NewStorage {
 
 const DIRECTORY = 'store';
 const LABEL = 'restore';
+/** The value of `EntryKind.opening`. */
+const OPENING_ENTRY_KIND = 0;
 
 interface Content {
   readonly origin: Origin;
@@ -232,25 +234,21 @@ export class ScratchStore {
     await this.#runIfUsable(() => removeOrigin(this.#disk));
     this.#content = undefined;
     const steps = startOver(store, this.#options.features, start);
-    // Each of the `steps` is recorded as a synthetic log entry, and this body is hashed into the
-    // log's chain. The body contains the new cluster's first revision, which is random. So two
-    // restores of one backup get different chains, and cannot be mistaken for each other.
+    // The store takes writes only as part of a log entry, so each step ends with a synthetic one.
+    // Its body contains the new cluster's first revision, which is random. So two restores of one
+    // backup get different chains, and cannot be mistaken for each other.
     const syntheticBody = encodeUtf8(`restored at ${start.revision}`);
     try {
       let step = steps.next();
       for (; step.done !== true; step = steps.next()) {
-        const { term, chain, index: last } = store.applied;
-        const index = logIndex(last + 1);
-        // The first 0 is the entry's kind (`EntryKind.opening`). The second 0 is the entry's size
-        // in the log: a synthetic entry is never written there.
-        store.endEntry({ index, term, chain: nextChain(chain, index, term, 0, syntheticBody) }, 0);
+        endSyntheticEntry(store, syntheticBody);
         if (store.stalled) await this.#awaitStoreWork(store.whenWritable());
       }
       await this.flush();
       const keyring = this.#options.storage?.keyring;
       if (keyring && store.files.some(({ dataKey }) => dataKey === undefined)) {
-        // A reseal rewrites the unencrypted files. The callback lists folders that were set aside,
-        // and a scratch store has none.
+        // A reseal rewrites the unencrypted files with encryption. The callback lists folders of
+        // damaged data that were moved aside, which a scratch store never does.
         await this.#awaitStoreWork(new SealedStore(store, keyring, () => []).reseal());
       }
       this.#throwIfFailed();
@@ -333,6 +331,14 @@ export class ScratchStore {
     const { failure } = this.#health;
     if (failure !== undefined) throw scratchDamaged(this.#options.folder, failure);
   }
+}
+
+/** Advances the store by one entry that is in no log. Only the chain depends on `body`. */
+function endSyntheticEntry(store: LsmStore, body: Uint8Array): void {
+  const { term, chain: previousChain, index: previousIndex } = store.applied;
+  const index = logIndex(previousIndex + 1);
+  const chain = nextChain(previousChain, index, term, OPENING_ENTRY_KIND, body);
+  store.endEntry({ index, term, chain }, /* bytes in the log */ 0);
 }
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {

@@ -19,20 +19,22 @@ export type ReadFile = (sha256: string, from: number) => AsyncIterable<Uint8Arra
  * durable and verified, the next one is read.
  */
 export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<void> {
-  // The verification of the previous file. Resolves to false if that file does not match the
-  // manifest.
-  let finishing: Promise<boolean> = Promise.resolve(true);
+  // Resolves to whether the file that was written last matches the manifest.
+  let verification: Promise<boolean> = Promise.resolve(true);
   try {
-    for (const [fileIndex, { received }] of snapshot.files.entries()) {
-      await write(snapshot, fileIndex, read, received);
-      if (!(await finishing)) await receiveAgain(snapshot, fileIndex - 1, read);
-      finishing = snapshot.finish(fileIndex);
-      // Prevent an unhandled rejection, because `finishing` may reject before it is awaited.
-      finishing.catch(() => undefined);
+    for (const [fileIndex, { received: bytesOnDisk }] of snapshot.files.entries()) {
+      await write(snapshot, fileIndex, read, bytesOnDisk);
+      const isPreviousIntact = await verification;
+      if (!isPreviousIntact) await receiveAgain(snapshot, fileIndex - 1, read);
+      verification = snapshot.finish(fileIndex);
+      // Prevent an unhandled rejection, because `verification` may reject before it is awaited.
+      verification.catch(() => undefined);
     }
-    if (!(await finishing)) await receiveAgain(snapshot, snapshot.files.length - 1, read);
+    const isLastIntact = await verification;
+    if (!isLastIntact) await receiveAgain(snapshot, snapshot.files.length - 1, read);
   } finally {
-    await finishing.catch(() => undefined);
+    // Leave no verification running after an error.
+    await verification.catch(() => undefined);
   }
 }
 
@@ -43,7 +45,8 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
  */
 async function receiveAgain(snapshot: Incoming, fileIndex: number, read: ReadFile): Promise<void> {
   const { sha256, received } = snapshot.files[fileIndex] as ReceivedSnapshot['files'][number];
-  if (received > 0) {
+  const wasResumed = received > 0;
+  if (wasResumed) {
     await write(snapshot, fileIndex, read, 0);
     if (await snapshot.finish(fileIndex)) return;
   }

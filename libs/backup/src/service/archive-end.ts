@@ -1,7 +1,9 @@
 /**
  * Finds where the archived log ends. The log is stored in files called pieces, and may have gaps.
- * `findResumePosition` finds the end of the gapless part after a backup. `lastEntryOf` finds the last
- * entry of all.
+ * A restore replays the log on top of a backup, and cannot cross a gap. So there are two ends. With
+ * a backup at index 100 and the pieces 101–150 and 181–200:
+ *   - `findResumePosition` returns 150, so that the archiver fills the gap.
+ *   - `lastEntryOf` returns 200.
  */
 import { logIndex, type LogPosition } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -58,25 +60,25 @@ async function archiveEnd(repository: Repository, backup: BackupPosition): Promi
  * `BackupError`.
  */
 export async function lastEntryOf(repository: Repository): Promise<ArchivedEntry | undefined> {
-  const backup = (await repository.backups.list()).backups[0]?.position;
+  const newestBackup = (await repository.backups.list()).backups[0]?.position;
   const pieces: LogPiece[] = [];
   for await (const piece of repository.log.pieces()) {
-    if (piece.last > (backup?.index ?? 0)) pieces.push(piece);
+    if (piece.last > (newestBackup?.index ?? 0)) pieces.push(piece);
   }
   for (const piece of pieces.sort((a, b) => b.last - a.last)) {
     try {
       return await readLastPosition(repository, piece);
     } catch (error) {
       const code = error instanceof BackupError ? error.code : undefined;
+      if (code === 'DAMAGED') continue;
       // A piece that cannot be read here may still be intact, so trust the last index in its name.
-      // (NOT_FOUND means that a writer has merged the piece since it was listed.) A damaged piece
-      // is skipped instead.
+      // (NOT_FOUND means that a writer has merged the piece since it was listed.)
       const isUnreadable = code === 'WRONG_KEY' || code === 'NEWER_FORMAT' || code === 'NOT_FOUND';
       if (isUnreadable) return { index: piece.last };
-      if (code !== 'DAMAGED') throw error;
+      throw error;
     }
   }
-  return backup;
+  return newestBackup;
 }
 
 async function lastContiguousPiece(
@@ -97,10 +99,8 @@ async function lastContiguousPiece(
 async function readLastPosition({ log }: Repository, piece: LogPiece): Promise<LogPosition> {
   let end: LogPosition | undefined;
   const name = pieceName(piece);
-  for await (const { index, term, chain } of decodeEntries(
-    log.read(piece, /* mustBeEncrypted */ false),
-    name,
-  )) {
+  const content = log.read(piece, /* mustBeEncrypted */ false);
+  for await (const { index, term, chain } of decodeEntries(content, name)) {
     end = { index, term, chain };
   }
   if (end?.index === piece.last) return end;

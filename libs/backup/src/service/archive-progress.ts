@@ -1,4 +1,8 @@
-/** Tracks how far the log is archived, whether the archive fails, and when it works again. */
+/**
+ * Between backups, the service copies the committed log to the backup target (a folder or bucket).
+ * This class tracks how far that archive has come, and how far it lags behind the leader's latest
+ * mark. After a failure, it reports once that archiving works again.
+ */
 import { type Clock, type LogIndex, logIndex } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import type { LogTailOptions } from '../capture/log-tail.ts';
@@ -16,12 +20,16 @@ interface ArchiveProgressOptions extends Pick<LogTailOptions, 'latestMark'> {
 }
 
 export class ArchiveProgress {
-  /** The last entry that is archived in the backup target. Undefined until `recordArchived` reports one. */
+  /**
+   * The last entry that is archived in the backup target. Undefined until `recordArchived` reports
+   * one.
+   */
   lastArchivedIndex: LogIndex | undefined;
-  /** The highest `lastArchivedIndex` so far. `lastArchivedIndex` itself moves back when archiving restarts at a gap. */
+  /** Unlike `lastArchivedIndex`, this does not move back when archiving restarts at a gap. */
   highestArchivedIndex = 0;
   readonly #options: ArchiveProgressOptions;
   readonly #lag: ArchiveLag;
+  /** True from a failure or stall until `onResumed` has been called. */
   #wasInterrupted = false;
 
   constructor(options: ArchiveProgressOptions) {
@@ -62,8 +70,7 @@ export class ArchiveProgress {
    */
   recordArchived(last: LogIndex): boolean {
     this.#lag.recordArchived(last, this.#options.clock.monotonicMs());
-    // The first report has no earlier `lastArchivedIndex` to compare with, so it counts only if the archive has
-    // caught up.
+    // The first report has nothing to compare with, so it never counts as an advance.
     const hasAdvanced = this.lastArchivedIndex !== undefined && last > this.lastArchivedIndex;
     const hasCaughtUp = this.#lag.lagEntries === 0;
     this.lastArchivedIndex = last;
@@ -80,7 +87,8 @@ export class ArchiveProgress {
     const isTargetError = error instanceof BackupError;
     if (isTargetError) runner.errors.failed('archive', error);
     // Transient errors are not counted: nothing is lost yet, and if they persist, the lag grows.
-    if (!isTargetError || !error.retryable) runner.countFailure(error);
+    const isTransient = isTargetError && error.retryable;
+    if (!isTransient) runner.countFailure(error);
   }
 
   tick(): void {

@@ -3,6 +3,9 @@
  *
  * A backup that fell due while the service was down is made at startup. Unless verification is off,
  * old backups are removed only while the newest one is proven restorable.
+ *
+ * The target is the folder or bucket that holds the backups. Within it, a history is a series of
+ * backups with their archived log. This class works on the current history.
  */
 import { backoffMs, type Clock, crash } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -47,8 +50,8 @@ interface CycleOptions extends CycleSettings {
 }
 
 /**
- * A pending retry for the newest backup, whose verification was interrupted because the backup
- * target (the folder or bucket) was unreachable.
+ * A pending retry for the newest backup, whose verification was interrupted because the target was
+ * unreachable.
  */
 interface VerificationRetry {
   readonly backup: BackupRecord;
@@ -63,7 +66,7 @@ const FUTURE_DATE_TOLERANCE_MS = 5 * 60_000;
  * before `nextAtMs` does, and could otherwise find the backup not yet due.
  */
 const OVERDUE_MS = 250;
-/** These pauses are longer than those of other jobs, because each attempt may read the whole backup. */
+/** The pauses are longer than for other jobs, because each attempt may read the whole backup. */
 const VERIFY_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
 
 export class BackupCycle {
@@ -91,6 +94,7 @@ export class BackupCycle {
     return this.#verificationRetry !== undefined;
   }
 
+  /** When the next backup is due, on the wall clock. Undefined if none is scheduled. */
   get nextAtMs(): number | undefined {
     const { schedule, clock, runner } = this.#options;
     if (schedule === undefined) return undefined;
@@ -114,22 +118,28 @@ export class BackupCycle {
     return this.#queuedBackup;
   }
 
-  /**
-   * Forgets the last backup, because the service has switched to another history (a series of
-   * backups with their archived log).
-   */
+  /** Forgets the last backup, because the service has switched to another history. */
   reset(): void {
     this.lastBackup = undefined;
     this.#verificationRetry = undefined;
   }
 
   tick(): void {
+    this.#makeIfDue();
+    this.#retryVerificationIfDue();
+  }
+
+  #makeIfDue(): void {
     const { clock, jobs } = this.#options;
-    // `lastBackup` is undefined until the target's backups have been listed. No backup is due before
-    // then.
+    // `lastBackup` is undefined until the target's backups have been listed. No backup is due
+    // before then.
     const isDue = this.lastBackup !== undefined && clock.wallMs() >= (this.nextAtMs ?? Infinity);
     // The job has already reported any error.
     if (isDue && jobs.isIdle) this.make().catch(() => undefined);
+  }
+
+  #retryVerificationIfDue(): void {
+    const { clock, jobs } = this.#options;
     const retry = this.#verificationRetry;
     if (retry !== undefined && clock.monotonicMs() >= retry.atMs && jobs.isIdle) {
       this.#verificationRetry = undefined;
@@ -155,24 +165,27 @@ export class BackupCycle {
 
   /**
    * Verifies `backup` by a trial restore, and then applies retention. `failures` counts the earlier
-   * attempts that found the target unreachable. Only that error leads to a retry, and only while
-   * `backup` is the newest. After any other error, `#prune` decides from the health state whether
-   * old backups may be removed.
+   * attempts that found the target unreachable. After any other error, retention still runs, and
+   * `#prune` decides from the health state whether old backups may be removed.
    *
    * Runs in the background. Errors are swallowed here, because the jobs have already reported them.
    */
   async #verifyAndPrune(backup: BackupRecord, failures = 0): Promise<void> {
     if (this.#options.health !== undefined) {
       await this.#options.tryRestore(backup.id).catch((error: unknown) => {
-        const code = error instanceof BackupError ? error.code : undefined;
-        if (code !== 'TARGET_UNREACHABLE' || this.lastBackup !== backup) return;
-        const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_BACKOFF, failures);
-        this.#verificationRetry = { backup, failures: failures + 1, atMs };
+        const isUnreachable = error instanceof BackupError && error.code === 'TARGET_UNREACHABLE';
+        const isStillNewest = this.lastBackup === backup;
+        if (isUnreachable && isStillNewest) this.#scheduleVerificationRetry(backup, failures);
       });
     }
     // Skip retention: the target is unreachable, and the verification will be retried.
     if (this.#verificationRetry !== undefined) return;
     await this.#options.runner.run('retention', () => this.#prune()).catch(() => undefined);
+  }
+
+  #scheduleVerificationRetry(backup: BackupRecord, earlierFailures: number): void {
+    const atMs = this.#options.clock.monotonicMs() + backoffMs(VERIFY_BACKOFF, earlierFailures);
+    this.#verificationRetry = { backup, failures: earlierFailures + 1, atMs };
   }
 
   async #prune(): Promise<void> {

@@ -41,6 +41,7 @@ export type BackupNotice =
       readonly added: readonly string[];
       readonly removed: readonly string[];
     }
+  /** The newest backup or its log cannot be restored. `repaired` follows once it can again. */
   | { readonly kind: 'not-restorable'; readonly target: string; readonly error: BackupError }
   | { readonly kind: 'repaired'; readonly target: string }
   | { readonly kind: 'archive-resumed' | 'copy-resumed'; readonly target: string }
@@ -54,6 +55,7 @@ export type BackupNotice =
       readonly fromMs: number;
       readonly toMs: number | undefined;
     }
+  /** A call to a target hangs. */
   | { readonly kind: 'stalled'; readonly error: BackupError }
   | { readonly kind: 'copy-failed'; readonly error: BackupError }
   | { readonly kind: 'archive-failed'; readonly error: Error; readonly againInMs: number };

@@ -9,6 +9,7 @@
  *   - A fork is the new history that a cluster starts after its data was cloned or rolled back.
  *   - A restorable range is a stretch of the log that a backup and the archive cover without a gap.
  *   - A survey scans a target for restorable ranges.
+ *   - A trial restores a backup only to compare it with the cluster.
  *
  * `clock.wallMs` returns log time (the cluster's clock).
  */
@@ -44,7 +45,7 @@ export interface BackupServiceOptions
   readonly timers: Timers;
   /** If absent, targets are trusted by name, without an identity check. */
   readonly registry?: DestinationRegistry;
-  /** A second target. */
+  /** The settings of the second target, which gets a copy of the backups and the log. */
   readonly copyMonitor?: CopySettings | undefined;
   /** Called on a bug. The process must stop. */
   readonly onFatal: (error: unknown) => void;
@@ -131,12 +132,7 @@ export class BackupService {
     const guardedOptions = { ...options, guard: this.#primaryMonitor.guard };
     this.#histories = new Histories(guardedOptions, {
       onChosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
-      onLost: (error) => {
-        this.#runner.countFailure(error);
-        this.#runner.errors.failed('archive', error);
-        options.onNotice({ kind: 'history-lost', error });
-        this.#archive.restart();
-      },
+      onLost: (error) => this.#onHistoryLost(error),
     });
     this.#forkMonitor = new ForkMonitor({
       ...options,
@@ -166,30 +162,8 @@ export class BackupService {
       tryRestore: (id) => this.verify(id),
       updateHealth: () => this.#checkHealth(),
     });
-    this.#repairer =
-      this.#primaryHealth &&
-      new Repairer({
-        health: this.#primaryHealth,
-        timers: options.timers,
-        check: () => this.#checkHealth(),
-        rearchiveFromGap: () => this.#archive.restart(),
-        backUp: () => this.make().then(() => this.#cycle.verificationAndRetention),
-      });
-    this.#copier =
-      options.copyMonitor &&
-      new BackupCopier({
-        ...options,
-        ...options.copyMonitor,
-        guard: this.#copyMonitor?.guard,
-        source: () => this.#copySource(),
-        health: options.verify && new DestinationHealth(options),
-        onNotice: (notice) => {
-          options.onNotice(notice);
-          // The copier found a damaged or missing object in the primary destination.
-          if (notice.kind === 'copy-failed' && isFault(notice.error))
-            this.#runFullHealthCheck().catch(crash);
-        },
-      });
+    this.#repairer = this.#primaryHealth && this.#createRepairer(this.#primaryHealth);
+    this.#copier = options.copyMonitor && this.#createCopier(options.copyMonitor);
     this.#verifier = new Verifier({
       ...options,
       copier: this.#copier,
@@ -274,8 +248,8 @@ export class BackupService {
 
   /** Id of the history that has the cluster's own backups. */
   async ownHistoryId(): Promise<string> {
-    // `current` chooses a history if it can, which `openLastUsed` then returns. Errors of `current` are
-    // ignored, because the archive reports them and a restore does not need write access.
+    // `current` chooses a history if it can, which `openLastUsed` then returns. Errors of `current`
+    // are ignored, because the archive reports them and a restore does not need write access.
     await this.#histories.current().catch(ignoreBackupError);
     return (await this.#histories.openLastUsed()).folder.historyId;
   }
@@ -287,7 +261,9 @@ export class BackupService {
     return this.#histories.wasTakenOver === true;
   }
 
-  /** Makes a backup that includes everything that was written before the call. Throws `BackupError`. */
+  /**
+   * Makes a backup that includes everything that was written before the call. Throws `BackupError`.
+   */
   make(): Promise<BackupRecord> {
     return this.#cycle.make();
   }
@@ -300,9 +276,7 @@ export class BackupService {
     return this.#runner.run('verification', async () => {
       const { repository } = await this.#histories.verifiedCurrent();
       const backup = await repository.backups.read(id);
-      // `#verifier` tracks only trials of the newest backup, while the health check records trials
-      // of any backup. An unreachable target says nothing about the backup, so that error skips the
-      // health check.
+      // `#verifier` tracks only trials of the newest backup. The health check records every trial.
       const isNewest = [this.#cycle.lastBackup, this.#cachedList.last?.backups[0]].some(
         (each) => each?.id === id,
       );
@@ -310,6 +284,7 @@ export class BackupService {
         async (error: unknown) => {
           if (!(error instanceof BackupError)) throw error;
           if (isNewest) this.#verifier.recordTrialResult(error);
+          // An unreachable target says nothing about the backup.
           if (error.code !== 'TARGET_UNREACHABLE') {
             await this.#checkHealth({ trial: { backup, error } });
           }
@@ -332,6 +307,33 @@ export class BackupService {
     if (this.#repairer === undefined) return;
     this.#repairer.reset();
     await this.#verifier.run().catch(this.#options.onFatal);
+  }
+
+  #createRepairer(health: DestinationHealth): Repairer {
+    return new Repairer({
+      health,
+      timers: this.#options.timers,
+      check: () => this.#checkHealth(),
+      rearchiveFromGap: () => this.#archive.restart(),
+      backUp: () => this.make().then(() => this.#cycle.verificationAndRetention),
+    });
+  }
+
+  #createCopier(settings: CopySettings): BackupCopier {
+    const options = this.#options;
+    return new BackupCopier({
+      ...options,
+      ...settings,
+      guard: this.#copyMonitor?.guard,
+      source: () => this.#copySource(),
+      health: options.verify && new DestinationHealth(options),
+      onNotice: (notice) => {
+        options.onNotice(notice);
+        // The copier found a damaged or missing object in the primary destination.
+        if (notice.kind === 'copy-failed' && isFault(notice.error))
+          this.#runFullHealthCheck().catch(crash);
+      },
+    });
   }
 
   async #verifyAndRepairPrimary(): Promise<void> {
@@ -408,6 +410,13 @@ export class BackupService {
     this.#archiveProgress.reset();
   }
 
+  #onHistoryLost(error: BackupError): void {
+    this.#runner.countFailure(error);
+    this.#runner.errors.failed('archive', error);
+    this.#options.onNotice({ kind: 'history-lost', error });
+    this.#archive.restart();
+  }
+
   #onArchived(lastArchivedIndex: LogIndex): void {
     const hasAdvancedOrCaughtUp = this.#archiveProgress.recordArchived(lastArchivedIndex);
     if (!hasAdvancedOrCaughtUp) return;
@@ -439,10 +448,18 @@ export class BackupService {
     this.#primaryMonitor.tick(this.#cycle.lastBackup);
     this.#copyMonitor?.tick(this.#copier?.state.newest);
     this.#archiveProgress.tick();
+    this.#retryVerificationIfDue();
+    this.#checkHealthIfDue();
+  }
+
+  #retryVerificationIfDue(): void {
     const mayRetryVerification =
       this.#jobs.isIdle && !this.#cycle.awaitsVerification && !this.#archiveProgress.error;
     if (mayRetryVerification && this.#verifier.isRetryDue)
       this.#verifier.run().catch(this.#options.onFatal);
+  }
+
+  #checkHealthIfDue(): void {
     const mayCheckHealth =
       this.#cycle.lastBackup !== undefined && this.#jobs.isIdle && !this.#repairer?.isRunning;
     // The periodic health check runs through the repairer, which checks first and repairs only on a
@@ -451,7 +468,10 @@ export class BackupService {
       this.#repairer?.run().catch(this.#options.onFatal);
   }
 
-  /** Lists the backups, newest first. If no backup was known yet, also records the newest one in `#cycle`. */
+  /**
+   * Lists the backups, newest first. If no backup was known yet, also records the newest one in
+   * `#cycle`.
+   */
   async #loadBackups(): Promise<readonly BackupRecord[]> {
     const { backups } = await this.#cachedList.list();
     this.#cycle.lastBackup ??= backups[0];

@@ -36,9 +36,9 @@ interface Monitor {
 
 const CHECK_MS = 5_000;
 /**
- * How long after the start to request a hold if the archive's end is still unknown. A hold normally
- * names the entry after that end. `ensureHeld` requests a hold that names no entry. This request is
- * delayed, because it makes members of earlier releases report a gap that does not exist.
+ * A hold normally names the first entry that is not archived yet. That entry is unknown until the
+ * backup target answers. After this time, `ensureHeld` requests a hold without naming an entry.
+ * Such a hold is a last resort, because members of earlier releases then report a false gap.
  */
 const SLOW_START_MS = 20_000;
 
@@ -72,10 +72,8 @@ export class ContinuousArchive {
       try {
         await this.#runRound();
       } catch (error) {
-        const isExpected =
-          error instanceof BackupError ||
-          error instanceof LogGapError ||
-          error instanceof LogChainError;
+        const isLogError = error instanceof LogGapError || error instanceof LogChainError;
+        const isExpected = isLogError || error instanceof BackupError;
         if (!isExpected) throw error;
         this.#hold.ensureHeld();
         const againInMs = backoffMs(JOB_RETRY, this.#consecutiveFailures);
@@ -84,7 +82,6 @@ export class ContinuousArchive {
         await this.#pause(againInMs);
         // After a gap or a broken chain, archiving can resume only from a backup that includes the
         // unreadable entry.
-        const isLogError = !(error instanceof BackupError);
         if (isLogError && !this.#lostEntry?.isBackedUp) await this.#backUpAfterGap();
       }
     }
@@ -121,11 +118,7 @@ export class ContinuousArchive {
     const newest = newestListed ?? (await this.#makeBaseBackup());
     // Another history may have been chosen in the meantime. The next round then continues that one.
     if ((await histories.current()) !== history) return;
-    // If this history has no lost entry, 0 lets every backup pass the filter below.
-    const lostIndex = this.#lostEntry?.history === history.id ? this.#lostEntry.index : 0;
-    // Ignore backups from before a lost entry, because archiving from there would run into the same
-    // entry again.
-    const usableOlderBackups = older.filter(({ position }) => position.index >= lostIndex);
+    const usableOlderBackups = older.filter((backup) => this.#canResumeFrom(backup, history));
     const resumePosition = await findResumePosition(repository, newest, usableOlderBackups);
     if (this.#isStopped) return;
     this.#recordArchived(resumePosition.index, history);
@@ -157,6 +150,13 @@ export class ContinuousArchive {
       this.#checkTimer?.cancel();
     }
     if (monitor.failure !== undefined) throw monitor.failure;
+  }
+
+  /** Archiving from a backup that ends before a lost entry would run into that entry again. */
+  #canResumeFrom(backup: BackupRecord, history: History): boolean {
+    const lost = this.#lostEntry;
+    if (lost === undefined || lost.history !== history.id) return true;
+    return backup.position.index >= lost.index;
   }
 
   /**

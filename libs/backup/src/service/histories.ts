@@ -174,14 +174,7 @@ export class Histories {
       candidates.push(await this.#examine(id));
     }
     const lastWritten = candidates.find(({ id }) => id === saved?.history);
-    // The history that this data directory last wrote to has vanished: the target has neither its
-    // claim nor any of its entries.
-    const hasVanished = lastWritten?.writer === undefined && lastWritten?.end === undefined;
-    if (saved !== undefined && hasVanished) {
-      this.#lostClaimError ??= this.#reportLoss(archiveLostError(target.name, saved.history));
-    }
-    this.wasTakenOver ??=
-      lastWritten?.writer !== undefined && lastWritten.writer.token !== saved?.token;
+    this.#detectLossOrTakeover(saved, lastWritten);
     const best = this.#bestOf(candidates, saved);
     // If no history can be continued, a random id starts a new fork.
     const history = await this.#takeClaim(best?.id ?? randomUUID());
@@ -199,6 +192,17 @@ export class Histories {
     this.#lostClaimError = undefined;
     this.#listener.onChosen(history, best?.end === undefined);
     return history;
+  }
+
+  /** Compares the claim saved in the data directory with what the target now has of its history. */
+  #detectLossOrTakeover(saved: SavedClaim | undefined, inTarget: Candidate | undefined): void {
+    const writer = inTarget?.writer;
+    const hasVanished = saved !== undefined && writer === undefined && inTarget?.end === undefined;
+    if (hasVanished && this.#lostClaimError === undefined) {
+      const error = archiveLostError(this.#options.target.name, saved.history);
+      this.#lostClaimError = this.#reportLoss(error);
+    }
+    this.wasTakenOver ??= writer !== undefined && writer.token !== saved?.token;
   }
 
   async #examine(id: string): Promise<Candidate> {

@@ -15,6 +15,7 @@ export class Jobs {
   #pendingCount = 0;
   running: Job | undefined;
 
+  /** `clock` is the cluster's log clock, whose `wallMs` returns log time. */
   constructor(clock: Pick<Clock, 'wallMs'>) {
     this.#clock = clock;
   }

@@ -1,6 +1,9 @@
 /**
  * Runs restores one at a time, and never concurrently with other backup jobs. A restore interrupted
  * by a shutdown resumes after the next start, but only in the cluster in which it began.
+ *
+ * A restore rebuilds the backed-up state in a temporary "scratch" store, and then writes its keys
+ * to the cluster. The request and its progress are saved in a file, the checkpoint.
  */
 import { join } from 'node:path';
 import type { LogClock } from '@kvstore/cluster-client';
@@ -59,7 +62,7 @@ const RESUME_MS_MAX = 24 * 3_600_000;
  * after the restore has ended.
  */
 const TICKET_VALID_MS = 10 * 60_000;
-/** How long `restore` waits before it returns, so that an early refusal reaches its caller as an error. */
+/** How long `restore` waits for an early refusal before it returns. */
 const REFUSAL_WAIT_MS = 2_000;
 const REFUSAL_POLL_MS = 20;
 /** Timeout for stopping: the target may hang, and the rest of the process also needs time to stop. */
@@ -72,13 +75,9 @@ export class RestoreService {
   readonly #stopping = new AbortController();
   /** The running or last restore. */
   #progress: RestoreProgress | undefined;
-  /**
-   * The interrupted restore that `start` has resumed. `#run` checks only this restore for a
-   * takeover by another node.
-   */
-  #resumedProgress: RestoreProgress | undefined;
   /** The checkpoint that `load` found. It stands in for `#progress` until `start` clears it. */
   #checkpointBeforeStart: RestoreCheckpoint | undefined;
+  /** Set from when a restore is queued until its job has ended, including the cleanup. */
   #restoreJob: Promise<void> | undefined;
 
   constructor(options: RestoreServiceOptions) {
@@ -102,10 +101,9 @@ export class RestoreService {
     const progress = new RestoreProgress(this.#checkpointPath, savedCheckpoint, clock);
     this.#progress = progress;
     if (hasEnded(savedCheckpoint)) return;
-    if (Math.abs(clock.wallMs() - savedCheckpoint.savedMs) < RESUME_MS_MAX) {
-      this.#resumedProgress = progress;
-      this.#enqueue(progress);
-    } else await this.#finishRestore(progress, tooOldError(savedCheckpoint));
+    const isRecent = Math.abs(clock.wallMs() - savedCheckpoint.savedMs) < RESUME_MS_MAX;
+    if (isRecent) this.#enqueue(progress, 'resumed');
+    else await this.#finishRestore(progress, tooOldError(savedCheckpoint));
   }
 
   /** A running restore resumes after the next start. */
@@ -149,7 +147,8 @@ export class RestoreService {
     const checkpoint = { clusterId, request, state, savedMs };
     const progress = new RestoreProgress(this.#checkpointPath, checkpoint, clock);
     this.#progress = progress;
-    this.#enqueue(progress, () => removeScratch(this.#scratchPath));
+    this.#enqueue(progress, 'new');
+    // Watch the first phases briefly, so that an early refusal reaches the caller as an error.
     const deadlineMs = clock.monotonicMs() + REFUSAL_WAIT_MS;
     const isPreparing = (): boolean => READ_ONLY_PHASES.includes(progress.checkpoint.state.phase);
     while (isPreparing() && clock.monotonicMs() < deadlineMs) await this.#pause();
@@ -176,11 +175,12 @@ export class RestoreService {
     return new Promise((resolve) => void this.#options.timers.after(REFUSAL_POLL_MS, resolve));
   }
 
-  #enqueue(progress: RestoreProgress, prepare?: () => Promise<void>): void {
+  #enqueue(progress: RestoreProgress, origin: 'new' | 'resumed'): void {
     this.#restoreJob = this.#options.jobs
       .run('restore', async () => {
-        await prepare?.();
-        await this.#run(progress);
+        // A resumed restore keeps its scratch store.
+        await (origin === 'new' ? removeScratch(this.#scratchPath) : undefined);
+        await this.#run(progress, origin);
       })
       .catch(this.#options.onFatal)
       .finally(() => {
@@ -189,20 +189,19 @@ export class RestoreService {
   }
 
   /** Rejects only on a bug. */
-  async #run(progress: RestoreProgress): Promise<void> {
+  async #run(progress: RestoreProgress, origin: 'new' | 'resumed'): Promise<void> {
     const { client, clock, logClock, timers, onNotice } = this.#options;
     const { signal } = this.#stopping;
     const retrier = new Retrier({ clock, timers, signal });
     const beganMs = clock.monotonicMs();
     try {
       signal.throwIfAborted();
-      if (progress === this.#resumedProgress && (await this.#options.wasTakenOver()))
-        throw supersededError();
+      if (origin === 'resumed' && (await this.#options.wasTakenOver())) throw supersededError();
       await progress.save();
       progress.beginPhase('choosing');
       await retrier.run(async () => {
-        if (!(await logClock.sync()))
-          throw unavailableError(failure('NO_LEADER', 'no leader is responding'));
+        const isSynced = await logClock.sync();
+        if (!isSynced) throw unavailableError(failure('NO_LEADER', 'no leader is responding'));
       });
       await runRestore({
         ...this.#options,

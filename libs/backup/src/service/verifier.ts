@@ -1,5 +1,7 @@
 /**
  * Runs `backup verify`, and decides what the service reports about the health of its destinations.
+ * A destination holds backups, and an archive of the log entries after them. A verification proves
+ * by a trial restore that the store could be rebuilt from these.
  *
  * Invariant: a destination is reported as restorable only if all of these hold:
  *   1. Its stored objects are verified.
@@ -53,10 +55,13 @@ const IDLE_POLLS_MAX = 180;
 const COMMIT_TRIES = 5;
 /** The pauses are long, because each attempt may read the whole backup. */
 const TRIAL_RETRY_BACKOFF = { pauseMsMin: 30_000, pauseMsMax: 3_600_000 };
+const NEVER = Infinity;
+const AT_ONCE = -Infinity;
 
 export class Verifier {
   readonly #options: VerifierOptions;
   #running: Promise<void> | undefined;
+  /** Whether `run` was called since the current verification began, so that another must follow. */
   #isRequested = false;
   #isStopped = false;
   /**
@@ -70,7 +75,7 @@ export class Verifier {
    */
   #blockingError: BackupError | undefined;
   #failedTrials = 0;
-  #retryAtMs = Infinity;
+  #retryAtMs = NEVER;
 
   constructor(options: VerifierOptions) {
     this.#options = options;
@@ -105,7 +110,7 @@ export class Verifier {
     if (error === undefined || isFault(error)) {
       this.#blockingError = undefined;
       this.#failedTrials = 0;
-      this.#retryAtMs = Infinity;
+      this.#retryAtMs = NEVER;
       return;
     }
     this.#blockingError = error;
@@ -116,7 +121,7 @@ export class Verifier {
 
   /** Makes the retry of a failed trial restore due now. Called when the destination works again. */
   retrySoon(): void {
-    if (this.#blockingError !== undefined) this.#retryAtMs = -Infinity;
+    if (this.#blockingError !== undefined) this.#retryAtMs = AT_ONCE;
   }
 
   /**
@@ -223,13 +228,14 @@ export class Verifier {
     targets: readonly BackupTarget[],
     work: () => Promise<void>,
   ): Promise<void> {
-    let done: Promise<boolean> | undefined;
-    while (!this.#isStopped && targets.every(({ stall }) => stall === undefined)) {
-      done ??= work()
-        .catch(ignoreBackupError)
-        .then(() => true);
+    const mayContinue = () => !this.#isStopped && targets.every(({ stall }) => stall === undefined);
+    if (!mayContinue()) return;
+    const done = work()
+      .catch(ignoreBackupError)
+      .then(() => true);
+    do {
       if (await withTimeout(done, POLL_MS, this.#options.timers)) return;
-    }
+    } while (mayContinue());
   }
 
   #pause(): Promise<void> {

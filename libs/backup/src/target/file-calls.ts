@@ -24,6 +24,7 @@ export class FileCalls {
 
   /** `call` must make its file system calls sequentially. */
   async run<Result>(call: () => Promise<Result>): Promise<Result> {
+    // All waiting calls wake together. The first takes its turn, and the others wait again.
     while (this.#current) await this.#current;
     const result = call();
     const settled = result.then(

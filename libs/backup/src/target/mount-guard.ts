@@ -2,9 +2,10 @@
  * Distinguishes a folder of backups from the bare mount point that is left at its path after
  * `umount`. Backups there would fill the underlying disk, and be hidden by the next `mount`.
  *
- * A directory that has no backups and nothing mounted on it is refused in two cases: it has
- * replaced the directory in use, or a file system was mounted at this path when it was last used. A
- * state file remembers the mount across restarts.
+ * A directory that has no backups and nothing mounted on it is refused in two cases:
+ *   - This process has used a different directory at the same path.
+ *   - A file system was mounted at this path when it was last used. A state file remembers that
+ *     across restarts.
  */
 import type { Stats } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
@@ -25,6 +26,7 @@ const stateSchema = z.object({ folder: z.string(), isMounted: z.boolean() });
 export class MountGuard {
   readonly #root: string;
   readonly #options: MountGuardOptions;
+  /** The device and inode of the directory that last passed `check`. */
   #inUse: Pick<Stats, 'dev' | 'ino'> | undefined;
 
   constructor(root: string, options: MountGuardOptions) {
@@ -43,16 +45,16 @@ export class MountGuard {
 
   /** `found` is what is at the path now. Throws `BackupError` TARGET_INVALID, or an error of the file system. */
   async check(found: Stats): Promise<void> {
-    if (found.dev === this.#inUse?.dev && found.ino === this.#inUse.ino) return;
+    const isSameDirectory = found.dev === this.#inUse?.dev && found.ino === this.#inUse.ino;
+    if (isSameDirectory) return;
     const { stateFilePath, clusterId } = this.#options;
     const saved = await readStateFile(stateFilePath, stateSchema);
     const wasMounted = saved?.folder === this.#root && saved.isMounted;
     // A mounted directory is on a different device than its parent.
-    const isMounted = (await stat(dirname(await realpath(this.#root)))).dev !== found.dev;
-    // If `#inUse` is set here, `found` has replaced that directory, because the same directory
-    // would have returned above.
-    const isReplacement = this.#inUse !== undefined;
-    const isSuspect = !isMounted && (wasMounted || isReplacement);
+    const parent = await stat(dirname(await realpath(this.#root)));
+    const isMounted = parent.dev !== found.dev;
+    const hasUsedOtherDirectory = this.#inUse !== undefined;
+    const isSuspect = !isMounted && (wasMounted || hasUsedOtherDirectory);
     // A suspect directory is still accepted if it has backups, which are kept in folders that are
     // named by a cluster id.
     if (isSuspect && !(await readdir(this.#root)).some(isHistoryId)) {

@@ -11,6 +11,13 @@ import { backoffMs } from '@kvstore/std';
 import { s3Status } from './s3-errors.ts';
 
 const RETRY = { pauseMsMin: 200, pauseMsMax: 10_000 };
+/** The status of a request that starts at or past the end of the object. */
+const RANGE_NOT_SATISFIABLE = 416;
+/**
+ * With this length, no position equals the end. The download then ends only when a further request
+ * gets `RANGE_NOT_SATISFIABLE`.
+ */
+const UNKNOWN_LENGTH = Number.NaN;
 
 export async function* download(
   request: (
@@ -22,7 +29,7 @@ export async function* download(
   let position = offset;
   // The object's ETag. A resumed request sends it, and so fails if the object was replaced.
   let IfMatch: string | undefined;
-  let failure: unknown;
+  let lastError: unknown;
   // Any received bytes reset `failures`. The loop still ends, because the object is finite.
   for (let failures = 0; failures < attempts; failures++) {
     if (failures > 0) await pause(backoffMs(RETRY, failures - 1));
@@ -33,8 +40,7 @@ export async function* download(
         ...(IfMatch && { IfMatch }),
       });
     } catch (error) {
-      // Range Not Satisfiable: `position` is at or past the end of the object.
-      if (s3Status(error) === 416) return;
+      if (s3Status(error) === RANGE_NOT_SATISFIABLE) return;
       throw error;
     }
     if (position > 0 && response.ContentRange?.startsWith(`bytes ${position}-`) !== true) {
@@ -42,21 +48,20 @@ export async function* download(
       throw new Error('the server did not return the requested byte range');
     }
     IfMatch = response.ETag;
-    // Without a content length, `end` is NaN and never equals `position`. The download then ends when a
-    // further request gets the status 416.
-    const end = position + (response.ContentLength ?? Number.NaN);
+    const end = position + (response.ContentLength ?? UNKNOWN_LENGTH);
     try {
       for await (const bytes of response.Body as Readable as AsyncIterable<Uint8Array>) {
         position += bytes.length;
         failures = 0;
         yield bytes;
       }
-      // This error is used only if the check below finds that the body ended early.
-      failure = new Error(`the object ends at ${position} instead of ${end}`);
+      if (position === end) return;
+      lastError = new Error(`the object ends at ${position} instead of ${end}`);
     } catch (error) {
-      failure = error;
+      // A connection that breaks after the last byte does no harm.
+      if (position === end) return;
+      lastError = error;
     }
-    if (position === end) return;
   }
-  throw failure;
+  throw lastError;
 }
