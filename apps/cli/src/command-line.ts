@@ -38,17 +38,7 @@ export async function runCommandLine(
       const rest = words.slice(command.name.split(' ').length);
       return await runClientCommand(command, [...options, ...rest]);
     }
-    const [option] = options;
-    // The commands that run a service, and `completion`, have their own options. They do not take
-    // the client options that may precede a command, such as `--endpoints`.
-    const commandName = [...serviceCommands.map(({ name }) => name), 'completion'].find(
-      (each) => each === words[0],
-    );
-    if (option !== undefined && commandName !== undefined) {
-      throw new UsageError(
-        `${option} is not an option of ${commandName}: kvstore ${commandName} --help lists its options`,
-      );
-    }
+    refuseLeadingOptions(options, words, serviceCommands);
     await dispatch(words, [...serviceCommands, ...groupAndCompletionCommands(serviceCommands)], {
       out: (text) => process.stdout.write(text),
       notice: (text) => process.stderr.write(text),
@@ -56,6 +46,24 @@ export async function runCommandLine(
     });
   } catch (error) {
     reportError(error, command?.name, wantsJson(argv));
+  }
+}
+
+/**
+ * The commands that run a service, and `completion`, have their own options. They do not take the
+ * client options that may precede a command, such as `--endpoints`.
+ */
+function refuseLeadingOptions(
+  [option]: readonly string[],
+  [commandName = '']: readonly string[],
+  serviceCommands: readonly Command[],
+): void {
+  const hasOwnOptions =
+    commandName === 'completion' || serviceCommands.some(({ name }) => name === commandName);
+  if (option !== undefined && hasOwnOptions) {
+    throw new UsageError(
+      `${option} is not an option of ${commandName}: kvstore ${commandName} --help lists its options`,
+    );
   }
 }
 

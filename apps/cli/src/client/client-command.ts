@@ -39,7 +39,9 @@ export interface ClientCommand {
 
 /** The summary defaults to the first sentence of the first operation's comment, without the full stop. */
 export function summaryOf({ summary, operations: [first] }: ClientCommand): string {
-  return summary ?? /^.*?[.](?= |$)/.exec(apiCommentOf(first))?.[0].slice(0, -1) ?? '';
+  if (summary !== undefined) return summary;
+  const firstSentence = /^.*?[.](?= |$)/.exec(apiCommentOf(first))?.[0] ?? '';
+  return firstSentence.slice(0, -1);
 }
 
 let cachedDeclarationTexts: ReturnType<typeof declarationTexts> | undefined;
@@ -67,13 +69,29 @@ export function operationHasNamespace(operation: ApiOperation): boolean {
   return fields.some(({ name }) => name === 'namespace' || name === 'only_namespace');
 }
 
-/**
- * Builds the help text: the usage line, the description and the options. In the usage line,
- * `[options]` is moved before a `--`, because all words after that belong to the child program.
- */
 export function helpOf(command: ClientCommand): string {
-  const { name, usage, options = {}, summary, details, operations } = command;
-  const comment = summary === undefined ? apiCommentOf(operations[0]) : `${summary}.`;
+  const { summary, details, operations } = command;
+  const description = summary === undefined ? apiCommentOf(operations[0]) : `${summary}.`;
+  return [
+    usageLineOf(command),
+    '',
+    ...wrapText(description),
+    ...(details === undefined ? [] : ['', ...wrapText(details)]),
+    '',
+    ...optionLinesOf(command),
+    '',
+  ].join('\n');
+}
+
+function usageLineOf({ name, usage }: ClientCommand): string {
+  const words = usage === '' ? name : `${name} ${usage}`;
+  // All words after `--` belong to the child program, so the options go before it.
+  if (words.includes(' -- ')) return `Usage: kvstore ${words.replace(' -- ', ' [options] -- ')}`;
+  return `Usage: kvstore ${words} [options]`;
+}
+
+function optionLinesOf(command: ClientCommand): string[] {
+  const { options = {} } = command;
   const { namespace: _, ...withoutNamespace } = SESSION_OPTIONS;
   const sessionOptions = acceptsNamespaceOption(command) ? SESSION_OPTIONS : withoutNamespace;
   const rows = Object.entries({ ...options, ...sessionOptions }).map(
@@ -83,18 +101,7 @@ export function helpOf(command: ClientCommand): string {
     },
   );
   const width = Math.max(...rows.map(([names]) => names.length)) + 2;
-  return [
-    `Usage: kvstore ${name}${usage && ` ${usage}`} [options]`.replace(
-      / -- (.*) \[options\]$/,
-      ' [options] -- $1',
-    ),
-    '',
-    ...wrapText(comment),
-    ...(details === undefined ? [] : ['', ...wrapText(details)]),
-    '',
-    ...rows.map(([names, text]) => `  ${names.padEnd(width)}${text}`),
-    '',
-  ].join('\n');
+  return rows.map(([names, text]) => `  ${names.padEnd(width)}${text}`);
 }
 
 export async function runClientCommand(
@@ -107,7 +114,9 @@ export async function runClientCommand(
     process.stdout.write(helpOf(command));
     return;
   }
+  // A child program is required by `NAME -- COMMAND`, and optional in `NAME [-- COMMAND]`.
   const acceptsProgram = usage.includes('-- ');
+  const requiresProgram = usage.includes(' -- ') && !usage.includes('[--');
   const given = readArguments(argv, options, acceptsProgram);
   checkPositionals(usage, given.words, command.wordsAllowedEmpty?.(given));
   if (given.has('namespace') && !acceptsNamespaceOption(command)) {
@@ -120,7 +129,6 @@ export async function runClientCommand(
   if (given.text('output') === 'table' && !printsTable) {
     throw new UsageError(`-o table has no effect: ${command.name} prints no table here`);
   }
-  const requiresProgram = usage.includes(' -- ') && !usage.includes('[--');
   if (requiresProgram && given.program.length === 0) {
     throw new UsageError('the program to start is missing: name it after --');
   }

@@ -49,8 +49,7 @@ export class JsonScanner {
 
   /** Skips white space. Returns the next character, or '' at the end. */
   peek(): string {
-    // At the end of the text, '.' stops the loop, as any character other than white space would.
-    while (' \t\r\n'.includes(this.#text[this.offset] ?? '.')) this.offset++;
+    while (isWhiteSpace(this.#text[this.offset])) this.offset++;
     return this.#text[this.offset] ?? '';
   }
 
@@ -88,15 +87,17 @@ export class JsonScanner {
       this.peek();
       const start = this.offset;
       const name = this.#readMemberName();
-      if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
-      if (this.#refusesLoss) names.add(name);
+      if (this.#refusesLoss) {
+        if (names.has(name)) throw new JsonError(start, `${quoted(name)} is given twice`);
+        names.add(name);
+      }
       this.#isInJsonMember = wasInJsonMember || name === 'json';
       this.scanValue(depth + 1);
       this.#isInJsonMember = wasInJsonMember;
     }
   }
 
-  /** Starts at the opening bracket, and yields before each element. */
+  /** Consumes the brackets and commas. At each yield, the caller must consume one element. */
   *#elements(closingBracket: string): Generator<void> {
     this.offset++;
     if (this.#consumeIf(closingBracket)) return;
@@ -124,6 +125,7 @@ export class JsonScanner {
     for (let code = text.charCodeAt(at); code !== QUOTE; code = text.charCodeAt(at)) {
       if (code === BACKSLASH) at = endOfMatch(ESCAPE, text, at);
       else if (code >= SPACE) at++;
+      // A control character, or the end of the text, where `code` is NaN.
       else throw new JsonError(at);
     }
     this.offset = at + 1;
@@ -138,6 +140,10 @@ export class JsonScanner {
     if (losesDigitsWhenParsed(source))
       throw new JsonError(start, `${quoted(source)} would be rounded`);
   }
+}
+
+function isWhiteSpace(char: string | undefined): boolean {
+  return char === ' ' || char === '\t' || char === '\r' || char === '\n';
 }
 
 function endOfMatch(pattern: RegExp, text: string, at: number): number {

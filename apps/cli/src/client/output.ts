@@ -8,6 +8,8 @@ import { escapeControls, escapeControlsInLines, notice } from '../terminal.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
 
+const LINE_FEED = 10;
+
 export class Output {
   readonly isJson: boolean;
   /**
@@ -15,6 +17,7 @@ export class Output {
    * two of them.
    */
   readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  /** The column widths and names of the table being printed. Later rows may widen a column. */
   #widths: number[] = [];
   #columns: readonly string[] = [];
 
@@ -25,9 +28,9 @@ export class Output {
     this.isJson = format === 'json';
   }
 
-  /** Prints a value. On a terminal, adds a trailing line feed (byte 10) if the value has none. */
+  /** Prints a value. On a terminal, adds a trailing line feed if the value has none. */
   async printValue(bytes: Uint8Array): Promise<void> {
-    const needsNewline = process.stdout.isTTY && bytes.at(-1) !== 10;
+    const needsNewline = process.stdout.isTTY && bytes.at(-1) !== LINE_FEED;
     await this.write(needsNewline ? Buffer.concat([bytes, Buffer.from('\n')]) : bytes);
   }
 
@@ -38,7 +41,7 @@ export class Output {
       await this.write(part);
       last = part;
     }
-    if (process.stdout.isTTY && last.at(-1) !== 10) await this.write('\n');
+    if (process.stdout.isTTY && last.at(-1) !== LINE_FEED) await this.write('\n');
   }
 
   async write(data: string | Uint8Array): Promise<void> {
@@ -142,7 +145,7 @@ export class Output {
    */
   async #table(name: string, items: readonly Row[]): Promise<void> {
     await this.write(`\n${name}\n`);
-    // Forget the previous table, so that `rows` prints a header even if the columns are the same.
+    // Forget the previous table, so that `printRows` prints a header even for the same columns.
     this.#columns = [];
     const rows = items.map(flattened);
     const hasTables = rows.some((row) => Object.values(row).some(isTable));

@@ -64,8 +64,8 @@ export class Session {
     const { promise, reject } = Promise.withResolvers<never>();
     promise.catch(() => undefined);
     this.rejectsIfUnreachable = promise;
-    // With an explicit timeout, do not fail fast, because the store may still be starting.
     const baseFetch = httpFetch(security);
+    // With an explicit timeout, do not fail fast, because the store may still be starting.
     const fetch = timeout === undefined ? failFast(baseFetch, endpoints.length, reject) : baseFetch;
     this.output = new Output(args.text('output'));
     this.namespace = args.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');

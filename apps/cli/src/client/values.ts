@@ -19,7 +19,8 @@ const STORED_VALUE_MEMBER = 'json';
 export async function readValue(word: string, what = 'the value'): Promise<string | Uint8Array> {
   const tooLargeMessage = `${what} ${TOO_LARGE_SUFFIX}`;
   if (word === '-') return readWhole(process.stdin, tooLargeMessage);
-  if (word.startsWith('@@') || !word.startsWith('@')) return word.replace(/^@@/, '@');
+  if (!word.startsWith('@')) return word;
+  if (word.startsWith('@@')) return word.slice(1);
   const path = word.slice(1);
   if (path === '') throw new UsageError('@ names no file: write @@ for a literal @');
   try {
@@ -108,8 +109,8 @@ async function* decompressed(entry: Entry, coding: string, stored: Uint8Array) {
   // Rejects bytes after the compressed data, except for the zeros with which a gzip stream may be
   // padded.
   const afterFrame = (rest: Uint8Array): void => {
-    if (rest.some((byte) => byte !== 0 || coding !== 'gzip'))
-      throw new Error('bytes after its end');
+    const isGzipPadding = coding === 'gzip' && rest.every((byte) => byte === 0);
+    if (rest.length > 0 && !isGzipPadding) throw new Error('bytes after its end');
   };
   try {
     yield* decompressParts(coding, stored, { chunkSize: 256 * 1024, afterFrame });

@@ -42,18 +42,18 @@ const list: ClientCommand = {
     ranges: { text: 'lists the restorable time ranges and their gaps instead of the backups' },
   },
   async run(session, given) {
-    const backups = await fetchStatus(session);
-    if (given.has('ranges')) return listRanges(session, backups);
-    const { entries, running, trouble, restore, copy } = backups;
+    const status = await fetchStatus(session);
+    if (given.has('ranges')) return listRanges(session, status);
+    const { entries, running, trouble, restore, copy } = status;
     await session.output.printRows(entries.map(rowOf));
     if (running) {
       const progress = running.job === 'restore' && restore ? `: ${formatProgress(restore)}` : '';
       process.stderr.write(`running: ${running.job}, since ${running.since}${progress}\n`);
     }
     if (copy) process.stderr.write(`copy: ${formatCopy(copy)}\n`);
-    for (const each of healthOfDestinations(backups))
+    for (const each of healthOfDestinations(status))
       process.stderr.write(`${formatHealth(each)}\n`);
-    for (const each of periodsOf(backups)) process.stderr.write(`${formatPeriod(each)}\n`);
+    for (const each of periodsOf(status)) process.stderr.write(`${formatPeriod(each)}\n`);
     if (trouble) notice(`${trouble.message}. ${trouble.remedy}`);
     if (copy?.trouble) notice(`copying fails: ${copy.trouble.message}. ${copy.trouble.remedy}`);
   },
@@ -117,14 +117,14 @@ export const backupCommands: readonly ClientCommand[] = [list, backupNow, verify
  * Prints the restorable time ranges. Fails if the ranges of a destination are unknown, because
  * empty output would suggest that it has none.
  */
-async function listRanges({ output }: Session, backups: ServiceStatus): Promise<void> {
-  await output.printRows(periodsOf(backups));
-  for (const each of healthOfDestinations(backups)) if (each.trouble) notice(formatHealth(each));
-  for (const each of [backups, backups.copy]) {
+async function listRanges({ output }: Session, status: ServiceStatus): Promise<void> {
+  await output.printRows(periodsOf(status));
+  for (const each of healthOfDestinations(status)) if (each.trouble) notice(formatHealth(each));
+  for (const each of [status, status.copy]) {
     if (each?.restorable && !each.restorable.ranges?.length)
       notice(`${each.target}: nothing can be restored`);
   }
-  const withUnknownRanges = [backups, backups.copy].find((each) => each && !each.restorable);
+  const withUnknownRanges = [status, status.copy].find((each) => each && !each.restorable);
   if (!withUnknownRanges) return;
   throw commandErrorOf(
     withUnknownRanges.trouble ?? {
@@ -139,8 +139,8 @@ async function listRanges({ output }: Session, backups: ServiceStatus): Promise<
  * The restorable time ranges of each destination. Each range is followed by the gap that begins at
  * its end, if there is one.
  */
-function periodsOf(backups: ServiceStatus): Period[] {
-  return [backups, backups.copy].flatMap((each) => {
+function periodsOf(status: ServiceStatus): Period[] {
+  return [status, status.copy].flatMap((each) => {
     const { ranges = [], gaps = [] } = each?.restorable ?? {};
     const destination = each?.target ?? '';
     return ranges.flatMap(({ from = '', to = '', backup = '' }): Period[] => {
@@ -174,12 +174,12 @@ async function verifyAll(session: Session): Promise<void> {
     );
   }
   await session.kv.call('BackupVerifyAll', {});
-  let backups: ServiceStatus;
+  let status: ServiceStatus;
   do {
     await sleep(POLL_MS);
-    backups = await fetchStatus(session);
-  } while (backups.verifying_all);
-  const destinations = healthOfDestinations(backups);
+    status = await fetchStatus(session);
+  } while (status.verifying_all);
+  const destinations = healthOfDestinations(status);
   await session.output.printRows(
     destinations.map(({ target, state, restorable_to = '', backup = '' }) => ({
       destination: target,
@@ -188,20 +188,18 @@ async function verifyAll(session: Session): Promise<void> {
       backup,
     })),
   );
-  for (const each of periodsOf(backups)) {
+  for (const each of periodsOf(status)) {
     if (each.state === 'gap') notice(`warning: ${formatPeriod(each)}`);
   }
-  // Compare each destination with its state before the request. A new `repaired_at` means that
-  // damage was repaired. An unchanged `verified_at` means that no verification has completed.
   for (const [index, old] of before.entries()) {
     const current = destinations[index] ?? old;
-    if (current.repaired_at !== old.repaired_at)
-      notice(`${current.target} was repaired: ${current.repaired}`);
+    const wasJustRepaired = current.repaired_at !== old.repaired_at;
+    const wasJustVerified = current.verified_at !== old.verified_at;
+    if (wasJustRepaired) notice(`${current.target} was repaired: ${current.repaired}`);
     if (current.trouble) throw commandErrorOf(current.trouble);
-    if (current.verified_at === old.verified_at)
-      throw commandErrorOf(backups.trouble ?? UNKNOWN_FAILURE);
+    if (!wasJustVerified) throw commandErrorOf(status.trouble ?? UNKNOWN_FAILURE);
   }
-  const trouble = backups.trouble ?? backups.copy?.trouble;
+  const trouble = status.trouble ?? status.copy?.trouble;
   if (trouble) notice(`warning: ${trouble.message}. ${trouble.remedy}`);
 }
 
@@ -224,8 +222,8 @@ function damageRepairedSince(
  * Returns the verification results (`health`) of each destination. A destination that the service
  * does not verify is left out.
  */
-function healthOfDestinations(backups: ServiceStatus) {
-  return [backups, backups.copy].flatMap((each) =>
+function healthOfDestinations(status: ServiceStatus) {
+  return [status, status.copy].flatMap((each) =>
     each?.health ? [{ target: each.target, ...each.health }] : [],
   );
 }
@@ -237,8 +235,8 @@ function formatHealth({ target, restorable_to: time, backup, trouble }: Destinat
 }
 
 /**
- * Polls until `find` returns the backup that the job has made or verified. If the job ends with
- * neither a result nor an error, `explainFailure` may derive the error from the destination's health.
+ * Polls until `findResult` returns the backup that the job has made or verified. If the job ends
+ * without a result or an error, `explainFailure` may derive an error from the destination's health.
  */
 async function pollUntilDone(
   session: Session,

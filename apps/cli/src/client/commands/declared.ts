@@ -57,8 +57,8 @@ export function generateCommand(name: OperationName): ClientCommand {
       ]),
     ),
     async run(session, given) {
-      // `runClientCommand` accepts `--namespace` if the request has the field `namespace` or
-      // `only_namespace`. In a generated command, the second field has its own option instead.
+      // `runClientCommand` also lets `--namespace` through for a request with `only_namespace`. But
+      // here that field is set by `--only-namespace`, so `--namespace` would be silently ignored.
       if (given.has('namespace') && !request.byName.has('namespace')) {
         throw new UsageError('--namespace has no effect here: use --only-namespace');
       }

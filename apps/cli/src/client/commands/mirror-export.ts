@@ -1,6 +1,7 @@
 /**
- * Produces the lines of `mirror export`, which prints the last writes of a demoted region. Such a
- * region serves only past revisions, so every read here specifies a revision.
+ * Produces the lines of `mirror export`. After a failover, the former primary (the demoted region)
+ * may hold writes that never reached its standby. The command prints that region's last writes. A
+ * demoted region serves only past revisions, so every read here specifies a revision.
  */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';

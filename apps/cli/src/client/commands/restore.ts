@@ -111,17 +111,7 @@ async function waitForRestore(
   let state = initialState;
   let lastReplyMs = performance.now();
   let phase = { name: '', sinceMs: 0 };
-  for (;;) {
-    // A restore is identified by its start time, `since`. A poll that finds no restore gives an
-    // empty state, which fails this check too.
-    if (state.since !== initialState.since) {
-      throw new CommandError(
-        'the backup service does not know this restore any more, or has started another restore',
-        ExitCode.failed,
-        'UNAVAILABLE',
-      );
-    }
-    if (state.phase === 'done' || state.phase === 'failed') break;
+  while (state.phase !== 'done' && state.phase !== 'failed') {
     if (phase.name !== state.phase) phase = { name: state.phase ?? '', sinceMs: performance.now() };
     const timeLeftText = timeLeft(state, performance.now() - phase.sinceMs);
     const polledState = state;
@@ -134,12 +124,26 @@ async function waitForRestore(
       const isTransient = error instanceof KvError && error.retryable;
       if (!isTransient || performance.now() - lastReplyMs > SILENCE_MS_MAX) throw error;
     }
+    checkSameRestore(state, initialState);
   }
   progress.end();
   if (state.phase === 'done') return state;
   const { trouble } = await withFailedKeyNamed(kv, state);
   const { message = '', remedy = '', code = '' } = trouble ?? {};
   throw restoreError(`${message}. ${remedy}`, code);
+}
+
+/**
+ * A restore is identified by its start time, `since`. A poll that finds no restore gives an empty
+ * state, which fails this check too.
+ */
+function checkSameRestore(state: State, initialState: State): void {
+  if (state.since === initialState.since) return;
+  throw new CommandError(
+    'the backup service does not know this restore any more, or has started another restore',
+    ExitCode.failed,
+    'UNAVAILABLE',
+  );
 }
 
 /**

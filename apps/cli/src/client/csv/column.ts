@@ -1,6 +1,10 @@
 /**
  * One column of a CSV file. The column has a single JSON type: number if all its cells are numbers,
  * boolean if all are booleans, and otherwise text.
+ *
+ * The file is therefore read twice. The first pass calls `examineRow` to detect the type, and the
+ * second calls `toJsonMember`. The detection is a guess, so the warnings name a doubtful cell and
+ * the option that settles the doubt.
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
@@ -100,19 +104,32 @@ export class Column {
     const cell = withoutUnit(rawCell, this.#unit);
     const hadUnit = cell !== rawCell;
     this.decimalDetector.observeCell(cell, line);
+    this.#examineQuoting(cell, line, isQuoted, hadUnit);
+    if (this.#isTypeGiven) return;
+    this.#noteIfSuspicious(cell, line, isQuoted, hadUnit);
+    this.#detectType(cell, line, hadUnit);
+  }
+
+  /** Collects the evidence for `quoteWarning` and `describeQuotedCell`. */
+  #examineQuoting(cell: string, line: number, isQuoted: boolean, hadUnit: boolean): void {
     if (isQuoted) {
       if (!hadUnit && this.#needsNoQuotes(cell)) this.#firstNeedlesslyQuoted ??= { cell, line };
-    } else {
-      this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
-      if (ESCAPE.test(cell)) this.#firstWithEscape ??= { cell, line };
+      return;
     }
-    if (this.#isTypeGiven) return;
+    this.#hasUnquotedText ||= !NO_VALUE.test(cell) && !isNumber(cell);
+    if (ESCAPE.test(cell)) this.#firstWithEscape ??= { cell, line };
+  }
 
+  /** Notes cells that may not mean what they seem to: `1,2`, `-999`, `1.23457E+15` and `NULL`. */
+  #noteIfSuspicious(cell: string, line: number, isQuoted: boolean, hadUnit: boolean): void {
     if (!hadUnit && cell.includes(',')) this.#firstWithComma ??= { cell, line };
     if (isUndeclaredSentinel(cell, this.#options.missing)) this.#firstSentinel ??= { cell, line };
     if (looksLikeRoundedId(cell)) this.#firstRoundedId ??= { cell, line };
     if (!isQuoted && NULL_MARKER.test(cell)) this.#firstNullMarker ??= { cell, line };
+  }
 
+  /** The first cell sets the column's type. A cell of another type turns the column into text. */
+  #detectType(cell: string, line: number, hadUnit: boolean): void {
     const cellType = hadUnit ? 'number' : typeOf(cell);
     if (this.#type === undefined) this.#type = cellType;
     else if (this.#type !== cellType) this.#type = 'text';
@@ -292,7 +309,7 @@ export function looksLikeRoundedId(cell: string): boolean {
 function typeOf(cell: string): ColumnType {
   if (/^(?:true|false)$/i.test(cell)) return 'boolean';
   if (PLAIN_NUMBER.test(cell)) return 'number';
-  return /^[−-]?[1-9]/.test(cell) && GROUPED_FRACTION.test(cell) && isNumber(cell)
-    ? 'number'
-    : 'text';
+  const startsWithNonZeroDigit = /^[−-]?[1-9]/.test(cell);
+  const isGroupedNumber = startsWithNonZeroDigit && GROUPED_FRACTION.test(cell) && isNumber(cell);
+  return isGroupedNumber ? 'number' : 'text';
 }

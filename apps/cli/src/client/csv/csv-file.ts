@@ -81,8 +81,7 @@ export class CsvFile {
           if (rows.length > 0 && isOneHugeCell(parsedRows[0], charsMax)) break;
           rows.push(...parsedRows.slice(0, PREVIEW_ROWS - rows.length));
           if (rows.length === PREVIEW_ROWS) break;
-          for (const { cells } of parsedRows)
-            previewChars += cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
+          for (const row of parsedRows) previewChars += charCountOf(row);
           // A preview of very long rows ends early.
           if (previewChars > charsMax && rows.length > 1) break;
         }
@@ -166,7 +165,8 @@ export class CsvFile {
       if (error) break;
       yield takeRows();
     }
-    error ||= await new Promise((resolve) => parser.end(resolve));
+    if (!error) error = await new Promise((resolve) => parser.end(resolve));
+    // Yield the rows before a malformed one first, and only then throw.
     yield takeRows();
     if (error instanceof CsvError) throw new Unreadable(`line ${line}`, causeOf(error));
     if (error instanceof Error) throw error;
@@ -177,6 +177,11 @@ export class CsvFile {
 function unescaped(cell: string): string {
   if (cell === '\\N') return '';
   return cell.replaceAll(/\\([0bfnrtv\\'])/g, (_, char: string) => ESCAPES[char] ?? char);
+}
+
+/** Counts one separator for each cell. */
+function charCountOf({ cells }: Row): number {
+  return cells.reduce((sum, cell) => sum + 1 + cell.length, 0);
 }
 
 function isOneHugeCell(row: Row | undefined, charsMax: number): boolean {
@@ -217,20 +222,22 @@ async function* skipToLine(
   texts: AsyncIterable<string>,
   firstLine: number,
 ): AsyncGenerator<string> {
-  let [line, rest] = [1, ''];
+  let linesToSkip = firstLine - 1;
+  let rest = '';
   for await (const text of texts) {
     rest += text;
-    for (; line < firstLine; line++) {
-      // A carriage return at the very end may be half of a CRLF, so it is kept in `rest` for the
-      // next text.
+    while (linesToSkip > 0) {
+      // A carriage return at the very end does not count yet, because it may be half of a CRLF.
       const lineBreak = /\r\n|\n|\r(?!$)/.exec(rest);
       if (lineBreak === null) break;
       rest = rest.slice(lineBreak.index + lineBreak[0].length);
+      linesToSkip -= 1;
     }
-    if (line === firstLine) {
+    if (linesToSkip === 0) {
       yield rest;
       rest = '';
     } else {
+      // The text ends within a skipped line. Keep only the last character, which may be that CR.
       rest = rest.slice(-1);
     }
   }
@@ -252,8 +259,8 @@ export function usedCellCount({ cells }: Row): number {
 
 /**
  * Throws `Unreadable` if the row does not have the expected number of cells, because cells are then
- * missing or in the wrong columns. The expected number is the width of `firstRow` (the header or first
- * row), but at least `widthMin`. Extra empty cells at the end are allowed.
+ * missing or in the wrong columns. The expected number is the width of `firstRow` (the header or
+ * first row), but at least `widthMin`. Extra empty cells at the end are allowed.
  */
 export function checkWidth(
   row: Row,
@@ -275,7 +282,7 @@ export function checkWidth(
   ];
   if (canPad) remedies.push('if its last cells are empty, add --pad-rows');
   if (row.cells.some((cell) => /[\r\n]/.test(cell))) remedies.push(QUOTE_NONE_HINT);
-  const origin = firstRow.line === GIVEN_HEADER_LINE ? '--header' : `line ${firstRow.line}`;
+  const origin = rowLocation(firstRow);
   throw new Unreadable(
     `line ${row.line}`,
     `the number of cells is ${row.cells.length}, but ${width} in ${origin}: ${remedies.join('; ')}`,
@@ -299,6 +306,7 @@ export function isHorizontalRule(row: Row): boolean {
 export function isHeaderOrBorder(row: Row, header: Row): boolean {
   if (row.line === header.line) return true;
   if (row.line === header.line + 1 && isHorizontalRule(row)) return true;
+  // With a single column, a row that looks like the header or a border may be data.
   if (usedCellCount(header) < 2) return false;
   return isBorder(row) || header.cells.every((name, i) => name === (row.cells[i] ?? ''));
 }
@@ -315,12 +323,15 @@ export function indexOfColumn({ cells }: Row, name: string): number {
   return cells.findIndex((cell) => fold(cell) === fold(name));
 }
 
-/** Finds a column by name, or else by 1-based position. Throws unless exactly one column matches. */
+/**
+ * Finds a column by name, or else by 1-based position. Throws unless exactly one column matches.
+ */
 export function requireColumn(header: Row, name: string): number {
   const column = indexOfColumn(header, name);
   if (column < 0 && /^[1-9]\d*$/.test(name) && Number(name) <= header.cells.length)
     return Number(name) - 1;
-  const count = header.cells.filter((cell) => cell === header.cells[column]).length;
+  const foundName = header.cells[column];
+  const count = column < 0 ? 0 : header.cells.filter((cell) => cell === foundName).length;
   if (count === 1) return column;
   const cause =
     count === 0

@@ -36,6 +36,7 @@ export interface HeaderLayout {
 
 const NO_HEADER_HINT = 'if the file has no header, name its columns with --header A,B';
 const SPACE_SEPARATOR_HINT = "if spaces separate the cells, add --separator ' '";
+const JSON_START = /^(?:\[$|\[?\s*[{])/;
 const WORDS_MAX = 1_000;
 const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
 
@@ -43,26 +44,19 @@ const DATE_OR_ADDRESS = /^\d{4}-\d\d-\d\d|^[\w.+-]+@[\w-]+\.\w|^https?:\/\//;
  * Each preview holds the first rows of the file, split at a different separator. In each, the first
  * row that names the key column is a candidate for the header. The candidate with the most cells
  * wins. Empty cells at the end do not count.
- *
- * If the key column is `firstColumn`, its name does not appear in the file. The candidate is then
- * the first row whose first cell is empty or missing.
  */
 export function findHeader(previews: readonly Preview[], options: HeaderOptions): HeaderLayout {
   if (options.header !== undefined) return layoutFromOptions(previews, options.header, options);
   const { keyColumn, firstColumn } = options;
   const candidates = previews.flatMap((preview) => {
-    const headerInFile = preview.rows.find((row) =>
-      keyColumn === firstColumn
-        ? row.cells[0] === '' || isMissingFirstCell(row, preview)
-        : indexOfColumn(row, keyColumn) >= 0,
-    );
-    return headerInFile === undefined ? [] : { preview, written: headerInFile };
+    const headerInFile = preview.rows.find((row) => hasKeyColumn(row, preview, options));
+    return headerInFile === undefined ? [] : { preview, headerInFile };
   });
   const best = candidates
-    .toSorted((a, b) => usedCellCount(a.written) - usedCellCount(b.written))
+    .toSorted((a, b) => usedCellCount(a.headerInFile) - usedCellCount(b.headerInFile))
     .at(-1);
   if (best === undefined) throw noHeaderError(previews, keyColumn);
-  const { preview, written: headerInFile } = best;
+  const { preview, headerInFile } = best;
   const header = withFirstColumn(headerInFile, preview, firstColumn);
   warnIfHeaderMayBeData(headerInFile, preview, options);
   return {
@@ -71,6 +65,13 @@ export function findHeader(previews: readonly Preview[], options: HeaderOptions)
     headerInFile,
     firstLine: headerInFile.line,
   };
+}
+
+function hasKeyColumn(row: Row, preview: Preview, options: HeaderOptions): boolean {
+  const { keyColumn, firstColumn } = options;
+  if (keyColumn !== firstColumn) return indexOfColumn(row, keyColumn) >= 0;
+  // The key column gets its name from `--first-column`, so the file's header leaves it unnamed.
+  return row.cells[0] === '' || isMissingFirstCell(row, preview);
 }
 
 /**
@@ -87,8 +88,8 @@ function layoutFromOptions(
   const fitting = previews.filter(
     ({ rows }) => rows.length > 0 && rows.every((row) => row.cells.length === cells.length),
   );
-  const { separator = ',' } =
-    fitting[0] ?? previews.toSorted((a, b) => firstRowWidth(a) - firstRowWidth(b)).at(-1) ?? {};
+  const widest = previews.toSorted((a, b) => firstRowWidth(a) - firstRowWidth(b)).at(-1);
+  const separator = (fitting[0] ?? widest)?.separator ?? ',';
   if (cells.length > 1 && fitting[1] !== undefined) {
     warn(
       `the cells are split at ${quoted(separator)}: --separator '${fitting[1].separator}' fits too`,
@@ -173,7 +174,7 @@ function warnIfHeaderMayBeData(header: Row, preview: Preview, options: HeaderOpt
  * separate its cells, no row could be parsed, or the column is unnamed or absent.
  */
 function noHeaderError(previews: readonly Preview[], keyColumn: string): Unreadable {
-  const jsonRow = previews[0]?.rows.find(({ cells }) => /^(?:\[$|\[?\s*[{])/.test(cells[0] ?? ''));
+  const jsonRow = previews[0]?.rows.find(({ cells }) => JSON_START.test(cells[0] ?? ''));
   if (jsonRow !== undefined)
     return new Unreadable(
       `line ${jsonRow.line}`,

@@ -7,16 +7,16 @@ import { quoted } from '../json-scanner.ts';
 import type { DecimalMark } from './options.ts';
 
 /**
- * Builds the pattern of a number. Besides `thousandsSeparator`, a space or an apostrophe may separate thousands.
- * The pattern captures the sign, the whole part, the fraction and the exponent.
+ * Builds the pattern of a number, which captures the sign, the whole part, the fraction and the
+ * exponent. Besides `thousandsSeparator`, a space or an apostrophe may separate thousands.
  */
 function numberPattern(decimalMark: string, thousandsSeparator: string): RegExp {
   // The whole part: either plain digits, or groups of three digits with separators.
   const whole = String.raw`\d*|[1-9]\d{0,2}(?:[${thousandsSeparator} '’\u00a0\u202f]\d{3})+`;
-  return new RegExp(
-    String.raw`^([+−-]?)(?=[${decimalMark}]?\d)(${whole})(?:[${decimalMark}](\d*))?(e[+-]?\d+)?$`,
-    'i',
-  );
+  // The whole part or the fraction may be empty, as in `.5` and `5.`, but not both.
+  const hasDigit = String.raw`(?=[${decimalMark}]?\d)`;
+  const fraction = String.raw`(?:[${decimalMark}](\d*))?`;
+  return new RegExp(String.raw`^([+−-]?)${hasDigit}(${whole})${fraction}(e[+-]?\d+)?$`, 'i');
 }
 
 const NUMBER_PATTERNS = { point: numberPattern('.', ','), comma: numberPattern(',', '.') };
@@ -173,17 +173,16 @@ export class DecimalMarkDetector {
    * other column.
    */
   get warning(): string | undefined {
-    const isPointAssumed = this.#decimalMark === undefined && !this.#isUnsafeToAssumePoint;
-    if (!isPointAssumed || this.#otherColumnsUsePoints) return undefined;
-    if (this.#firstAmbiguous === undefined) return undefined;
+    if (this.#decimalMark !== undefined || this.#firstAmbiguous === undefined) return undefined;
+    if (this.#isCommaPlausible || this.#otherColumnsUsePoints) return undefined;
     const { cell, line } = this.#firstAmbiguous;
     return `${quoted(cell)} in line ${line} is read with a decimal point: --decimal comma reads it as ${toJsonNumber(cell, 'comma')}, and --decimal point confirms ${toJsonNumber(cell, 'point')}`;
   }
 
   /** Returns the column's decimal mark. Throws `Unreadable` if the mark is ambiguous. */
   resolveMark(): DecimalMark {
-    if (!this.#isUnsafeToAssumePoint || this.#firstAmbiguous === undefined)
-      return this.#decimalMark ?? 'point';
+    if (this.#decimalMark !== undefined) return this.#decimalMark;
+    if (this.#firstAmbiguous === undefined || !this.#isCommaPlausible) return 'point';
     const { cell, line } = this.#firstAmbiguous;
     throw new Unreadable(
       `line ${line}`,
@@ -191,9 +190,8 @@ export class DecimalMarkDetector {
     );
   }
 
-  get #isUnsafeToAssumePoint(): boolean {
-    return (
-      this.#decimalMark === undefined && (this.#pointMayGroupThousands || this.#hasAmbiguousCommas)
-    );
+  /** Whether anything suggests a decimal comma. Ambiguous cells then need the user's choice. */
+  get #isCommaPlausible(): boolean {
+    return this.#pointMayGroupThousands || this.#hasAmbiguousCommas;
   }
 }

@@ -1,6 +1,9 @@
 /**
  * Compares the keys, values and leases of two snapshots: the source in etcd, and the target in this
  * store. The import uses the differences to copy the keys, and later to verify the copy.
+ *
+ * The keys of both sides are first listed without values, and paired up. Values are then read only
+ * for pairs that may differ, with one range request per side for each "run" of nearby keys.
  */
 import type { Change, Entry } from './keys.ts';
 import { inGroups, type Snapshot } from './snapshot.ts';
@@ -39,6 +42,7 @@ export async function* differences(
 /** Selects the pairs that may differ, grouped into runs of nearby keys. */
 function changedRuns(group: readonly Pair[], verified: Sides<Snapshot> | undefined): Pair[][] {
   const runs: Pair[][] = [];
+  // Infinity makes the first changed pair start a run.
   let unchangedInARow = Infinity;
   for (const pair of group) {
     if (verified !== undefined && isUnchanged(pair, verified)) {
@@ -61,7 +65,7 @@ async function* differencesIn(
   run: readonly Pair[],
   snapshots: Sides<Snapshot>,
 ): AsyncGenerator<Change> {
-  const expected = snapshots.source.read(run.filter(({ source }) => source));
+  const sourceEntries = snapshots.source.read(run.filter(({ source }) => source));
   const targetEntries = snapshots.target.read(run.filter(({ source, target }) => source && target));
   for (const { key, source, target } of run) {
     if (source === undefined) {
@@ -69,7 +73,7 @@ async function* differencesIn(
       continue;
     }
     const [entry, actual] = await Promise.all([
-      seek(expected, key),
+      seek(sourceEntries, key),
       target && seek(targetEntries, key),
     ]);
     if (entry === undefined || !isEqual(entry, actual)) yield { key, entry };

@@ -4,7 +4,7 @@
  * election.
  *
  * Invariants
- *   1. After `copy` or `catchUp`, the store has the keys that etcd had at `revision`.
+ *   1. After `copy` or `catchUp`, the store has the keys that etcd had at `copiedRevision`.
  *   2. Every copied key has a revision above all of etcd's.
  *   3. The contenders for a lock or an election keep the same order as in etcd.
  */
@@ -106,7 +106,7 @@ export class EtcdCopy {
     this.copiedRevision = source.revision;
   }
 
-  /** Replays in the store the changes that were made in etcd after `revision`. */
+  /** Replays in the store the changes that were made in etcd after `copiedRevision`. */
   async catchUp(): Promise<void> {
     const reachedRevision = await replayChanges(this.#source, {
       after: this.copiedRevision,
@@ -146,7 +146,7 @@ export class EtcdCopy {
     return keyCount;
   }
 
-  /** Finds a key that a program has written in etcd after `revision`. */
+  /** Finds a key that a program has written in etcd after `copiedRevision`. */
   findKeyWrittenSinceCopy(): Promise<string | undefined> {
     return findWrittenKey(this.#source, this.copiedRevision);
   }

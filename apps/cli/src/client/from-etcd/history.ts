@@ -13,14 +13,15 @@ interface Replay {
   /** The replay starts after this revision. */
   readonly after: number;
   /**
-   * Whether to fetch each key's state before the change. If false, `onChange` always gets 0 as
-   * `previousLease`.
+   * Whether to fetch each key's state before the change. If false, `onChange` always gets
+   * `NO_LEASE` as `previousLease`.
    */
   readonly withPrevious: boolean;
   /** After a reconnect, this callback may receive the first changes of a revision again. */
   onChange(change: Change, previousLease: bigint): Promise<void>;
 }
 
+const NO_LEASE = 0n;
 const ALL_KEYS = { key: keyBytes('\0'), range_end: keyBytes('\0') };
 
 /** Returns the revision that the replay has reached. */
@@ -45,7 +46,7 @@ export async function replayChanges(source: Connection, replay: Replay): Promise
       nextRevision = kv.mod_revision;
       const entry = entryOf(kv);
       const change = { key: entry.key, entry: type === EventType.DELETE ? undefined : entry };
-      await replay.onChange(change, previous?.lease ?? 0n);
+      await replay.onChange(change, previous?.lease ?? NO_LEASE);
     }
     // etcd splits a large response into fragments. Unless more fragments follow, the revision is
     // complete.
@@ -66,17 +67,19 @@ export async function findWrittenKey(
   let writtenKey: string | undefined;
   // Saves a request for each further key of the same lease.
   let lastGoneLease: bigint | undefined;
-  // The id 0 means no lease. `fetchLeaseTtls` returns undefined for a lease that has expired or was
-  // revoked.
-  const isLeaseGone = async (lease: bigint): Promise<boolean> =>
-    lease === lastGoneLease ||
-    (lease !== 0n && (await fetchLeaseTtls(source, lease)) === undefined);
+  const isLeaseGone = async (lease: bigint): Promise<boolean> => {
+    if (lease === NO_LEASE) return false;
+    if (lease === lastGoneLease) return true;
+    // A lease that has expired or was revoked has no TTLs.
+    return (await fetchLeaseTtls(source, lease)) === undefined;
+  };
   await replayChanges(source, {
     after,
     withPrevious: true,
-    async onChange({ key, entry }, lease) {
+    async onChange({ key, entry }, previousLease) {
       if (writtenKey !== undefined) return;
-      if (entry === undefined && (await isLeaseGone(lease))) lastGoneLease = lease;
+      const isDeletedWithLease = entry === undefined && (await isLeaseGone(previousLease));
+      if (isDeletedWithLease) lastGoneLease = previousLease;
       else writtenKey = key;
     },
   });

@@ -1,6 +1,9 @@
 /**
- * The phases of an import: copy, follow changes until the user has stopped the programs that use
- * etcd, and hand over.
+ * Moves the keys of a running etcd to KVStore (the two "sides"), in three phases:
+ *   1. Copy all keys. `#withCompleteCopy` does that before the first step, and again whenever
+ *      history that a step needs has been compacted.
+ *   2. `follow` (optional): copy changes until the user has stopped the programs that use etcd.
+ *   3. `handOver`: check that both sides are equal, so that the programs can switch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CompactedError } from './connection.ts';
@@ -60,18 +63,15 @@ export class Migration {
    */
   async handOver() {
     const copy = this.#copy;
-    const {
-      keys,
-      leases,
-      missed: missedKey,
-    } = await this.#withCompleteCopy(async () => {
+    const { keys, leases, missedKey } = await this.#withCompleteCopy(async () => {
       // Take at least `QUIET_MS`, so that a program that still uses etcd has time to write. Such a
       // write is then found below.
       const [keyCount] = await Promise.all([copy.verifyEqual(), sleep(QUIET_MS)]);
       return {
         keys: keyCount,
+        // Until now, copied leases had a placeholder TTL, because programs renewed them at etcd.
         leases: await copy.leases.applyRealTtls(),
-        missed: await copy.findKeyWrittenSinceCopy(),
+        missedKey: await copy.findKeyWrittenSinceCopy(),
       };
     });
     if (missedKey !== undefined) {

@@ -42,7 +42,7 @@ export async function* validateRecords(
   let previous: Imported | undefined;
   for await (const given of records) {
     const record = { ...given, key: target.prefix + given.key };
-    const { place, key, namespace, expiresAt, revision = Infinity } = record;
+    const { place, key, namespace, expiresAt } = record;
     sourceNamespace ??= namespace;
     if (namespace !== undefined && namespace !== sourceNamespace) {
       const cause = target.isNamespaceGiven
@@ -53,9 +53,8 @@ export async function* validateRecords(
         `the key belongs to the namespace ${quoted(namespace)}; ${cause}`,
       );
     }
-    // Refuse adjacent versions of a key if the newer one comes first, because the last write wins.
-    // The defaults (Infinity and 0) let records without a revision pass.
-    if (key === previous?.key && revision < (previous.revision ?? 0)) {
+    // The last write wins, so adjacent versions of a key must come oldest first.
+    if (previous !== undefined && isOlderVersion(record, previous)) {
       const cause = `an older version of ${quoted(key)} would replace the newer one: keep only one`;
       throw new Unreadable(place, cause);
     }
@@ -69,6 +68,11 @@ export async function* validateRecords(
     previous = record;
     yield record;
   }
+}
+
+function isOlderVersion(record: Imported, other: Imported): boolean {
+  if (record.key !== other.key || record.revision === undefined) return false;
+  return record.revision < (other.revision ?? 0);
 }
 
 function limitViolationOf(record: Imported): Failure | undefined {

@@ -49,7 +49,8 @@ export async function scanCsv(
 ): Promise<Records> {
   const file = await CsvFile.open(source, options);
   const tableLayout = findHeader(await file.previews(), options);
-  // `header` has the final column names. The file may repeat its own header row further down.
+  // `header` has the final column names. `headerInFile` is the header row as the file has it, by
+  // which repetitions of that row further down are recognized and skipped.
   const { separator, header, headerInFile, firstLine } = tableLayout;
   const keyIndex = keyColumnOf(header, options.keyColumn);
   const columns = columnsOf(tableLayout, keyIndex, options);
@@ -88,6 +89,7 @@ export async function scanCsv(
     );
   }
   for (const warning of warnings) if (warning !== undefined) options.warn(warning);
+  // The second pass, now that the type of each column is known.
   return async function* () {
     for await (const rows of file.rows(separator, firstLine)) {
       for (const row of rows.filter((each) => !isHeaderOrBorder(each, headerInFile))) {
@@ -113,6 +115,7 @@ function* warningsOf(
   keyIndex: number,
   options: RecordOptions,
 ): Generator<string | undefined> {
+  // A cell such as `1,234` is ambiguous. The decimal marks of the other columns are a clue.
   const columnWithPoints = columns.find((column) => column.hasDecimalMark('point'));
   const hasCommas = columns.some(({ decimalDetector }) => decimalDetector.knownMark === 'comma');
   for (const column of columns) {
@@ -125,8 +128,14 @@ function* warningsOf(
       yield* [column.nullWarning, column.sentinelWarning, column.roundingWarning];
     if (options.decimal === undefined) yield column.checkCommas(columnWithPoints);
   }
+  // These two warnings are given only for the first column that has them.
   yield columns.find((column) => column.decimalWarning)?.decimalWarning;
   yield columns.find((column) => column.quoteWarning)?.quoteWarning;
+  yield* quotedValueWarnings(columns);
+}
+
+/** Warns of cells such as `"42"` or `"true"`, whose quotes suggest that they were meant as text. */
+function* quotedValueWarnings(columns: readonly Column[]): Generator<string> {
   for (const type of ['number', 'boolean'] as const) {
     const affected = columns
       .filter((column) => column.describeQuotedCell(type))

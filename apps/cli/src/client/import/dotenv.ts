@@ -6,13 +6,18 @@ import { positionAfter } from '../json-scanner.ts';
 import { type Imported, Unreadable } from './imported.ts';
 import { LastAssignments } from './last-assignments.ts';
 
-/** Matches the rest of a line if it has only white space or a comment. */
+/**
+ * Matches the rest of a line if it has only white space or a comment. `[^\S\n]` is any white space
+ * except a line break.
+ */
 const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /**
  * Matches `NAME=` or `NAME: `, optionally after `export`. Captures the name, and the colon if there
- * is one. `[^\S\n]` is any white space except a line break.
+ * is one.
  */
 const ASSIGNMENT = /[^\S\n]*(?:export[^\S\n]+)?([\w.-]+)(?:[^\S\n]*=|(:)[^\S\n])[^\S\n]*/y;
+/** Matches `//`, `/*`, a Markdown code fence, `{` or `[{`. */
+const MEANT_AS_JSON = /^(?:\/[/*]|```|[{]|\[\s*[{])/;
 const UNQUOTED = /[^#\n]*/y;
 const QUOTES = new Set(['"', "'", '`']);
 
@@ -64,28 +69,13 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
     const start = at;
     if (matchAt(BLANK_LINE, text, at) === null) {
       const place = `line ${line}`;
-      // `//`, `/*`, a Markdown code fence, `{` or `[{` before any assignment suggests that the file
-      // was meant as JSON.
-      if (isFirst && /^(?:\/[/*]|```|[{]|\[\s*[{])/.test(text.slice(at, at + 80))) {
-        throw new Unreadable(place, 'JSON cannot have comments or other text before it');
-      }
-      const [assignment, key, colon] = matchAt(ASSIGNMENT, text, at) ?? [''];
-      if (key === undefined || (colon !== undefined && !options.isDeclaredAsDotenv)) {
-        const isKnownToBeDotenv = !isFirst || options.isDeclaredAsDotenv;
-        const cause = isKnownToBeDotenv ? 'not' : 'neither JSON nor';
-        throw new Unreadable(
-          place,
-          `this is ${cause} NAME=VALUE of a .env file; kvstore import --help lists the formats, and CSV needs --key-column`,
-        );
-      }
-      at += assignment.length;
-      const source = quotedValueAt(text, at) ?? matchAt(UNQUOTED, text, at)?.[0] ?? '';
-      at += source.length;
-      // Warn about a value such as `abc#def`, whose `#` starts a comment.
-      if (text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1))) {
+      const { key, valueStart } = readName(text, at, place, isFirst, options);
+      const rawValue = rawValueAt(text, valueStart);
+      at = valueStart + rawValue.length;
+      if (isCommentInsideWord(text, at)) {
         options.warn(`${place}: the value of ${key} ends at its #; quote it to keep the rest`);
       }
-      yield { place, key, start, rawValue: source };
+      yield { place, key, start, rawValue };
       isFirst = false;
     }
     // Skip the blank line, or the rest of the assignment's line.
@@ -93,6 +83,40 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
     // Count the line breaks just passed, because a quoted value may span several lines.
     line += positionAfter(text.slice(start, at)).line - 1;
   }
+}
+
+/**
+ * Reads the `NAME=` at `at`. Throws `Unreadable` if there is none. If this should be the file's
+ * first assignment (`isFirst`), the error allows for the file being in another format.
+ */
+function readName(
+  text: string,
+  at: number,
+  place: string,
+  isFirst: boolean,
+  { isDeclaredAsDotenv }: DotenvOptions,
+): { key: string; valueStart: number } {
+  if (isFirst && MEANT_AS_JSON.test(text.slice(at, at + 80))) {
+    throw new Unreadable(place, 'JSON cannot have comments or other text before it');
+  }
+  const [matched = '', key, colon] = matchAt(ASSIGNMENT, text, at) ?? [];
+  const isSeparatorAllowed = colon === undefined || isDeclaredAsDotenv;
+  if (key !== undefined && isSeparatorAllowed) return { key, valueStart: at + matched.length };
+  const mayBeOtherFormat = isFirst && !isDeclaredAsDotenv;
+  const negation = mayBeOtherFormat ? 'neither JSON nor' : 'not';
+  throw new Unreadable(
+    place,
+    `this is ${negation} NAME=VALUE of a .env file; kvstore import --help lists the formats, and CSV needs --key-column`,
+  );
+}
+
+function rawValueAt(text: string, start: number): string {
+  return quotedValueAt(text, start) ?? matchAt(UNQUOTED, text, start)?.[0] ?? '';
+}
+
+/** True at the `#` of `abc#def`, which starts a comment but was probably meant as text. */
+function isCommentInsideWord(text: string, at: number): boolean {
+  return text[at] === '#' && !/[\s"'`]/.test(text.charAt(at - 1));
 }
 
 function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
@@ -103,15 +127,17 @@ function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | n
 /**
  * Returns the quoted value at `start`, with its quotes, or undefined if there is none. A closing
  * quote may be followed only by spaces and a comment. A quote after a backslash closes the value
- * only if no later quote does.
+ * only if no later quote does: `"a\"b"` and `"C:\dir\"` both end at their last quote.
  */
 function quotedValueAt(text: string, start: number): string | undefined {
   const quote = text.charAt(start);
   if (!QUOTES.has(quote)) return undefined;
   let found: string | undefined;
   for (let end = text.indexOf(quote, start + 1); end !== -1; end = text.indexOf(quote, end + 1)) {
-    if (matchAt(BLANK_LINE, text, end + 1) !== null) found = text.slice(start, end + 1);
-    if (text[end - 1] !== '\\') break;
+    const endsLine = matchAt(BLANK_LINE, text, end + 1) !== null;
+    if (endsLine) found = text.slice(start, end + 1);
+    const isEscaped = text[end - 1] === '\\';
+    if (!isEscaped) return found;
   }
   return found;
 }
@@ -120,8 +146,8 @@ function quotedValueAt(text: string, start: number): string | undefined {
  * Removes the surrounding quotes. `\n` and `\r` are unescaped only if the value begins with a
  * double quote.
  */
-function valueOf(source: string): Uint8Array {
-  const text = source.trim();
+function valueOf(rawValue: string): Uint8Array {
+  const text = rawValue.trim();
   const first = text.charAt(0);
   const isQuoted = QUOTES.has(first) && text.length > 1 && text.endsWith(first);
   const inner = isQuoted ? text.slice(1, -1) : text;

@@ -43,6 +43,15 @@ interface TopMember {
   readonly line: number;
 }
 
+/** The first members of the outermost object, from which the format is detected. */
+interface Preview {
+  readonly members: readonly JsonMember[];
+  /** The total length of their values. */
+  readonly chars: number;
+  /** `size-limit` means that the object is too large to be one record. */
+  readonly endsAt: 'end-of-object' | 'kvs' | 'size-limit';
+}
+
 export class ImportFile {
   readonly #input: JsonInput;
   readonly #options: ReadOptions;
@@ -143,33 +152,14 @@ export class ImportFile {
   async *#readObject(): AsyncGenerator<Imported, void> {
     const { format } = this.#options;
     const { line } = this.#input;
-    const remainingMembers = this.#topMembers();
-    const leadingMembers: TopMember[] = [];
-    let chars = 0;
-    let hasReadWholeObject = false;
-    // Read ahead until the object ends, `kvs` begins, or the object is too large to be one record.
-    while (leadingMembers.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
-      const { value: member } = await remainingMembers.next();
-      hasReadWholeObject = member === undefined;
-      if (member === undefined) break;
-      leadingMembers.push(member);
-      if (member.source === undefined) break;
-      chars += member.source.length;
-    }
-    // Put the members that were read ahead back in front, so that the chosen reader sees the whole
-    // object.
-    const allMembers = concatenate(leadingMembers, remainingMembers);
-    // The leading members as name-value pairs, for detecting the format. `[]` stands in for the
-    // unread `kvs`.
-    const members = leadingMembers.map(({ name, source = '[]' }): JsonMember => [name, source]);
-    const hasKvs = leadingMembers.some(({ source }) => source === undefined);
-    const isEtcdDump = format === undefined ? hasKvs || isEmptyEtcd(members) : format === 'etcd';
-    if (isEtcdDump) {
+    const { preview, allMembers } = await previewMembers(this.#topMembers());
+    const looksLikeEtcd = preview.endsAt === 'kvs' || isEmptyEtcd(preview.members);
+    if (format === 'etcd' || (format === undefined && looksLikeEtcd)) {
       return yield* this.#readEtcdDump(allMembers, line);
     }
-    if (format === undefined && (await this.#isExport(members, line, hasReadWholeObject))) {
-      if (chars > RECORD_CHARS_MAX) throw recordTooLargeError(line);
-      yield kvstoreRecord(members, `line ${line}`);
+    if (format === undefined && (await this.#isExport(preview, line))) {
+      if (preview.chars > RECORD_CHARS_MAX) throw recordTooLargeError(line);
+      yield kvstoreRecord(preview.members, `line ${line}`);
       return yield* this.#readExportLines();
     }
     yield* objectRecords(allMembers);
@@ -195,16 +185,12 @@ export class ImportFile {
    * key `a`, but `{"host": "db", "key": "secret"}` is two keys. Throws `Unreadable` if both
    * readings are plausible.
    */
-  async #isExport(
-    members: readonly JsonMember[],
-    line: number,
-    hasReadWholeObject: boolean,
-  ): Promise<boolean> {
+  async #isExport({ members, endsAt }: Preview, line: number): Promise<boolean> {
     const isOneLine = this.#input.line === line;
     const names = members.map(([name]) => name);
     if (!names.includes('key')) return false;
     if (isOneLine && (names.includes('value') || names.includes('omitted_bytes'))) return true;
-    if (!hasReadWholeObject) return false;
+    if (endsAt !== 'end-of-object') return false;
     // A second top-level object follows, which happens only in an export.
     if ((await this.#input.peek()) === '{') return true;
     const resemblesExportField = (name: string): boolean =>
@@ -275,21 +261,37 @@ export class ImportFile {
       const record = etcdRecord(await this.#readRecord(place), place);
       hasValues ||= record.value.length > 0;
       buffered.push(record);
-      if (buffered.length > EMPTY_VALUES_MAX) break;
+      if (buffered.length > EMPTY_VALUES_MAX) throw keysOnlyError(this.#input.line);
       if (hasValues) yield* buffered.splice(0);
     }
     // Records are still buffered only if every value was empty. That is harmless if all of them
     // have a lease, because the import skips keys with a lease.
-    const unleasedRecord = buffered.find(({ isLeased }) => isLeased !== true);
-    if (unleasedRecord !== undefined || buffered.length > EMPTY_VALUES_MAX) {
-      throw new Unreadable(
-        `line ${this.#input.line}`,
-        'the dump has no values: create it without --keys-only, or add --format etcd if they are all empty',
-      );
-    }
+    if (buffered.some(({ isLeased }) => isLeased !== true)) throw keysOnlyError(this.#input.line);
     yield* buffered;
     return count;
   }
+}
+
+/** Reads the first members of an object. `allMembers` yields them again, followed by the rest. */
+async function previewMembers(
+  unread: AsyncGenerator<TopMember, void>,
+): Promise<{ preview: Preview; allMembers: AsyncIterable<TopMember> }> {
+  const alreadyRead: TopMember[] = [];
+  const members: JsonMember[] = [];
+  let chars = 0;
+  const endAt = (endsAt: Preview['endsAt']) => ({
+    preview: { members, chars, endsAt },
+    allMembers: concatenate(alreadyRead, unread),
+  });
+  while (members.length <= FIELDS_MAX && chars <= RECORD_CHARS_MAX) {
+    const { value: member } = await unread.next();
+    if (member === undefined) return endAt('end-of-object');
+    alreadyRead.push(member);
+    if (member.source === undefined) return endAt('kvs');
+    members.push([member.name, member.source]);
+    chars += member.source.length;
+  }
+  return endAt('size-limit');
 }
 
 function refuseWithoutKey(members: readonly JsonMember[], place: string): void {
@@ -297,6 +299,13 @@ function refuseWithoutKey(members: readonly JsonMember[], place: string): void {
   throw new Unreadable(
     place,
     '"key" is missing; to import records, name their key with --key-column',
+  );
+}
+
+function keysOnlyError(line: number): Unreadable {
+  return new Unreadable(
+    `line ${line}`,
+    'the dump has no values: create it without --keys-only, or add --format etcd if they are all empty',
   );
 }
 

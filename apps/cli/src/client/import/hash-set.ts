@@ -1,6 +1,7 @@
 /**
- * A set of integer hashes below a limit. The set starts sparse and becomes a bitmap as it grows, so
- * that a small file needs little memory.
+ * A set of integer hashes below a limit, with which `repeats.ts` finds duplicates in an imported
+ * file. A small file needs only a small `Set`. For a large file, the set becomes a bitmap with one
+ * bit for each possible hash.
  */
 
 /** The fraction of all possible hashes above which the `Set` is replaced by a bitmap. */
@@ -17,19 +18,17 @@ export class HashSet {
 
   has(hash: number): boolean {
     const members = this.#members;
-    return members instanceof Set
-      ? members.has(hash)
-      : ((members[hash >> 3] ?? 0) & (1 << (hash & 7))) !== 0;
+    return members instanceof Set ? members.has(hash) : hasBit(members, hash);
   }
 
   add(hash: number): void {
     const members = this.#members;
-    if (!(members instanceof Set)) {
-      members[hash >> 3] = (members[hash >> 3] ?? 0) | (1 << (hash & 7));
-    } else if (members.add(hash).size > this.#limit * SPARSE_SHARE) {
-      this.#members = new Uint8Array(this.#limit / 8);
-      for (const each of members) this.add(each);
-    }
+    if (!(members instanceof Set)) return setBit(members, hash);
+    members.add(hash);
+    if (members.size <= this.#limit * SPARSE_SHARE) return;
+    const bitmap = new Uint8Array(this.#limit / 8);
+    for (const each of members) setBit(bitmap, each);
+    this.#members = bitmap;
   }
 
   *[Symbol.iterator](): Generator<number, void> {
@@ -43,4 +42,12 @@ export class HashSet {
       for (let hash = 8 * byte; hash < 8 * (byte + 1); hash++) if (this.has(hash)) yield hash;
     }
   }
+}
+
+function hasBit(bitmap: Uint8Array, bit: number): boolean {
+  return ((bitmap[bit >> 3] ?? 0) & (1 << (bit & 7))) !== 0;
+}
+
+function setBit(bitmap: Uint8Array, bit: number): void {
+  bitmap[bit >> 3] = (bitmap[bit >> 3] ?? 0) | (1 << (bit & 7));
 }

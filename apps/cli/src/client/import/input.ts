@@ -70,6 +70,7 @@ export class JsonInput {
     if (await this.tryConsume(close)) return;
     let count = 0;
     do {
+      // Skip white space, so that `line` is the line on which the element begins.
       await this.peek();
       yield ++count;
     } while (await this.tryConsume(','));
@@ -87,25 +88,20 @@ export class JsonInput {
   /** The source text of the next JSON value. */
   async readValueText(): Promise<string> {
     for (;;) {
-      const { end, error } = scanValue(this.#unread);
-      const textAfterScan = this.#unread.slice(end, end + PARTIAL_TOKEN_MAX + 1);
-      // The buffer may end in the middle of the value: a number may have more digits, and an error
-      // near the end may be only a cut-off token. In both cases, read more and scan again. The
-      // token was not cut off if a line break follows it.
-      const isSurelyComplete = error === undefined && !/\d/.test(this.#unread.charAt(end - 1));
-      const mayContinue =
-        !isSurelyComplete &&
-        textAfterScan.length <= PARTIAL_TOKEN_MAX &&
-        !textAfterScan.includes('\n');
-      if (mayContinue && (await this.#readMore())) continue;
-      if (error !== undefined) throw this.#syntaxError(error);
-      return this.#consume(end);
+      const scan = scanValue(this.#unread);
+      if (mayBeCutOff(this.#unread, scan)) {
+        const hasGrown = await this.#readMore();
+        if (hasGrown) continue;
+      }
+      if (scan.error !== undefined) throw this.#syntaxError(scan.error);
+      return this.#consume(scan.end);
     }
   }
 
   /** Returns the start of the unread text: at least `chars` characters, if there are that many. */
   async lookAhead(chars: number): Promise<string> {
-    while (this.#unread.length < chars && (await this.#readMore()));
+    let hasMore = true;
+    while (hasMore && this.#unread.length < chars) hasMore = await this.#readMore();
     return this.#unread;
   }
 
@@ -121,21 +117,13 @@ export class JsonInput {
     return consumed;
   }
 
-  /**
-   * Reads more text into the buffer, and returns false at the end of the input. Each call grows the
-   * buffer up to eightfold. Small steps would be slow, because `readValueText` rescans the whole
-   * buffer after every call.
-   */
+  /** Reads more text into the buffer. Returns false at the end of the input. */
   async #readMore(): Promise<boolean> {
     const lengthBefore = this.#unread.length;
     const contentLength = contentChars(this.#unread);
     if (lengthBefore >= RECORD_CHARS_MAX || contentLength >= CONTENT_CHARS_MAX)
       throw recordTooLargeError(this.line);
-    // The buffer length at which the content limit would be reached, if escapes stay as frequent as
-    // so far. The `|| 1` covers an empty buffer, where the ratio is 0 / 0.
-    const lengthAtContentLimit = CONTENT_CHARS_MAX * (lengthBefore / contentLength || 1);
-    // The + 1 makes even an empty buffer grow.
-    const wantedLength = Math.min(8 * lengthBefore, lengthAtContentLimit, RECORD_CHARS_MAX) + 1;
+    const wantedLength = nextBufferLength(lengthBefore, contentLength);
     try {
       while (this.#unread.length < wantedLength) {
         const next = await this.#decodedChunks.next();
@@ -152,7 +140,7 @@ export class JsonInput {
     throw new Unreadable(`line ${line}`, `${this.#decodingError.message}: save the file as UTF-8`);
   }
 
-  /** `at` is the error's offset in the unread text, so `JsonError(0)` points at the next character. */
+  /** `offset` counts from the start of the unread text, so 0 is the next character. */
   #syntaxError({ offset, message }: JsonError): Unreadable {
     const { line, column } = positionAfter(this.#unread.slice(0, offset), this.#position);
     const cause =
@@ -166,6 +154,17 @@ export function recordTooLargeError(line: number): Unreadable {
   return new Unreadable(`line ${line}`, cause);
 }
 
+/**
+ * The buffer grows eightfold, but only until it passes a record's limits. Small steps would be
+ * slow, because `readValueText` rescans the whole buffer after each.
+ */
+function nextBufferLength(length: number, contentLength: number): number {
+  if (length === 0) return 1;
+  // This estimate assumes that escapes stay as frequent as so far.
+  const lengthAtContentLimit = CONTENT_CHARS_MAX * (length / contentLength);
+  return Math.min(8 * length, lengthAtContentLimit, RECORD_CHARS_MAX) + 1;
+}
+
 /** The length of a JSON text if each escape counts as one character. */
 function contentChars(text: string): number {
   let chars = text.length;
@@ -177,7 +176,25 @@ function contentChars(text: string): number {
   return Math.max(chars, text.length / 6);
 }
 
-function scanValue(text: string): { readonly end: number; readonly error?: JsonError } {
+interface Scan {
+  /** The offset at which the scan stopped: after the value, or at the error. */
+  readonly end: number;
+  readonly error?: JsonError;
+}
+
+/**
+ * Whether more text could change the result of the scan. At the end of the buffer, `12` may be the
+ * start of `123`, and the invalid `tru` may be the start of `true`.
+ */
+function mayBeCutOff(text: string, { end, error }: Scan): boolean {
+  const endsInDigit = /\d/.test(text.charAt(end - 1));
+  if (error === undefined && !endsInDigit) return false;
+  const isNearEnd = text.length - end <= PARTIAL_TOKEN_MAX;
+  // No token continues across a line break.
+  return isNearEnd && !text.includes('\n', end);
+}
+
+function scanValue(text: string): Scan {
   const scanner = new JsonScanner(text);
   try {
     scanner.scanValue();

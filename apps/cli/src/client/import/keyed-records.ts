@@ -45,11 +45,11 @@ export async function keyedRecords(source: Source, options: RecordOptions): Prom
           place,
           `the key ${quoted(options.keyColumn)} is empty: complete or remove the record; in CSV, --skip-footer 1 leaves out totals, and --skip-lines with --header skips a row of units`,
         );
-      // `place` is the record's position in the file. If the caller iterates a second time, a
-      // record can find itself as the earlier occurrence of its key. Only an occurrence at another
-      // place is a duplicate.
-      const firstPlace = repeats.findEarlier(key, place) ?? place;
-      if (firstPlace !== place) {
+      // `place` is the record's position in the file. `repeats` remembers places from one iteration
+      // to the next, so on a second iteration it may return the record's own place.
+      const firstPlace = repeats.findEarlier(key, place);
+      const isDuplicate = firstPlace !== undefined && firstPlace !== place;
+      if (isDuplicate) {
         throw new Unreadable(
           place,
           `the key ${quoted(key)} is also used in ${firstPlace}: remove one, or choose another --key-column`,

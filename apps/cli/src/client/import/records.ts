@@ -77,6 +77,7 @@ function requireStoredValue(fields: KvstoreFields, key: string): void {
       `the ${omittedBytes} bytes of ${quoted(key)} are not in the file, as listings omit large values: create the file with kvstore export`,
     );
   }
+  // `history` marks a removal in the field `removed`, and `watch` in the field `type`.
   const type = fields.text('removed') ?? fields.text('type') ?? 'put';
   if (type === 'delete' || type === 'expire') {
     fields.refuse(`this record is the removal of ${quoted(key)}, and an import only writes keys`);
@@ -137,14 +138,15 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(?:[.]\d{1,9})?(?:Z|[+-]\d\d:
 function timeOf(fields: KvstoreFields, name: 'expires_at' | (typeof TIMES)[number]) {
   const text = fields.text(name);
   if (text === undefined) return undefined;
-  const [time, day] = [Date.parse(text), ISO_TIME.exec(text)?.[1]];
+  const time = Date.parse(text);
+  const day = ISO_TIME.exec(text)?.[1];
   // `Date` accepts February 30 as a day in March, so check the round trip.
   const isTime = day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day);
   return isTime ? time : fields.refuseInvalid(name, 'a time such as 2026-01-02T03:04:05Z');
 }
 
-/** Fields of `consul kv export`. Consul's HTTP API has the same fields, capitalized. */
 const CONSUL_INDEXES = ['createindex', 'modifyindex', 'lockindex'] as const;
+/** Fields of `consul kv export`. Consul's HTTP API has the same fields, capitalized. */
 const CONSUL_FIELDS = [
   'key',
   'value',
@@ -184,13 +186,14 @@ export function etcdRecord(members: Iterable<JsonMember>, place: string): Import
   for (const name of ETCD_COUNTERS) fields.integer(name);
   const key = fields.base64('key') ?? fields.refuseMissing('key');
   if (!isUtf8(key)) throw new Unreadable(place, 'its key is not UTF-8');
-  // A lease id may be negative. All that matters is whether it is 0.
+  // A lease id may be negative or quoted. All that matters is whether it is 0, which means none.
   const leaseJson = fields.rawJson('lease') ?? '0';
   if (!/^("?)-?\d+\1$/.test(leaseJson)) fields.refuseInvalid('lease', 'a whole number');
+  const isLeased = /[1-9]/.test(leaseJson);
   return {
     place,
     key: Buffer.from(key).toString(),
     value: fields.base64('value') ?? EMPTY,
-    ...(/[1-9]/.test(leaseJson) && { isLeased: true }),
+    ...(isLeased && { isLeased: true }),
   };
 }

@@ -2,10 +2,11 @@
  * Finds a duplicate among the strings ("texts") of a file, without keeping them all in memory. The
  * file is read in several passes:
  *
- *   1. `record` sets a bit for each text's hash. A hash that occurs twice is a suspect.
- *   2. If there are too many suspects, `narrowSuspects` rereads the file to choose one batch of
- *      them.
- *   3. `findEarlier`, the last pass, compares only the texts whose hash is a suspect.
+ *   1. `record` sets a bit for each text's hash. A hash that occurs twice is a suspect: either a
+ *      text is repeated, or two different texts collide.
+ *   2. Only a comparison of the texts can decide that, and only those of one batch of suspects fit
+ *      in memory. `narrowSuspects` chooses a batch with a real duplicate, if there is one.
+ *   3. `findEarlier`, the last pass, compares the texts whose hash is in that batch.
  *
  * Invariant: if any text is repeated, the last pass reports at least one repeat.
  */
@@ -43,10 +44,9 @@ export class DuplicateFinder<Place> {
   }
 
   /**
-   * Chooses the suspects of the last pass: one batch, which fits in memory. Must be called even if
-   * there are few suspects. If there are several batches, rereads the file for one after another,
-   * and keeps the first that contains a real duplicate. The final batch is kept unchecked, because
-   * the last pass checks it.
+   * Fills `#suspectBatch`, so it must be called even if there are few suspects. Rereads the file
+   * once per batch, and stops at the first batch with a real duplicate. The final batch needs no
+   * such check, because no other is left to choose. So a single batch causes no rereading.
    */
   async narrowSuspects(readTexts: () => AsyncIterable<string>): Promise<void> {
     for (const hash of this.#seenTwice) {
@@ -58,7 +58,10 @@ export class DuplicateFinder<Place> {
     }
   }
 
-  /** Returns the position of an earlier occurrence of the text. Call it in the last pass, after `narrowSuspects`. */
+  /**
+   * Returns the position of an earlier occurrence of the text. Call it in the last pass, after
+   * `narrowSuspects`.
+   */
   findEarlier(text: string, place: Place): Place | undefined {
     if (!this.#suspectBatch.has(this.#hashOf(text))) return undefined;
     const earlier = this.#places.get(text);

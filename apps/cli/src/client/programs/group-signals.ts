@@ -14,9 +14,11 @@ import { createInterface } from 'node:readline';
 const TERMINAL_SIGNALS = ['INT', 'QUIT', 'TSTP', 'TTIN', 'TTOU', 'WINCH'];
 
 /**
- * The helper shell's script. The shell prints the name of each terminal signal, and answers each
- * input line with an empty line. `read` fails both on a signal and at the end of the input. Only a
- * signal sets `interrupted`, so the shell exits only at the end of the input.
+ * The helper shell's script, whose arguments are `TERMINAL_SIGNALS`. Line by line:
+ *   1. On each of those signals, print its name and set `interrupted`.
+ *   2. Ignore other signals that would end the shell.
+ *   3. Answer each input line with an empty line, until the input ends. A signal also makes `read`
+ *      fail, so the loop goes on after a failure if `interrupted` is set.
  */
 const SCRIPT = `
 for name; do trap "echo SIG$name; interrupted=1" "$name"; done
@@ -59,9 +61,10 @@ export class GroupSignals {
     shell.on('error', end).unref();
     this.#shellInput.on('error', end).unref();
     createInterface(this.#shellOutput)
-      .on('line', (line) =>
-        line === '' ? this.#waiting.shift()?.() : this.#reportedSignals.add(line),
-      )
+      .on('line', (line) => {
+        if (line === '') this.#waiting.shift()?.();
+        else this.#reportedSignals.add(line);
+      })
       .on('close', end);
   }
 

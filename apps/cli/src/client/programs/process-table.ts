@@ -1,4 +1,4 @@
-/** Lists the live processes of this machine: from /proc on Linux, otherwise from `ps`. */
+/** Lists the live processes of this machine: from procfs on Linux, otherwise from `ps`. */
 import { execFileSync } from 'node:child_process';
 import { listProc, readProc } from '@kvstore/system';
 
@@ -15,7 +15,10 @@ export function processTable(): readonly ProcessRow[] {
   return names?.includes('self') === true ? tableOfProc(names) : tableOfPs();
 }
 
-/** Whether the process was started with this variable. Known only on Linux, and only for the user's own processes. */
+/**
+ * Whether the process was started with this variable. Known only on Linux, and only for the user's
+ * own processes.
+ */
 export function hasVariable(pid: number, name: string): boolean {
   return readProcFile(pid, 'environ').includes(`${name}=`);
 }
@@ -23,15 +26,18 @@ export function hasVariable(pid: number, name: string): boolean {
 function tableOfProc(names: readonly string[]): readonly ProcessRow[] {
   return names.flatMap((name) => {
     const pid = Number(name);
-    const stat = Number.isInteger(pid) ? readProcFile(pid, 'stat') : '';
+    if (!Number.isInteger(pid)) return [];
+    const stat = readProcFile(pid, 'stat');
     // Skip the pid and the program name. The name is in parentheses, and may itself contain spaces
     // and parentheses.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [state, parent, group] = fields;
     const [threads, start] = [fields[17], fields[19]];
+    // The file could not be read.
+    if (start === undefined) return [];
     // Skip zombies (state Z), unless they have further threads: a live process also shows as Z once
     // its main thread has ended.
-    if (start === undefined || (state === 'Z' && threads === '1')) return [];
+    if (state === 'Z' && threads === '1') return [];
     return { pid, parent: Number(parent), group: Number(group), start };
   });
 }

@@ -19,7 +19,7 @@ const TERMINATING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', '
  * itself too, or the user's shell would not get control back.
  */
 const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
-/** All signals except the uncatchable ones, and those about this process's own children, pipes and faults. */
+/** All catchable signals, except those about this process's own children, pipes and faults. */
 const FORWARDED: readonly NodeJS.Signals[] = (
   [
     ...TERMINATING,
@@ -82,16 +82,7 @@ export async function runProgram(
     // program, unless the program has left the group. Do not deliver it twice.
     const hasReachedProgram = wasSentToGroup && isInOurGroup(child?.pid);
     if (!hasReachedProgram) child?.kill(signal);
-    if (wasSentToGroup && SUSPENDING.includes(signal)) suspendThisProcess(signal);
-  };
-  const suspendThisProcess = (signal: NodeJS.Signals): void => {
-    // The listener is gone if the program has exited since the signal arrived.
-    if (!process.listeners(signal).includes(listener)) return;
-    // Without a listener, the signal has its default action, which suspends the process. `kill`
-    // returns once the process is continued.
-    process.off(signal, listener);
-    process.kill(process.pid, signal);
-    process.on(signal, listener);
+    if (wasSentToGroup && SUSPENDING.includes(signal)) suspendThisProcess(signal, listener);
   };
   const listener = (signal: NodeJS.Signals): void => void forward(signal).catch(crash);
   let termination: Promise<void> | undefined;
@@ -109,15 +100,7 @@ export async function runProgram(
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
         child = spawn(command, args, {
-          // KV_SHELL is internal to the `kvstore` launcher, so the program must not inherit it. The
-          // marker variable is inherited by all descendants, so that they can be found even after
-          // their parent has exited.
-          env: {
-            ...process.env,
-            KV_SHELL: undefined,
-            ...env,
-            ...(tree && { [tree.markerVariable]: '1' }),
-          },
+          env: environmentOf(env, tree),
           stdio: [input === undefined ? 'inherit' : 'pipe', 'inherit', 'inherit'],
         });
         // Once the child is running, an error only means that a signal could not be sent.
@@ -142,6 +125,31 @@ export async function runProgram(
     guard?.lost.removeEventListener('abort', terminateTree);
     for (const signal of FORWARDED) process.off(signal, listener);
   }
+}
+
+/** Suspends this process with `signal`, which `listener` would otherwise catch. */
+function suspendThisProcess(
+  signal: NodeJS.Signals,
+  listener: (signal: NodeJS.Signals) => void,
+): void {
+  // The listener is gone if the program has exited since the signal arrived.
+  if (!process.listeners(signal).includes(listener)) return;
+  // Without a listener, the signal has its default action, which suspends the process. `kill`
+  // returns once the process is continued.
+  process.off(signal, listener);
+  process.kill(process.pid, signal);
+  process.on(signal, listener);
+}
+
+function environmentOf(env: RunOptions['env'], tree: ProcessTree | undefined): NodeJS.ProcessEnv {
+  return {
+    ...process.env,
+    // This variable is internal to the `kvstore` launcher, so the program must not inherit it.
+    KV_SHELL: undefined,
+    ...env,
+    // All descendants inherit the marker, so they can be found even after their parent has exited.
+    ...(tree && { [tree.markerVariable]: '1' }),
+  };
 }
 
 /** A program may leave our process group, as `timeout` does. */

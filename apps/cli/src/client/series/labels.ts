@@ -35,6 +35,7 @@ const LABEL_CHARS_MAX = 256;
  */
 const LABEL_COLUMN_NAME =
   /[ _./-]id$|(?:sensor|device|station|channel|node|host|meter|room|site|entity|name|field|label|cpu)[ _]?(?:id|no|nr|number)?$/i;
+/** A number such as `21.5`, which is never a label, whatever its column is called. */
 const FRACTION = /^-?\d+[.,]\d+$/;
 const ROW_NUMBER_NAME = /^(?:entry|row|record|event|sample)[ _]?id$/i;
 
@@ -55,8 +56,8 @@ export class Labels {
   constructor(layout: Layout, { series, ignoresLabels = false }: LabelOptions) {
     this.#layout = layout;
     this.#baseName = series;
-    // The first row is the header, or the first sample of a file without a header.
     const used = new Set([...layout.timeIndexes, layout.valueIndex, ...layout.labelIndexes]);
+    // `layout.first` is the header, or the first sample of a file without a header.
     const length = ignoresLabels ? 0 : Math.min(usedCellCount(layout.first), COMPARED_MAX);
     this.#unusedColumns = Array.from({ length }, (_, column) => column).filter(
       (column) => !used.has(column),
@@ -77,7 +78,12 @@ export class Labels {
       );
     const name = [this.#baseName.replace(/\/$/, ''), ...labels].join('/');
     const lengths = labels.map(({ length }) => length).join();
-    if (this.#labelLengthsBySeries.get(name) === lengths) return name;
+    const isKnownSeries = this.#labelLengthsBySeries.get(name) === lengths;
+    if (!isKnownSeries) this.#addSeries(name, lengths, line);
+    return name;
+  }
+
+  #addSeries(name: string, labelLengths: string, line: number): void {
     if (this.#labelLengthsBySeries.has(name)) {
       throw new Unreadable(
         `line ${line}`,
@@ -91,8 +97,8 @@ export class Labels {
         `${quoted(name)} cannot name a series: use at most ${NAME_BYTES_MAX} bytes, and no /@samples`,
       );
     }
-    this.#labelLengthsBySeries.set(name, lengths);
-    if (this.#labelLengthsBySeries.size <= SERIES_MAX) return name;
+    this.#labelLengthsBySeries.set(name, labelLengths);
+    if (this.#labelLengthsBySeries.size <= SERIES_MAX) return;
     throw new UsageError(
       `--series-column gives more than ${SERIES_MAX} series: choose another column, or split the file`,
     );
@@ -109,11 +115,13 @@ export class Labels {
     if (firstChecksums === undefined) return;
     for (const column of this.#unusedColumns) {
       const cell = cells[column] ?? '';
-      if (this.#firstLabelChanges.has(column) || FRACTION.test(cell)) continue;
+      const hasChangedBefore = this.#firstLabelChanges.has(column);
+      if (hasChangedBefore || FRACTION.test(cell)) continue;
       const checksum = crc32(cell);
       if (checksum === firstChecksums[column] || !this.#isLabel(cell, column)) continue;
-      firstChecksums[column] ??= checksum;
-      if (firstChecksums[column] !== checksum) this.#firstLabelChanges.set(column, { cell, line });
+      const isFirstLabel = firstChecksums[column] === undefined;
+      if (isFirstLabel) firstChecksums[column] = checksum;
+      else this.#firstLabelChanges.set(column, { cell, line });
     }
   }
 

@@ -1,5 +1,12 @@
 /**
- * Finds the table in a file of time-series samples, and its columns of times and values.
+ * Finds the table in a file of time-series samples, and its columns of times and values. Such
+ * files come from spreadsheets and other tools, so whatever the user has not specified is guessed:
+ *
+ *   Boiler room, December         a title, which is ignored
+ *   date;time;sensor;value        the header, which may be missing
+ *   2026-12-27;14:00;inlet;61.5   the first sample
+ *
+ * The steps: `chooseSeparator`, then `findTable` for the rows, and `layoutOfTable` for the columns.
  *
  * Invariant: only rows above the header are ignored. Without a header, every row that may be a
  * sample is kept.
@@ -56,13 +63,7 @@ const POSITION = /^\d+$/;
  * separator. Returns undefined if no row looks like a sample. Throws `Unreadable`.
  */
 export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layout | undefined {
-  const previews = all.length === 1 ? all : all.filter((each) => !isAlignedByTabs(each));
-  // Choose the separator. Prefer one that splits some row into a sample, then one that yields
-  // several cells with a number or a date among them. Otherwise take the last candidate.
-  const preview =
-    previews.find(({ rows }) => rows.some(isSample)) ??
-    previews.find(({ rows }) => rows.some((row) => row.cells.length > 1 && hasNumberOrDate(row))) ??
-    previews.at(-1);
+  const preview = chooseSeparator(all);
   if (preview === undefined) return undefined;
   const contentRows = preview.rows.filter((row) => !isBorder(row)).map(splitTimeAndValue);
   const table = findTable(contentRows, options);
@@ -79,7 +80,18 @@ export function layoutOf(all: readonly Preview[], options: LayoutOptions): Layou
   return layoutOfTable({ ...table, body }, preview.separator, options);
 }
 
-/** Assigns the table's columns to their roles: time, value, series name and filter. Throws `Unreadable`. */
+/** Returns the preview whose separator splits the rows most plausibly. */
+function chooseSeparator(all: readonly Preview[]): Preview | undefined {
+  const previews = all.length === 1 ? all : all.filter((each) => !isAlignedByTabs(each));
+  const resemblesSample = (row: Row): boolean => row.cells.length > 1 && hasNumberOrDate(row);
+  return (
+    previews.find(({ rows }) => rows.some(isSample)) ??
+    previews.find(({ rows }) => rows.some(resemblesSample)) ??
+    previews.at(-1)
+  );
+}
+
+/** Gives the columns their roles: time, value, series name and filter. Throws `Unreadable`. */
 export function layoutOfTable(table: Table, separator: string, options: LayoutOptions): Layout {
   const { first, hasHeader } = table;
   const labelIndexes =
@@ -88,7 +100,7 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
   const filters = [
     ...Map.groupBy(options.where ?? [], ([name]) => resolveColumn(table, name) as number),
   ];
-  const isChosen = ({ cells }: Row): boolean =>
+  const matchesWhere = ({ cells }: Row): boolean =>
     filters.every(([column, wanted]) => wanted.some(([, cell]) => cell === (cells[column] ?? '')));
   const takenColumns = [...new Set([...labelIndexes, ...filters.map(([column]) => column)])];
   const userChoice = resolveColumn(table, options.valueColumn);
@@ -110,7 +122,7 @@ export function layoutOfTable(table: Table, separator: string, options: LayoutOp
     timeIndexes,
     valueIndex,
     labelIndexes,
-    matchesWhere: isChosen,
+    matchesWhere,
   };
 }
 
@@ -144,6 +156,7 @@ export function splitTimeAndValue(row: Row): Row {
  */
 function isAlignedByTabs({ separator, rows }: Preview): boolean {
   const isPair = ({ cells }: Row): boolean => cells.filter(Boolean).length === 2;
+  // A row's shape says which of its cells are filled, such as `true,false,true`.
   const shapeOf = (row: Row): string => row.cells.slice(0, usedCellCount(row)).map(Boolean).join();
   return separator === '\t' && rows.every(isPair) && new Set(rows.map(shapeOf)).size > 1;
 }
@@ -171,29 +184,42 @@ function isSample({ cells }: Row): boolean {
  * first row that may be a sample, even a malformed one.
  */
 function findTable(rows: readonly Row[], options: LayoutOptions): Table | undefined {
-  const names = [options.timeColumn, options.valueColumn].flatMap((name) =>
-    name === undefined || POSITION.test(name) ? [] : name,
-  );
-  const hasNames = (row: Row): boolean =>
-    names.length > 0 && names.every((name) => indexOfColumn(row, name) >= 0);
-  // A row such as `time,101,102` qualifies despite its numbers, which may be the names of sensors.
-  const couldBeHeader = (row: Row): boolean =>
-    !hasNumberOrDate(row) || (TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate));
+  const sample = findFirstSample(rows);
+  if (sample === undefined) return undefined;
+  const above = rows.slice(0, rows.indexOf(sample));
+  const header =
+    findRowWithGivenNames(rows, options) ?? headerAmong(above.filter(couldBeHeader), sample);
+  if (header !== undefined)
+    return { first: header, hasHeader: true, body: rows.slice(rows.indexOf(header) + 1) };
+  const first = above.find((row) => hasNumberOrDate(row) || hasOnlyMissingValues(row)) ?? sample;
+  return { first, hasHeader: false, body: rows.slice(rows.indexOf(first)) };
+}
+
+function findFirstSample(rows: readonly Row[]): Row | undefined {
   // Whether the row has a number or a date directly below a column name such as `time`.
   const followsTimeName = ({ cells }: Row, i: number): boolean =>
     cells.some(
       (cell, column) => isNumberOrDate(cell) && TIME_NAME.test(rows[i - 1]?.cells[column] ?? ''),
     );
-  const sample =
-    rows.find((row, i) => (isSample(row) || followsTimeName(row, i)) && !couldBeHeader(row)) ??
-    rows.find(hasNumberOrDate);
-  if (sample === undefined) return undefined;
-  const above = rows.slice(0, rows.indexOf(sample));
-  const header = rows.find(hasNames) ?? headerAmong(above.filter(couldBeHeader), sample);
-  if (header !== undefined)
-    return { first: header, hasHeader: true, body: rows.slice(rows.indexOf(header) + 1) };
-  const first = above.find((row) => hasNumberOrDate(row) || hasOnlyMissingValues(row)) ?? sample;
-  return { first, hasHeader: false, body: rows.slice(rows.indexOf(first)) };
+  const clearSample = rows.find(
+    (row, i) => (isSample(row) || followsTimeName(row, i)) && !couldBeHeader(row),
+  );
+  return clearSample ?? rows.find(hasNumberOrDate);
+}
+
+/** Finds the row that has the names given by `--time-column` and `--value-column`. */
+function findRowWithGivenNames(rows: readonly Row[], options: LayoutOptions): Row | undefined {
+  const names = [options.timeColumn, options.valueColumn]
+    .filter((name) => name !== undefined)
+    .filter((name) => !POSITION.test(name));
+  if (names.length === 0) return undefined;
+  return rows.find((row) => names.every((name) => indexOfColumn(row, name) >= 0));
+}
+
+function couldBeHeader(row: Row): boolean {
+  if (!hasNumberOrDate(row)) return true;
+  // A row such as `time,101,102` qualifies despite its numbers, which may be the names of sensors.
+  return TIME_NAME.test(row.cells[0] ?? '') && !row.cells.some(isDate);
 }
 
 /**
@@ -222,7 +248,7 @@ function hasOnlyMissingValues(row: Row): boolean {
 
 /**
  * Returns the columns that make up the time. `--time-column` may list them all, separated by
- * commas. Otherwise one column is given or guessed, and `findTimePartColumns` adds the columns that hold the
+ * commas. Otherwise one column is given or guessed, and `findTimePartColumns` adds those with the
  * time of day or AM/PM. The guess excludes `valueIndex`, the value column that the user chose.
  */
 function timeColumns(

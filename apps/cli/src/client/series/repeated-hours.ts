@@ -4,6 +4,9 @@
  * that hour: rows before the jump belong to the first occurrence, and the others to the second. For
  * example, in 02:00, 02:30, 02:00, 02:30, the jump is at the third row.
  *
+ * A file may also be in descending order, as in 02:30, 02:00, 02:30, 02:00. The jump then goes
+ * forward, and the rows before it belong to the second occurrence.
+ *
  * Invariant: an hour is resolved only if its rows are consecutive within their series, and have
  * exactly one jump.
  */
@@ -30,7 +33,8 @@ export class RepeatedHours {
     const hour = second === undefined ? undefined : this.#hourOf(series, time);
     const previous = this.#previous.get(series);
     this.#previous.set(series, { time, hour });
-    const step = Math.sign(time - (previous?.time ?? time));
+    // The direction from the previous row: 1 is forward in time, and -1 is back.
+    const step = previous === undefined ? 0 : Math.sign(time - previous.time);
     if (hour === previous?.hour) {
       hour?.recordInnerStep(step, position);
     } else {
@@ -39,7 +43,7 @@ export class RepeatedHours {
     }
   }
 
-  /** Returns the instant of a row in a repeated hour, or undefined if the row order does not resolve it. */
+  /** The instant of a row in a repeated hour. Undefined if the row order does not resolve it. */
   instantOf(series: string, [first, second]: Instants, position: number): number | undefined {
     const isSecond = this.#hours.get(keyOf(series, first))?.isSecondOccurrence(position);
     if (isSecond === undefined) return undefined;
@@ -101,21 +105,18 @@ class Hour {
    * rows does not tell.
    */
   isSecondOccurrence(position: number): boolean | undefined {
-    if (this.#timesEntered > 1) return undefined;
+    const areRowsScattered = this.#timesEntered > 1;
+    if (areRowsScattered) return undefined;
     // With one sample per hour, the jump shows as two equal times: 02:00, 02:00.
     const isHourly = this.#stepsBack.count + this.#stepsForward.count === 0;
     const jumpsIfAscending = isHourly ? this.#stepsEqual : this.#stepsBack;
     const jumpsIfDescending = isHourly ? this.#stepsEqual : this.#stepsForward;
     if (this.#mayAscend && jumpsIfAscending.count === 1)
       return position >= jumpsIfAscending.position;
-    // In a descending file, time steps back from row to row, and the jump goes forward. The rows
-    // before the jump belong to the second occurrence.
-    //
     // A single step back could also be the jump of an ascending file. So if the surrounding rows
     // allow both orders, at least two steps back are required.
     const isDescending = this.#mayDescend && (!this.#mayAscend || this.#stepsBack.count > 1);
-    return isDescending && jumpsIfDescending.count === 1
-      ? position < jumpsIfDescending.position
-      : undefined;
+    if (isDescending && jumpsIfDescending.count === 1) return position < jumpsIfDescending.position;
+    return undefined;
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Reads the samples of a file in three passes:
+ * Turns a file of times and values into appends to time series. A bad row must stop the import
+ * before anything is written, and the file is not held in memory. So it is read in three passes:
  *   1. Check the times, and find the decimal mark (point or comma).
  *   2. Check the values, and look for duplicate times.
  *   3. Yield the appends.
@@ -89,6 +90,7 @@ class SampleFile {
   readonly #table: SampleRows;
   readonly #options: SampleOptions;
   readonly #timeReader: TimeReader;
+  /** Determines the series to which a row belongs. */
   readonly #labels: Labels;
   /**
    * At the end of summer time, one local hour occurs twice. This object tells the two apart by the
@@ -108,8 +110,9 @@ class SampleFile {
 
   /** Returns whether any append was yielded. */
   async *appends(): AsyncGenerator<Append, boolean> {
-    const { decimal: decimalMark, rowCount } = await this.#firstPass();
-    const skipped = rowCount - (await this.#secondPass(decimalMark));
+    const { decimalMark, rowCount } = await this.#checkTimes();
+    const sampleCount = await this.#checkValues(decimalMark);
+    const skipped = rowCount - sampleCount;
     if (skipped > 0) this.#options.warn(`left out ${skipped} rows without a value`);
     this.#warnOfTimes();
     // The third pass. A full batch is flushed only before another sample is added, so this array
@@ -130,13 +133,13 @@ class SampleFile {
   }
 
   /**
-   * Checks and records the times, and detects the decimal mark. `rowCount` is the number of
-   * selected rows, including those without a value.
+   * The first pass: checks and records the times, and detects the decimal mark. `rowCount` is the
+   * number of rows that `--where` selects, including those without a value.
    */
-  async #firstPass(): Promise<{ readonly decimal: DecimalMark; readonly rowCount: number }> {
-    const { decimal: decimalMark, missing, where = [], warn } = this.#options;
+  async #checkTimes(): Promise<{ readonly decimalMark: DecimalMark; readonly rowCount: number }> {
+    const { decimal: declaredMark, missing, where = [], warn } = this.#options;
     const { layout, isCsv } = this.#table;
-    const decimalDetector = new DecimalMarkDetector(layout.separator, decimalMark);
+    const decimalDetector = new DecimalMarkDetector(layout.separator, declaredMark);
     // Detects rows that stray quotes have merged into one cell.
     const mergedRowDetector = new SwallowedRows(layout.first, layout.separator, this.#options);
     // A warning about the first value that looks like a marker for missing data, but was not
@@ -174,30 +177,30 @@ class SampleFile {
     ];
     for (const warning of warnings) if (warning !== undefined) warn(warning);
     if (this.#timeReader.hasTruncated) warn('times are truncated to whole milliseconds');
-    return { decimal: decimalDetector.resolveMark(), rowCount: rowNumber };
+    return { decimalMark: decimalDetector.resolveMark(), rowCount: rowNumber };
   }
 
   /**
    * The second pass: validates the values, and reports the first duplicate time. Returns the number
    * of samples.
    */
-  async #secondPass(decimalMark: DecimalMark): Promise<number> {
+  async #checkValues(decimalMark: DecimalMark): Promise<number> {
     let count = 0;
-    let skipsDuplicateCheck = this.#options.keepsLast === true;
+    let seeksDuplicate = this.#options.keepsLast !== true;
     // The first pass recorded only hashes, so its duplicates are only suspects. If there are too
     // many to hold in memory, `narrowSuspects` rereads the file to reduce them.
-    if (!skipsDuplicateCheck)
+    if (seeksDuplicate)
       await this.#duplicateTimes.narrowSuspects(() => this.#identities(decimalMark));
     for await (const rows of this.#readRowsWithValue(decimalMark)) {
       for (const row of rows) {
         // Called only to throw if the value is not a number.
         this.#parseValue(row, decimalMark);
         count += 1;
-        if (skipsDuplicateCheck) continue;
+        if (!seeksDuplicate) continue;
         const earlierLine = this.#duplicateTimes.findEarlier(identityOf(row), row.line);
         if (earlierLine === undefined) continue;
         this.#reportDuplicate(row.line, earlierLine);
-        skipsDuplicateCheck = true;
+        seeksDuplicate = false;
       }
     }
     return count;
@@ -237,8 +240,8 @@ class SampleFile {
 
   /**
    * Reads the selected rows that have a value, in the second and later passes. The decimal mark is
-   * known by then, so `equalsMissingValue` can also match the `--missing` markers numerically: `-999.0`
-   * equals `-999`.
+   * known by then, so `equalsMissingValue` can also match the `--missing` markers numerically:
+   * `-999.0` equals `-999`.
    */
   async *#readRowsWithValue(decimalMark: DecimalMark): AsyncGenerator<readonly SampleRow[], void> {
     let rowNumber = 0;
@@ -329,7 +332,7 @@ function* appendsOf(all: readonly SeriesSample[]): Generator<Append, void> {
 
 /**
  * Sorts the samples by time, and splits them at the limits of an append. Samples with the same time
- * keep their order.
+ * keep their order. An append is limited in its samples, and in the distinct hours that they touch.
  */
 function* splitAtAppendLimits(samples: readonly Sample[]): Generator<readonly Sample[], void> {
   let part: Sample[] = [];

@@ -1,6 +1,9 @@
 /**
- * Reads a CSV or JSON file of samples as a table. For JSON records, each member is a column, and
- * nested members are named by JSON pointers.
+ * Reads a CSV or JSON file of time series samples as a table. The layout, which says what columns
+ * hold the time and the value, is derived from the options and a preview of the first rows.
+ *
+ * For JSON records, each member is a column, and nested members are named by JSON pointers:
+ * `{"t": 1, "cpu": {"load": 2}}` has the columns `t` and `/cpu/load`.
  */
 import { UsageError } from '@kvstore/config';
 import { checkWidth, CsvFile, isHeaderOrBorder, type Row } from '../csv/csv-file.ts';
@@ -36,6 +39,7 @@ const PREVIEW_RECORDS = 200;
 const PREVIEW_CHARS = 1_000_000;
 /** Members beyond this number become columns only if an option names them by a pointer. */
 const MEMBERS_MAX = 1_000;
+const OBJECT_OR_ARRAY = /^[[{]/;
 
 /** Returns undefined if no row looks like a sample. Throws `Unreadable`. */
 export async function sampleRows(
@@ -51,7 +55,7 @@ export async function sampleRows(
     // settings as JSON above a table. Report the JSON error if no table is found, or if the table's
     // first cell looks like JSON.
     const rows = await csvRows(source, options).catch(() => undefined);
-    if (rows === undefined || /^[[{]/.test(rows.layout.first.cells[0] ?? '')) throw error;
+    if (rows === undefined || OBJECT_OR_ARRAY.test(rows.layout.first.cells[0] ?? '')) throw error;
     return rows;
   }
   return jsonRows(source, preview, options);
@@ -65,6 +69,8 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
   // columns.
   const { separator, first: firstRow, hasHeader, timeIndexes, valueIndex } = layout;
   const names = [...timeIndexes, valueIndex].map((column) => firstRow.cells[column] ?? '');
+  const namesTimeAndValue = ({ cells }: Row): boolean =>
+    names.every((name) => name !== '' && cells.includes(name));
   /**
    * Yields the data rows, without headers and annotations. Repairs rows that were split wrongly: a
    * time and a value in one cell, or a weekday cut off from its date by a comma.
@@ -75,7 +81,7 @@ async function csvRows(source: Source, options: LayoutOptions): Promise<SampleRo
       if (hasHeader && isAnnotation(rawRow, firstRow)) continue;
       // A row that differs from the header, but contains the names of the time and value columns,
       // is the header of another table.
-      if (hasHeader && names.every((name) => name !== '' && rawRow.cells.includes(name))) {
+      if (hasHeader && namesTimeAndValue(rawRow)) {
         throw new Unreadable(
           `line ${rawRow.line}`,
           `this header has different columns from the header in line ${firstRow.line}: import each table separately`,
@@ -117,7 +123,7 @@ function jsonRows(
   preview: readonly JsonRecord[],
   options: LayoutOptions,
 ): SampleRows | undefined {
-  const { csvOption, timeColumn, valueColumn, seriesColumns = [], where = [] } = options;
+  const { csvOption, valueColumn } = options;
   if (csvOption !== undefined) throw new UsageError(`--${csvOption} is for CSV, and this is JSON`);
   const [firstRecord] = preview;
   if (firstRecord === undefined) return undefined;
@@ -129,15 +135,10 @@ function jsonRows(
       firstRecord.place,
       `this is one object: ${advice}; if it is a sample, add --value-column`,
     );
-  const namedColumns = [
-    ...(timeColumn?.split(',') ?? []),
-    valueColumn ?? '',
-    ...seriesColumns,
-    ...where.map(([name]) => name),
-  ];
-  const pointers = new Set(namedColumns.filter((name) => name.startsWith('/')));
+  const pointers = pointersNamedIn(options);
   const previewMembers = new Set(preview.flatMap((record) => [...membersOf(record).keys()]));
-  const names = [...new Set([...[...previewMembers].slice(0, MEMBERS_MAX), ...pointers])];
+  const firstMembers = [...previewMembers].slice(0, MEMBERS_MAX);
+  const names = [...new Set([...firstMembers, ...pointers])];
   const rowOf = (record: JsonRecord): Row => {
     const members = membersOf(record);
     const cells = names.map((name) =>
@@ -160,6 +161,17 @@ function jsonRows(
   };
 }
 
+function pointersNamedIn(options: LayoutOptions): ReadonlySet<string> {
+  const { timeColumn, valueColumn, seriesColumns = [], where = [] } = options;
+  const namedColumns = [
+    ...(timeColumn?.split(',') ?? []),
+    valueColumn ?? '',
+    ...seriesColumns,
+    ...where.map(([name]) => name),
+  ];
+  return new Set(namedColumns.filter((name) => name.startsWith('/')));
+}
+
 /**
  * Maps the column name of each scalar member to its JSON text. A top-level member keeps its name,
  * and a nested one is named by its pointer.
@@ -170,7 +182,7 @@ function membersOf({ place, text }: JsonRecord): ReadonlyMap<string, string> {
     if (members.size === MEMBERS_MAX) break;
     const name = path.length === 1 ? path.join() : pointerTo(path);
     if (members.has(name)) throw new Unreadable(place, `${quoted(name)} is given twice`);
-    if (!/^[[{]/.test(json)) members.set(name, json);
+    if (!OBJECT_OR_ARRAY.test(json)) members.set(name, json);
   }
   return members;
 }

@@ -1,6 +1,6 @@
 /**
  * Finds the time columns of a CSV file that is imported as a time series. A timestamp may be spread
- * over several columns: the date, the time of day, and AM or PM.
+ * over several columns: the date, the time of day, and AM or PM, as in `12/27/2026,9:30,PM`.
  *
  * Invariant: a column that looks like such a part is either read or reported.
  */
@@ -29,7 +29,7 @@ const TIME_OF_DAY_NAME =
 const SECONDS_OR_ZONE_NAME = /^(?:second|ms|millis(?:econds?)?|tz|time[ _]?zone|utc[ _]?offset)$/i;
 
 /**
- * Returns the columns that make up the time, in order: the column `firstColumn`, then those with the time
+ * Returns the columns that make up the time, in order: `firstColumn`, then those with the time
  * of day and with AM or PM, if there are any.
  */
 export function findTimePartColumns(
@@ -39,21 +39,24 @@ export function findTimePartColumns(
 ): readonly number[] {
   const timeOfDayIndex = timeOfDayColumn(table, firstColumn, options);
   const parts = timeOfDayIndex === undefined ? [firstColumn] : [firstColumn, timeOfDayIndex];
-  const times = cellsOf(table, timeOfDayIndex ?? firstColumn).filter((cell) => cell.includes(':'));
-  if (times.length === 0 || !times.every((cell) => ENDS_IN_TWELVE_HOUR_TIME.test(cell)))
-    return parts;
-  // All times fit a 12-hour clock, so AM or PM may be in a separate column. Prefer the first such
-  // column to the right of the time.
+  const clockColumn = timeOfDayIndex ?? firstColumn;
+  if (!fitsTwelveHourClock(table, clockColumn)) return parts;
+  // AM or PM may be in a separate column. Prefer the first such column to the right of the time.
   const amPmColumns = columnsExcept(table, parts).filter((column) => hasCell(table, column, AM_PM));
-  const amPmColumn =
-    amPmColumns.find((column) => column > (timeOfDayIndex ?? firstColumn)) ?? amPmColumns[0];
+  const amPmColumn = amPmColumns.find((column) => column > clockColumn) ?? amPmColumns[0];
   return amPmColumn === undefined ? parts : [...parts, amPmColumn];
+}
+
+/** Whether the column has times of day, and all of them are like `9:30`, which may be AM or PM. */
+function fitsTwelveHourClock(table: Table, column: number): boolean {
+  const times = cellsOf(table, column).filter((cell) => cell.includes(':'));
+  return times.length > 0 && times.every((cell) => ENDS_IN_TWELVE_HOUR_TIME.test(cell));
 }
 
 /**
  * Looks for an unread column that seems to hold a part of the time. If there is one, throws
- * `Unreadable`, or only warns if the user gave `--time-column`. `timeColumns` and `valueColumn` are the columns
- * that are read.
+ * `Unreadable`, or only warns if the user gave `--time-column`. `timeColumns` and `valueColumn`
+ * are the columns that are read.
  */
 export function checkTimeParts(
   table: Table,

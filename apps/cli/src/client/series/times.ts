@@ -34,12 +34,17 @@ const MONTHS =
   );
 
 const NUMBER = /^(\d+)(?:[.,](\d+))?$/;
+/** YYYYMMDD, optionally followed by hh, hhmm or hhmmss. */
 const COMPACT_DATE = /^((?:19|20)\d\d)(0[1-9]|1[0-2])([0-3]\d)(?:(\d\d)(\d\d)?(\d\d)?)?$/;
 const COMPACT_DATE_AND_TIME = /^(\d{4})(\d\d)(\d\d)[ T](.+)$/;
 const DATES = [
+  // 2026-12-27
   /^(?<year>\d{4})[-/.](?<month>\d\d?)[-/.](?<day>\d\d?)/,
-  /^(?<day>\d\d?)(?<mark>[-/.])(?<month>\d\d?)\k<mark>(?<year>\d{4})/,
+  // 01/02/2026. Only this form is ambiguous, and only it captures `separator`.
+  /^(?<day>\d\d?)(?<separator>[-/.])(?<month>\d\d?)\k<separator>(?<year>\d{4})/,
+  // 27 Dec 2026
   /^(?<day>\d\d?)[ -](?<month>[a-z]{3,9})[ -](?<year>\d{4})/i,
+  // December 27, 2026
   /^(?<month>[a-z]{3,9}) (?<day>\d\d?),? (?<year>\d{4})/i,
 ];
 /**
@@ -49,10 +54,14 @@ const DATES = [
 const TIME_OF_DAY =
   /^(?:T|,?\s+)(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?)?(?:\s?([AP])\.?M\.?)?\s?(.*)$/i;
 const OFFSET = /^(?:Z|UTC|GMT|(?:UTC|GMT)?[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)$/i;
+/** A date such as 27/12/26. */
 const SHORT_YEAR = /^\d\d?([-/. ])(?:\d\d?|[a-z]{3,9})\1\d\d(?!\d)/i;
+/** A number such as 1.79E+12. */
 const EXPONENT = /^\d(?:[.,]\d+)?e\+?\d+$/i;
 /** A Unix time in milliseconds has this many digits for dates from 2001 to 2286. */
 const MILLISECOND_DIGITS = 13;
+/** Fails the range check of `readInstants`, which then words the error. */
+const INVALID_TIME: Instants = [NaN];
 const FORMAT_HINT =
   'write milliseconds since 1970, above 0, or a time such as 2026-12-27T12:00:00Z';
 
@@ -64,7 +73,9 @@ export function isDate(text: string): boolean {
 class InvalidTimeError extends Error {}
 
 export class TimeReader {
-  /** A warning about the first number that was read as milliseconds, but looks like something else. */
+  /**
+   * A warning about the first number that was read as milliseconds, but looks like something else.
+   */
   doubtfulUnitWarning: string | undefined;
   /** Whether digits below a millisecond were dropped. */
   hasTruncated = false;
@@ -120,6 +131,7 @@ export class TimeReader {
     return isUnused('dateOrder') ? '--date-order has no effect: no date needs it' : undefined;
   }
 
+  /** Returns an option, and records for `unusedOptionWarning` that a time needed it. */
   #useOption<Name extends keyof TimeOptions>(name: Name): TimeOptions[Name] {
     this.#usedOptions.add(name);
     return this.#options[name];
@@ -132,22 +144,26 @@ export class TimeReader {
     if (this.#useOption('unit') !== 'date')
       throw new InvalidTimeError('if it begins with YYYYMMDD, add --time-unit date');
     const isCompact = /^(?:\d{4}|\d{6})$/.test(timeOfDay);
-    return `${year}-${month}-${day} ${isCompact ? timeOfDay.replaceAll(/\d\d(?!$)/g, '$&:') : timeOfDay}`;
+    const withColons = isCompact ? timeOfDay.replaceAll(/\d\d(?!$)/g, '$&:') : timeOfDay;
+    return `${year}-${month}-${day} ${withColons}`;
   }
 
   #parseNumber(wholePart: string, fraction: string, inputLabel: string): Instants {
     const unit = this.#useOption('unit');
     if (unit === undefined) {
       this.doubtfulUnitWarning ??= unitWarning(wholePart, inputLabel);
-      // Without a unit, the number must be whole milliseconds. NaN makes `readInstants` reject it.
-      return [Number(fraction) === 0 ? Number(wholePart) : NaN];
+      // Without a unit, the number must be whole milliseconds.
+      return Number(fraction) === 0 ? [Number(wholePart)] : INVALID_TIME;
     }
     if (unit === 'excel') {
       const days = Number(`${wholePart}.${fraction}`) - EXCEL_EPOCH_DAYS;
       return this.#resolveLocal(Math.round(days * DAY_MS));
     }
-    if (unit !== 'date')
-      return [this.#shiftDecimal(wholePart, fraction, DECIMAL_SHIFT_TO_MS[unit])];
+    if (unit === 'date') return this.#parseCompactDate(wholePart, fraction);
+    return [this.#shiftDecimal(wholePart, fraction, DECIMAL_SHIFT_TO_MS[unit])];
+  }
+
+  #parseCompactDate(wholePart: string, fraction: string): Instants {
     const [, year, month, day, hour = '00', minute = '00', second = '00'] =
       COMPACT_DATE.exec(wholePart) ?? [];
     if (year === undefined || fraction !== '')
@@ -156,9 +172,9 @@ export class TimeReader {
   }
 
   /**
-   * Multiplies the decimal number made of `wholePart` and `fraction` by 10 to the power of `shift`, and
-   * truncates. Works on the digits as text, because a float cannot hold a nanosecond timestamp
-   * exactly.
+   * Moves the decimal point `shift` places to the right, and truncates: 12.3456 shifted by 3 is
+   * 12345, and 12345 shifted by -3 is 12. Works on the digits as text, because a float cannot hold
+   * a nanosecond timestamp exactly.
    */
   #shiftDecimal(wholePart: string, fraction: string, shift: number): number {
     const digits = wholePart + fraction.padEnd(shift, '0');
@@ -169,7 +185,9 @@ export class TimeReader {
 
   #parseDateTime(text: string): Instants {
     const date = DATES.find((pattern) => pattern.test(text))?.exec(text);
-    const timeOfDay = date && TIME_OF_DAY.exec(text.slice(date[0].length) || 'T00:00');
+    if (!date) throw new InvalidTimeError(remedyFor(text));
+    const afterDate = text.slice(date[0].length);
+    const timeOfDay = TIME_OF_DAY.exec(afterDate === '' ? 'T00:00' : afterDate);
     if (!timeOfDay) throw new InvalidTimeError(remedyFor(text));
     const [, hour = '', minute, second = '00', fraction = '', meridiem, offset = ''] = timeOfDay;
     if (minute === undefined && meridiem === undefined)
@@ -194,36 +212,29 @@ export class TimeReader {
     );
   }
 
-  /**
-   * Returns the date as YYYY-MM-DD. The separator is captured only for dates such as 01/02/2026,
-   * where the order of day and month is ambiguous. With dots, the day is first by default.
-   */
-  #formatDay({
-    year = '',
-    month = '',
-    day = '',
-    mark: separator,
-  }: Readonly<Record<string, string>>): string {
-    if (separator !== undefined) {
-      const order = this.#useOption('dateOrder') ?? (separator === '.' ? 'dmy' : undefined);
-      if (order === undefined)
-        throw new InvalidTimeError(
-          'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
-        );
-      // The pattern captures the first number as `day`, but in this order that number is the month.
-      if (order === 'mdy') return `${year}-${padded(day)}-${padded(month)}`;
-    }
-    const number =
-      Number(month) || MONTHS.findIndex((name) => name.startsWith(month.toLowerCase())) + 1;
-    return `${year}-${padded(number)}-${padded(day)}`;
+  /** Returns the date as YYYY-MM-DD. `groups` are those of a pattern in `DATES`. */
+  #formatDay(groups: Readonly<Record<string, string>>): string {
+    const { year = '', month = '', day = '', separator } = groups;
+    const isAmbiguous = separator !== undefined;
+    const order = isAmbiguous ? this.#dateOrderFor(separator) : undefined;
+    // The pattern captures the first number as `day`, but in this order that number is the month.
+    if (order === 'mdy') return `${year}-${padded(day)}-${padded(month)}`;
+    return `${year}-${padded(monthNumber(month))}-${padded(day)}`;
   }
 
-  /**
-   * Converts a local time to instants in the zone of `--time-zone`. NaN stands for an invalid time,
-   * which `readInstants` rejects.
-   */
+  /** With dots, as in 01.02.2026, the day is first by default. */
+  #dateOrderFor(separator: string): (typeof DATE_ORDERS)[number] {
+    const order = this.#useOption('dateOrder');
+    if (order !== undefined) return order;
+    if (separator === '.') return 'dmy';
+    throw new InvalidTimeError(
+      'say whether the day or the month is first, with --date-order dmy or --date-order mdy',
+    );
+  }
+
+  /** Converts a local time to instants in the zone of `--time-zone`. */
   #resolveLocal(localAsUtcMs: number): Instants {
-    if (Number.isNaN(localAsUtcMs) || localAsUtcMs >= Limits.seriesTimeEndMs) return [NaN];
+    if (Number.isNaN(localAsUtcMs) || localAsUtcMs >= Limits.seriesTimeEndMs) return INVALID_TIME;
     const zone = this.#useOption('zone');
     if (zone === undefined)
       throw new InvalidTimeError(
@@ -235,6 +246,11 @@ export class TimeReader {
       `the clocks of that zone skip this time, so correct it; if the input never uses summer time, use --time-zone ${zone.standardOffset(localAsUtcMs)}`,
     );
   }
+}
+
+/** Converts `12`, `Dec` or `December` to 12. An unknown name gives 0, which fails to parse. */
+function monthNumber(month: string): number {
+  return Number(month) || MONTHS.findIndex((name) => name.startsWith(month.toLowerCase())) + 1;
 }
 
 function remedyFor(text: string): string {
@@ -287,7 +303,8 @@ function unitAdvice(number: string): string {
  */
 function to24Hour(hour: number, meridiem: string | undefined): number {
   if (meridiem === undefined) return hour;
-  return hour > 12 ? NaN : (hour % 12) + (meridiem.toUpperCase() === 'P' ? 12 : 0);
+  if (hour > 12) return NaN;
+  return (hour % 12) + (meridiem.toUpperCase() === 'P' ? 12 : 0);
 }
 
 function padded(number: number | string): string {
