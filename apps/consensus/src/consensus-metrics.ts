@@ -149,7 +149,7 @@ export function observeConsensus(
   );
   counter(
     'stalled_resignations',
-    'Times that this node stepped down as leader because commits stalled.',
+    'Times that this node stepped down as leader because commits or its disk stalled.',
     () => counters.resignations,
   );
   counter(

@@ -67,7 +67,7 @@ const PINNED_FILES = ['hard-state', 'log/durable-mark'];
  * and handles its requests.
  */
 export class Consensus {
-  /** Returns the usage figures for status reports. Undefined until the sequencer's metrics are registered. */
+  /** The usage figures for the status. Undefined until the sequencer's metrics are registered. */
   usage: (() => ConsensusUsage) | undefined;
   /**
    * The component that manages the encryption at rest of the log and its archive. It runs in the
@@ -75,8 +75,8 @@ export class Consensus {
    */
   readonly logEncryption: LogEncryption;
   /**
-   * Reports the encryption state of the log and its archive, and runs reseals, which bring them
-   * under the current master key.
+   * The operator's interface to `logEncryption`: reports its state, and runs reseals, which bring
+   * the log and its archive under the current master key.
    */
   readonly encryption: DataEncryption;
   readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
@@ -117,7 +117,7 @@ export class Consensus {
   readonly #stores: Stores;
   readonly #logger: KvLogger;
   #sequencer: Sequencer | undefined;
-  /** The pending log line about a lost majority, which is delayed while the other members are asked. */
+  /** The log line about a lost majority, while `#logNotice` delays it. */
   #pendingMajorityLostNotice: Promise<void> = Promise.resolve();
 
   private constructor(
@@ -135,9 +135,8 @@ export class Consensus {
   }
 
   /**
-   * Opens the files, or creates them. Creating them is allowed only until the data directory is
-   * marked as set up (`context.established`). From then on, a missing file counts as damage. Throws
-   * `StartError` or `KeyUnavailableError`.
+   * Opens the files, or creates them. Once the data directory is set up (`context.established`), a
+   * missing file counts as damage instead. Throws `StartError` or `KeyUnavailableError`.
    */
   static async open(
     context: NodeContext,
@@ -205,14 +204,16 @@ export class Consensus {
    * back waits for that answer too, so that the two lines stay in order.
    */
   #logNotice(notice: SequencerNotice): void {
-    const log = (): void => logSequencerNotice(this.#logger, notice, this.#context);
+    const writeLine = (): void => logSequencerNotice(this.#logger, notice, this.#context);
     if (notice.kind === 'majority-lost' && this.askIfRemoved !== undefined) {
       this.#pendingMajorityLostNotice = this.askIfRemoved().then((isRemoved) =>
-        isRemoved ? undefined : log(),
+        isRemoved ? undefined : writeLine(),
       );
-    } else if (notice.kind === 'majority-back')
-      this.#pendingMajorityLostNotice.then(log).catch(crash);
-    else log();
+    } else if (notice.kind === 'majority-back') {
+      this.#pendingMajorityLostNotice.then(writeLine).catch(crash);
+    } else {
+      writeLine();
+    }
   }
 
   /**
@@ -314,17 +315,12 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
     const savedHold = await openBackupHold(disk, directory);
-    // The backup hold keeps log entries until a backup service has archived them. If no hold state
-    // was ever saved, `wasHeld` is undefined, and the sequencer cautiously assumes that a backup
-    // service may exist. In two cases no service can be waiting for entries, so `wasHeld` defaults
-    // to false instead:
-    //   - The log is empty.
-    //   - This is a single node without NATS, and it has no `backup` folder, which a backup service
-    //     would have created.
-    const mayHaveBackupService =
-      !isAlone || context.hasNats === true || existsSync(`${context.dataPath}/backup`);
-    const mayBeHeld = log.recovered.last.index > 0 && mayHaveBackupService;
-    const backupHold = mayBeHeld
+    // The backup hold keeps log entries until a backup service has archived them. If `wasHeld` was
+    // never saved, the sequencer cautiously assumes that a service may be waiting for entries.
+    // Where that is impossible, `wasHeld` defaults to false.
+    const canServiceBeWaiting =
+      mayHaveBackupService(context, isAlone) && log.recovered.last.index > 0;
+    const backupHold = canServiceBeWaiting
       ? savedHold
       : { ...savedHold, wasHeld: savedHold.wasHeld ?? false };
     return { log, hardStates, starts, backupHold };
@@ -332,6 +328,12 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
     if (!(error instanceof LogError)) throw error;
     throw new StartError('DATA_DIR_DAMAGED', error.message, remedyOf(error, isAlone), error);
   }
+}
+
+function mayHaveBackupService({ hasNats, dataPath }: NodeContext, isAlone: boolean): boolean {
+  if (!isAlone || hasNats === true) return true;
+  // On a single node without NATS, a backup service would have created this folder.
+  return existsSync(`${dataPath}/backup`);
 }
 
 function remedyOf({ code }: LogError, isAlone: boolean): string {

@@ -39,7 +39,7 @@ import { howToReplace, howToReturn } from './how-to-replace.ts';
 
 export interface FoundingOptions {
   readonly context: NodeContext;
-  /** The nodes that a member with an empty disk contacts: those of `initial_cluster` and of `peers`. */
+  /** The nodes that a member with an empty disk asks: those of `initial_cluster` and `peers`. */
   readonly knownNodes: readonly NodeId[];
   readonly waitsForInit: boolean;
   /** Further nodes to ask, which may become known at any time. */
@@ -81,26 +81,20 @@ const INIT_VALID_MS = 2_000;
  */
 export async function foundOrJoinCluster(options: FoundingOptions): Promise<string> {
   const { knownNodes } = options;
-  const { directory, node, nodes, clock } = options.context;
-  const { identity } = directory;
-  const expectsInit = options.waitsForInit && identity.clusterId === undefined;
-  let noticeAtMs = clock.monotonicMs() + (expectsInit ? INIT_NOTICE_MS : NOTICE_INTERVAL_MS);
-  let loggedKind: string | undefined;
+  const { directory, node, nodes: initialMembers, clock } = options.context;
+  const expectsInit = options.waitsForInit && directory.identity.clusterId === undefined;
+  const logWaiting = waitingLogger(options, expectsInit ? INIT_NOTICE_MS : NOTICE_INTERVAL_MS);
   if (expectsInit)
     options.log.event('info', `${node} has no data: it waits to found or join a store`);
-  // Until this time, founding needs answers from all known nodes. Afterwards it needs only those of
-  // `nodes`, the initial members.
   let requireAllUntilMs = options.waitsForInit ? Infinity : clock.monotonicMs() + PEERS_WAIT_MS;
   for (;;) {
-    const decision = await decide(
-      options,
-      clock.monotonicMs() < requireAllUntilMs ? knownNodes : nodes,
-    );
-    // The answers were enough for a decision, for example because a node has reported an existing
-    // cluster. If that node later stops answering, this member must not found a second cluster. So
-    // from now on, founding needs answers from all known nodes.
-    if (decision.kind !== 'wait') {
+    const requiredNodes = clock.monotonicMs() < requireAllUntilMs ? knownNodes : initialMembers;
+    const decision = await decide(options, requiredNodes);
+    const hasEnoughAnswers = decision.kind !== 'wait';
+    if (hasEnoughAnswers) {
       options.consensus.awaitsFirstAnswer = false;
+      // A node may have reported an existing cluster. If that node later stops answering, this
+      // member must not found a second one. So from now on, all known nodes must answer.
       requireAllUntilMs = Infinity;
     }
     // The member may take part. A decision has `founders` if the member founds a cluster or was
@@ -119,17 +113,32 @@ export async function foundOrJoinCluster(options: FoundingOptions): Promise<stri
       return directory.identity.clusterId;
     }
     options.consensus.founding = statusOf(decision);
-    // Log the reason for waiting when it changes. A reason that is normal at startup is logged only
-    // once a notice is due.
-    const isNoticeDue = clock.monotonicMs() >= noticeAtMs;
-    if (isNoticeDue) noticeAtMs += NOTICE_INTERVAL_MS;
-    const isNormalAtStartup = decision.kind === 'wait' || decision.kind === 'needs-init';
-    if (decision.kind !== loggedKind && (isNoticeDue || !isNormalAtStartup)) {
-      loggedKind = decision.kind;
-      logDecision(options.log, node, decision, Object.keys(identity.founders ?? {}));
-    }
+    logWaiting(decision);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
+}
+
+/**
+ * Returns a function that logs the reason for waiting when it changes. A reason that is normal at
+ * startup is logged only when a notice is due: after `firstNoticeMs`, and then at intervals.
+ */
+function waitingLogger(
+  { context, log }: FoundingOptions,
+  firstNoticeMs: number,
+): (decision: WaitingDecision) => void {
+  const { directory, node, clock } = context;
+  const { identity } = directory;
+  let noticeAtMs = clock.monotonicMs() + firstNoticeMs;
+  let loggedKind: string | undefined;
+  return (decision) => {
+    const isNoticeDue = clock.monotonicMs() >= noticeAtMs;
+    if (isNoticeDue) noticeAtMs += NOTICE_INTERVAL_MS;
+    if (decision.kind === loggedKind) return;
+    const isNormalAtStartup = decision.kind === 'wait' || decision.kind === 'needs-init';
+    if (isNormalAtStartup && !isNoticeDue) return;
+    loggedKind = decision.kind;
+    logDecision(log, node, decision, Object.keys(identity.founders ?? {}));
+  };
 }
 
 /**

@@ -36,6 +36,7 @@ import type { NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
 import { crash, DiskError, type Timer } from '@kvstore/std';
 
+/** The feature level from which every process of the cluster can read encrypted data. */
 const ENCRYPTION_LEVEL = 9;
 /** Stands for the feature level until a storage has reported one. Real levels start at 1. */
 const UNKNOWN_LEVEL = 0;
@@ -85,8 +86,9 @@ export class LogEncryption implements SealedData {
    */
   async open(): Promise<void> {
     const { keyring, directory, node, nodes } = this.#context;
+    const isOnlyFounder = nodes.every((founder) => founder === node);
     if (keyring !== undefined && directory.isEncrypted) await this.#startEncrypting();
-    else if (nodes.every((other) => other === node)) await this.encryptIfNew();
+    else if (isOnlyFounder) await this.encryptIfNew();
   }
 
   /**
@@ -109,7 +111,9 @@ export class LogEncryption implements SealedData {
     this.#timer?.cancel();
   }
 
-  /** Whether the archive must be encrypted. Undefined means that archiving must pause (invariant 3). */
+  /**
+   * Whether the archive must be encrypted. Undefined means that archiving must pause (invariant 3).
+   */
   get encryptsArchive(): boolean | undefined {
     if (this.#featureLevel >= ENCRYPTION_LEVEL) return true;
     const mustPause = this.#featureLevel === UNKNOWN_LEVEL || this.#log.isEncrypting;
@@ -154,7 +158,11 @@ export class LogEncryption implements SealedData {
     }
   }
 
-  /** Resolves to a description of what blocks the reseal, or to undefined when it is done. */
+  /**
+   * One attempt to remove all data that is not under the current master key: first the archive's
+   * old streams, then the log's old files. Resolves to a description of what still blocks the
+   * reseal (an "obstacle"), or to undefined when it is done.
+   */
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
     if (sequencer === undefined) return 'this node is not a member yet';
@@ -166,6 +174,7 @@ export class LogEncryption implements SealedData {
     if (this.#featureLevel < ENCRYPTION_LEVEL) {
       return `the cluster has feature level ${this.#featureLevel}: all of its processes must be running this version`;
     }
+
     this.archive?.wake();
     if (this.discardsUnarchived) sequencer.releaseBackupHold();
     // While the backup service is behind, the archive's old JetStream streams may hold the only
@@ -173,9 +182,11 @@ export class LogEncryption implements SealedData {
     // nothing.
     const reasonToKeep = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(reasonToKeep);
-    // Old log files are not rewritten, but removed by compaction. `staleUpTo` is the index up to
-    // which the log must be compacted to remove them all. `staleUpTo` is 'none' if no old file
-    // remains, and 'new-segment' if a new file must be started first and there is no space for it.
+
+    // Old log files are not rewritten, but removed by compaction. `encrypt` returns:
+    //   - 'none' if no old file remains
+    //   - 'new-segment' if a new file must be started first, and there is no space for it
+    //   - otherwise the index up to which the log must be compacted to remove all old files
     const staleUpTo = await this.#log.encrypt();
     if (staleUpTo === 'none') return archiveObstacle;
     if (staleUpTo === 'new-segment') return 'its disk has no space for another segment';
@@ -187,6 +198,7 @@ export class LogEncryption implements SealedData {
     // Compaction waits until the storages have flushed these entries. Ask the leader to make them
     // flush now.
     await this.#requestStatus(SenderRole.consensus, leader, { flushTo: staleUpTo });
+
     // Only a later step can see that the old files are gone. The rest of this step chooses the
     // obstacle to report.
     if (sequencer.awaitsBackup(staleUpTo)) return archiveObstacle ?? NOT_ARCHIVED;
@@ -201,9 +213,10 @@ export class LogEncryption implements SealedData {
   async #startEncrypting(): Promise<void> {
     const { directory } = this.#context;
     // `isEncrypted` alone does not prove that the mark is on disk, because an earlier
-    // `markEncrypted` may have failed, or may still be running. So repeat the call until the log is
-    // encrypting.
-    if (!this.#log.isEncrypting || !directory.isEncrypted) await directory.markEncrypted();
+    // `markEncrypted` may have failed, or may still be running. The log starts encrypting only
+    // after that call has succeeded.
+    const isMarkOnDisk = this.#log.isEncrypting && directory.isEncrypted;
+    if (!isMarkOnDisk) await directory.markEncrypted();
     await this.#log.encrypt();
   }
 

@@ -102,10 +102,10 @@ export class OtherStoreMonitor {
     // Trust only a healthy local storage. An unhealthy one may still hold the other store's data,
     // so its figures say nothing about this store.
     if (storage?.healthy !== true) return;
-    // Stop checking for good if the revision alone shows that this store was used. The key count is
-    // ignored here (`keys: 0`), because it can drop to zero again, while the revision never
-    // decreases.
-    this.#isDoneChecking = !isUnusedStore({ revision: storage.revision, keys: 0 });
+    // A store counts as used because of its keys or its revision. Keys can be deleted again, but
+    // the revision never decreases. So only the revision can end the checks for good.
+    const isUsedEvenWithoutKeys = !isUnusedStore({ revision: storage.revision, keys: 0 });
+    this.#isDoneChecking = isUsedEvenWithoutKeys;
     // The storage must have applied the whole log, because a pending entry may be a write.
     const hasAppliedWholeLog = storage.appliedIndex === sequencer.status().lastIndex;
     if (!isUnusedStore(storage) || !hasAppliedWholeLog || !this.#isOnlyMember) return;

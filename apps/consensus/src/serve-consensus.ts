@@ -1,7 +1,7 @@
 /**
- * Starts the consensus service of a member: opens the data directory, serves the control plane,
- * claims the node name, and founds or joins the cluster. The sequencer starts last, because it may
- * vote. Parts are stopped in the reverse order.
+ * Starts the consensus service of a member, in five steps that are numbered below. The sequencer
+ * may vote, so it starts only once the member's name, cluster and disk have been checked. Parts are
+ * stopped in the reverse order.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Lanes, type LeaseBoard, MARK_LISTEN_MS, type StorageLanes } from '@kvstore/contract';
@@ -58,7 +58,7 @@ export interface ConsensusOptions {
    * Absent if there are no such gateways.
    */
   readonly leaseBoard?: LeaseBoard;
-  /** The routes to the local storage and to remote ones. Absent if there is no storage in this process. */
+  /** The routes to the local storage and to remote ones. Absent if this process has no storage. */
   readonly storageLanes?: StorageLanes;
   /** Starts serving control requests. The returned server is closed at shutdown. */
   readonly serveControl: (
@@ -79,6 +79,8 @@ export async function serveConsensus(
   const foundingNodes = initialNodes(config);
   const name = nodeIdOf(config);
   const { secret, metrics, subjects } = connection;
+
+  // 1. Open the data directory and the links, and serve the control plane.
   const member = await openMember({
     config,
     group: GROUP,
@@ -142,11 +144,12 @@ export async function serveConsensus(
     ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
   ];
   const { self } = control;
-  const codecs = [frames];
-  monitorFrames({ codecs, metrics, part: ROLE, labels: { group: GROUP }, log, shutdown });
+  const monitoredCodecs = [frames];
+  const labels = { group: GROUP };
+  monitorFrames({ codecs: monitoredCodecs, metrics, part: ROLE, labels, log, shutdown });
   await onOpened?.();
 
-  // Make sure that no other running process uses this node's name.
+  // 2. Make sure that no other running process uses this node's name.
   await claimName(connection.lanes.control, frames, subjects, self);
   const peerOptions = { bus, frames, subjects, self, log };
   const waitsForInit = config.waitForInit === 'true';
@@ -160,6 +163,8 @@ export async function serveConsensus(
     // requests.
     await new Promise<never>(() => undefined);
   }
+
+  // 3. Found a cluster or join one, unless this disk already belongs to a cluster.
   // On NATS there is no `peers` list. So a node without a cluster collects node names from bus
   // traffic, in order to ask those nodes whether a cluster exists.
   const discovery =
@@ -168,11 +173,10 @@ export async function serveConsensus(
       : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
   // listens for the marks of an existing cluster.
-  if (discovery !== undefined && foundingNodes.every((each) => each === name))
-    await pause(MARK_LISTEN_MS);
+  const isSoleFounder = foundingNodes.every((each) => each === name);
+  if (discovery !== undefined && isSoleFounder) await pause(MARK_LISTEN_MS);
   const furtherNodes = nats ? (discovery?.nodes ?? []) : peerNodes(config);
   const knownNodes = [...new Set([...foundingNodes, ...furtherNodes])];
-  // Found a cluster or join one, unless this disk already belongs to a cluster.
   const clusterId = await foundOrJoinCluster({
     ...peerOptions,
     context,
@@ -195,7 +199,8 @@ export async function serveConsensus(
     subjects,
     process: self.process,
   };
-  // Announce this start, and wait until half of the other voters have answered. Their answers show
+
+  // 4. Announce this start, and wait for half of the other voters to answer. Their answers show
   // whether this data directory is an older copy (see `START_RENEWAL_MS`).
   await takePart({
     ...startRecordOptions,
@@ -209,10 +214,11 @@ export async function serveConsensus(
         alarm.raise(`${notice.node} is a member of another store than ${name}`);
     },
   });
+
+  // 5. Start the sequencer, with its monitors and the archiver.
   const sequencer = consensus.createSequencer();
-  // `monitorFrames` above keeps a reference to `codecs`, so this adds the sequencer's frames to the
-  // monitoring.
-  codecs.push(sequencer.frames);
+  // `monitorFrames` has kept a reference to this array.
+  monitoredCodecs.push(sequencer.frames);
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
   const spaceErrorSources = [() => sequencer.log.spaceError];

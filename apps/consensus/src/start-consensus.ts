@@ -20,9 +20,9 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
   }
   const name = nodeIdOf(config);
   const connection = await joinCluster(start, { group: 'g0', role: 'consensus', name });
-  // With direct links between members, only frames that leave over NATS are signed. Until then a
-  // frame carries a random placeholder, the local tag, which `signingLanes` replaces with a
-  // signature.
+  // Without direct links, each frame is signed when it is built. With links (`linkPort`), only the
+  // frames that leave over NATS need a signature. So frames are built with a random placeholder,
+  // the local tag, and `signingLanes` replaces it with a signature on the way to NATS.
   const localTag = config.linkPort === undefined ? undefined : newLocalTag();
   await serveConsensus(start, {
     connection: { ...connection, localTag },

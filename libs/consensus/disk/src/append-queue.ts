@@ -1,6 +1,6 @@
 /**
- * A queue of the appends that are not durable yet, in call order. `pendingTail` returns the tail that
- * the log will have once they are all written.
+ * A queue of the appends that are not durable yet, in call order. The entries of one append may
+ * become durable in several steps. The append's promise resolves once all of them are durable.
  *
  * The queue has no bound of its own: the Raft core bounds what is uncommitted and in flight.
  */
@@ -100,11 +100,11 @@ export class AppendQueue {
    * 6, 7 and then a new 6 gives 5 and the new 6.
    */
   pendingTail(): readonly Entry[] {
-    let tail: Entry[] = [];
+    const tail: Entry[] = [];
     for (const { entry } of this.pendingEntries()) {
-      const first = tail[0]?.index ?? 0;
-      if (entry.index <= first) tail = [];
-      else if (tail.length > 0) tail.length = entry.index - first;
+      const firstIndex = tail[0]?.index ?? entry.index;
+      const keptCount = Math.max(entry.index - firstIndex, 0);
+      tail.length = keptCount;
       tail.push(entry);
     }
     return tail;

@@ -21,7 +21,9 @@ export async function openBackupHold(disk: Disk, directory: string): Promise<Bac
 
   async function read(): Promise<boolean | undefined> {
     const names = await disk.list(directory);
-    return [true, false].find((isHeld) => names.includes(nameOf(isHeld)));
+    if (names.includes(nameOf(true))) return true;
+    if (names.includes(nameOf(false))) return false;
+    return undefined;
   }
 
   async function save(isHeld: boolean): Promise<void> {

@@ -14,10 +14,7 @@
  *      cases slot 1 has the last completed save. If slot 1 is bad, slot 0 is at least as new,
  *      because it is written first.
  *   3. Opening rewrites the recovered state to both slots before it resolves, because that state
- *      may have been only in the page cache. The slot with that state is rewritten first, with
- *      identical bytes, so that a crash during this write is harmless. If the bytes were already on
- *      disk, a partial write changes nothing. If they were not, their save never completed, and the
- *      other slot is intact and has the last completed save.
+ *      may have been only in the page cache.
  *   4. The term never decreases, and a vote does not change within its term.
  */
 import {
@@ -73,7 +70,7 @@ export async function openHardState(options: HardStateOptions): Promise<HardStat
       identity,
       encodeStored(initial),
     );
-    return new HardStateFile(created, options, initial, 1);
+    return new HardStateFile(created, options, initial, /* generation */ 1);
   }
   return openSlotFile(disk, path, identity, decodeWithTornTail, async (slots, newest) => {
     if (newest === undefined) throw corrupt(path, 'both copies are damaged');
@@ -182,8 +179,11 @@ export class HardStateFile implements HardStateStore {
   }
 
   /**
-   * Writes the recovered state into both slots, beginning with the slot that it was read from
-   * (invariant 3).
+   * Writes the recovered state into both slots (invariant 3). The slot that it was read from is
+   * written first, with identical bytes. A crash during that write is harmless:
+   *   - If the bytes were already on disk, a partial write changes nothing.
+   *   - If they were only in the page cache, their save never completed. The other slot is then
+   *     intact, and has the last completed save.
    */
   rewriteBothSlots(recoveredSlot: 0 | 1): Promise<void> {
     const payload = this.#payloadOf(this.#state);

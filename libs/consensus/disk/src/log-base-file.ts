@@ -1,8 +1,11 @@
 /**
- * Stores the log's base (the position up to which it has been compacted, or cut) and the sequence
- * number of its first record. The file has two slots, each with a checksummed copy
- * (`slot-file.ts`). The file is created with the log, so that the log can be cut even on a full
- * disk.
+ * Stores where the log begins after its start has been compacted away, or cut:
+ *   - The base: the position before the first remaining entry.
+ *   - The sequence number of the first remaining record. Records are numbered as they are written,
+ *     so this number differs from the log index once entries have been replaced.
+ *
+ * The file has two slots, each with a checksummed copy (`slot-file.ts`). The file is created with
+ * the log, so that the log can be cut even on a full disk.
  *
  * Invariants
  *   1. A save writes slot 0, syncs it, writes slot 1, syncs it, and only then resolves. Entries
@@ -128,7 +131,9 @@ export async function openLogBase(
   });
 }
 
-/** Reads the base without writing or decrypting anything. Undefined when neither copy can be read. */
+/**
+ * Reads the base without writing or decrypting anything. Undefined when neither copy can be read.
+ */
 export function peekLogBase(
   disk: Disk,
   directory: string,
@@ -163,9 +168,8 @@ export function decodeStored(payload: Uint8Array): StoredBase {
   const reader = new ByteReader(payload);
   const firstSequence = reader.u64();
   const base = decodeLogBase(reader);
-  // A seal follows only if bytes remain and the plain chain is the placeholder `NO_CHAIN`. In any
-  // other case, `end` rejects leftover bytes.
-  if (reader.remaining === 0 || base.position.chain !== NO_CHAIN) {
+  const hasSeal = reader.remaining > 0 && base.position.chain === NO_CHAIN;
+  if (!hasSeal) {
     reader.end();
     return { base, firstSequence };
   }

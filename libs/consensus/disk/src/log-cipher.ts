@@ -14,8 +14,8 @@
  * The tag of a record also covers its sequence, index, term and kind. All checksums are computed over
  * the encrypted bytes, so damage and a wrong key are never confused.
  *
- * A record's sequence number cannot serve as its nonce, because those numbers are reused after a
- * torn tail is truncated. A nonce is 8 random bytes, drawn when the file is opened, and a counter
+ * A nonce must never repeat under one key. A record's sequence number would repeat, after a torn
+ * tail is truncated. So a nonce is 8 random bytes, drawn when the file is opened, and a counter
  * from 1.
  */
 import { randomBytes } from 'node:crypto';
@@ -35,7 +35,7 @@ import { assert, ByteReader, ByteWriter, type Chain, chain } from '@kvstore/std'
 
 const SALT_BYTES = 16;
 const CHAIN_BYTES = 8;
-const COUNTER_AT = 8;
+const NONCE_RANDOM_BYTES = 8;
 const PURPOSE = 'log';
 /** All zeros. No record has this nonce, because their counter starts at 1. */
 const SEAL_NONCE = new Uint8Array(NONCE_BYTES);
@@ -62,20 +62,20 @@ export class LogCipher {
   readonly #cipher: FileCipher;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
   /** A view of the last four bytes of `#nonce`, so incrementing the counter changes the nonce. */
-  readonly #counter = new DataView(this.#nonce.buffer, COUNTER_AT);
+  readonly #counter = new DataView(this.#nonce.buffer, NONCE_RANDOM_BYTES);
 
-  private constructor(cipher: FileCipher, seal: Seal, fileChain: Chain) {
+  private constructor(cipher: FileCipher, seal: Seal, startChain: Chain) {
     this.#cipher = cipher;
     this.seal = seal;
-    this.startChain = fileChain;
-    this.#nonce.set(randomBytes(COUNTER_AT));
+    this.startChain = startChain;
+    this.#nonce.set(randomBytes(NONCE_RANDOM_BYTES));
   }
 
-  static create({ wrapped: key, secret }: DataKey, fileChain: Chain): LogCipher {
+  static create({ wrapped: key, secret }: DataKey, startChain: Chain): LogCipher {
     const salt = Uint8Array.from(randomBytes(SALT_BYTES));
     const cipher = new FileCipher(secret, salt, PURPOSE);
-    const encryptedChain = cipher.seal(SEAL_NONCE, new ByteWriter().u64(fileChain).finish());
-    return new LogCipher(cipher, { key, salt, encryptedChain }, fileChain);
+    const encryptedChain = cipher.seal(SEAL_NONCE, new ByteWriter().u64(startChain).finish());
+    return new LogCipher(cipher, { key, salt, encryptedChain }, startChain);
   }
 
   /** Throws LOG_FOREIGN if decryption fails: `seal` has passed its checksum, so the cause is not damage. */
@@ -99,15 +99,14 @@ export class LogCipher {
     const { index, term, kind } = entry;
     const { length } = entry.body;
     this.#counter.setUint32(0, this.#counter.getUint32(0) + 1);
-    // Assemble the plain text in `target`, because a separate buffer costs more than the
-    // encryption. The nonce and the encrypted bytes then overwrite the plain text.
+    // Assemble the plain text (body · chain) in `target`, because a separate buffer costs more than
+    // the encryption.
     target.set(entry.body);
     target.set(new ByteWriter(CHAIN_BYTES).u64(entry.chain).view(), length);
     const plain = target.subarray(0, length + CHAIN_BYTES);
-    target.set(
-      this.#cipher.seal(this.#nonce, plain, associatedDataOf(entry, sequence)),
-      NONCE_BYTES,
-    );
+    const encrypted = this.#cipher.seal(this.#nonce, plain, associatedDataOf(entry, sequence));
+    // Overwrite the plain text with the stored form: nonce · encrypted bytes and their tag.
+    target.set(encrypted, NONCE_BYTES);
     target.set(this.#nonce);
     const body = target.subarray(0, length + CIPHER_OVERHEAD_BYTES);
     return { index, term, kind, chain: NO_CHAIN, body };

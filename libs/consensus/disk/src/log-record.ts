@@ -33,6 +33,18 @@ export const RECORD_ALIGNMENT = 8;
 /** 1 MiB, as stored. The leader's batches make entries of at most 384 KiB. */
 export const BODY_BYTES_MAX = 1 << 20;
 export const RECORD_BYTES_MAX = RECORD_HEADER_BYTES + BODY_BYTES_MAX;
+const Offset = {
+  magic: 0,
+  headerChecksum: 4,
+  kindAndLength: 8,
+  bodyChecksum: 12,
+  sequence: 16,
+  synced: 24,
+  acknowledged: 32,
+  index: 40,
+  term: 48,
+  chain: 56,
+} as const;
 const MAGIC = 0x4b56_5231;
 const HEADER_CHECKSUM_FROM = 8;
 const BODY_LENGTH_MASK = 0xff_ffff;
@@ -94,19 +106,19 @@ export function encodeRecord(
   const bytes = recordBytes(entry.body.length);
   const record = target.subarray(offset, offset + bytes);
   const view = new DataView(record.buffer, record.byteOffset, bytes);
-  view.setUint32(0, MAGIC);
+  view.setUint32(Offset.magic, MAGIC);
   // The multiplication shifts the kind into the high byte.
-  view.setUint32(8, entry.kind * (BODY_LENGTH_MASK + 1) + entry.body.length);
-  putU64(view, 16, counters.sequence);
-  putU64(view, 24, counters.synced);
-  putU64(view, 32, counters.acknowledged);
-  putU64(view, 40, entry.index);
-  putU64(view, 48, entry.term);
-  putU64(view, 56, entry.chain);
+  view.setUint32(Offset.kindAndLength, entry.kind * (BODY_LENGTH_MASK + 1) + entry.body.length);
+  putU64(view, Offset.sequence, counters.sequence);
+  putU64(view, Offset.synced, counters.synced);
+  putU64(view, Offset.acknowledged, counters.acknowledged);
+  putU64(view, Offset.index, entry.index);
+  putU64(view, Offset.term, entry.term);
+  putU64(view, Offset.chain, entry.chain);
   record.set(entry.body, RECORD_HEADER_BYTES);
   record.fill(0, RECORD_HEADER_BYTES + entry.body.length);
-  view.setUint32(12, crc32c(record.subarray(RECORD_HEADER_BYTES), fingerprint));
-  view.setUint32(4, headerChecksum(record, fingerprint));
+  view.setUint32(Offset.bodyChecksum, crc32c(record.subarray(RECORD_HEADER_BYTES), fingerprint));
+  view.setUint32(Offset.headerChecksum, headerChecksum(record, fingerprint));
   return bytes;
 }
 
@@ -119,18 +131,18 @@ export function decodeRecord(
   if (available < RECORD_HEADER_BYTES) return { kind: 'incomplete', bytes: RECORD_HEADER_BYTES };
   const header = bytes.subarray(offset, offset + RECORD_HEADER_BYTES);
   const view = new DataView(header.buffer, header.byteOffset, RECORD_HEADER_BYTES);
-  if (view.getUint32(0) !== MAGIC) {
+  if (view.getUint32(Offset.magic) !== MAGIC) {
     if (header.every(isZero)) return { kind: 'unused' };
     return { kind: 'bad', reason: 'no record begins here' };
   }
-  if (view.getUint32(4) !== headerChecksum(header, fingerprint)) {
+  if (view.getUint32(Offset.headerChecksum) !== headerChecksum(header, fingerprint)) {
     return { kind: 'bad', reason: 'the checksum of the record header does not match' };
   }
   if (!hasSafeIntegers(view)) {
     return { kind: 'bad', reason: 'a number in the record header is above 2^53-1' };
   }
-  const kind = view.getUint8(8);
-  const bodyBytes = view.getUint32(8) & BODY_LENGTH_MASK;
+  const kind = view.getUint8(Offset.kindAndLength);
+  const bodyBytes = view.getUint32(Offset.kindAndLength) & BODY_LENGTH_MASK;
   const isKnownKind =
     kind === EntryKind.opening || kind === EntryKind.data || kind === EntryKind.configuration;
   if (!isKnownKind || bodyBytes > BODY_BYTES_MAX) {
@@ -139,18 +151,18 @@ export function decodeRecord(
   const recordSize = recordBytes(bodyBytes);
   if (available < recordSize) return { kind: 'incomplete', bytes: recordSize };
   const paddedBody = bytes.subarray(offset + RECORD_HEADER_BYTES, offset + recordSize);
-  if (crc32c(paddedBody, fingerprint) !== view.getUint32(12)) {
+  if (crc32c(paddedBody, fingerprint) !== view.getUint32(Offset.bodyChecksum)) {
     const reason = 'the checksum of the body does not match';
     return { kind: 'bad', reason, header: readHeader(view) };
   }
   const entry: Entry = {
-    index: logIndex(getU64(view, 40)),
-    term: term(getU64(view, 48)),
+    index: logIndex(getU64(view, Offset.index)),
+    term: term(getU64(view, Offset.term)),
     kind,
-    chain: chain(getU64(view, 56)),
+    chain: chain(getU64(view, Offset.chain)),
     body: paddedBody.subarray(0, bodyBytes),
   };
-  const acknowledged = logIndex(getU64(view, 32));
+  const acknowledged = logIndex(getU64(view, Offset.acknowledged));
   const { sequence, synced } = readHeader(view);
   return { kind: 'record', record: { sequence, synced, acknowledged, entry, bytes: recordSize } };
 }
@@ -166,17 +178,18 @@ export function findHeader(
   if (bytes[offset] !== MAGIC >>> 24) return undefined;
   const header = bytes.subarray(offset, offset + RECORD_HEADER_BYTES);
   const view = new DataView(header.buffer, header.byteOffset, RECORD_HEADER_BYTES);
-  if (view.getUint32(0) !== MAGIC) return undefined;
-  if (view.getUint32(4) !== headerChecksum(header, fingerprint)) return undefined;
+  if (view.getUint32(Offset.magic) !== MAGIC) return undefined;
+  if (view.getUint32(Offset.headerChecksum) !== headerChecksum(header, fingerprint))
+    return undefined;
   return hasSafeIntegers(view) ? readHeader(view) : undefined;
 }
 
 function readHeader(view: DataView): RecordHeader {
   return {
-    sequence: getU64(view, 16),
-    synced: getU64(view, 24),
-    index: logIndex(getU64(view, 40)),
-    bytes: recordBytes(view.getUint32(8) & BODY_LENGTH_MASK),
+    sequence: getU64(view, Offset.sequence),
+    synced: getU64(view, Offset.synced),
+    index: logIndex(getU64(view, Offset.index)),
+    bytes: recordBytes(view.getUint32(Offset.kindAndLength) & BODY_LENGTH_MASK),
   };
 }
 

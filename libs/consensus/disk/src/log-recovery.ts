@@ -1,16 +1,19 @@
 /**
- * Reads all segments and records when a log is opened, in the order in which they were written. A
- * record holds one entry, and three numbers:
- *   - `sequence` numbers the records, without gaps.
+ * Checks a log when it is opened, and finds its end. A bad record has one of two causes:
+ *   - A torn write: a crash interrupted it. The record was never durable, and can be dropped.
+ *   - Damage: the record had been durable, so an acknowledged entry may be lost.
+ *
+ * To distinguish them, a record holds three numbers besides its entry:
+ *   - `sequence` numbers the records, without gaps. Entry indexes can repeat, because entries with
+ *     which Raft overwrites the end of the log are appended like any others.
  *   - `synced` is the highest sequence that was durable when the record was written.
- *   - `acknowledged` is the highest index that the replica had acknowledged at that time.
+ *   - `acknowledged` is the highest index that this member had acknowledged at that time.
  *
  * First, segments that precede the log's base are removed. They are left over from a compaction
  * that a crash interrupted.
  *
  * Then each record is accepted if its checksums match, and its sequence, index, term and chain
- * continue the log. The first rejected record is either a torn write or damage. It is damage if the
- * record had been durable, which any of these proves:
+ * continue the log. Any of these proves that the first rejected record is damage:
  *   - A later segment exists. A segment is started only when everything before it is durable.
  *   - A later header in the file has a `synced` at or above the rejected record's sequence. Records
  *     from the same write prove nothing, because the blocks of one write reach the disk in any
@@ -22,7 +25,7 @@
  * Then everything after the last good record is truncated.
  *
  * Without such proof, the tail is truncated as a torn write. The tail might still be damage, and
- * hold entries that this replica has acknowledged. So before the truncation, the highest index that
+ * hold entries that this member has acknowledged. So before the truncation, the highest index that
  * the tail could contain is reported to the caller.
  *
  * Finally, the last records are rewritten and synced. They may have been only in the page cache. A
@@ -116,13 +119,11 @@ class LogRecovery {
   readonly #entryIndex: EntryIndex;
   #nextSequence: number;
   #lastAcknowledged = 0;
-  /**
-   * `#lastSynced` is the `synced` field of the last accepted record. The records of one write (a
-   * "group") all have the same `synced`, so a new value begins a new group. `#lastGroupOffset` is
-   * where the last group begins.
-   */
+  /** The `synced` field of the last accepted record. */
   #lastSynced = 0;
+  /** Where the last group begins. A group is the records of one write. */
   #lastGroupOffset = 0;
+  /** Where the next record is expected in the current segment. */
   #offset = 0;
   #tornTail: RecoveredLog['truncatedTail'];
 
@@ -244,7 +245,7 @@ class LogRecovery {
     // Only an encrypted segment has a `seal`. The chain of `previous` is then stored in the seal,
     // not in the plain header.
     const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
-    const previous = { ...header.previous, ...(cipher && { chain: cipher.startChain }) };
+    const previous = { ...header.previous, chain: cipher?.startChain ?? header.previous.chain };
     if (!samePosition(previous, this.#entryIndex.last)) {
       throw this.#corruptionError(path, 'the segment does not continue the one before', 0);
     }
@@ -287,6 +288,7 @@ class LogRecovery {
   }
 
   #acceptRecord(record: LogRecord, segment: LogSegment): void {
+    // The records of a group all have the same `synced`, so a new value begins a new group.
     if (record.synced !== this.#lastSynced) {
       this.#lastSynced = record.synced;
       this.#lastGroupOffset = this.#offset;
@@ -368,12 +370,10 @@ class LogRecovery {
     await this.#rewriteLastGroup(file);
     const bytes = usedEnd - this.#offset;
     if (bytes > 0) {
-      // Compute how many more entries may follow the last record whose header is readable.
-      // Everything up to the last non-zero byte (`usedEnd`) may be records, and each takes at least
-      // `RECORD_HEADER_BYTES`.
-      const unreadableEntriesMax = Math.ceil(
-        Math.max(0, usedEnd - lastReadable.end) / RECORD_HEADER_BYTES,
-      );
+      // The bytes from the last readable record to the last non-zero byte (`usedEnd`) may have been
+      // more records. Assume the worst case, in which each was only a header.
+      const unreadableBytes = Math.max(0, usedEnd - lastReadable.end);
+      const unreadableEntriesMax = Math.ceil(unreadableBytes / RECORD_HEADER_BYTES);
       await this.#damage.acceptTornTail(logIndex(lastReadable.index + unreadableEntriesMax));
       this.#tornTail = { file: segment.path, offset: this.#offset, bytes };
       await writeZeros(file, this.#offset, bytes);

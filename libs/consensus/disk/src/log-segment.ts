@@ -7,7 +7,8 @@
  * named after the sequence number of its first record.
  *
  * A boundary between two segments is cuttable if no record after the boundary replaces an entry
- * from before it.
+ * from before it. If one segment has the entries 1 to 10, and the next begins with a new entry 8,
+ * their boundary is not cuttable.
  */
 import type { DataKey } from '@kvstore/encryption';
 import type { Disk, DiskFile, LogPosition } from '@kvstore/std';
@@ -100,14 +101,16 @@ export function firstSegmentToKeep(
   maxDeletedIndex: number,
   minKeptBytes: number,
 ): LogSegment | undefined {
-  let bytes = 0;
-  let lowestIndex = Infinity;
+  let keptBytes = 0;
+  let lowestKeptIndex = Infinity;
   for (let at = segments.length - 1; at > 0; at--) {
     const segment = segments[at] as LogSegment;
-    bytes += at === segments.length - 1 ? activeBytes : segment.bytes;
-    lowestIndex = Math.min(lowestIndex, segment.lowestIndex);
-    const { index } = segment.previous;
-    if (bytes >= minKeptBytes && index <= maxDeletedIndex && lowestIndex > index) return segment;
+    keptBytes += at === segments.length - 1 ? activeBytes : segment.bytes;
+    lowestKeptIndex = Math.min(lowestKeptIndex, segment.lowestIndex);
+    const lastDeletedIndex = segment.previous.index;
+    const isCuttable = lowestKeptIndex > lastDeletedIndex;
+    if (keptBytes >= minKeptBytes && lastDeletedIndex <= maxDeletedIndex && isCuttable)
+      return segment;
   }
   return undefined;
 }
@@ -123,9 +126,11 @@ export function firstSegmentAtCuttableBoundary(
 ): LogSegment | undefined {
   let found: LogSegment | undefined;
   let lowestIndex = Infinity;
+  // Walk backwards, because a boundary depends on all segments after it.
   for (const segment of segments.slice(from).toReversed()) {
     lowestIndex = Math.min(lowestIndex, segment.lowestIndex);
-    if (lowestIndex > segment.previous.index) found = segment;
+    const isCuttable = lowestIndex > segment.previous.index;
+    if (isCuttable) found = segment;
   }
   return found;
 }

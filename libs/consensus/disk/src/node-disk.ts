@@ -108,7 +108,8 @@ export class NodeDisk implements Disk {
     try {
       await this.#syncDirectoryAt(dirname(this.#root));
     } catch (error) {
-      if (wasCreated || !(error instanceof DiskError && error.code === 'NOT_WRITABLE')) throw error;
+      const isAccessDenied = error instanceof DiskError && error.code === 'NOT_WRITABLE';
+      if (wasCreated || !isAccessDenied) throw error;
     }
   }
 
@@ -214,7 +215,7 @@ class NodeFile implements DiskFile {
     }
   }
 
-  /** Reopens the file through its descriptor's path in procfs, because the file may have been renamed. */
+  /** Reopens the file through its descriptor's path in procfs: the file may have been renamed. */
   async #openDurable(): Promise<number | undefined> {
     const reopenPath = descriptorPath(this.#descriptor);
     if (reopenPath === undefined) return undefined;
@@ -265,23 +266,22 @@ class NodeFile implements DiskFile {
   }
 
   /**
-   * Makes one system call for the rest of `bytes`. `done` is the number of bytes already
-   * transferred. `offset` is the file position of `bytes[0]`. Resolves with the number of bytes
-   * that this call transferred.
+   * Makes one system call for `bytes` from the index `start` on. `offset` is the file position of
+   * `bytes[0]`. Resolves with the number of bytes that this call transferred.
    */
   #transfer(
     name: 'read' | 'write',
     descriptor: number,
     bytes: Uint8Array,
-    done: number,
+    start: number,
     offset: number,
   ): Promise<number> {
-    const remainingBytes = bytes.length - done;
-    return this.#callWhileOpen<number>(name, (finish) => {
+    const remainingBytes = bytes.length - start;
+    return this.#callWhileOpen<number>(name, (done) => {
       if (name === 'read') {
-        this.#fs.read(descriptor, bytes, done, remainingBytes, offset + done, finish);
+        this.#fs.read(descriptor, bytes, start, remainingBytes, offset + start, done);
       } else {
-        this.#fs.write(descriptor, bytes, done, remainingBytes, offset + done, finish);
+        this.#fs.write(descriptor, bytes, start, remainingBytes, offset + start, done);
       }
     });
   }

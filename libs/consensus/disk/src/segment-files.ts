@@ -79,8 +79,9 @@ export class SegmentFiles {
   }
 
   /**
-   * Returns the lowest index at which a cut removes all stale segments. A segment is stale if it
-   * should be encrypted with the current master key, but is not.
+   * A segment is stale if it should be encrypted with the current master key, but is not. Segments
+   * are not rewritten, so a stale one has to be cut away. Returns the lowest index at which a cut
+   * removes all stale segments.
    *
    * Returns 'none' if no segment is stale. A cut is only possible at the start of a segment, so the
    * result is 'new-segment' if no suitable segment follows the stale ones yet.
@@ -90,9 +91,8 @@ export class SegmentFiles {
       this.#hasStaleEncryption(cipher?.seal),
     );
     if (lastStale < 0) return 'none';
-    return (
-      firstSegmentAtCuttableBoundary(this.#segments, lastStale + 1)?.previous.index ?? 'new-segment'
-    );
+    const firstKept = firstSegmentAtCuttableBoundary(this.#segments, lastStale + 1);
+    return firstKept?.previous.index ?? 'new-segment';
   }
 
   /** Saves the base again if it is not under the current master key. */
@@ -104,9 +104,9 @@ export class SegmentFiles {
 
   #hasStaleEncryption(seal: Seal | undefined): boolean {
     const { key, keyring } = this.#options;
-    return seal === undefined
-      ? key() !== undefined
-      : keyring?.isUnderCurrentMaster(seal.key) !== true;
+    // A plain file is stale once new files are encrypted.
+    if (seal === undefined) return key() !== undefined;
+    return keyring?.isUnderCurrentMaster(seal.key) !== true;
   }
 
   /**

@@ -1,8 +1,11 @@
 /**
- * The production `LogStore`: a durable Raft log on append-only segment files. Records are written
- * and synced in batches, called groups. A cut is a compaction: it removes the oldest entries, up to
- * a new base. An installation replaces the whole log by a base. The spare is the next segment file,
- * allocated in advance.
+ * The production `LogStore`: a durable Raft log on append-only segment files.
+ *
+ * Terms
+ *   - A group is a batch of records that are written and synced together.
+ *   - A cut is a compaction: it removes the oldest entries, up to a new base.
+ *   - An installation replaces the whole log by a base.
+ *   - The spare is the next segment file, allocated in advance.
  *
  * Invariants
  *   1. No record is overwritten. Records that replace a conflicting suffix are written after it. Of
@@ -49,7 +52,9 @@ export interface SegmentedLogOptions extends DamageHandlers {
   readonly disk: Disk;
   /** Created if it does not exist. Holds nothing else. */
   readonly directory: string;
-  /** Names the cluster and the Raft group. Files with another label are refused. At most 255 bytes. */
+  /**
+   * Names the cluster and the Raft group. Files with another label are refused. At most 255 bytes.
+   */
   readonly label: string;
   readonly timers: Timers;
   /** Size of new segment files, a multiple of 4,096. Default 16 MiB. */
@@ -167,7 +172,7 @@ export class SegmentedLog implements LogStore {
       if (segment !== undefined) {
         const file = await this.#options.disk.open(segment.path);
         this.#active = { segment, file, offset: this.#tailOffset };
-        if (this.#durableMark.sequence < this.#nextSequence - 1) this.#saveDurableMark();
+        if (this.#durableMark.sequence < this.#lastDurableSequence) this.#saveDurableMark();
       }
       await this.#spare.adoptExisting();
       await this.#markSave;
@@ -183,18 +188,16 @@ export class SegmentedLog implements LogStore {
   /**
    * The bytes that can be appended without running out of disk space. An entry takes its body plus
    * 72 bytes, or plus 108 with a keyring. The room is the rest of the active segment plus the next
-   * segment, minus the queued entries. A record cannot span two segments, so moving on to the next
-   * segment may waste up to `RECORD_BYTES_MAX` bytes. Those bytes are not counted.
+   * segment, minus the queued entries.
    */
   get roomBytes(): number {
     const activeBytesLeft =
       this.#active === undefined ? 0 : this.#active.segment.bytes - this.#active.offset;
     const next = this.#pendingSegmentBytes > 0 ? this.#pendingSegmentBytes : this.#spare.readyBytes;
     const spareBytes = Math.max(0, next - SEGMENT_HEADER_BYTES);
-    const usable =
-      spareBytes === 0
-        ? activeBytesLeft
-        : spareBytes + Math.max(0, activeBytesLeft - RECORD_BYTES_MAX);
+    // A record cannot span two segments, so moving on may waste the end of the active one.
+    const wastedBytesMax = spareBytes === 0 ? 0 : Math.min(activeBytesLeft, RECORD_BYTES_MAX);
+    const usable = activeBytesLeft - wastedBytesMax + spareBytes;
     return Math.max(0, usable - this.#queue.bytes);
   }
 
@@ -251,6 +254,10 @@ export class SegmentedLog implements LogStore {
     return this.#files.staleEncryptionUpTo;
   }
 
+  get #lastDurableSequence(): number {
+    return this.#nextSequence - 1;
+  }
+
   #currentDataKey(): DataKey | undefined {
     return this.#isEncrypting ? this.#options.keyring?.current() : undefined;
   }
@@ -280,10 +287,9 @@ export class SegmentedLog implements LogStore {
     for (;;) {
       this.#assertUsable();
       if (from <= this.#entryTable.base.index) return [];
-      // A concurrent cut may delete the files that are being read, so the read starts over if any
-      // entries were removed meanwhile. Queued entries may replace a suffix of the stored ones, so
-      // the files are read only up to the first queued index.
       const { removalCount } = this.#entryTable;
+      // Queued entries may replace a suffix of the stored ones, so the files are read only up to
+      // the first queued index.
       const queued = this.#queue.pendingTail();
       const firstQueued = queued[0];
       const lastStoredIndex = firstQueued ? firstQueued.index - 1 : this.#entryTable.last.index;
@@ -291,6 +297,7 @@ export class SegmentedLog implements LogStore {
         from <= lastStoredIndex
           ? await this.#readStored(from, lastStoredIndex, maxBytes)
           : new EntryCollector(from, maxBytes);
+      // Start over if entries were removed during the read: a cut may have deleted its files.
       if (collector === undefined || this.#entryTable.removalCount !== removalCount) continue;
       for (const entry of queued) {
         if (entry.index !== collector.nextIndex || collector.isFull) continue;
@@ -366,8 +373,7 @@ export class SegmentedLog implements LogStore {
     await this.#exclusiveWork;
     this.#markTimer?.cancel();
     await this.#markSave;
-    const lastDurableSequence = this.#nextSequence - 1;
-    if (this.#failure === undefined && this.#durableMark.sequence < lastDurableSequence) {
+    if (this.#failure === undefined && this.#durableMark.sequence < this.#lastDurableSequence) {
       this.#saveDurableMark();
       await this.#markSave;
     }
@@ -503,7 +509,7 @@ export class SegmentedLog implements LogStore {
     this.#nextSequence += group.records.length;
     this.#queue.markDurable(group.records.length);
     group.clear();
-    this.#durableNote.write(this.#nextSequence - 1);
+    this.#durableNote.write(this.#lastDurableSequence);
     this.#scheduleMarkSave();
   }
 
@@ -523,7 +529,7 @@ export class SegmentedLog implements LogStore {
     const active = this.#active;
     if (active === undefined) return false;
     const activeBytesLeft = active.segment.bytes - active.offset;
-    const synced = this.#nextSequence - 1;
+    const synced = this.#lastDurableSequence;
     let sequence = this.#nextSequence;
     for (const { entry, acknowledged } of this.#queue.pendingEntries()) {
       if (!this.#group.fits(entry, active.segment, activeBytesLeft)) break;
@@ -589,7 +595,7 @@ export class SegmentedLog implements LogStore {
   }
 
   #saveDurableMark(): void {
-    const sequence = this.#nextSequence - 1;
+    const sequence = this.#lastDurableSequence;
     const mark = this.#durableMark;
     this.#markSave = this.#markSave
       .then(() =>

@@ -4,7 +4,9 @@
  *
  * Each start is identified by a mark: a counter (`at`) and a random token. These marks are
  * unrelated to the leader's marks. A member announces its mark at each start. This member's disk
- * was rolled back if it has no record of a start that another member remembers.
+ * was rolled back if it has no record of a start that another member remembers. For example, a
+ * disk is copied during start 5, and restored after start 6. The others remember 6, but the disk
+ * knows only 5.
  *
  * The file stores its content twice, in two checksummed slots. If the newer slot is damaged, the
  * older slot is used, so this start may be announced under an older mark. The other members then
@@ -44,12 +46,14 @@ const START_FILE = 'starts';
 const SLOT_BYTES = 8192;
 /** The Raft core's limit on the number of members. */
 const NODES_MAX = 64;
+/** The generation (number of saves) with which `createSlotFile` writes a new file. */
+const FIRST_GENERATION = 1;
 const TOOK_PART_FLAG = 1;
 const DOUBTED_FLAG = 2;
 
 export interface StoredStarts {
   readonly mark: StartMark;
-  /** This disk's previous mark, if it had one. */
+  /** The mark that `mark` comes after: this disk's previous one, if it had one. */
   readonly after: StartMark | undefined;
   /** Whether this start has taken part in Raft. If not, the next start reuses its mark. */
   readonly tookPart: boolean;
@@ -84,8 +88,7 @@ export async function openStarts(options: StartFileOptions): Promise<StartStore>
       // start creates the file.
       ignoreDiskFull,
     );
-    // `createSlotFile` has written generation 1.
-    return new StartFile(slots, newToken, stored, 1);
+    return new StartFile(slots, newToken, stored, FIRST_GENERATION);
   }
   const path = joinPath(directory, START_FILE);
   return openSlotFile(disk, path, identity, decodeStarts, async (slots, newest) => {
@@ -118,6 +121,7 @@ class StartFile implements StartStore {
   #starts: StoredStarts;
   /** The number of saves. It is stored in each slot, to identify the newer slot. */
   #generation: number;
+  /** Saves run one after another. This promise resolves when the last one has ended. */
   #queueTail: Promise<void> = Promise.resolve();
 
   constructor(
@@ -148,10 +152,9 @@ class StartFile implements StartStore {
   recordStartOf(node: NodeId, mark: StartMark): Promise<void> {
     const others = new Map(this.#starts.others);
     others.delete(node);
-    // The map is in the order of the updates. Keep its last `NODES_MAX - 1` nodes, which leaves
-    // room for `node`.
-    const kept = [...others].slice(1 - NODES_MAX);
-    return this.save({ others: new Map([...kept, [node, mark]]) });
+    others.set(node, mark);
+    // The map is in the order of the updates, so this keeps the most recently updated nodes.
+    return this.save({ others: new Map([...others].slice(-NODES_MAX)) });
   }
 
   /**

@@ -60,10 +60,11 @@ export class Candidate {
 }
 
 /**
- * Sends pre-vote requests, but only once this node's term is durable. A voter that has lost the end
- * of its log (`torn-tail.ts`) takes the request as proof that the sender accepts no more entries
- * from earlier terms. If the term were not durable, the sender could crash, restart in an earlier
- * term, and accept such entries again.
+ * Sends pre-vote requests, but only once this node's term is durable.
+ *
+ * The request is also a guarantee: a sender in term 5 accepts no more entries from the leader of
+ * term 4. A voter that has lost the end of its log relies on that (`torn-tail.ts`). If term 5 were
+ * not durable, the sender could crash, restart in term 4, and accept such entries again.
  */
 export function requestPreVotes(state: ReplicaState, voters: Iterable<NodeId>): void {
   if (!state.hardState.isTermDurable) return;

@@ -11,15 +11,14 @@ import { appendEntries } from './log/append-entries.ts';
 import type { AppendRequest, AppendResponse, BaseRequest, HeartbeatRequest } from './message.ts';
 import { addressTo, type ReplicaState } from './replica-state.ts';
 
+const NONE_PENDING = logIndex(0);
+
 export class Follower {
   readonly kind = 'follower';
   readonly #state: ReplicaState;
   #leader: NodeId | undefined;
-  /**
-   * The index to acknowledge to the leader once the entries up to it, and the term, are durable. 0
-   * if no acknowledgement is pending.
-   */
-  #pendingAcceptance = logIndex(0);
+  /** The index to acknowledge once the entries up to it, and the term, are durable. */
+  #pendingAcceptance = NONE_PENDING;
 
   constructor(state: ReplicaState, leader: NodeId | undefined) {
     this.#state = state;
@@ -98,11 +97,11 @@ export class Follower {
    */
   sendPendingAcceptance(): void {
     const { hardState, log } = this.#state;
-    if (this.#pendingAcceptance === 0 || this.#leader === undefined) return;
+    if (this.#pendingAcceptance === NONE_PENDING || this.#leader === undefined) return;
     if (!hardState.isTermDurable) return;
     const matchIndex = logIndex(Math.min(this.#pendingAcceptance, log.durableIndex));
     answerAppend(this.#state, this.#leader, { kind: 'accepted', matchIndex });
-    if (matchIndex === this.#pendingAcceptance) this.#pendingAcceptance = logIndex(0);
+    if (matchIndex === this.#pendingAcceptance) this.#pendingAcceptance = NONE_PENDING;
   }
 
   /** Acknowledges exactly what the request covered, now or when that is durable. */

@@ -46,13 +46,16 @@
  *    point that a leader has reported, `durableIndex`, and a `commitIndex` that was already handed
  *    out. Call `cutLog` first, make its result durable next, and delete files last.
  * 6. Never reuse an id: it names one disk. A member that lost its disk comes back under another id.
- *    A member that lost only log entries at the end, or all of them, but still has its hard state,
- *    keeps its id. To repair such a member, first raise the term in its hard state by one, clear
- *    the vote, and record the new term as `repairTerm`. Make that hard state durable first, and the
- *    shortened log only afterwards. Store `repairTerm` forever. The replica takes part in elections
- *    again once a leader of that term or a later one has sent it an entry. Before truncating a torn
- *    tail (a partly written end of the log), likewise raise the term and clear the vote. Make that
- *    durable together with `tornTail`, which says how far the tail may have reached.
+ *    A member that still has its hard state keeps its id, and is repaired:
+ *
+ *    a. The log has lost its last entries, or all of them. Raise the term in the hard state by one,
+ *       clear the vote, and record the new term as `repairTerm`. Make that durable before the
+ *       shortened log, and store `repairTerm` forever. The replica takes part in elections again
+ *       once a leader of that term or a later one has sent it an entry.
+ *    b. The log has a torn tail (a partly written end). Before truncating it, likewise raise the
+ *       term and clear the vote. Make that durable together with `tornTail`, which says how far the
+ *       tail may have reached.
+ *
  * 7. When a write or a load fails, stop the process. There is no way to report it to the core.
  * 8. Never change a body, an entry or a message that went in or came out: they are shared.
  * 9. Let an `InvariantError` end the process. It means that replicas diverged or that there is a

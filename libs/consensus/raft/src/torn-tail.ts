@@ -39,14 +39,14 @@ export class TornTail {
   }
 
   /**
-   * Whether a log that ends at `end` contains every entry of the torn tail that may have been
+   * Whether the candidate's log contains every entry of the torn tail that may have been
    * committed. Tests conditions 1 and 2 of the invariant.
    */
-  isCoveredBy(end: LogEnd, otherVoters: readonly NodeId[]): boolean {
-    if (this.#end === undefined || reaches(end, this.#end)) return true;
+  isCoveredBy(candidateEnd: LogEnd, otherVoters: readonly NodeId[]): boolean {
+    if (this.#end === undefined || reaches(candidateEnd, this.#end)) return true;
     return otherVoters.every((voter) => {
-      const reported = this.#reported.get(voter);
-      return reported !== undefined && reaches(end, reported);
+      const voterEnd = this.#reported.get(voter);
+      return voterEnd !== undefined && reaches(candidateEnd, voterEnd);
     });
   }
 }

@@ -9,6 +9,8 @@
  *     connections to the bus (`data` and `control`).
  *   - mark: the leader's periodic announcement of its commit index.
  *   - beacon: a storage's report of its state.
+ *   - lease board: memory shared with this process's gateways, from which `lease` reads take the
+ *     commit index.
  *   - cut: to compact the log by removing its oldest entries.
  *   - 'local' and 'remote': the storage of this process, and the storages of other processes.
  *
@@ -84,6 +86,11 @@ import { Wire, type WireListener } from './wire/wire.ts';
  */
 const STALL_TIMEOUTS = 2;
 const READ_RETRY_MS = 1_000;
+/**
+ * A pull from this index asks for no entries, and gets no answer. A storage sends such a pull to
+ * report that it is serving reads.
+ */
+const READERS_REPORT_INDEX = 0;
 
 export class Sequencer {
   readonly counters: SequencerCounters = {
@@ -143,6 +150,7 @@ export class Sequencer {
   readonly #readBarrier: ReadBarrier<BarrierRequest & { readonly answer: ReadAnswer }>;
   readonly #ticker: Ticker;
   #ticks = 0;
+  /** This node's role, its term and its leader, as last reported by the core. */
   #softState: SoftState;
   #commitIndex: LogIndex = logIndex(0);
   /** Marks ask the storages to flush their memtables up to this index. */
@@ -537,7 +545,8 @@ export class Sequencer {
   async #restoreLastHeader(): Promise<void> {
     const { base, last: lastPosition } = this.#options.log.recovered;
     if (base !== undefined) this.#headers.recordBase(decodeBaseNote(base.note));
-    if (lastPosition.index === (base?.position ?? LOG_START).index) return;
+    const isLogEmpty = lastPosition.index === (base?.position ?? LOG_START).index;
+    if (isLogEmpty) return;
     // A size limit of 1 byte still returns one entry.
     const [last] = await this.#options.log.read(lastPosition.index, 1);
     if (last !== undefined) this.#headers.appended(last);
@@ -566,11 +575,13 @@ export class Sequencer {
     this.#advance();
     this.#outgoing.flush();
     this.#cutter.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
-    // The remaining steps run only on a leader, once per heartbeat interval.
-    if (this.#softState.role !== Role.leader || this.#ticks % this.#config.heartbeatTicks !== 0)
-      return;
+    const isHeartbeatTick = this.#ticks % this.#config.heartbeatTicks === 0;
+    if (this.#softState.role === Role.leader && isHeartbeatTick) this.#afterHeartbeat();
+  }
+
+  #afterHeartbeat(): void {
     if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
-    // Has no effect unless `decideRest` above has decided to rest.
+    // Has no effect unless `decideRest` in `#tick` has decided to rest.
     this.#ticker.beginRest();
   }
 
@@ -607,12 +618,13 @@ export class Sequencer {
 
   // --- the core's effects -----------------------------------------------------------------------
 
+  /**
+   * Executes all pending effects of the core, such as log writes and messages. A `Ready` is one
+   * batch of them. A nested call returns at once, and leaves its effects to the outer call's loop.
+   */
   #advance(): void {
     if (this.#advancing || this.#stopped) return;
     this.#advancing = true;
-    // Execute all pending effects of the core, such as log writes and messages. A `Ready` is one
-    // batch of them. A nested call of this method returns at once, and leaves its effects to this
-    // loop.
     while (this.#raft.hasReady()) this.#processReady(this.#raft.ready());
     // Write the lease to the lease board even if there was no `Ready`: heartbeat responses extend
     // the lease without producing one.
@@ -678,10 +690,13 @@ export class Sequencer {
       // Only the leader publishes the entry, because only it knows the routes (where each batch's
       // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
       if (!isLeader) continue;
-      // Without a local storage, publish straight to the other processes. With one, publish to it
-      // here, and leave the others to the live lane.
-      this.#wire.publishLive(this.#liveLane === undefined ? 'remote' : 'local', entry, routes);
-      this.#liveLane?.publish(entry, routes);
+      if (this.#liveLane === undefined) {
+        // This process has no storage.
+        this.#wire.publishLive('remote', entry, routes);
+      } else {
+        this.#wire.publishLive('local', entry, routes);
+        this.#liveLane.publish(entry, routes);
+      }
     }
     if (isFirstCommitOfTerm) this.#publishMark();
     if (!isLeader) return;
@@ -844,9 +859,9 @@ export class Sequencer {
       },
       onReadIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       onPull: (pull, { role, name }, reply) => {
-        // A pull from index 0 asks for no entries: with it, a storage reports that it is serving
-        // reads.
-        if (role === SenderRole.storage && pull.from === 0) this.#liveLane?.onReadersReported(name);
+        if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
+          this.#liveLane?.onReadersReported(name);
+        }
         // With a pull of 0 bytes, a backup service reports its position.
         if (role === SenderRole.backup && pull.maxBytes === 0) {
           this.#cutter.recordBackupPosition(name, pull.from, clock.monotonicMs());
@@ -872,7 +887,8 @@ export class Sequencer {
         if (disk !== undefined) this.#disks.set(message.from, disk);
         if (feedsStorage !== undefined) this.#liveLane?.setFeedsStorage(message.from, feedsStorage);
         if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
-        if (!this.#stepCore(message)) return;
+        const isRunning = this.#stepCore(message);
+        if (!isRunning) return;
         this.#advance();
         // Only a member's pre-vote request wakes an idle cluster. A removed node may not know this
         // leader, so it would keep asking for votes, and wake the members each time.
@@ -938,8 +954,7 @@ export class Sequencer {
     { from, maxBytes }: Pull,
     reply: (reply: Omit<PullReply, 'clusterTag'>) => void,
   ): Promise<void> {
-    // A pull from index 0 is only a signal (see `#newWireListener`), and gets no answer.
-    if (from === 0) return;
+    if (from === READERS_REPORT_INDEX) return;
     try {
       const pulled = await this.#committedLog.read(
         from,

@@ -19,6 +19,8 @@ export const REST_MS = 1_000;
 export const TICK_EARLY_MS = 1;
 /** The number of idle ticks before a leader rests, which keeps it awake between occasional writes. */
 const IDLE_TICKS = 5;
+/** As a time, this is in the past, and so delays no tick. */
+const NOT_RESTING = 0;
 
 export interface TickerOptions {
   readonly clock: Clock;
@@ -34,9 +36,10 @@ export class Ticker {
   #lastTickMs = 0;
   /** Consecutive idle ticks as leader. */
   #idleTicks = 0;
+  /** The rest that this node announces as leader, or 0. */
   #leaderRestMs = 0;
-  /** The time at which the rest ends, or 0 when not resting. */
-  #restsUntilMs = 0;
+  /** When this node's rest ends, whether it leads or follows. */
+  #restsUntilMs = NOT_RESTING;
   /** True while a tick is running or is scheduled for the end of the event-loop turn. */
   #isTickInProgress = false;
   #stopped = false;
@@ -91,8 +94,8 @@ export class Ticker {
     const isRestingLeader = this.#leaderRestMs > 0;
     this.#idleTicks = 0;
     this.#leaderRestMs = 0;
-    if (this.#restsUntilMs === 0) return;
-    this.#restsUntilMs = 0;
+    if (this.#restsUntilMs === NOT_RESTING) return;
+    this.#restsUntilMs = NOT_RESTING;
     this.#schedule(this.#options.clock.monotonicMs() + (isRestingLeader ? 0 : this.#jitterMs()));
   }
 
@@ -106,8 +109,8 @@ export class Ticker {
   }
 
   /**
-   * Sets the alarm for the next tick. Does nothing while `#isTickInProgress`, because the alarm is then
-   * set afterwards, from `#restsUntilMs`.
+   * Sets the alarm for the next tick. Does nothing while `#isTickInProgress`, because the alarm is
+   * then set afterwards, from `#restsUntilMs`.
    */
   #schedule(earliestMs: number): void {
     if (this.#isTickInProgress || this.#stopped) return;
@@ -116,15 +119,16 @@ export class Ticker {
 
   /**
    * Defers the tick to the end of the event-loop turn. After a stall, received messages must be
-   * processed before the tick checks the election timeout. If such a message announces a rest,
-   * `restWithLeader` sets `#restsUntilMs` again, which postpones the tick.
+   * processed before the tick checks the election timeout.
    */
   #onAlarm(): void {
     this.#isTickInProgress = true;
-    this.#restsUntilMs = 0;
+    this.#restsUntilMs = NOT_RESTING;
     this.#options.timers.endOfTurn(() => {
       this.#isTickInProgress = false;
-      if (this.#restsUntilMs > 0) this.#schedule(this.#restsUntilMs);
+      // One of those messages may have announced a rest, through `restWithLeader`.
+      const isRestingAgain = this.#restsUntilMs !== NOT_RESTING;
+      if (isRestingAgain) this.#schedule(this.#restsUntilMs);
       else if (!this.#stopped) this.#tick();
     });
   }

@@ -1,18 +1,21 @@
 /**
- * The log of one Raft node (thesis 3.5). It holds the base, the terms of all later entries, and the
- * newest entries in full (the tail). `cut` removes the oldest entries from the log, and `truncate`
- * the newest. Eviction removes entries only from memory.
+ * The log of one Raft node (thesis 3.5), as far as it is in memory: the base, the terms of all
+ * later entries, and the newest entries in full (the tail). The driver, which is the code around
+ * the Raft core, does the IO. An entry is "handed out" once a `take` method has returned it to the
+ * driver.
  *
- * `before` is the position just before the tail. An entry is "settled" once it is both durable and
- * committed. It then stays in memory only as a cache for followers. An entry is "handed out" once a
- * `take` method has returned it to the driver, which does the IO.
+ * An entry is "settled" once it is both durable and committed. A settled entry stays in the tail
+ * only as a cache for followers.
  *
- *   base | base+1 .. before | before+1 .. settled | settled+1 .. last
- *        | terms only       | in memory, as cache | in memory, needed
+ *   base | base+1 .. beforeTail | beforeTail+1 .. settled | settled+1 .. last
+ *        | terms only           | in the tail, as a cache | in the tail, still needed
+ *
+ * `cut` removes the oldest entries from the log, and `truncate` the newest. Eviction removes
+ * entries only from memory.
  *
  * Invariants
  *   1. base ≤ committed ≤ last, durable ≤ last, handed out ≤ last. The commit index never goes down.
- *   2. Entries above `before` are in memory. Only settled entries are evicted from memory.
+ *   2. Entries above `beforeTail` are in memory. Only settled entries are evicted from memory.
  *   3. Nothing at or below the commit index is ever truncated.
  *   4. The chain of an entry continues that of the entry before it; callers of `append` have
  *      checked that.
@@ -20,7 +23,8 @@
  *   6. `configurations` has the base's configuration, plus one per configuration entry still in the
  *      log.
  *
- * After a restart no entry is in memory, and the commit index is that of the base until a leader reports more.
+ * After a restart no entry is in memory, and the commit index is that of the base until a leader
+ * reports more.
  */
 import {
   assert,
@@ -40,7 +44,7 @@ import { LostEntriesError } from './lost-entries.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { TermSpans } from './term-spans.ts';
 
-/** How many emptied slots may accumulate at the front of `#tail` before the array is copied without them. */
+/** How many emptied slots may accumulate at the front of `#tail` before they are removed. */
 const EMPTY_SLOTS_MAX = 1024;
 
 export interface LogOptions {
@@ -58,7 +62,10 @@ export class RaftLog {
    * lost.
    */
   readonly #repairTerm: Term;
-  /** `#tail[#tailOffset]` is the entry after `#beforeTail`. */
+  /**
+   * Eviction empties a slot instead of shifting the array. So the first `#tailOffset` slots are
+   * empty, and `#tail[#tailOffset]` is the entry after `#beforeTail`.
+   */
   #tail: (Entry | undefined)[] = [];
   #tailOffset = 0;
   #base: LogBase;
@@ -142,7 +149,10 @@ export class RaftLog {
     return this.#entry(index);
   }
 
-  /** Returns in-memory entries starting at `from`: the first one, and as many more as fit in `maxBytes`. */
+  /**
+   * Returns the entry at `from`, and as many more as fit in `maxBytes`. Returns none if `from` is
+   * not in the tail.
+   */
   entriesFrom(from: LogIndex, maxBytes: number): readonly Entry[] {
     if (from <= this.#beforeTail.index || from > this.#last.index) return [];
     let to: number = from;
@@ -178,7 +188,9 @@ export class RaftLog {
     return lastIndex >= this.#last.index;
   }
 
-  /** The highest index ≤ `index` with a term ≤ `termMax`: the last place where two logs may agree. */
+  /**
+   * The highest index ≤ `index` with a term ≤ `termMax`: the last place where two logs may agree.
+   */
   lastIndexWithTermAtMost(index: LogIndex, termMax: Term): LogIndex {
     return this.#termSpans.lastIndexWithTermAtMost(
       logIndex(Math.min(index, this.#last.index)),
@@ -349,11 +361,12 @@ export class RaftLog {
    */
   evictSettledEntries(): void {
     const { tailBytesMax } = this.#options;
-    while (this.#settledBytes > tailBytesMax && this.#beforeTail.index < this.#settledIndex) {
-      if (this.#beforeTail.index >= this.#commitTakenIndex) break;
+    const lastEvictableIndex = Math.min(this.#settledIndex, this.#commitTakenIndex);
+    while (this.#settledBytes > tailBytesMax && this.#beforeTail.index < lastEvictableIndex) {
       this.#evictOldest();
     }
-    if (this.#tailOffset > EMPTY_SLOTS_MAX && this.#tailOffset * 2 > this.#tail.length) {
+    const isMostlyEmpty = this.#tailOffset * 2 > this.#tail.length;
+    if (this.#tailOffset > EMPTY_SLOTS_MAX && isMostlyEmpty) {
       this.#tail = this.#tail.slice(this.#tailOffset);
       this.#tailOffset = 0;
     }
@@ -425,11 +438,16 @@ export class RaftLog {
 
   /** Entries after `from` up to and including `to`. */
   #entriesAfter(from: LogIndex, to: LogIndex): Entry[] {
-    const offset = this.#tailOffset - this.#beforeTail.index;
-    return this.#tail.slice(from + offset, to + offset) as Entry[];
+    return this.#tail.slice(this.#slotOf(from + 1), this.#slotOf(to + 1)) as Entry[];
   }
 
   #entry(index: number): Entry {
-    return this.#tail[this.#tailOffset + index - this.#beforeTail.index - 1] as Entry;
+    return this.#tail[this.#slotOf(index)] as Entry;
+  }
+
+  /** Converts a log index to an array index of `#tail`. */
+  #slotOf(index: number): number {
+    const firstIndexInTail = this.#beforeTail.index + 1;
+    return this.#tailOffset + (index - firstIndexInTail);
   }
 }

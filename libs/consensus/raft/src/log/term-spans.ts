@@ -1,6 +1,7 @@
 /**
- * The term of every entry of the log, as runs of equal term: a few numbers per leader ever elected instead of one per
- * entry.
+ * The term of every entry of the log, stored as runs of equal term (spans). That takes a few
+ * numbers per leader instead of one per entry. If entries 1 to 5 have the terms 1, 1, 4, 4, 4, the
+ * spans are (term 1, from index 1) and (term 4, from index 3).
  *
  * Invariants: first indexes and terms both strictly ascend, and the first span begins right above
  * the base. Only the log knows where the newest span ends.
@@ -98,6 +99,7 @@ export class TermSpans {
   #findSpanPosition(index: LogIndex): number {
     let low = 0;
     let high = this.#spans.length - 1;
+    // Try the newest span before the binary search.
     if (high >= 0 && this.#spanAt(high).firstIndex <= index) return high;
     while (low <= high) {
       const middle = (low + high) >>> 1;

@@ -101,7 +101,9 @@ function applyChange(
       if (change.disk !== undefined && !isMember) disks.set(node, change.disk);
       return true;
     case 'promote':
-      if (!joining.delete(node) && !learners.delete(node)) return false;
+      if (joining.has(node)) joining.delete(node);
+      else if (learners.has(node)) learners.delete(node);
+      else return false;
       voters.add(node);
       return true;
     case 'add-learner':

@@ -2,16 +2,21 @@
  * Tracks the group's members according to this replica's log, and the durable index of each
  * member's storage as reported through `recordStorageDurable`.
  *
- * The cut point is the highest index up to which logs may be compacted. The change point is an
- * upper bound for all cut points that any leader has published. Entries up to the change point may
- * be gone from the logs, so voters may change only once a quorum of the new voters' storages holds
- * those entries. "Thesis" is Ongaro's dissertation on Raft.
+ * Storages matter here because a compacted entry survives only in them. Say that the logs are
+ * compacted up to entry 100, which the storages of A and B hold, but not that of C. If an empty D
+ * replaced A as a voter, only B would have that data. So the change waits until C or D has it too.
+ *   - The cut point is the highest index up to which logs may be compacted.
+ *   - The change point is an upper bound for all cut points that any leader has published. Voters
+ *     change only once a quorum of the new voters' storages holds everything up to it.
+ *
+ * "Thesis" is Ongaro's dissertation on Raft.
  *
  * Invariants
  *   1. The newest configuration of the log is in effect, committed or not (thesis 4.1).
  *   2. Messages of a member do not count once its removal is committed here.
- *   3. The cut point never goes down while this replica leads, and is never below the base of its log. Above the base, a
- *      majority of storages durably holds everything up to it, for the voters of every configuration in effect.
+ *   3. The cut point never goes down while this replica leads, and is never below the base of its
+ *      log. If it is above the base, a majority of the voters' storages holds everything up to it
+ *      durably. In a joint configuration, that is true of both the old and the new voters.
  *   4. Voters change only if a majority of their storages holds every cut point that any leader has
  *      published. The cut points of earlier leaders are at most this leader's last index at its
  *      election.

@@ -19,7 +19,7 @@ interface Round {
   /** The leader's last index when the round began. */
   readonly targetIndex: LogIndex;
   readonly beganAtTick: number;
-  /** True if the previous round was short. Cleared once this round has lasted an election timeout. */
+  /** True if the previous round was short, and this one still is. */
   readonly isLogCaughtUp: boolean;
 }
 
@@ -39,10 +39,9 @@ export class Promotion {
     const allLearners = [...joining, ...learners];
     for (const node of this.#rounds.keys())
       if (!allLearners.includes(node)) this.#rounds.delete(node);
-    // Advance the rounds of all learners, not only the joining ones, because `whyNotReady` needs
-    // them.
-    const caughtUp = allLearners.filter((node) => this.#advanceRound(node, tick));
-    return caughtUp.filter((node) => joining.includes(node) && this.#isStorageCaughtUp(node));
+    // `whyNotReady` needs the rounds of all learners, not only of the joining ones.
+    for (const node of allLearners) this.#advanceRound(node, tick);
+    return joining.filter((node) => this.whyNotReady(node) === undefined);
   }
 
   /** Why a learner was not ready at the last tick, or undefined if it may vote. */
@@ -51,28 +50,22 @@ export class Promotion {
     return this.#isStorageCaughtUp(node) ? undefined : 'storage-behind';
   }
 
-  /**
-   * Starts a new round if the current one is complete. Returns whether the learner's log has caught
-   * up.
-   */
-  #advanceRound(node: NodeId, tick: number): boolean {
+  /** Starts a new round if the current one is complete, and updates `isLogCaughtUp`. */
+  #advanceRound(node: NodeId, tick: number): void {
     const { config, log } = this.#state;
     const matchIndex = this.#tracker.of(node)?.matchIndex ?? 0;
     const round = this.#rounds.get(node);
     const isShort = round !== undefined && tick - round.beganAtTick < config.electionTicks;
-    if (round === undefined || matchIndex >= round.targetIndex) {
-      // The learner must also have answered recently. While the log is idle, even a dead learner
-      // would complete every round at once.
-      const isLogCaughtUp = isShort && this.#tracker.isActive(node, tick);
-      this.#rounds.set(node, {
-        targetIndex: log.last.index,
-        beganAtTick: tick,
-        isLogCaughtUp,
-      });
-      return isLogCaughtUp;
+    const isInProgress = round !== undefined && matchIndex < round.targetIndex;
+    if (isInProgress) {
+      // The verdict of the previous round stands until this round has taken too long.
+      if (!isShort) this.#rounds.set(node, { ...round, isLogCaughtUp: false });
+      return;
     }
-    if (!isShort) this.#rounds.set(node, { ...round, isLogCaughtUp: false });
-    return round.isLogCaughtUp && isShort;
+    // The learner must also have answered recently. While the log is idle, even a dead learner
+    // would complete every round at once.
+    const isLogCaughtUp = isShort && this.#tracker.isActive(node, tick);
+    this.#rounds.set(node, { targetIndex: log.last.index, beganAtTick: tick, isLogCaughtUp });
   }
 
   #isStorageCaughtUp(node: NodeId): boolean {

@@ -119,7 +119,8 @@ export class Progress {
     this.#inflights.release(match);
     // Probing ends only when the probed index is acknowledged. A lower match answers an earlier
     // append, or one that is only partly durable.
-    if (this.#mode === 'probe' && match + 1 >= this.#nextIndex) this.#becomeReplicate();
+    const probedIndex = this.#nextIndex - 1;
+    if (this.#mode === 'probe' && match >= probedIndex) this.#becomeReplicate();
     else if (match >= this.#nextIndex) this.#setNextIndex(logIndex(match + 1));
     return hasAdvanced;
   }

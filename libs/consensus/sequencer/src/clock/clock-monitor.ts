@@ -1,9 +1,16 @@
 /**
- * Makes log time (the timestamps of entries) follow wall clocks that jumped ahead, because machines
- * slept, were paused or moved, or had their clocks set. Log time can jump ("step") only when a
- * leader is elected (`cluster-clock.ts`). So when the clocks of a majority have jumped, this leader
- * campaigns for the next term before it accepts more writes. TTLs written afterwards start from the
- * new time, and the opening entry extends all sessions.
+ * Lets log time (the timestamps of entries) catch up after the wall clocks have jumped ahead.
+ *
+ * Log time runs on the leader's monotonic clock. So it falls behind when machines sleep, are paused
+ * or moved, or have their clocks set. It can jump only when a leader is elected
+ * (`cluster-clock.ts`), so the leader causes an election:
+ *   - If its own wall clock has jumped, the leader delays writes, and asks the other voters for
+ *     their time.
+ *   - If the "majority's time" has jumped, the leader campaigns for the next term before it accepts
+ *     more writes. Later TTLs start from the new time, and the opening entry extends all sessions.
+ *
+ * The majority's time is the latest time that a majority of the voters' wall clocks have reached.
+ * With three voters, that is the time of the middle clock.
  *
  * Invariants
  *   1. After this leader's own clock has jumped ahead, no write is accepted until a majority has
@@ -31,14 +38,12 @@ const REPLY_TIMEOUT_MS = 500;
  * is this old, or if the wall clock has since jumped by this much.
  */
 const UNCHECKED_MS_MAX = 2_000;
+/** A time of the last check that is so old that the next write triggers a check. */
+const CHECK_IS_DUE = Number.NEGATIVE_INFINITY;
 
 export interface ClockMonitorOptions {
   readonly raft: Pick<RaftNode, 'campaignForNextTerm'>;
-  /**
-   * Provides log time, and tracks the "majority's time": the latest time that a majority of the
-   * voters' wall clocks have reached. With three voters, that is the time of the middle clock.
-   * `ClusterClock` calls this time its reference.
-   */
+  /** Provides log time, and tracks the majority's time, which it calls the reference. */
   readonly clusterClock: ClusterClock;
   readonly clock: Clock;
   /** How far the wall clock of each member is ahead of the majority's time. */
@@ -59,23 +64,22 @@ export class ClockMonitor {
    * majority has answered.
    */
   #timeRequest: { readonly askedAtMs: number; isConfirmed: boolean } | undefined;
-  /** The monotonic time of the last check, or -∞ if a check is due. */
-  #checkedAtMs = Number.NEGATIVE_INFINITY;
+  /** The monotonic time of the last check, or `CHECK_IS_DUE`. */
+  #checkedAtMs = CHECK_IS_DUE;
   /**
    * Wall clock minus monotonic clock at the last check. This difference changes when the wall clock
    * jumps.
    */
   #wallMinusMonotonicMs = 0;
   /**
-   * The baseline for detecting a jump of the local wall clock: how far that clock is already known
-   * to be ahead of log time. The leader asks the other voters only if the clock gets more than
-   * `JUMP_MS` further ahead.
+   * How far the local wall clock is already known to be ahead of log time. Only a further lead of
+   * more than `JUMP_MS` counts as a jump. Undefined if the next check is to measure the baseline.
    *
-   * If the local clock is set back by an hour, this value falls by an hour, even below 0. So if all
-   * machines then sleep for ten minutes, the jump is noticed, although the local clock is still
-   * behind log time.
+   * The baseline follows the clock downwards. For example, the clock is set back by an hour, so the
+   * baseline becomes -60 min. Then all machines sleep for ten minutes. The clock is now at -50 min:
+   * still behind log time, but above the baseline, so the jump is noticed.
    */
-  #baselineLocalAheadMs = 0;
+  #baselineLocalAheadMs: number | undefined = 0;
   /** A token bucket that enforces invariant 3. */
   #electionTokens = ELECTIONS_MAX;
   #tokensRefilledAtMs = 0;
@@ -95,7 +99,7 @@ export class ClockMonitor {
   }
 
   /**
-   * Called when this node becomes leader, just after log time has stepped to the time in the
+   * Called when this node becomes leader, just after log time has jumped to the time in the
    * majority's votes. The clocks are still checked again, because all machines may have slept since
    * the vote.
    */
@@ -103,7 +107,7 @@ export class ClockMonitor {
     this.#skew.reset();
     this.#timeRequest = undefined;
     this.#baselineLocalAheadMs = 0;
-    this.#checkedAtMs = Number.NEGATIVE_INFINITY;
+    this.#checkedAtMs = CHECK_IS_DUE;
   }
 
   /** Called on each tick while this node leads. */
@@ -124,17 +128,11 @@ export class ClockMonitor {
     return all.filter(({ aheadMs }) => Math.abs(aheadMs) > JUMP_MS);
   }
 
-  /**
-   * Records how the clock of a gateway or of the backup service compares with the majority's time
-   * (`time.logTimeMs - time.aheadMs`). Returns the log time.
-   */
+  /** Records how the clock of a gateway or backup service compares with the majority's time. */
   exchangeTime(client: ProcessClock): ClusterTime {
     const { time } = this;
-    this.#clientClocks.recordReport(
-      client,
-      time.logTimeMs - time.aheadMs,
-      this.#options.clock.monotonicMs(),
-    );
+    const majorityTimeMs = time.logTimeMs - time.aheadMs;
+    this.#clientClocks.recordReport(client, majorityTimeMs, this.#options.clock.monotonicMs());
     return time;
   }
 
@@ -144,7 +142,10 @@ export class ClockMonitor {
     return { logTimeMs: clusterClock.now(), aheadMs: -clusterClock.referenceAheadMs };
   }
 
-  /** Whether writes have to wait for a moment. Called before each entry, so it usually reads only two clocks. */
+  /**
+   * Whether writes have to wait for a moment. This getter runs before each entry, so it usually
+   * reads only two clocks. If a check is due, it may also ask the voters or start an election.
+   */
   get mustDelayWrites(): boolean {
     this.#closeTimeRequestIfDone();
     if (this.#timeRequest !== undefined) return true;
@@ -176,12 +177,17 @@ export class ClockMonitor {
     if (behindMs > JUMP_MS) this.#reportOnce({ kind: 'clocks-behind', behindMs });
     else if (behindMs < JUMP_MS / 2) this.#rearmNotice('clocks-behind');
 
-    const localAheadMs = wallMs - logMs;
-    this.#baselineLocalAheadMs = Math.min(this.#baselineLocalAheadMs, localAheadMs);
-    const localJumpMs = localAheadMs - this.#baselineLocalAheadMs;
+    const localJumpMs = this.#measureLocalJumpMs(wallMs - logMs);
     if (localJumpMs <= JUMP_MS) return false;
     this.#askOthers().catch(crash);
     return true;
+  }
+
+  /** Updates the baseline, and returns how far the local wall clock is above it. */
+  #measureLocalJumpMs(localAheadMs: number): number {
+    const baselineMs = Math.min(this.#baselineLocalAheadMs ?? localAheadMs, localAheadMs);
+    this.#baselineLocalAheadMs = baselineMs;
+    return localAheadMs - baselineMs;
   }
 
   /**
@@ -195,7 +201,7 @@ export class ClockMonitor {
     timeRequest.isConfirmed = await this.#options.confirmLeadership(REPLY_TIMEOUT_MS);
     if (timeRequest.isConfirmed || this.#timeRequest !== timeRequest) return;
     this.#timeRequest = undefined;
-    this.#checkedAtMs = Number.NEGATIVE_INFINITY;
+    this.#checkedAtMs = CHECK_IS_DUE;
   }
 
   /**
@@ -205,27 +211,25 @@ export class ClockMonitor {
    * voters are awaited until the timeout. For example, three voters have slept, and the first to
    * answer has a clock that is behind, because its machine has no clock battery. That clock
    * contradicts the leader's, and only the third one can break the tie.
-   *
-   * `clusterClock.now()` is called only to refresh `clusterClock.aheadMs`.
    */
   #closeTimeRequestIfDone(): void {
     if (this.#timeRequest === undefined) return;
     const { askedAtMs, isConfirmed } = this.#timeRequest;
     if (!isConfirmed) return;
     const { clock, clusterClock } = this.#options;
+    // Reading the clock refreshes `referenceAheadMs`.
     clusterClock.now();
     const hasTimedOut = clock.monotonicMs() - askedAtMs >= REPLY_TIMEOUT_MS;
     const hasEnoughAnswers =
       clusterClock.referenceAheadMs > JUMP_MS || this.#options.hasClocksSince(askedAtMs);
     if (!hasEnoughAnswers && !hasTimedOut) return;
     this.#timeRequest = undefined;
-    // Reset the baseline, so that the same jump does not cause another request. The next
-    // `#checkClocks` lowers the baseline from infinity to its actual value.
-    this.#baselineLocalAheadMs = Number.POSITIVE_INFINITY;
-    this.#checkedAtMs = Number.NEGATIVE_INFINITY;
+    // Reset the baseline, so that the same jump does not cause another request.
+    this.#baselineLocalAheadMs = undefined;
+    this.#checkedAtMs = CHECK_IS_DUE;
   }
 
-  /** Starts an election, so that log time steps forward. Returns true if one was started. */
+  /** Starts an election, so that log time jumps forward. Returns true if one was started. */
   #followJump(aheadMs: number): boolean {
     this.#refillElectionTokens();
     if (this.#electionTokens < 1) {
@@ -258,7 +262,8 @@ export class ClockMonitor {
    * `REPORT_EVERY_MS` old.
    */
   #rearmNotice(kind: ClockNotice['kind']): void {
-    const reportedAtMs = this.#reportedAtMs.get(kind) ?? this.#checkedAtMs;
+    const reportedAtMs = this.#reportedAtMs.get(kind);
+    if (reportedAtMs === undefined) return;
     if (this.#checkedAtMs - reportedAtMs >= REPORT_EVERY_MS) this.#reportedAtMs.delete(kind);
   }
 }

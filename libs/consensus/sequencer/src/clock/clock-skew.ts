@@ -42,10 +42,11 @@ export class ClockSkewMonitor {
   }
 
   /**
-   * Called on each tick while this node leads. `offsetsMs` holds how far each known clock is ahead of
-   * the majority's time, in ms.
+   * Called on each tick while this node leads. `offsetsMs` holds how far each known clock is ahead
+   * of the majority's time, in ms.
    */
   check(offsetsMs: ReadonlyMap<string, number>, nowMs: number): void {
+    // Forget a node whose clock is no longer known, once its last report cannot delay another.
     for (const [node, { reportedAtMs }] of this.#known) {
       if (!offsetsMs.has(node) && nowMs - reportedAtMs >= REPORT_EVERY_MS) this.#known.delete(node);
     }
@@ -57,15 +58,17 @@ export class ClockSkewMonitor {
     }
   }
 
+  /** Returns the new state of a skewed clock. If it was not skewed before, its skew begins now. */
   #reportIfDue(
     node: string,
     aheadMs: number,
     nowMs: number,
     { sinceMs = nowMs, reportedAtMs }: Skew,
   ): Skew {
-    // Do not report if this skew was already reported, or if the node's last report is too recent.
-    const isSuppressed = reportedAtMs >= sinceMs || nowMs - reportedAtMs < REPORT_EVERY_MS;
-    if (isSuppressed || nowMs - sinceMs < GRACE_MS) return { sinceMs, reportedAtMs };
+    const isAlreadyReported = reportedAtMs >= sinceMs;
+    const isLastReportRecent = nowMs - reportedAtMs < REPORT_EVERY_MS;
+    const isWithinGrace = nowMs - sinceMs < GRACE_MS;
+    if (isAlreadyReported || isLastReportRecent || isWithinGrace) return { sinceMs, reportedAtMs };
     this.#onSkew(node, aheadMs);
     return { sinceMs, reportedAtMs: nowMs };
   }

@@ -1,5 +1,6 @@
 /**
- * Log time: the timestamps ("stamps") that a leader writes into entries.
+ * Log time: the timestamps ("stamps") that a leader writes into entries. Keys and sessions expire
+ * by log time, so a wrong or jumping wall clock must not carry over into it.
  *
  * Log time follows a reference time: the latest time that the wall clocks of a majority of the
  * voters have reached. With three voters that is the middle clock, so one wrong clock has no
@@ -66,6 +67,7 @@ export class ClusterClock {
     this.#nowMs += elapsed;
     this.#readAtMs = readAt;
     this.#referenceAheadMs = (this.#referenceMs() ?? this.#nowMs) - this.#nowMs;
+    // Move towards the reference: after 1,000 ms, by at most 100 ms in either direction.
     const slewMs = SLEW_MAX * elapsed;
     this.#nowMs += Math.min(slewMs, Math.max(-slewMs, this.#referenceAheadMs));
     return logTimeMs(Math.max(this.#lastStamp, Math.floor(this.#nowMs)));

@@ -26,7 +26,9 @@ const SERVICES_MAX = 16;
 export class BackupNeeds {
   /** The last report of each service, oldest first. */
   readonly #reports = new Map<string, { readonly needs: LogIndex; readonly atMs: number }>();
+  /** Until this time, the whole log is held for a service whose position is unknown. */
   #holdAllUntilMs = -Infinity;
+  /** When nothing holds the log, true means an absent service, and false means no service. */
   #mayHaveService = false;
 
   /** Starts in the absent state, in which it is unknown whether a backup service exists. */
@@ -67,8 +69,8 @@ export class BackupNeeds {
       return;
     }
     this.#holdAllUntilMs = -Infinity;
-    this.#reports.delete(service);
     // Deleting and setting again moves the service to the end of the map's order.
+    this.#reports.delete(service);
     this.#reports.set(service, { needs: neededIndex, atMs: nowMs });
     const [oldest = service] = this.#reports.keys();
     if (this.#reports.size > SERVICES_MAX) this.#reports.delete(oldest);

@@ -6,9 +6,13 @@
  * leader knows the positions of its followers and of the archiver, and publishes the archiver's
  * position in its marks. All nodes learn the storages' positions from beacons.
  *
- * A reader is "overtaken" once entries that it needs have been dropped. A backup service is
- * "absent" if it does not report its position: it may come back, or backups may have been turned
- * off. An absent service is forgotten once it is certainly overtaken.
+ * A reader is "overtaken" once entries that it needs have been dropped.
+ *
+ * A backup service is in one of three states (`backup-needs.ts`):
+ *   holding   The service reports its position, or is expected to, and counts as a reader.
+ *   absent    The service has been silent for an hour. It may come back, or backups may have been
+ *             turned off. It is not a reader, but invariant 5 keeps entries for it.
+ *   released  There is no service, or an absent one is certainly overtaken. Nothing is kept for it.
  *
  * Invariants
  *   1. No entry is dropped above the cut point that a leader has published, nor above this node's
@@ -75,14 +79,15 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
-    // `wasHeld` says whether entries were retained for a backup service before this process
-    // started.
-    //   - If it is true, or backups are expected, retain the whole log at first, because the
-    //     service's position is unknown.
-    //   - If it is undefined (never stored), a service may exist, so treat it as absent.
+    // Whether a backup service was holding the log before this process started.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
-    if (config.expectsBackups || wasHeld === true) this.#backups.holdEverything(nowMs);
-    else if (wasHeld === undefined) this.#backups.assumeAbsentService();
+    if (config.expectsBackups || wasHeld === true) {
+      // The service's position is unknown until its first report.
+      this.#backups.holdEverything(nowMs);
+    } else if (wasHeld === undefined) {
+      // The answer was never stored, so a service may exist.
+      this.#backups.assumeAbsentService();
+    }
   }
 
   /** The first entry that the archive needs, as far as this node knows. 0 if there is no archive. */
@@ -143,14 +148,18 @@ export class LogCutter {
     this.#saveBackupHold(nowMs);
     const readers = this.#readers(nowMs);
     const limit = this.#highestDroppableIndex(commitIndex);
-    const index =
+    const cutIndex =
       chooseCutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
       this.#cutIndexInReserve(limit, readers, nowMs);
-    // The log's first entry after this tick. `index` is undefined if nothing is cut.
-    const beginsAt = logIndex((index ?? raft.status().baseIndex) + 1);
-    for (const reader of readers) this.#reportIfOvertaken(reader, beginsAt);
-    this.#reportIfFull(index !== undefined);
-    if (index === undefined) return;
+    const canCut = cutIndex !== undefined;
+    const nextBaseIndex = cutIndex ?? raft.status().baseIndex;
+    const firstKeptIndex = logIndex(nextBaseIndex + 1);
+    for (const reader of readers) this.#reportIfOvertaken(reader, firstKeptIndex);
+    this.#reportIfFull(canCut);
+    if (canCut) this.#startCut(cutIndex);
+  }
+
+  #startCut(index: LogIndex): void {
     this.#isCutting = true;
     this.#cut(index)
       .catch((error: unknown) => this.#options.onError(error))
@@ -185,7 +194,7 @@ export class LogCutter {
     backupHold?.save(this.#backups.lowestNeededIndex(nowMs) !== undefined).catch(onError);
   }
 
-  /** Returns the configuration, with a larger reserve while a backup service is absent (invariant 5). */
+  /** The configuration, with a larger reserve while a backup service is absent (invariant 5). */
   #effectiveConfig(nowMs: number): SequencerConfig {
     const { config, log } = this.#options;
     // Do not fill the log, and so block writes, for a backup service that may not exist.
@@ -223,7 +232,8 @@ export class LogCutter {
     // A reader whose position is unknown may need everything.
     const firstLogIndex = logIndex(baseIndex + 1);
     const readers: LogReader[] = [];
-    if (this.#archiveFrom > 0) {
+    const hasArchive = this.#archiveFrom > 0;
+    if (hasArchive) {
       readers.push({ kind: 'archive', node: undefined, needs: this.#archiveFrom });
     }
     const backupNeeds = this.#backups.lowestNeededIndex(nowMs);
@@ -232,7 +242,8 @@ export class LogCutter {
       readers.push({ kind: 'backup', node: undefined, needs });
     }
     for (const { node: follower, matchIndex } of progress) {
-      const needs = matchIndex === 0 ? firstLogIndex : logIndex(matchIndex + 1);
+      const isPositionUnknown = matchIndex === 0;
+      const needs = isPositionUnknown ? firstLogIndex : logIndex(matchIndex + 1);
       if (follower !== node) readers.push({ kind: 'consensus', node: follower, needs });
     }
     for (const [storage, needs = firstLogIndex] of storages.neededIndexes()) {

@@ -80,7 +80,12 @@ export interface LogStore {
   close(): Promise<void>;
 }
 
-/** Term and vote. `save` resolves when they are durable. Calls are executed in order. */
+/**
+ * Term and vote. `save` resolves when they are durable. Calls are executed in order.
+ *
+ * Raft assumes that a replica never loses an entry that it has acknowledged. So this store also
+ * remembers when the log has lost entries (`repairTerm`), or may have (`tornTail`).
+ */
 export interface HardStateStore {
   readonly recovered: HardState;
   /**

@@ -2,6 +2,11 @@
  * Persists the durable part of a `Ready` (the Raft core's pending effects) in the order that the
  * core requires: term and vote, then the base, then the entries. The core is notified when each is
  * durable. A disk error that is not transient is fatal: the process must stop.
+ *
+ * Appends may overlap each other, so a `Ready` with only entries usually goes straight to the log.
+ * But nothing may overtake the write of a hard state (term and vote) or of a base. A `Ready` with
+ * one of those becomes a "step" in a queue, and so does every `Ready` until that queue is empty.
+ * A step starts its append, but does not wait for it.
  */
 import type { Entry, LogBase, RaftNode, Ready } from '@kvstore/raft';
 import { assert } from '@kvstore/std';
@@ -15,7 +20,7 @@ export class LogWriter {
   readonly #hardStates: HardStateStore;
   readonly #onDurable: () => void;
   readonly #onFatal: (error: unknown) => void;
-  /** Set while a hard state is being saved or a base installed. Later effects wait for it. */
+  /** The last step in the queue, or undefined if the queue is empty. */
   #pendingStep: Promise<void> | undefined;
   /** The newest append. The store completes appends in order. */
   #lastAppend: Promise<void> = Promise.resolve();
@@ -34,13 +39,10 @@ export class LogWriter {
     this.#onFatal = callbacks.onFatal;
   }
 
-  /**
-   * Entries alone go straight to the log if no step is pending. Anything else becomes a step that
-   * runs after the pending one. A step starts its append, but does not wait for it.
-   */
   write(effects: Effects): void {
     const { hardState, install, append } = effects;
-    if (hardState === undefined && install === undefined && this.#pendingStep === undefined) {
+    const hasOnlyEntries = hardState === undefined && install === undefined;
+    if (hasOnlyEntries && this.#pendingStep === undefined) {
       if (append.length > 0) this.#append(append);
       return;
     }
@@ -87,8 +89,7 @@ export class LogWriter {
   #append(entries: readonly Entry[]): void {
     const last = entries[entries.length - 1];
     assert(last !== undefined, 'an append must have at least one entry');
-    // The log stores with the new records the highest index that this member has acknowledged so
-    // far.
+    // The highest index that this member has acknowledged so far is stored with the new entries.
     const acknowledged = this.#raft.durableIndex;
     this.#lastAppend = this.#log.append(entries, acknowledged).then(() => {
       this.#raft.reportLogPersisted(last.index, last.term);

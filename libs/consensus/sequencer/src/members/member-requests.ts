@@ -50,7 +50,10 @@ export interface MemberSequencer {
   readonly timers: Timers;
   /** The delay before leadership moves to a member of higher priority. */
   readonly config: YieldTime;
-  /** Whether this node leads, confirmed by a round that begins now. False also when there is no answer in time. */
+  /**
+   * Whether this node leads, confirmed by a round that begins now. False also when there is no
+   * answer in time.
+   */
   confirmLeadership(timeoutMs: number): Promise<boolean>;
   /** False for a member whose disk has a fault, or whose log makes no progress. */
   readonly canStore: (node: NodeId) => boolean;
@@ -119,11 +122,15 @@ export class MemberRequests {
 
   // --- changes ----------------------------------------------------------------------------------
 
+  /**
+   * Takes a change through these stages, and checks before each whether the request has ended:
+   *   1. Wait until no other change is under way.
+   *   2. To add a node, fetch its disk id.
+   *   3. Propose the change, until the Raft core appends it.
+   *   4. Wait for the outcome. The change is never proposed again (invariant 3).
+   */
   async #ensureRequestedState(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
-    // Each pass of the loop does one of four things: it answers, asks a new node for its disk id,
-    // proposes the change, or waits for the next event. The change is appended at most once, which
-    // sets `hasStarted`. From then on, the loop only waits for the outcome (invariant 3).
-    let hasStarted = false;
+    let isAppended = false;
     let diskId: string | undefined;
     // The answer if the deadline passes before the change is appended. The loop updates it to name
     // the obstacle.
@@ -133,10 +140,10 @@ export class MemberRequests {
       if (step.kind === 'done') return this.#memberListReply();
       // This check must follow the success check above: a removed leader no longer leads once its
       // removal is committed.
-      if (!this.#isLeader) return hasStarted ? { kind: 'unsettled' } : this.#notLeaderReply;
-      if (isFailure(step) && !hasStarted) return step;
+      if (!this.#isLeader) return isAppended ? { kind: 'unsettled' } : this.#notLeaderReply;
+      if (isFailure(step) && !isAppended) return step;
       if (this.#sequencer.clock.monotonicMs() >= deadlineMs) {
-        return hasStarted ? { kind: 'unsettled' } : timeoutFailure;
+        return isAppended ? { kind: 'unsettled' } : timeoutFailure;
       }
       if (step.kind === 'fetch-disk-id') {
         const diskIdOrFailure = await this.#fetchDiskId(request.node);
@@ -151,21 +158,26 @@ export class MemberRequests {
         }
         continue;
       }
-      if (step.kind === 'change' && !hasStarted) {
-        const outcome = this.#propose(step.change);
-        if (outcome === 'appended') {
-          hasStarted = true;
+      if (step.kind !== 'change' || isAppended) {
+        await this.#waitForNextEvent();
+        continue;
+      }
+      const outcome = this.#propose(step.change);
+      switch (outcome) {
+        case 'appended':
+          isAppended = true;
           this.#sequencer.advance();
-          continue;
-        }
-        if (outcome === 'storages-behind') {
+          break;
+        case 'storages-behind':
           timeoutFailure = storagesBehindFailure(this.#sequencer.raft.status());
           await this.#waitForStorages();
-          continue;
-        }
-        if (outcome !== 'later') return outcome;
+          break;
+        case 'later':
+          await this.#waitForNextEvent();
+          break;
+        default:
+          return outcome;
       }
-      await this.#waitForNextEvent();
     }
   }
 
@@ -234,9 +246,9 @@ export class MemberRequests {
     for (;;) {
       const status = raft.status();
       if (status.leader === to) return this.#memberListReply();
-      // Give up if this node is stopping, or a third node leads. While no leader is known, keep
-      // waiting, because the target may still be elected.
-      if (this.#stopped || (!this.#isLeader && status.leader !== undefined)) {
+      // While no leader is known, keep waiting, because the target may still be elected.
+      const isThirdNodeLeader = !this.#isLeader && status.leader !== undefined;
+      if (this.#stopped || isThirdNodeLeader) {
         return hasStarted ? { kind: 'unsettled' } : this.#notLeaderReply;
       }
       // This node still leads, and the Raft core has given up the transfer.

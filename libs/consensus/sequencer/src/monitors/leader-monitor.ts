@@ -51,13 +51,14 @@ export class LeaderMonitor {
    * disk. If full disks explain a stall, that check is skipped and its timeout restarts.
    */
   tick(): void {
-    const isBlocked = this.#isBlockedByFullDisks;
-    if (isBlocked) this.#commitMonitor.reset();
+    const hasNoMajorityWithRoom = this.#isBlockedByFullDisks;
+    if (hasNoMajorityWithRoom) this.#commitMonitor.reset();
     else this.#checkCommits();
-    // Skip the check for a stalled disk only while this node's own disk is full right now
-    // (`spaceError`). `isBlocked` alone is not enough: it stays true for a while after space is
-    // freed, and would hide a real stall during that time.
-    if (isBlocked && this.#options.log.spaceError !== undefined) this.#diskMonitor.reset();
+
+    // A disk still counts as full for a while after space is freed, which would hide a real stall.
+    // So the second check is skipped only if this node's own disk also lacks space right now.
+    const isStallExplained = hasNoMajorityWithRoom && this.#options.log.spaceError !== undefined;
+    if (isStallExplained) this.#diskMonitor.reset();
     // The check ends in stepping down, which is pointless if no other voter can take over.
     else if (this.#hasOtherVoters) this.#checkDisk();
   }
@@ -70,9 +71,9 @@ export class LeaderMonitor {
     const { progress } = this.#raft.status();
     // `isReluctant` marks a member whose disk is full or faulty.
     if (!progress.some((each) => each.isReluctant)) return false;
-    const withRoom = new Map(progress.map((each) => [each.node, each.isReluctant ? 0 : 1]));
     // Each voter counts as 1 if its disk has room, and as 0 otherwise. `reachedByMajority` returns
     // the highest value that a majority has reached, so 0 means that no majority has room.
+    const withRoom = new Map(progress.map((each) => [each.node, each.isReluctant ? 0 : 1]));
     return this.#members.reachedByMajority((voter) => withRoom.get(voter)) === 0;
   }
 

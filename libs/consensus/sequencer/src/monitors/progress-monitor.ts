@@ -69,14 +69,13 @@ export class ProgressMonitor {
     const nowBehind = new Map<string, Standstill>();
     for (const { node, part, index } of this.#options.positions()) {
       const name = `${part} ${node}`;
-      const previousStandstill = this.#behind.get(name);
-      const unchangedChecks =
-        previousStandstill?.index === index ? previousStandstill.unchangedChecks + 1 : 0;
+      const wasStuck = this.isStuck(part, node);
+      const previous = this.#behind.get(name);
+      const unchangedChecks = previous?.index === index ? previous.unchangedChecks + 1 : 0;
       if (index < commitIndex) nowBehind.set(name, { index, unchangedChecks });
-      if (unchangedChecks === CHECKS_MAX[part])
+      if (unchangedChecks === CHECKS_MAX[part]) {
         this.#options.onNotice({ kind: 'stuck', node, part, index });
-      else if (unchangedChecks === 0 && this.isStuck(part, node)) {
-        // The index has just moved, and `isStuck` still shows the result of the previous check.
+      } else if (wasStuck && unchangedChecks === 0) {
         this.#options.onNotice({ kind: 'advances-again', node, part });
       }
     }

@@ -58,6 +58,7 @@ export class SilenceMonitor {
   /** Called when leadership begins or ends. */
   reset(): void {
     this.#silent = new Map();
+    // The next tick then restarts the observation, as it does after a stall.
     this.#tickedAtMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -93,8 +94,9 @@ export class SilenceMonitor {
     const lastSeenMs =
       this.#options.lastMessageAtMs(memberProcess.part, memberProcess.node) ??
       Number.NEGATIVE_INFINITY;
-    if (reported !== undefined && lastSeenMs <= reported.sinceMs) return reported;
     if (reported !== undefined) {
+      const isStillSilent = lastSeenMs <= reported.sinceMs;
+      if (isStillSilent) return reported;
       this.#options.onNotice({
         kind: 'heard-again',
         ...memberProcess,

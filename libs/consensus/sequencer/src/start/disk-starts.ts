@@ -13,7 +13,8 @@
  *      voters.
  *   2. One mark identifies one start that took part. A start that did not get that far is announced
  *      under the same mark next time.
- *   3. A long-running process renews its mark periodically, so a copy made while it ran is detected too.
+ *   3. A long-running process renews its mark periodically, so a copy made while it ran is
+ *      detected too.
  */
 import type { DiskStart, OwnStart, StartRecord } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
@@ -31,7 +32,7 @@ export interface StartStore {
   lastStartOf(node: NodeId): StartRecord | undefined;
   recordStartOf(node: NodeId, mark: StartRecord): Promise<void>;
   /** Gives this disk a mark later than the given one. Called before an older copy is repaired. */
-  advanceMarkPast(after: StartRecord): Promise<void>;
+  advanceMarkPast(mark: StartRecord): Promise<void>;
   /**
    * Records that this start is about to take part in Raft. The next start gets a new mark, and
    * `hasLostEntries` is cleared.
@@ -70,9 +71,10 @@ function isForgotten(known: StartRecord, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;
   // There is no previous mark if the disk last ran an earlier release, which did not use marks.
   if (after === undefined) return known.at >= mark.at;
-  // If `known` is older than the disk's previous start, this member may simply have missed some
-  // announcements. If `known` is not older, and yet differs from the previous start, the disk has
-  // forgotten it.
+  // For example, a disk announces start 9, and says that its previous start was 5.
+  //   - `known` is 5: the two agree.
+  //   - `known` is 3: this member has only missed an announcement.
+  //   - `known` is 7, or a 5 with another token: the disk has forgotten that start.
   return !isSame(known, after) && known.at >= after.at;
 }
 

@@ -65,13 +65,14 @@ export function decideFounding(
   required: readonly NodeId[] = initial,
   mayFound = true,
 ): FoundingDecision {
-  const fromMembers = [...answers].flatMap(([node, hello]) =>
-    decideFromAnswer(self, disk, node, hello),
-  );
+  const decisions = [...answers]
+    .map(([node, hello]) => decideFromAnswer(self, disk, node, hello))
+    .filter((decision) => decision !== undefined);
   // Prefer any other decision to 'not-a-member', which may come from a lagging member that has not
   // learned of this node's admission yet.
-  const decided = fromMembers.find(({ kind }) => kind !== 'not-a-member') ?? fromMembers[0];
+  const decided = decisions.find(({ kind }) => kind !== 'not-a-member') ?? decisions[0];
   if (decided !== undefined) return decided;
+  // No node that has answered belongs to a cluster, so a new one may have to be founded.
   const missing = required.filter((node) => node !== self && !answers.has(node));
   // A node outside `initial` cannot be a founder, so it waits even if all nodes have answered.
   if (missing.length > 0 || !initial.includes(self)) return { kind: 'wait', missing };
@@ -84,7 +85,7 @@ export function decideFounding(
 }
 
 /**
- * Returns the decision that follows from one node's answer, or an empty list if that node
+ * Returns the decision that follows from one node's answer, or undefined if that node
  * (`reporter`) belongs to no cluster yet.
  */
 function decideFromAnswer(
@@ -92,13 +93,13 @@ function decideFromAnswer(
   disk: string,
   reporter: NodeId,
   { founders, admitted = {}, removed = [] }: MemberHello,
-): readonly FoundingDecision[] {
-  if (founders === undefined) return [];
-  if (founders[self] === disk) return [{ kind: 'found', founders }];
-  if (admitted[self] === disk) return [{ kind: 'admitted', founders }];
-  if (removed.includes(self)) return [{ kind: 'name-is-taken', reporter, isRemoved: true }];
+): FoundingDecision | undefined {
+  if (founders === undefined) return undefined;
+  if (founders[self] === disk) return { kind: 'found', founders };
+  if (admitted[self] === disk) return { kind: 'admitted', founders };
+  if (removed.includes(self)) return { kind: 'name-is-taken', reporter, isRemoved: true };
   const isTaken = Object.hasOwn(founders, self) || Object.hasOwn(admitted, self);
-  return [{ kind: isTaken ? 'name-is-taken' : 'not-a-member', reporter }];
+  return { kind: isTaken ? 'name-is-taken' : 'not-a-member', reporter };
 }
 
 export type RejoinDecision =
@@ -129,9 +130,10 @@ export function decideRejoin(
   const foundersMatchConfig =
     Object.keys(founders).length === others.length + 1 &&
     others.every((node) => Object.hasOwn(founders, node));
+  if (foundersMatchConfig) return { kind: 'ours' };
   // A disk that is not a founder was admitted later, and is not checked. For such a disk, `initial`
   // lists the members at the time of its admission, which need not be the founders.
-  if (foundersMatchConfig || founders[self] !== disk) return { kind: 'ours' };
+  if (founders[self] !== disk) return { kind: 'ours' };
   const fromMembers = [...answers].filter(([, hello]) => hello.clusterId !== undefined);
   if (fromMembers.some(([, hello]) => hello.clusterId === clusterId)) return { kind: 'ours' };
   const foreign = fromMembers[0];

@@ -1,12 +1,14 @@
 /**
- * The startup handshake. Before its replica votes or acknowledges anything, a member announces the
- * start to the others, and learns from them whether its disk is an older copy (`disk-starts.ts`).
+ * The startup handshake, which detects that this member's disk was restored from an older copy.
+ * Such a disk has forgotten the votes and acknowledgements given after the copy was made. So before
+ * it votes or acknowledges anything, a member announces its start to the others. If one of them
+ * remembers a start that this disk does not know, the disk is an older copy (`disk-starts.ts`).
+ * `StartStore` calls the id of a start a "mark", which is unrelated to the leader's marks.
  *
- * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member may
- * have voted and acknowledged entries after the copy was made, and has forgotten that. So the
- * member must move to a term above the highest one in which it took part. Some other member has
- * reached that term too, but it is unknown which. A repair therefore asks all members for their
- * terms, and waits for every answer.
+ * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member must
+ * move to a term above the highest one in which it took part. Some other member has reached that
+ * term too, but it is unknown which. A repair therefore asks all members for their terms, and waits
+ * for every answer.
  */
 import {
   type Bus,
@@ -63,16 +65,17 @@ const PAUSE_MS = 100;
 /** How long to wait before reporting the missing members. */
 const REPORT_AFTER_MS = 3_000;
 
+type AnnounceOptions = Pick<
+  TakePartOptions,
+  'node' | 'clusterId' | 'starts' | 'bus' | 'frames' | 'subjects' | 'process'
+>;
+
 /**
- * Gives a running replica a new start id (a `StartRecord`, unrelated to the leader's marks), and
- * announces it. So a copy of the disk that was made during this run is detected too (see
- * `disk-starts.ts`). Members that miss the announcement learn of the next one.
+ * Gives a running replica a new start id, and announces it. So a copy of the disk that was made
+ * during this run is detected too. Members that miss the announcement learn of the next one.
  */
 export async function renewStart(
-  options: Pick<
-    TakePartOptions,
-    'node' | 'clusterId' | 'starts' | 'bus' | 'frames' | 'subjects' | 'process'
-  >,
+  options: AnnounceOptions,
   configuration: Configuration,
 ): Promise<void> {
   await options.starts.advanceMark();
@@ -87,7 +90,7 @@ export async function renewStart(
  * disk is already known to be an older copy, so `member` records the start without checking it.
  */
 async function announceStart(
-  options: Parameters<typeof renewStart>[0],
+  options: AnnounceOptions,
   member: NodeId,
   hasBegunRepair: boolean,
 ): Promise<MemberHello | undefined> {
@@ -104,15 +107,15 @@ async function announceStart(
  */
 export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;
-  const start = new StartHandshake(options);
+  const handshake = new StartHandshake(options);
   const clusterTag = clusterTagOf(clusterId);
   // Learn the current members from the leader's marks, because all members that this disk knows may
   // have been replaced.
   const markSubscription = bus.subscribe(subjects.mark, ({ payload }) => {
     const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark?.clusterTag === clusterTag) start.addMembers(mark.members);
+    if (mark?.clusterTag === clusterTag) handshake.addMembers(mark.members);
   });
-  while (!(await start.pollMembers())) {
+  while (!(await handshake.pollMembers())) {
     await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
   }
   markSubscription.unsubscribe();
@@ -156,7 +159,7 @@ class StartHandshake {
     const { node, configuration, starts } = this.#options;
     const { voters, outgoing } = configuration;
     await Promise.all(this.#unansweredMembers.map((member) => this.#ask(member)));
-    const reporter = [...this.#answers].find(([, { forgotten }]) => forgotten !== undefined)?.[0];
+    const reporter = this.#findReporter();
     const isAlone = [...voters, ...outgoing].every((voter) => voter === node);
     const isOlderCopy = reporter !== undefined || starts.hasLostEntries;
     if (isOlderCopy && !this.#hasBegunRepair && !isAlone) {
@@ -197,6 +200,14 @@ class StartHandshake {
     this.#answers.clear();
   }
 
+  /** Returns a member that remembers a start which this disk has forgotten. */
+  #findReporter(): NodeId | undefined {
+    for (const [member, { forgotten }] of this.#answers) {
+      if (forgotten !== undefined) return member;
+    }
+    return undefined;
+  }
+
   get #unansweredMembers(): readonly NodeId[] {
     const isMissing = (member: NodeId): boolean =>
       member !== this.#options.node && !this.#answers.has(member) && !this.#removed.has(member);
@@ -206,9 +217,10 @@ class StartHandshake {
   async #ask(member: NodeId): Promise<void> {
     const answer = await announceStart(this.#options, member, this.#hasBegunRepair);
     const { clusterId } = this.#options;
-    if (answer?.clusterId === clusterId) await this.#recordAnswer(member, answer);
-    else if (answer?.clusterId !== undefined)
-      this.#reportOnce({ kind: 'foreign-member', node: member });
+    // A node that is silent, or belongs to no cluster yet, is asked again in the next poll.
+    if (answer?.clusterId === undefined) return;
+    if (answer.clusterId === clusterId) await this.#recordAnswer(member, answer);
+    else this.#reportOnce({ kind: 'foreign-member', node: member });
   }
 
   async #recordAnswer(member: NodeId, answer: MemberHello): Promise<void> {

@@ -10,9 +10,8 @@
  * reports that it is being read, and longer otherwise.
  *
  * Invariants
- *   1. An entry is not held back from a storage at which a gateway waits for it. A gateway waits at
- *      its home storage for the entries that contain its writes. After requesting a read index, a
- *      gateway waits for all committed entries.
+ *   1. Buffering never delays an entry that a gateway waits for. An entry with a gateway's writes
+ *      goes to its home storage at once. A read index request from another node flushes the buffer.
  *   2. A follower gets a notice only if Raft has sent it the entries, and it has reported that it
  *      feeds its storage.
  */
@@ -58,7 +57,7 @@ export class LiveLane {
   /** Buffered entries. They are consecutive and were committed during one leadership. */
   #buffered: BufferedEntry[] = [];
   #bufferedBytes = 0;
-  /** For each follower that was notified early, how many of the buffered entries it already knows about. */
+  /** How many of the buffered entries each follower has had a notice for, ahead of the flush. */
   readonly #notifiedCounts = new Map<NodeId, number>();
   #flushedAtMs = Number.NEGATIVE_INFINITY;
   #hasReadersUntilMs = Number.NEGATIVE_INFINITY;
@@ -85,6 +84,7 @@ export class LiveLane {
     // get the entry at once (invariant 1).
     for (const { home } of routes) {
       if (home === node) continue;
+      // This home needs the entries themselves, and only a flush publishes them.
       if (!this.#canFeed(home, entry)) return this.flush();
       this.#sendCommitNotice(home);
     }
@@ -150,7 +150,8 @@ export class LiveLane {
   }
 
   #sendCommitNotice(follower: NodeId): void {
-    const first = this.#buffered[this.#notifiedCounts.get(follower) ?? 0];
+    const alreadyNotified = this.#notifiedCounts.get(follower) ?? 0;
+    const first = this.#buffered[alreadyNotified];
     const last = this.#buffered.at(-1);
     if (first === undefined || last === undefined) return;
     this.#notifiedCounts.set(follower, this.#buffered.length);

@@ -1,9 +1,11 @@
 /**
- * The binary encoding of a compacted log's base, on disk and on the wire: u64 index · u64 term ·
- * u64 chain · u16+configuration ·
- * u16+note. The note is the header of the entry at the base index (u64 stamp · u32 epoch). The note
- * outlives that entry, so that the next leader can continue its log time and epoch. `u16+` is a
- * length prefix. Decoding throws `DecodeError`.
+ * The binary encoding of a compacted log's base, on disk and on the wire.
+ *
+ *   base: u64 index · u64 term · u64 chain · u16+configuration · u16+note
+ *   note: u64 stamp · u32 epoch
+ *
+ * The note is the header of the last entry that was compacted away. The next leader needs it to
+ * continue that entry's log time and epoch. Decoding throws `DecodeError`.
  */
 import type { EntryHeader } from '@kvstore/contract';
 import type { LogBase } from '@kvstore/raft';

@@ -1,8 +1,10 @@
 /**
- * Sends a leader's appends and heartbeats without delay only to the followers that a quorum needs:
- * those that recently answered fastest. The others are "spare": they get several appends in one
- * message, and a heartbeat only if the quorum's answers are late (hedged requests: Dean and
- * Barroso, "The Tail at Scale"). Each message wakes a follower, and each append costs it an fsync.
+ * Saves work at the followers that a quorum does not need. Each message wakes a follower, and each
+ * append costs it an fsync. Yet with three voters, one follower's answer is enough to commit.
+ *
+ * So a leader sends without delay only to the followers that recently answered fastest. The others
+ * are "spare": they get several appends in one message, and a heartbeat only if the quorum's
+ * answers are late (hedged requests: Dean and Barroso, "The Tail at Scale").
  *
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
@@ -147,10 +149,9 @@ export class QuorumFirst {
     this.#configuration = this.#options.configuration();
     const { voters, outgoing } = this.#configuration;
     const followers = voters.filter((voter) => voter !== this.#options.node);
-    // True if the configuration is not joint and this leader is a voter. Otherwise no follower is
-    // spare.
-    const isSimpleQuorum = outgoing.length === 0 && followers.length < voters.length;
-    const quorumFollowerCount = isSimpleQuorum ? Math.floor(voters.length / 2) : followers.length;
+    const isJoint = outgoing.length > 0;
+    const allowsSpares = !isJoint && voters.includes(this.#options.node);
+    const quorumFollowerCount = allowsSpares ? Math.floor(voters.length / 2) : followers.length;
     this.#appendRanking = new Ranking(followers, quorumFollowerCount);
     this.#heartbeatRanking = new Ranking(followers, quorumFollowerCount);
     this.#lastAppendSentAtMs.clear();
@@ -192,9 +193,10 @@ export class QuorumFirst {
   }
 
   /**
-   * The deadline for sending the buffered entries to a spare follower. It is `holdMs` after the
-   * last send to that follower. The wait starts over whenever the quorum is seen to keep up, but
-   * lasts at most `HOLD_MS_MAX` in total.
+   * The deadline for sending the buffered entries to a spare follower. For example, with a `holdMs`
+   * of 4 and the last send at time 0, the deadline is 4. If the quorum is seen to keep up at 3, the
+   * deadline moves to 7, and so on, but never beyond `HOLD_MS_MAX`. Without an earlier send, the
+   * deadline has always passed.
    */
   #dueMs(follower: NodeId): number {
     const sentAtMs = this.#lastAppendSentAtMs.get(follower) ?? Number.NEGATIVE_INFINITY;
@@ -264,12 +266,18 @@ class Ranking {
     follower.reached = value;
     // The sort is stable, so on a tie the follower that answered first stays ahead.
     if (rank > 0) order.sort((a, b) => b.reached - a.reached);
+    this.#sampleResponseTime(nowMs);
+  }
+
+  /** Updates the average once a quorum has answered the timed request. */
+  #sampleResponseTime(nowMs: number): void {
     if (this.#timedRequest === undefined || this.reached < this.#timedRequest.value) return;
     const tookMs = Math.min(nowMs - this.#timedRequest.atMs, HOLD_MS_MAX);
     this.#averageResponseMs += (tookMs - this.#averageResponseMs) / 8;
     this.#timedRequest = undefined;
   }
 
+  /** Returns -1 for a learner, which is therefore never spare. */
   #rankOf(node: NodeId): number {
     return this.#followersByRank.findIndex((each) => each.node === node);
   }

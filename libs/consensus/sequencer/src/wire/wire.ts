@@ -79,12 +79,15 @@ export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
 
 const HELLO_TIMEOUT_MS = 500;
 /**
- * The `restMs` field of a Raft message has two uses. In a heartbeat request, it says how long the
- * leader will be silent. In a follower's response, it carries a status code instead. Older builds
- * such as `66b2b92` ignore the field in responses, so this reuse keeps the format compatible.
+ * The meaning of a Raft message's `restMs` field depends on the kind of message:
  *
- * The codes below report a full or faulty disk in a heartbeat response. Code 2 is taken by
- * `FEEDS_STORAGE`. Releases before 0.4.0 know only `disk-full`.
+ *   heartbeat request    how long the leader will be silent
+ *   heartbeat response   one of `DISK_CODES`, or else `FEEDS_STORAGE`, or else 0
+ *   append response      `FEEDS_STORAGE` or 0
+ *   any other            0
+ *
+ * Reusing the field keeps the format compatible, because older builds ignore codes that they do not
+ * know. Of the disk codes, releases before 0.4.0 know only `disk-full`.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
@@ -96,10 +99,7 @@ const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
 const DISK_STATE_BY_CODE = new Map(
   Object.entries(DISK_CODES).map(([state, code]) => [code, state as DiskState]),
 );
-/**
- * The code for `ReceivedEnvelope.feedsStorage`, sent in the `restMs` field of heartbeat and append
- * responses. Earlier releases ignore it.
- */
+/** The code for `ReceivedEnvelope.feedsStorage`, which must differ from all `DISK_CODES`. */
 const FEEDS_STORAGE = 2;
 
 type WireOptions = Pick<
@@ -122,6 +122,7 @@ export class Wire {
   readonly #subjects: Subjects;
   readonly #formerStarts = new FormerStarts();
   readonly #subscriptions: BusSubscription[] = [];
+  /** Identifies the founded cluster in messages. Set by `start`. */
   #clusterTag = 0;
 
   constructor(options: WireOptions, term: () => Term) {
