@@ -11,18 +11,21 @@ import { useAction } from './parts/hooks.ts';
 import { type Credentials, openSession, type Session } from './session.ts';
 import { HOME, sectionsFor, type View } from './views.ts';
 
-/** How often the user's permissions are reloaded, because roles may change while the page is open. */
+/**
+ * How often the user's permissions are reloaded, because roles may change while the page is open.
+ */
 const PERMISSIONS_REFRESH_MS = 5_000;
 
-export function App() {
-  // 'asking': waiting for the store's first answer. 'locked': the login form is shown.
+/**
+ * Holds the login state, which is one of:
+ *   - 'asking': at first, the page tries to open a session without credentials.
+ *   - 'locked': the login form is shown. Any UNAUTHENTICATED answer here leads to this state.
+ *   - A `Session`, whose permissions are reloaded periodically.
+ */
+function useSession() {
   const [session, setSession] = useState<Session | 'asking' | 'locked'>('asking');
-  // Split the fragment at its first `?`.
-  const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
   const [connectionError, setConnectionError] = useState<unknown>();
   const activeSession = typeof session === 'object' ? session : undefined;
-  // While 'asking', try to open a session without credentials. With a session, reload its
-  // permissions periodically. In both cases, UNAUTHENTICATED leads to the login form.
   useEffect(() => {
     if (session === 'locked') return undefined;
     // Cleared when `session` changes, so that a late reply cannot undo a logout.
@@ -49,6 +52,13 @@ export function App() {
       clearInterval(timer);
     };
   }, [session]);
+  return { session, activeSession, setSession, connectionError };
+}
+
+export function App() {
+  // Split the fragment at its first `?`.
+  const [hash = '', query = ''] = useHash().split(/\?(.*)/s);
+  const { session, activeSession, setSession, connectionError } = useSession();
   const sections = activeSession ? sectionsFor(activeSession) : [];
   const views = sections.flatMap((each) => each.views);
   const viewAt = (wanted: string) => views.find((each) => each.hash === wanted);

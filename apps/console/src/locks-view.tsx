@@ -131,13 +131,14 @@ async function search(kv: KvClient, range: Range) {
   const entries: Entry[] = [];
   let searched = 0;
   let lastSearchedKey = range.start ?? '';
+  // '' asks for the first page, and undefined means that the last page has been read.
   let cursor: string | undefined = '';
-  let next: string | undefined;
-  for (let pages = 0; pages < PAGES_MAX && cursor !== undefined && !next; pages++) {
+  let firstSkippedKey: string | undefined;
+  for (let pages = 0; pages < PAGES_MAX && cursor !== undefined; pages++) {
     const page: ReplyOf<'List'> = await kv.call('List', { ...range, cursor, limit: 1_000 });
     for (const { key = '', ...json } of page.entries ?? []) {
       if (entries.length === FOUND_MAX) {
-        next = key;
+        firstSkippedKey = key;
         break;
       }
       searched++;
@@ -145,10 +146,10 @@ async function search(kv: KvClient, range: Range) {
       if (json.lease) entries.push(new Entry({ ...json, key }));
     }
     cursor = page.next_cursor;
+    if (firstSkippedKey) break;
   }
-  // More pages remain. Unless `FOUND_MAX` has already set `next`, continue from the last key that
-  // was searched.
-  if (cursor !== undefined) next ??= lastSearchedKey;
+  const hasMorePages = cursor !== undefined;
+  const next = firstSkippedKey ?? (hasMorePages ? lastSearchedKey : undefined);
   // Ignore failures: a lease may have expired since the listing, and reading a lease requires write
   // permission.
   const answers = await Promise.allSettled(

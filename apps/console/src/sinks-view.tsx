@@ -30,9 +30,9 @@ const LEVELS: Readonly<Record<string, string>> = {
 
 /**
  * The state to display. A pull sink waits for a client to read its changes, and the API reports it
- * as running even if no client does. Such a sink is shown as 'no reader' if the API adds a warning
- * (`detail`). If there is no warning but no read is recorded either, it is shown as 'holds
- * history': all it does is keep the unread changes from being dropped.
+ * as running even if no client does. So the page has two more states for it:
+ *   - 'no reader': the API has added a warning (`detail`).
+ *   - 'holds history': no warning and no recorded read. The sink only keeps unread changes.
  */
 function stateOf({ state = '', destination, detail, read_at: readAt }: Sink): string {
   if (destination !== 'pull' || LEVELS[state] !== 'ok') return state;

@@ -97,6 +97,7 @@ export function BackupsView({ session }: { session: Session }) {
         columns={[
           ['Backup', ({ id }) => <code>{id}</code>],
           ['Made', (backup) => formatTime(backup.time)],
+          // A leading `#` marks a column of numbers, and is not shown.
           ['#Revision', ({ revision }) => formatCount(revision)],
           ['#Size', (backup) => formatBytes(backup.bytes)],
           ['Encrypted', ({ encrypted }) => (encrypted ? 'yes' : 'no')],

@@ -61,25 +61,26 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
   // The version that a write would replace: the opened one, or after a conflict the newer one.
   const base = conflict === undefined ? entry : conflict.entry;
   const openedText = editable.kind === 'text' ? editable.text : '';
-  // The form's values without any edits. An empty `ttl` keeps the key's expiry. If the key was
-  // deleted meanwhile, `base` is undefined, and the opened `entry` supplies the content type and
-  // the tags.
+  // If the key was deleted meanwhile, the opened version still supplies content type and tags.
+  const latestKnown = base ?? entry;
+  // The form's values without any edits. An empty `ttl` keeps the key's expiry.
   const unchanged: Required<Changes> = {
     text: openedText,
-    contentType: (base ?? entry)?.contentType ?? proposedType(place.key, draft?.changes.text ?? ''),
+    contentType: latestKnown?.contentType ?? proposedType(place.key, draft?.changes.text ?? ''),
     ttl: '',
-    tags: Object.entries((base ?? entry)?.tags ?? {}),
+    tags: Object.entries(latestKnown?.tags ?? {}),
   };
   const fields = { ...unchanged, ...draft?.changes };
 
   // Merges changes into the draft. The draft keeps only the fields that differ from `unchanged`,
   // and is dropped if none do.
   const edit = (newChanges: Changes): void => {
-    const changed = Object.entries({ ...drafts.get(place)?.changes, ...newChanges }).filter(
+    const merged = { ...drafts.get(place)?.changes, ...newChanges };
+    const differing = Object.entries(merged).filter(
       ([name, value]) => JSON.stringify(value) !== JSON.stringify(unchanged[name as keyof Changes]),
     );
-    const changes = Object.fromEntries(changed);
-    drafts.set(place, changed.length > 0 ? { ...place, openedEntry: entry, changes } : undefined);
+    const changes = Object.fromEntries(differing);
+    drafts.set(place, differing.length > 0 ? { ...place, openedEntry: entry, changes } : undefined);
   };
   const refresh = async (): Promise<void> => {
     const reloaded = await readKey(session, place);

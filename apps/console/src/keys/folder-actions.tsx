@@ -29,15 +29,12 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   /** The number of keys to delete, set while the confirmation dialog is open. */
   const [deleteCount, setDeleteCount] = useState<number>();
   const mayWrite = hasPermission(session.access, 'kvstore:write');
-  // The prefix up to and including its last separator. Equal to `prefix` if the page lists a whole
-  // folder.
+  // The page lists a whole folder, such as `app/`, or a part of one, such as `app/user-`. In both
+  // cases `listedFolder` is `app/`.
   const listedFolder = folderOf(prefix, separator);
-  // If the page lists the prefix `app/user-`, new keys normally go into its folder `app/`
-  // (`listedFolder`). For a user who may not write to that whole folder, they begin with `app/user-`
-  // instead.
-  const newKeyPrefix = hasPermission(session.access, 'kvstore:write', listedFolder)
-    ? listedFolder
-    : prefix;
+  const listsWholeFolder = prefix !== '' && prefix === listedFolder;
+  const mayWriteWholeFolder = hasPermission(session.access, 'kvstore:write', listedFolder);
+  const newKeyPrefix = mayWriteWholeFolder ? listedFolder : prefix;
   const runAndRefresh = (work: () => Promise<string>): void =>
     action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {
@@ -59,6 +56,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const remove = async (): Promise<string> =>
     `Deleted ${plural(await kv.deleteRange(prefix, { timeout: '60s' }), 'key')}.`;
   const open = (key: string): void => {
+    // Keep the current listing if it shows the key. Otherwise go to the key's folder.
     const isListed = key.startsWith(prefix) && folderOf(key, separator) === listedFolder;
     location.hash = linkTo({
       ...address,
@@ -77,7 +75,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         {mayWrite && (
           <FileButton label="Upload" multiple onFiles={(it) => runAndRefresh(() => upload(it))} />
         )}
-        {mayWrite && prefix !== '' && prefix === listedFolder && (
+        {mayWrite && listsWholeFolder && (
           <button
             class="destructive apart"
             onClick={() =>

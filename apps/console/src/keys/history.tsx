@@ -16,11 +16,6 @@ interface HistoryProps {
   readonly onRestore: ((version: Entry) => void) | undefined;
 }
 
-/**
- * In the table, a title that begins with `#` marks a numeric column. An entry's `removed` is
- * 'delete' or 'expire' if the key was removed at that revision, and is shown as "deleted" or
- * "expired".
- */
 export function History({ session, place, onRestore }: HistoryProps) {
   const firstPage = useLoaded(() => fetchVersions(session, place), []);
   const [mergedPages, setMergedPages] = useState<Versions>();
@@ -34,7 +29,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
       type="radio"
       name={side}
       aria-label={`Compare ${side} revision ${entry.revision}`}
-      checked={entry === { from, to }[side]}
+      checked={entry === (side === 'from' ? from : to)}
       onChange={() => setChosen({ ...chosen, [side]: entry })}
     />
   );
@@ -52,7 +47,9 @@ export function History({ session, place, onRestore }: HistoryProps) {
         columns={[
           ['From', (entry) => radioButton('from', entry)],
           ['To', (entry) => radioButton('to', entry)],
+          // `#` marks a numeric column.
           ['#Revision', ({ revision }) => revision],
+          // `removed` is 'delete' or 'expire', and is shown as "deleted" or "expired".
           ['Change', ({ removed, version }) => (removed ? `${removed}d` : `version ${version}`)],
           ['Time', ({ updatedAt }) => formatTime(updatedAt)],
           onRestore !== undefined && [

@@ -6,12 +6,18 @@ import { useLoaded } from '../parts/hooks.ts';
 import { blobOf } from './editable.ts';
 
 export function Image({ of: entry }: { of: Entry }) {
-  const [type] = (!entry.contentEncoding && /^image\/[\w.+-]+/i.exec(entry.contentType)) || [];
+  const type = imageTypeOf(entry);
   const { value: url, error } = useLoaded(async () => type && dataUrl(entry, type), [entry]);
-  const [broken, setBroken] = useState<string>();
+  const [brokenUrl, setBrokenUrl] = useState<string>();
   if (!url) return <ErrorNotice of={error} />;
-  if (url === broken) return <p class="faint">The browser cannot display this image.</p>;
-  return <img class="preview" src={url} alt="The value" onError={() => setBroken(url)} />;
+  if (url === brokenUrl) return <p class="faint">The browser cannot display this image.</p>;
+  return <img class="preview" src={url} alt="The value" onError={() => setBrokenUrl(url)} />;
+}
+
+/** Returns a type such as `image/png`, or undefined if the value is compressed or not an image. */
+function imageTypeOf({ contentEncoding, contentType }: Entry): string | undefined {
+  if (contentEncoding) return undefined;
+  return /^image\/[\w.+-]+/i.exec(contentType)?.[0];
 }
 
 /**

@@ -57,15 +57,10 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
     select([]);
     listing.reload();
   };
-  // Renders a name as a link. `aria-current` marks the open key. The default '' keeps folders,
-  // whose `key` is undefined, from being marked when no key is open.
+  const isOpenKey = (key: string | undefined): boolean => key !== undefined && key === address.key;
   const nameCell = (icon: keyof typeof ICONS, fullName: string, to: Partial<Address>) => (
     <td class="name">
-      <a
-        class="key"
-        href={linkTo({ ...address, ...to })}
-        aria-current={to.key === (address.key ?? '')}
-      >
+      <a class="key" href={linkTo({ ...address, ...to })} aria-current={isOpenKey(to.key)}>
         <svg class={icon} viewBox="0 0 16 16" aria-hidden="true">
           <path d={ICONS[icon]} />
         </svg>

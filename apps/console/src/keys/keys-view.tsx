@@ -15,21 +15,7 @@ import { KeyList } from './key-list.tsx';
 export function KeysView({ session, query }: { session: Session; query: string }) {
   const { kv, access } = session;
   const listable = listablePrefixes(access);
-  // By default, open the prefix that the user may list. If there are several, open the root, which
-  // shows them as subfolders.
-  const defaultRange = { ...defaultKeyRange(access), ...(listable.length > 1 && { prefix: '' }) };
-  const requested = addressOf(query, defaultRange);
-  /**
-   * A user may be allowed to list only some prefixes within the requested folder. If one of them
-   * contains the open key, that prefix is listed instead of the folder. Otherwise the prefixes are
-   * shown as subfolders.
-   */
-  const listablePrefixesIn = (parent: string) =>
-    listable.filter((it) => it !== parent && it.startsWith(parent));
-  const openKeyPrefix = listablePrefixesIn(requested.prefix).find((it) =>
-    requested.key?.startsWith(it),
-  );
-  const address = { ...requested, prefix: openKeyPrefix ?? requested.prefix };
+  const address = addressToShow(query, access, listable);
   const { namespace, prefix, separator, key } = address;
   const [changeCount, setChangeCount] = useState(0);
   const onChanged = (): void => setChangeCount((it) => it + 1);
@@ -66,7 +52,7 @@ export function KeysView({ session, query }: { session: Session; query: string }
           <KeyList
             session={session}
             address={address}
-            allowedPrefixes={listablePrefixesIn(prefix)}
+            allowedPrefixes={prefixesBelow(prefix, listable)}
             writeCount={changeCount}
           />
         )}
@@ -81,6 +67,24 @@ export function KeysView({ session, query }: { session: Session; query: string }
       )}
     </div>
   );
+}
+
+/**
+ * Reads the address from the URL's query, and adapts it to a user who may list only the prefixes
+ * `listable`. Take a user who may list `a/` and `b/`. The root shows these two as subfolders. But
+ * while the key `a/x` is open, `a/` is listed instead of the root.
+ */
+function addressToShow(query: string, access: Session['access'], listable: readonly string[]) {
+  // By default, open the only listable prefix, or the root if there are several.
+  const defaultRange = { ...defaultKeyRange(access), ...(listable.length > 1 && { prefix: '' }) };
+  const requested = addressOf(query, defaultRange);
+  const subfolders = prefixesBelow(requested.prefix, listable);
+  const openKeyPrefix = subfolders.find((it) => requested.key?.startsWith(it));
+  return { ...requested, prefix: openKeyPrefix ?? requested.prefix };
+}
+
+function prefixesBelow(parent: string, prefixes: readonly string[]): string[] {
+  return prefixes.filter((it) => it !== parent && it.startsWith(parent));
 }
 
 /**

@@ -30,27 +30,29 @@ export function useSchemaCheck(
   latestText.current = text;
   useEffect(() => {
     if (text === undefined || check?.hasSchema === false) return undefined;
-    const validate = async (): Promise<void> => {
-      // Phase 1 sends an empty value instead of the text.
-      const request = {
-        namespace: place.namespace,
-        key: place.key,
-        value: check === undefined ? '' : text,
-      };
-      // Ignore a failed request: this check is only a preview, and the value is validated again on
-      // saving.
-      const reply = await session.kv.call('SchemaValidate', request).catch(() => undefined);
-      if (check === undefined)
-        return setCheck(reply && { ...UNKNOWN, hasSchema: reply.has_schema === true });
-      if (latestText.current !== text) return;
+    // Ignore a failed request: this check is only a preview, and the value is validated again on
+    // saving.
+    const askGateway = (value: string) =>
+      session.kv
+        .call('SchemaValidate', { namespace: place.namespace, key: place.key, value })
+        .catch(() => undefined);
+    const detectSchema = async (): Promise<void> => {
+      // Any value will do, because only `has_schema` is read.
+      const reply = await askGateway('');
+      setCheck(reply && { hasSchema: reply.has_schema === true, violation: undefined });
+    };
+    const validateText = async (): Promise<void> => {
+      const reply = await askGateway(text);
+      const hasTypedSince = latestText.current !== text;
+      if (hasTypedSince) return;
       const { prefix = '', detail } = reply?.violation ?? {};
       const violation = detail && `Does not match the schema of "${prefix}": ${detail}`;
       setCheck({ hasSchema: reply?.has_schema ?? true, violation });
     };
-    const timer = setTimeout(
-      () => void validate().catch(reportError),
-      check === undefined ? 0 : TYPING_PAUSE_MS,
-    );
+    const timer =
+      check === undefined
+        ? setTimeout(() => void detectSchema().catch(reportError), 0)
+        : setTimeout(() => void validateText().catch(reportError), TYPING_PAUSE_MS);
     return () => clearTimeout(timer);
   }, [text, check?.hasSchema]);
   return check ?? UNKNOWN;

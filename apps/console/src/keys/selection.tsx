@@ -1,8 +1,8 @@
 /**
  * Selects several keys on one page of the list, to export or delete them together.
  *
- * Invariant: only keys that are in the list are selected. They are deleted in one transaction, and only if each
- * is still at the revision that is listed.
+ * Invariant: only keys that are in the list are selected. They are deleted in one transaction, and
+ * only if each is still at the revision that is listed.
  */
 import type { Entry, KvClient } from '@kvstore/client';
 import { useRef, useState } from 'preact/hooks';
@@ -60,6 +60,7 @@ export function SelectionActions({
   const isAllowed = (needed: string): boolean =>
     keys.length > 0 && keys.every((key) => hasPermission(session.access, needed, key));
   // Deleting also needs the read permission, because the transaction compares the keys' revisions.
+  const mayDelete = isAllowed('kvstore:read') && isAllowed('kvstore:write');
   const remove = async (): Promise<string> => {
     const transaction = kv
       .atomic()
@@ -84,10 +85,9 @@ export function SelectionActions({
           {isAllowed('kvstore:read') && (
             <button onClick={() => action.run(() => exportKeys(kv, keys))}>Export</button>
           )}
-          {isAllowed('kvstore:read') && isAllowed('kvstore:write') && (
+          {mayDelete && (
             <ConfirmButton
               label="Delete selected"
-
               question={`Delete ${amount} (${names})?`}
               onConfirm={() => action.run(remove)}
             />

@@ -14,15 +14,21 @@ export interface Tile {
 export function tilesOf(sizes: readonly number[], whole: Tile): readonly Tile[] {
   if (sizes.length < 2) return sizes.map(() => whole);
   const total = sizes.reduce((sum, size) => sum + size);
-  let [count, sum] = [0, 0];
-  // The first part takes `count` sizes: at least one, and more while that brings its sum closer to
-  // half of the total.
-  do sum += sizes[count++] as number;
-  while (count < sizes.length - 1 && sum + (sizes[count] as number) / 2 < total / 2);
-  const [from, side] =
-    whole.width > whole.height ? (['x', 'width'] as const) : (['y', 'height'] as const);
+  // The first part takes at least one size, and leaves at least one. In between, it takes more for
+  // as long as that brings its sum closer to half of the total.
+  let count = 1;
+  let sum = sizes[0] as number;
+  for (const size of sizes.slice(1, -1)) {
+    const getsCloser = sum + size / 2 < total / 2;
+    if (!getsCloser) break;
+    sum += size;
+    count += 1;
+  }
+  const isWide = whole.width > whole.height;
+  const axis = isWide ? 'x' : 'y';
+  const side = isWide ? 'width' : 'height';
   const cut = (whole[side] * sum) / total;
-  const rest = { ...whole, [from]: whole[from] + cut, [side]: whole[side] - cut };
+  const rest = { ...whole, [axis]: whole[axis] + cut, [side]: whole[side] - cut };
   return [
     ...tilesOf(sizes.slice(0, count), { ...whole, [side]: cut }),
     ...tilesOf(sizes.slice(count), rest),

@@ -18,8 +18,16 @@ interface Events {
   readonly error?: unknown;
 }
 
+interface NextRead {
+  /** How long the browser waits before it sends the request. */
+  readonly delayMs: number;
+  /** How long the server may then wait for a change. */
+  readonly waitSeconds: number;
+}
+
 const ROWS_MAX = 200;
-const WAIT_SECONDS = 10;
+const LONG_POLL_SECONDS = 10;
+const NO_WAIT = 0;
 const PAUSE_MS = 200;
 const RETRY_MS = 1_000;
 
@@ -36,9 +44,7 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
     const { signal } = controller;
     const range = { only_namespace: watched.namespace, prefix: watched.prefix };
     let timer: number | undefined;
-    // Reads one page of changes, and schedules the next read with `readLater(delayMs,
-    // waitSeconds)`. `waitSeconds` is how long the server may wait for a change (a long poll). With
-    // 0, it answers at once.
+    // Reads one page of changes, and schedules the next read.
     const read = async (waitSeconds: number): Promise<void> => {
       try {
         const request = { ...range, after: cursor.current, wait_seconds: waitSeconds };
@@ -51,21 +57,20 @@ export function useEvents(kv: KvClient, watched: Watched, isPaused: boolean): Ev
           rows: [...added, ...rows].slice(0, ROWS_MAX),
           total: total + changes.length,
         }));
-        // A hidden browser tab does not long-poll, because all tabs of a browser share only six
-        // connections to a server.
-        if (more) readLater(0, 0);
-        else if (document.hidden) readLater(RETRY_MS, 0);
-        else readLater(PAUSE_MS, WAIT_SECONDS);
+        if (more) readLater({ delayMs: 0, waitSeconds: NO_WAIT });
+        // A hidden tab does not long-poll: all tabs of a browser share six connections to a server.
+        else if (document.hidden) readLater({ delayMs: RETRY_MS, waitSeconds: NO_WAIT });
+        else readLater({ delayMs: PAUSE_MS, waitSeconds: LONG_POLL_SECONDS });
       } catch (error) {
         if (signal.aborted) return;
         setEvents((before) => ({ ...before, error }));
-        if (isOutage(error)) readLater(RETRY_MS, 0);
+        if (isOutage(error)) readLater({ delayMs: RETRY_MS, waitSeconds: NO_WAIT });
       }
     };
-    const readLater = (delayMs: number, waitSeconds: number): void => {
+    const readLater = ({ delayMs, waitSeconds }: NextRead): void => {
       timer = setTimeout(() => void read(waitSeconds).catch(reportError), delayMs);
     };
-    read(0).catch(reportError);
+    read(NO_WAIT).catch(reportError);
     return () => {
       controller.abort();
       clearTimeout(timer);
