@@ -1,6 +1,10 @@
 /**
  * Serves one `Service` over all protocols, each on its port. `open-gateway.ts` creates a `Gateway`
  * from the configuration.
+ *
+ * Normally `listen` binds the ports, and this thread serves them. A node with several gateway
+ * threads (ADR 41) has a `Gateway` in each. The main thread's sets `threads` before `listen`. The
+ * others call `startWithoutListening`, and get their connections through `createAcceptors`.
  */
 import 'reflect-metadata';
 import type { IncomingMessage } from 'node:http';
@@ -53,7 +57,7 @@ export class Gateway {
   readonly #grpc: GrpcServer;
   readonly #webSockets: WebSockets;
   /** Finds the store's gateways that require no credentials ("open" gateways). */
-  readonly #unprotectedMonitor: OpenGateways | undefined;
+  readonly #openGateways: OpenGateways | undefined;
   #etcd: EtcdServer | undefined;
 
   private constructor(
@@ -66,7 +70,7 @@ export class Gateway {
     this.service = service;
     this.http = http;
     this.#options = options;
-    this.#unprotectedMonitor = openGateways;
+    this.#openGateways = openGateways;
     const graphql = http.get(GraphqlController);
     graphql.registerMetrics(options.metrics);
     const restRoutes = withJsonRoutes(
@@ -88,11 +92,12 @@ export class Gateway {
   /** Binds no port yet. Throws the `StartError` of an imported module. */
   static async create(options: GatewayOptions): Promise<Gateway> {
     const { authenticator, log, control, bodiesBytesMax, corsOrigins = [] } = options;
-    const unprotectedMonitor = monitorUnprotectedGateways(options);
+    const openGateways = monitorOpenGateways(options);
+    // Besides the gateway's name, `identity` carries the checks that the cluster status reports.
     const identity = {
       ...options.identity,
-      ...(unprotectedMonitor && {
-        openGateways: unprotectedMonitor.exchangeAndFindOpen.bind(unprotectedMonitor),
+      ...(openGateways && {
+        openGateways: openGateways.exchangeAndFindOpen.bind(openGateways),
       }),
       ...(await monitorImport(options)),
     };
@@ -114,7 +119,7 @@ export class Gateway {
         (authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id)),
       routeFields: new Map([['/livez', () => storeFields(service.storeIdentity)]]),
     });
-    const gateway = new Gateway(options, service, http, unprotectedMonitor);
+    const gateway = new Gateway(options, service, http, openGateways);
     if (options.etcd !== undefined) {
       const { EtcdServer } = await import('./etcd/etcd-server.ts');
       gateway.#etcd = new EtcdServer(service, options, options.etcd);
@@ -188,7 +193,7 @@ export class Gateway {
   }
 
   #startBackgroundWork(): void {
-    this.#unprotectedMonitor?.start();
+    this.#openGateways?.start();
     for (const worker of this.#options.workers ?? []) worker.start(this.service);
   }
 
@@ -206,7 +211,7 @@ export class Gateway {
    * connections that came through `createAcceptors` have closed.
    */
   async close(graceMs = CLOSE_GRACE_MS, drained?: Promise<void>): Promise<void> {
-    this.#unprotectedMonitor?.stop();
+    this.#openGateways?.stop();
     // Stop watches first: they never end by themselves, and would keep their connections open for
     // the whole grace period.
     this.service.stop();
@@ -214,10 +219,12 @@ export class Gateway {
     // A GraphQL client subscribes again after a closed connection, but not after an error.
     this.#webSockets.stop(graceMs);
     const closeHttp = () => this.http.close(graceMs, drained);
+    // The HTTP application closes after the threads, because their last requests may need its
+    // control plane.
+    const httpClosed =
+      this.threads === undefined ? closeHttp() : this.threads.close().finally(closeHttp);
     await Promise.all([
-      // Close the threads first, because their last requests may need the control plane of the HTTP
-      // application.
-      this.threads?.close().finally(closeHttp) ?? closeHttp(),
+      httpClosed,
       this.#grpc.close(graceMs),
       this.#etcd?.close(graceMs, drained),
       ...(this.#options.workers ?? []).toReversed().map((worker) => worker.stop()),
@@ -231,7 +238,7 @@ export class Gateway {
  * Creates the monitor through which gateways tell each other whether they require credentials.
  * Returns undefined if the store has no other gateways.
  */
-function monitorUnprotectedGateways(options: GatewayOptions): OpenGateways | undefined {
+function monitorOpenGateways(options: GatewayOptions): OpenGateways | undefined {
   const { exchangeProtection: exchange, identity, authenticator, tls } = options;
   const isProtected = authenticator.isProtected || tls?.requiresClientCertificate === true;
   const own = { gateway: identity.gateway, isProtected };

@@ -1,7 +1,7 @@
 /**
  * The single place where a gateway is assembled from the configuration. The gateway process, a node
  * and the standalone node all call `openGateway`, start their other services, and then call
- * `listen`.
+ * `listen`. Optional parts, such as audit, sinks and regions, are imported only if configured.
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { type Config, hasEncryption } from '@kvstore/config';
@@ -32,6 +32,7 @@ import {
   plainHttpTraffic,
   plainAuditTraffic,
   plainBackupTraffic,
+  type PlainTraffic,
   processWarnings,
   type ServiceStart,
   version,
@@ -111,6 +112,7 @@ export async function openGateway(
   // `thread` is set only if the node has several gateway threads. Node-wide duties, such as alarms
   // and the control plane, run only on the main thread.
   const isMainThread = (thread?.index ?? 0) === 0;
+  const hasClusterDuties = isMainThread && !isAlone;
   const role = SenderRole.gateway;
   const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });
   const subjects = new Subjects(cluster, group);
@@ -154,24 +156,15 @@ export async function openGateway(
   const regionsModule =
     (config.follow ?? config.mirrorPeer) && (await import('@kvstore/features/regions/worker'));
   const isIsolated = config.isolatedNetwork === 'true';
-  // Collect the kinds of traffic that are unencrypted ("plain"), to report them in the log and the
-  // status.
-  const plainInbound = plainGatewayTraffic(config, tls !== undefined);
-  const plainOutbound = [
-    ...plainHttpTraffic('traces', config.tracingEndpoint),
-    ...(regionsModule?.plainToRegions(config) ?? []),
-    ...plainAuditTraffic(audit?.log.plainPlaces ?? []),
-    ...(sinks?.plainTraffic ?? []),
-  ];
-  const plainInAndOut = [...plainInbound, ...plainOutbound];
-  // `isolated_network` declares that only this machine can reach the ports, so inbound traffic then
-  // needs no warning.
-  logPlainTraffic(log, isIsolated ? plainOutbound : plainInAndOut);
-  // The status also lists unencrypted traffic to backup destinations. That traffic is not logged
-  // here, because the backup service logs it.
-  const plainTrafficForStatus = [...plainInAndOut, ...plainBackupTraffic(config)].map(
-    ({ what }) => what,
-  );
+  const plainTraffic = reportPlainTraffic(start, isIsolated, {
+    inbound: plainGatewayTraffic(config, tls !== undefined),
+    outbound: [
+      ...plainHttpTraffic('traces', config.tracingEndpoint),
+      ...(regionsModule?.plainToRegions(config) ?? []),
+      ...plainAuditTraffic(audit?.log.plainPlaces ?? []),
+      ...(sinks?.plainTraffic ?? []),
+    ],
+  });
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client, thread });
   const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
   const region = await regionsModule?.openRegion(start, hostProcess.cluster, {
@@ -210,7 +203,7 @@ export async function openGateway(
       group,
       gateway: name,
       version,
-      plainTraffic: plainTrafficForStatus,
+      plainTraffic,
       warnings: () => processWarnings(log),
       ...hostProcess.identity,
     },
@@ -220,19 +213,19 @@ export async function openGateway(
       control: new ControlTransport({ bus: lanes.control, subjects, services, log }),
     }),
     // With `exchangeProtection`, the gateways tell each other whether they require credentials.
-    ...(isMainThread && !isAlone && { exchangeProtection: client.exchangeProtection.bind(client) }),
+    ...(hasClusterDuties && { exchangeProtection: client.exchangeProtection.bind(client) }),
   });
   addWarningChecks(health, gateway.service, config, log);
   observeClient(metrics, client, name);
   const codecs = [client.frames, frames];
   monitorFrames({ codecs, metrics, part: role, labels: { gateway: name }, log, shutdown });
-  if (isMainThread && !isAlone && hasEncryption(config)) {
+  if (hasClusterDuties && hasEncryption(config)) {
     const stop = monitorMasterKeys(client, { gateway: name, log, metrics });
     shutdown.add('key monitor', async () => stop());
   }
   // SIGUSR2 announces that the process will be stopped soon, which gives proxies time to send
   // requests elsewhere.
-  if (isMainThread && !isAlone) {
+  if (hasClusterDuties) {
     process.on('SIGUSR2', () => {
       log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
       gateway.reportNotReady();
@@ -265,6 +258,19 @@ export async function openGateway(
     threads,
     claimGatewayName: claim,
   };
+}
+
+/** Logs the kinds of traffic that are unencrypted ("plain"), and returns them for the status. */
+function reportPlainTraffic(
+  { config, log }: ServiceStart<FeatureConfig>,
+  isIsolated: boolean,
+  { inbound, outbound }: Record<'inbound' | 'outbound', readonly PlainTraffic[]>,
+): string[] {
+  // `isolated_network` declares that only this machine can reach the ports, so inbound traffic then
+  // needs no warning.
+  logPlainTraffic(log, isIsolated ? outbound : [...inbound, ...outbound]);
+  // Traffic to backup destinations is only in the status, because the backup service logs it.
+  return [...inbound, ...outbound, ...plainBackupTraffic(config)].map(({ what }) => what);
 }
 
 /** By default, auditing is on if it has destinations. */

@@ -131,12 +131,11 @@ export class WaitingServer {
     if (path === '/readyz') return NO_STORE;
     const caller = this.#tokens?.admit(headers.authorization);
     if (isFailure(caller)) {
+      // `kvstore init` needs the token, so its refusal is final.
+      if (path === INIT_ROUTE) return caller;
       // A password or JWT cannot be verified until the store exists. Answer UNAVAILABLE, so that
-      // the client retries instead of concluding that its credentials are wrong. The exception is
-      // `kvstore init`, which needs the token, so that a retry would not help.
-      return path !== INIT_ROUTE && USER_CREDENTIALS.test(headers.authorization ?? '')
-        ? NO_STORE
-        : caller;
+      // the client retries instead of concluding that its credentials are wrong.
+      return USER_CREDENTIALS.test(headers.authorization ?? '') ? NO_STORE : caller;
     }
     if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
     // Prevent cross-site request forgery: a page of another site can send a POST without a

@@ -1,4 +1,7 @@
-/** Splits the body of a stream into its JSON objects, which may or may not be separated by white space. */
+/**
+ * Splits the body of a stream into its JSON objects. Objects need not be separated by white space,
+ * and may span chunks. So the end of each is found by counting the braces outside of strings.
+ */
 const [QUOTE, BACKSLASH, OPEN, CLOSE] = Buffer.from('"\\{}');
 
 export class JsonSplitter {
@@ -18,7 +21,8 @@ export class JsonSplitter {
     const texts: string[] = [];
     let start = 0;
     for (let at = 0; at < chunk.length; at++) {
-      if (!this.#closesObject(chunk[at])) continue;
+      const endsObject = this.#consume(chunk[at]);
+      if (!endsObject) continue;
       this.#parts.push(chunk.subarray(start, at + 1));
       texts.push(this.takeBuffered());
       start = at + 1;
@@ -36,12 +40,17 @@ export class JsonSplitter {
     return text;
   }
 
-  #closesObject(byte: number | undefined): boolean {
-    if (this.#isEscaped) this.#isEscaped = false;
-    else if (byte === QUOTE) this.#isInString = !this.#isInString;
-    else if (this.#isInString) this.#isEscaped = byte === BACKSLASH;
+  /** Advances by one byte. Returns true if that byte closes an outermost object. */
+  #consume(byte: number | undefined): boolean {
+    if (this.#isInString) {
+      if (this.#isEscaped) this.#isEscaped = false;
+      else if (byte === BACKSLASH) this.#isEscaped = true;
+      else if (byte === QUOTE) this.#isInString = false;
+      return false;
+    }
+    if (byte === QUOTE) this.#isInString = true;
     else if (byte === OPEN) this.#depth++;
-    else if (byte === CLOSE) return --this.#depth <= 0;
-    return false;
+    else if (byte === CLOSE) this.#depth--;
+    return byte === CLOSE && this.#depth <= 0;
   }
 }

@@ -44,12 +44,12 @@ export async function servePage(
   }
   // A path such as `/readyz` selects all checks of the probe, and `/readyz/NAME` selects one.
   const [, probe = ''] = path.split('/');
-  const named = CHECKS.get(probe)?.filter((name) =>
-    [`/${probe}`, `/${probe}/${name}`].includes(path),
-  );
-  if (!named?.length)
+  const allChecks = CHECKS.get(probe) ?? [];
+  const selected =
+    path === `/${probe}` ? allChecks : allChecks.filter((name) => path === `/${probe}/${name}`);
+  if (selected.length === 0)
     return answerError(response, { code: GrpcStatus.notFound, message: 'Not Found' });
-  const checks = named.filter((name) => !query.getAll('exclude').includes(name));
+  const checks = selected.filter((name) => !query.getAll('exclude').includes(name));
   // `livez` always passes. Its check is listed, but never run.
   const reason = probe === 'livez' ? undefined : await runReadinessChecks(checks, sources);
   const passed = query.has('verbose') ? checks.map((name) => `[+]${name} ok\n`).join('') : '';

@@ -1,4 +1,12 @@
-/** Runs each handler of etcd's API through the call pipeline, for gRPC and JSON alike. */
+/**
+ * Runs each handler of etcd's API through the call pipeline, which authenticates, traces and audits
+ * the calls of all protocols.
+ *
+ * The etcd feature registers its handlers with `unary`, `blockingUnary`, `serverStream` and
+ * `bidiStream`. Each becomes a `Route` in `byMethod`. A route serves an `Exchange`: one call of a
+ * client, over gRPC or JSON. A `Layout` describes the fields of a message, for encoding and
+ * decoding.
+ */
 import { type Failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import {
   EtcdErrors,
@@ -113,6 +121,7 @@ export class EtcdRoutes implements EtcdRegistry {
     this.byMethod.set(name, { kind: 'unary', serve });
   }
 
+  /** Served like a stream with one response, whose `signal` lets the handler stop waiting. */
   blockingUnary<Name extends MethodName>(
     name: Name,
     handler: (
@@ -262,6 +271,7 @@ export class EtcdRoutes implements EtcdRegistry {
     );
   }
 
+  /** `layout` is undefined for a bidirectional stream, which opens without a request. */
   #admitAndDecode(exchange: Exchange, layout: Layout | undefined): object | Promise<object> {
     if (!this.keyspace.hasLeader && exchange.requiresLeader)
       throw new FailureException(EtcdErrors.noLeader);

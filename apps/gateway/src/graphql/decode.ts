@@ -132,6 +132,7 @@ function decodeCallMembers(
   // Drop the body's reference to the parsed variables. The body stays in memory until it is
   // answered, and parsed JSON can be many times larger than its text.
   parsedJson.variables = undefined;
+  // With a persisted query, a client sends the hash of a document that it has sent before.
   const { persistedQuery } = (extensions ?? {}) as { readonly persistedQuery?: object };
   const hasText = (query ?? '') !== '';
   const document =

@@ -53,12 +53,11 @@ export function withGraphqlRoute(
     // A second check, once the body has arrived. `serves` has declined the requests that prefer an
     // event stream to JSON. A subscription gets an event stream even if it merely accepts one, so
     // it must go to the controller too.
-    servesBody: (target, head, body) =>
-      !(
-        isGraphql(target) &&
-        acceptsEventStream(head.field('accept')) &&
-        maySubscribe(target, body)
-      ),
+    servesBody: (target, head, body) => {
+      if (!isGraphql(target)) return true;
+      const mayNeedStream = acceptsEventStream(head.field('accept')) && maySubscribe(target, body);
+      return !mayNeedStream;
+    },
     handler: (request) => {
       if (isGraphql(request.target)) calls.serve(answer, new HotExchange(request, '/graphql'));
       else otherRoutes.handler(request);

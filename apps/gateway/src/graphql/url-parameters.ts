@@ -1,5 +1,6 @@
 /**
- * The query string of `/graphql`. Clients label requests there, as in `?op=Board`, to tell them apart in logs.
+ * Parses the query string of `/graphql`. Clients often add a label there, such as `?op=Board`: a
+ * parameter whose only purpose is to identify the request in logs. The gateway ignores labels.
  *
  * Invariant: a parameter is ignored as a label only if it does not look like an option. Ignoring
  * `?namespace=` or `?variabels=` would run a different request from the intended one.
@@ -9,7 +10,10 @@ import { editDistance } from '@kvstore/std';
 import { type ParameterTable, parseQuery, type Query } from '../http/query.ts';
 import { queryOf } from '../http/request-target.ts';
 
-/** Names that are never labels: the parameters of a GraphQL GET, and the query parameters of the REST API. */
+/**
+ * Names that are never labels: the parameters of a GraphQL GET, and the query parameters of the
+ * REST API.
+ */
 const OPTIONS = [
   'query',
   'variables',
@@ -36,9 +40,11 @@ export function urlParameters(target: string, table: ParameterTable): Query {
   const parts = queryOf(target).split('&');
   const kept = parts.filter((part) => {
     const [name = ''] = part.split('=', 1);
-    // Keep the known parameters. Also keep an unknown one that is over the limit or is not a label,
-    // so that `parseQuery` rejects it.
-    return Object.hasOwn(table, name) || ++unknownCount > LABELS_MAX || !isLabel(name);
+    if (Object.hasOwn(table, name)) return true;
+    unknownCount += 1;
+    const isIgnored = unknownCount <= LABELS_MAX && isLabel(name);
+    // Any other unknown parameter is kept, so that `parseQuery` rejects it.
+    return !isIgnored;
   });
   return orThrow(parseQuery(kept.join('&'), table));
 }

@@ -20,7 +20,12 @@ const VERSIONS = ['v1', 'v1alpha'] as const;
 
 /** Fields of ServerReflectionRequest. */
 const RequestField = { fileByName: 3, fileOfSymbol: 4, services: 7 } as const;
-/** Fields of ServerReflectionResponse. */
+/**
+ * Fields of ServerReflectionResponse. The messages in them have these fields:
+ *   files     1 descriptor (repeated)
+ *   services  1 service (repeated; each: 1 name)
+ *   error     1 code, 2 message
+ */
 const ResponseField = { request: 2, files: 4, services: 6, error: 7 } as const;
 
 interface ReflectionRequest {

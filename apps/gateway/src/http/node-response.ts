@@ -43,7 +43,10 @@ export async function writeParts(
   try {
     for await (const part of parts) {
       if (response.destroyed) return;
-      if (!response.write(part) && !(await waitForDrain(response, stallMsMax))) return;
+      const hasRoom = response.write(part);
+      if (hasRoom) continue;
+      const hasDrained = await waitForDrain(response, stallMsMax);
+      if (!hasDrained) return;
     }
   } catch (error) {
     response.destroy();

@@ -3,8 +3,8 @@
  * bypasses Fastify). These functions resolve when the socket has accepted the whole answer, whose
  * memory stays reserved until then.
  *
- * A large JSON document is encoded twice: first to measure its `Content-Length`, and again piece by
- * piece, as fast as the client reads.
+ * A large JSON document would take too much memory as a whole. So it is encoded twice: first to
+ * measure its `Content-Length`, and again piece by piece, as fast as the client reads.
  *
  * All answers reserve memory from one budget. One part of the budget is shared. The rest is
  * available to only one growing answer at a time. An answer calls `memory.finishGrowing()` when it
@@ -78,12 +78,14 @@ export function sendJson(
     memory.growTo(firstPiece.length);
     return sendBytes(exchange, answer, firstPiece, memory);
   }
-  // Sending in pieces needs memory for one piece. The answer to a write takes that memory even
-  // beyond the budget. Any other answer may have to wait: it then drops `firstPiece`, and starts
-  // encoding again afterwards.
-  if (answer.isWrite) memory.forceReserve(PIECE_BYTES_MAX);
-  else if (!memory.tryReserve(PIECE_BYTES_MAX))
-    return sendWhenReserved(exchange, answer, resources);
+  // Sending in pieces needs memory for one piece.
+  if (answer.isWrite) {
+    memory.forceReserve(PIECE_BYTES_MAX);
+  } else {
+    const isReserved = memory.tryReserve(PIECE_BYTES_MAX);
+    // A waiting answer must not hold `firstPiece`, so encoding starts over after the wait.
+    if (!isReserved) return sendWhenReserved(exchange, answer, resources);
+  }
   return sendInPieces(
     exchange,
     answer,
@@ -124,20 +126,22 @@ async function measureDocument(
   keptPieces: Buffer[],
 ): Promise<Measured> {
   const keptBytesMax = memory.budget.answerBytesMax * KEPT_FRACTION;
-  const bytesBefore = memory.bytes;
+  const reservedBefore = memory.bytes;
   let bytes = keptPieces.reduce((sum, piece) => sum + piece.length, 0);
   let isKeeping = true;
   for (const piece of remainingPieces) {
     bytes += piece.length;
-    if (isKeeping && bytes <= keptBytesMax && memory.tryReserve(piece.length)) {
-      keptPieces.push(piece);
-    } else if (isKeeping) {
-      // The document is too large to keep. Drop the pieces so far, and only count bytes from here
-      // on.
-      isKeeping = false;
-      keptPieces.length = 0;
-      memory.release(memory.bytes - bytesBefore);
-      memory.finishGrowing();
+    if (isKeeping) {
+      const isReserved = bytes <= keptBytesMax && memory.tryReserve(piece.length);
+      if (isReserved) {
+        keptPieces.push(piece);
+      } else {
+        // The document is too large to keep. Drop its pieces, and only count bytes from here on.
+        isKeeping = false;
+        keptPieces.length = 0;
+        memory.release(memory.bytes - reservedBefore);
+        memory.finishGrowing();
+      }
     }
     // Let other requests run. Answers whose pieces are not kept queue up in `ownTurn`, which
     // resumes only one of them per event loop turn.
@@ -164,7 +168,7 @@ function canWriteImmediately({ socket }: KeyExchange, body: Uint8Array): boolean
   return body.length <= COALESCED_BYTES_MAX && socket.writableLength === 0;
 }
 
-/** Splits buffers into small parts, so that a slow client can read each one within the stall timeout. */
+/** Splits buffers, so that a slow client can read each part within the stall timeout. */
 async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
   for (const buffer of buffers) {
     for (let at = 0; at < buffer.length; at += PIECE_BYTES_MAX)

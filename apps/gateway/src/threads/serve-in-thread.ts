@@ -79,8 +79,7 @@ await runMain(async () => {
   thread.channel(Topic.serve, () => gateway.startWithoutListening());
   thread.channel(Topic.ping, () => undefined);
   thread.start();
-  // 'leave' makes the gateway report that it is not ready, ahead of the shutdown that 'stop'
-  // begins.
+  // 'leave' announces a shutdown, while the thread keeps serving. 'stop' begins the shutdown.
   parentPort.on('message', (message: ToGatewayThread | { readonly kind: 'stop' }) => {
     if (message.kind === 'connection') connections.serve(message.port, message.socket);
     else if (message.kind === 'nats') natsStatus = message.nats;

@@ -1,9 +1,11 @@
 /**
  * Writes an `Entry` straight from a stored record, as JSON or protobuf, without building a message
- * object. The numbers passed to the protobuf writers are the field numbers of `Entry` in
- * `kvstore.proto`. The `put…` functions write into the view that the writer's `reserve` returns,
- * starting at the writer's `length`. They return the end offset, and `commit` stores that offset as
- * the new length.
+ * object.
+ *
+ * Adjacent small fields share one check of the buffer's capacity:
+ *   1. `writer.reserve(n)` returns a view with room for n more bytes after `writer.length`.
+ *   2. Each `put…` function writes at an offset of that view, and returns the next offset.
+ *   3. `writer.commit` makes the last offset the writer's new length.
  *
  * Invariant: the output is byte for byte what `encodeJson` and `encodeMessage` produce for the same
  * record.
@@ -56,6 +58,25 @@ export interface EntryRecord extends EntryVersion {
   readonly chunks?: { readonly bytes: number } | undefined;
 }
 
+/** The field numbers of `Entry` in `kvstore.proto`. */
+const Field = {
+  namespace: 1,
+  key: 2,
+  value: 3,
+  contentType: 4,
+  tags: 5,
+  version: 6,
+  createRevision: 7,
+  modRevision: 8,
+  createdAt: 10,
+  updatedAt: 11,
+  expiresAt: 12,
+  contentEncoding: 13,
+  checksum: 14,
+  lease: 16,
+  omittedBytes: 17,
+} as const;
+
 const KEY = literal('{"key":');
 const VALUE = member('value');
 const OMITTED_BYTES = member('omitted_bytes');
@@ -78,7 +99,9 @@ const QUOTE = 0x22;
 
 /** Enough for any JSON property name with its punctuation, or for the checksum. */
 const NAME_BYTES_MAX = 32;
-/** Room for the output of `putJsonNumbers`: three integers and three timestamps, each with its name. */
+/**
+ * Room for the output of `putJsonNumbers`: three integers and three timestamps, each with its name.
+ */
 const JSON_NUMBERS_BYTES_MAX = 6 * NAME_BYTES_MAX + 3 * (INT_BYTES_MAX + TIME_BYTES_MAX);
 const JSON_END_BYTES_MAX = 3 * NAME_BYTES_MAX + INT_BYTES_MAX;
 /**
@@ -165,17 +188,17 @@ export function writeEntryFields(
   record: EntryRecord,
 ): void {
   const { value, chunks, contentEncoding, lease } = record;
-  writeLiteralField(writer, 1, protoNamespaces.get(namespace));
+  writeLiteralField(writer, Field.namespace, protoNamespaces.get(namespace));
   writeProtoKey(writer, key);
-  if (chunks === undefined) writer.bytes(3, value);
-  writeLiteralField(writer, 4, protoContentTypes.get(record.contentType));
-  if (record.tags.length > 0) writer.entryTexts(5, tagsOf(record));
+  if (chunks === undefined) writer.bytes(Field.value, value);
+  writeLiteralField(writer, Field.contentType, protoContentTypes.get(record.contentType));
+  if (record.tags.length > 0) writer.entryTexts(Field.tags, tagsOf(record));
   writer.commit(putNumberFields(writer.reserve(PROTO_NUMBERS_BYTES_MAX), writer.length, record));
-  if (contentEncoding !== undefined) writer.text(13, contentEncoding);
+  if (contentEncoding !== undefined) writer.text(Field.contentEncoding, contentEncoding);
   const checksum = checksumOf(record, value);
   writer.commit(putChecksumField(writer.reserve(NAME_BYTES_MAX), writer.length, checksum));
-  if (lease !== undefined) writer.entryInt(16, lease);
-  if (chunks !== undefined) writer.entryInt(17, chunks.bytes);
+  if (lease !== undefined) writer.entryInt(Field.lease, lease);
+  if (chunks !== undefined) writer.entryInt(Field.omittedBytes, chunks.bytes);
 }
 
 function writeLiteralField(writer: ProtoWriter, field: number, name: Literal): void {
@@ -186,17 +209,18 @@ function writeLiteralField(writer: ProtoWriter, field: number, name: Literal): v
 }
 
 function putNumberFields(view: DataView, start: number, record: EntryRecord): number {
-  let at = putUintField(view, start, 6, record.version);
-  at = putUintField(view, at, 7, record.createRevision);
-  at = putUintField(view, at, 8, record.modRevision);
-  at = putTimestamp(view, putTag(view, at, 10, BYTES), record.createdAt);
-  at = putTimestamp(view, putTag(view, at, 11, BYTES), record.updatedAt);
+  let at = putUintField(view, start, Field.version, record.version);
+  at = putUintField(view, at, Field.createRevision, record.createRevision);
+  at = putUintField(view, at, Field.modRevision, record.modRevision);
+  at = putTimestamp(view, putTag(view, at, Field.createdAt, BYTES), record.createdAt);
+  at = putTimestamp(view, putTag(view, at, Field.updatedAt, BYTES), record.updatedAt);
   const { expiresAt } = record;
-  return expiresAt === undefined ? at : putTimestamp(view, putTag(view, at, 12, BYTES), expiresAt);
+  if (expiresAt === undefined) return at;
+  return putTimestamp(view, putTag(view, at, Field.expiresAt, BYTES), expiresAt);
 }
 
 function putChecksumField(view: DataView, start: number, checksum: number): number {
-  const at = putTag(view, start, 14, BYTES);
+  const at = putTag(view, start, Field.checksum, BYTES);
   // The field's length: the prefix and eight hexadecimal digits.
   view.setUint8(at, CRC32C.length + 8);
   return putHex(view, putLiteral(view, at + 1, CRC32C), checksum);
@@ -206,7 +230,10 @@ function putUintField(view: DataView, at: number, field: number, value: number):
   return value === 0 ? at : putVarint(view, putTag(view, at, field, VARINT), value);
 }
 
-/** Writes a one-byte protobuf tag (field number and wire type), so the field number must be below 16. */
+/**
+ * Writes a one-byte protobuf tag (field number and wire type), so the field number must be below
+ * 16.
+ */
 function putTag(view: DataView, at: number, field: number, wireType: number): number {
   view.setUint8(at, (field << 3) | wireType);
   return at + 1;
@@ -214,15 +241,18 @@ function putTag(view: DataView, at: number, field: number, wireType: number): nu
 
 /** Writes the fields of a keys-only entry, without a length prefix. */
 export function writeKeyFields(writer: ProtoWriter, key: EntryKey, entry: EntryVersion): void {
-  writeProtoKey(writer, key).uint(6, entry.version).uint(8, entry.modRevision);
+  writeProtoKey(writer, key)
+    .uint(Field.version, entry.version)
+    .uint(Field.modRevision, entry.modRevision);
 }
 
 function writeProtoKey(writer: ProtoWriter, key: EntryKey): ProtoWriter {
   return typeof key === 'string'
-    ? writer.text(2, key)
-    : writer.textFromBytes(2, key.bytes, key.from, key.to);
+    ? writer.text(Field.key, key)
+    : writer.textFromBytes(Field.key, key.bytes, key.from, key.to);
 }
 
+/** The CRC-32C of the whole value, as a signed 32-bit integer. */
 function checksumOf(record: EntryRecord, value: Uint8Array): number {
   return (record.chunks === undefined ? crc32c(value) : (record.checksum ?? 0)) | 0;
 }

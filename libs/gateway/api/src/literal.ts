@@ -39,12 +39,17 @@ export function putLiteral(view: DataView, at: number, { words, length }: Litera
   return at + length;
 }
 
+/** The ASCII digits of a 16-bit value, packed so that a little-endian write puts them in order. */
+function fourHexDigits(value: number): number {
+  const firstTwo = HEX[value >>> 8] as number;
+  const lastTwo = HEX[value & 0xff] as number;
+  return firstTwo | (lastTwo << 16);
+}
+
 /** Writes eight hexadecimal digits, and returns the end offset. */
 export function putHex(view: DataView, at: number, value: number): number {
-  const high = (HEX[value >>> 24] as number) | ((HEX[(value >> 16) & 0xff] as number) << 16);
-  const low = (HEX[(value >> 8) & 0xff] as number) | ((HEX[value & 0xff] as number) << 16);
-  view.setInt32(at, high, true);
-  view.setInt32(at + 4, low, true);
+  view.setInt32(at, fourHexDigits(value >>> 16), true);
+  view.setInt32(at + 4, fourHexDigits(value & 0xffff), true);
   return at + 8;
 }
 

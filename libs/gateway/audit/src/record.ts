@@ -1,7 +1,9 @@
 /**
  * The format of a record: one line of JSON, in ASCII. The last field is the HMAC of all preceding
  * bytes. These include the record's sequence number and the previous record's HMAC, so the records
- * form a chain.
+ * form a chain:
+ *
+ *   {"time":…,<entry>,"gateway":…,"destination":…,"chain":…,"seq":7,"prev":<mac of 6>,"mac":…}
  *
  * Invariant: a line fits a syslog message of 8,096 bytes, the default limit of rsyslog.
  */
@@ -49,23 +51,31 @@ const MAC_LENGTH = 32;
 const ENTRY_BYTES_MAX = 7_400;
 const NOT_ASCII = /[\u007f-\uffff]/;
 
+/** The constants of HMAC-SHA-256 (RFC 2104). */
+const INNER_PAD = 0x36;
+const OUTER_PAD = 0x5c;
 const BLOCK_BYTES = 64;
 const DIGEST_BYTES = 32;
 
 export class AuditKey {
   readonly id: string;
   readonly #secret: string;
-  /** The padded keys of RFC 2104, each with room for what is hashed after it. */
+  /**
+   * HMAC is `hash(outer key · hash(inner key · text))`. Each buffer is the input of one of these
+   * hashes: its key of `BLOCK_BYTES`, followed by room for the rest.
+   */
   #innerInput = Buffer.alloc(BLOCK_BYTES);
   readonly #outerInput = Buffer.alloc(BLOCK_BYTES + DIGEST_BYTES);
 
-  /** The HMAC key is derived from `secret`, so the secret can safely be used for other purposes too. */
+  /**
+   * The HMAC key is derived from `secret`, so the secret can safely be used for other purposes too.
+   */
   constructor(secret: string) {
     this.#secret = secret;
     const key = createHmac('sha256', secret).update('kvstore audit').digest();
     for (let i = 0; i < BLOCK_BYTES; i++) {
-      this.#innerInput[i] = (key[i] ?? 0) ^ 0x36;
-      this.#outerInput[i] = (key[i] ?? 0) ^ 0x5c;
+      this.#innerInput[i] = (key[i] ?? 0) ^ INNER_PAD;
+      this.#outerInput[i] = (key[i] ?? 0) ^ OUTER_PAD;
     }
     this.id = this.mac('id').slice(0, KEY_ID_LENGTH);
   }
@@ -84,11 +94,8 @@ export class AuditKey {
     if (end > this.#innerInput.length)
       this.#innerInput = Buffer.concat([this.#innerInput], 2 * end);
     this.#innerInput.write(text, BLOCK_BYTES, 'latin1');
-    this.#outerInput.write(
-      hash('sha256', this.#innerInput.subarray(0, end), 'binary'),
-      BLOCK_BYTES,
-      'latin1',
-    );
+    const innerHash = hash('sha256', this.#innerInput.subarray(0, end), 'binary');
+    this.#outerInput.write(innerHash, BLOCK_BYTES, 'latin1');
     return hash('sha256', this.#outerInput, 'hex').slice(0, MAC_LENGTH);
   }
 
@@ -140,7 +147,9 @@ export function chainRecords(
   return { lines: new TextEncoder().encode(lines.join('')), head: { seq, mac } };
 }
 
-/** Escapes to ASCII, so that client text cannot control a terminal or be altered by a syslog server. */
+/**
+ * Escapes to ASCII, so that client text cannot control a terminal or be altered by a syslog server.
+ */
 function asciiJson(value: object, replacer?: (name: string, value: unknown) => unknown): string {
   const json = JSON.stringify(value, replacer);
   if (!NOT_ASCII.test(json)) return json;

@@ -1,9 +1,14 @@
 /**
- * Checks audit files, given in any order, against their HMAC key and their anchors.
+ * Detects whether audit records were changed, removed or moved. The files may come in any order.
  *
- * Here a chain is the records that a gateway sends to one destination between its start and its
- * stop, linked by their HMACs. An anchor is the number and HMAC of a chain's latest record, saved
- * in the store. A run is a sequence of consecutive records of one chain.
+ *   chain    the records that a gateway sends to one destination between its start and its stop.
+ *            They are numbered from 1, and each has the HMAC of the one before it.
+ *   anchor   the number and HMAC of a chain's latest record, saved in the store
+ *   run      records of one chain that follow each other in one file, with consecutive numbers
+ *   series   all chains of one gateway and destination
+ *
+ * A file that a gateway wrote itself must be exact. The log of a receiving server, such as syslog,
+ * may also have duplicates, and the server's own text in front of each record.
  *
  * Each record is checked as it is read. Then the runs of each chain must fit together, and reach
  * the chain's anchor. Memory is needed for each run, not for each record.
@@ -56,7 +61,7 @@ interface SignedRecord extends ChainName {
   readonly mac: string;
   /**
    * Set only on `open` records, which a gateway writes whenever it opens a file: the size of the
-   * file before this record. The checks below recognise an `open` record by this field.
+   * file before this record.
    */
   readonly offset?: number;
   /**
@@ -68,14 +73,17 @@ interface SignedRecord extends ChainName {
   readonly count?: number;
 }
 
+/** 'incomplete' is a record that was cut short, and 'invalid' is any other unusable line. */
+type ParsedLine = SignedRecord | 'incomplete' | 'invalid';
+
 interface Run {
   /** `file:line` */
   readonly place: string;
   readonly first: SignedRecord;
   last: SignedRecord;
   /**
-   * The sequence number of the chain's preceding record in the file. Set only if this run begins
-   * with the same or a lower number.
+   * Set if the numbers fail to rise where this run begins. In a file with the records 8, 9, 5, 6,
+   * the run 5, 6 steps back from 9.
    */
   readonly stepsBackFrom: number | undefined;
 }
@@ -139,7 +147,7 @@ class Verifier {
       const record = this.#parse(line, place);
       if (incompletePlace !== undefined) this.#reportIncomplete(incompletePlace, record);
       incompletePlace = record === 'incomplete' ? place : undefined;
-      if (record === undefined || record === 'incomplete') continue;
+      if (record === 'invalid' || record === 'incomplete') continue;
       if (isFileDestination(record))
         this.#checkNothingRemovedBefore(record, previousRecord, offset, place);
       this.#addRecord(record, runs, place);
@@ -164,43 +172,44 @@ class Verifier {
     return { records: this.#recordCount, chains, faults: this.#faults, notes: this.#notes };
   }
 
-  /**
-   * Parses a line, and verifies its HMAC. Returns 'incomplete' for a record that was cut short. For
-   * any other invalid line, reports a fault and returns undefined. An unknown key is reported only
-   * once.
-   */
-  #parse(line: string, place: string): SignedRecord | 'incomplete' | undefined {
+  /** Parses a line, and verifies its HMAC. Reports an invalid line, but not an incomplete one. */
+  #parse(line: string, place: string): ParsedLine {
     // A syslog server writes a header of its own in front.
-    const text = line.slice(Math.max(line.indexOf(RECORD_START), 0));
-    const [, chain = '', end = '', mac] = RECORD_END.exec(text) ?? [];
+    const headerLength = Math.max(line.indexOf(RECORD_START), 0);
+    const text = line.slice(headerLength);
+    const [, chain = '', unsignedTail = '', mac] = RECORD_END.exec(text) ?? [];
     if (mac === undefined) {
       // The second test covers a line that was cut within `RECORD_START` itself.
       const startsLikeRecord = line.startsWith(RECORD_START) || RECORD_START.startsWith(line);
       if (startsLikeRecord && !isJson(line)) return 'incomplete';
-      return this.#addFault(`${place}: this is not an audit record`);
+      this.#addFault(`${place}: this is not an audit record`);
+      return 'invalid';
     }
     // A chain's id begins with the id of its HMAC key.
     const keyId = chain.slice(0, KEY_ID_LENGTH);
     const key = this.#keys.get(keyId);
     if (key === undefined) {
-      if (this.#unknownKeyIds.has(keyId) || this.#faults.length >= FINDINGS_MAX) return undefined;
-      this.#unknownKeyIds.add(keyId);
-      const given = [...this.#keys.keys()].join(', ');
-      return this.#addFault(`${place}: records need the key with the id ${keyId}; given: ${given}`);
+      this.#reportUnknownKeyOnce(keyId, place);
+      return 'invalid';
     }
-    const isSigned = key.mac(text.slice(0, -end.length)) === mac;
-    const record = isSigned ? (JSON.parse(text) as SignedRecord) : undefined;
-    // Text in front of the record is allowed only in a server's log, not in a file that the gateway
-    // wrote.
-    if (record !== undefined && (text === line || !isFileDestination(record))) return record;
-    return this.#addFault(`${place}: the record was changed`);
+    if (key.mac(text.slice(0, -unsignedTail.length)) === mac) {
+      const record = JSON.parse(text) as SignedRecord;
+      const mayHaveHeader = !isFileDestination(record);
+      if (headerLength === 0 || mayHaveHeader) return record;
+    }
+    this.#addFault(`${place}: the record was changed`);
+    return 'invalid';
   }
 
-  #reportIncomplete(
-    place: string,
-    next: SignedRecord | 'incomplete' | 'end-of-file' | undefined,
-  ): void {
-    const isFollowedByOpenRecord = typeof next === 'object' && next.offset !== undefined;
+  #reportUnknownKeyOnce(keyId: string, place: string): void {
+    if (this.#unknownKeyIds.has(keyId) || this.#faults.length >= FINDINGS_MAX) return;
+    this.#unknownKeyIds.add(keyId);
+    const given = [...this.#keys.keys()].join(', ');
+    this.#addFault(`${place}: records need the key with the id ${keyId}; given: ${given}`);
+  }
+
+  #reportIncomplete(place: string, next: ParsedLine | 'end-of-file'): void {
+    const isFollowedByOpenRecord = typeof next === 'object' && isOpenRecord(next);
     const gatewayStoppedHere =
       next === 'end-of-file' || next === 'incomplete' || isFollowedByOpenRecord;
     if (gatewayStoppedHere)
@@ -219,6 +228,7 @@ class Verifier {
     place: string,
   ): void {
     if (record.offset === undefined) {
+      // This is not an `open` record, so it must continue the chain of the record before it.
       if (record.chain === previousRecord?.chain) return;
       this.#addFault(`${place}: records before this one were removed or moved`);
     } else if (offset < record.offset) {
@@ -275,44 +285,30 @@ class Verifier {
     );
   }
 
-  /** Checks that the runs of one chain fit together and reach its anchor, and summarizes the chain. */
+  /** Checks that the runs of one chain fit together and reach its anchor. */
   #joinRuns(runs: readonly Run[]): ChainSummary {
     const [oldest, ...others] = runs.toSorted((a, b) => a.first.seq - b.first.seq) as [
       Run,
       ...Run[],
     ];
-    // The record with the highest number so far. Each further run should begin right after it.
     let end = oldest.last;
-    for (const { place, first, last } of others) {
-      if (first.seq > end.seq + 1) {
-        this.#addFault(
-          `${place}: missing before this one: ${recordsText(end.seq + 1, first.seq - 1)}`,
-        );
-      } else if (first.seq <= end.seq) {
-        const duplicateText = `${place}: record ${first.seq} appears twice`;
-        if (isFileDestination(first)) this.#addFault(duplicateText);
-        else this.#addNote(duplicateText);
-      } else if (isFileDestination(first) && first.offset === undefined) {
-        // The numbers fit, but a chain may continue in another file only with an `open` record.
-        this.#addFault(`${place}: record ${first.seq} was moved here`);
-      } else if (first.prev !== end.mac) {
-        this.#addFault(`${place}: the record does not continue its chain`);
-      }
-      if (last.seq > end.seq) end = last;
+    for (const run of others) {
+      this.#checkRunFollows(run, end);
+      if (run.last.seq > end.seq) end = run.last;
     }
     const {
       gateway,
       destination,
       chain,
       time: from,
-      seq: first,
+      seq: firstSeq,
       previous: previousFileFate,
     } = oldest.first;
     // A missing beginning is normally put down to rotation, but not if the gateway saw another
     // program delete or truncate the file.
-    if (previousFileFate !== undefined && first > 1) {
+    if (previousFileFate !== undefined && firstSeq > 1) {
       this.#addFault(
-        `${oldest.place}: the file before this one was ${previousFileFate} while ${gateway} wrote it. Missing: ${recordsText(1, first - 1)}`,
+        `${oldest.place}: the file before this one was ${previousFileFate} while ${gateway} wrote it. Missing: ${recordsText(1, firstSeq - 1)}`,
       );
     }
     const anchoredSeq = this.#anchors.get(chain)?.seq;
@@ -329,11 +325,28 @@ class Verifier {
       // Keep `to` from preceding `from`. That could happen because an `open` record has a later
       // timestamp than the queued records that follow it.
       to: end.time < from ? from : end.time,
-      first,
+      first: firstSeq,
       last: end.seq,
       anchored: anchoredSeq,
       dropped,
     };
+  }
+
+  /** Checks that a run begins right after `end`, the highest record of the earlier runs. */
+  #checkRunFollows({ place, first }: Run, end: SignedRecord): void {
+    if (first.seq > end.seq + 1) {
+      const missing = recordsText(end.seq + 1, first.seq - 1);
+      this.#addFault(`${place}: missing before this one: ${missing}`);
+    } else if (first.seq <= end.seq) {
+      const duplicateText = `${place}: record ${first.seq} appears twice`;
+      if (isFileDestination(first)) this.#addFault(duplicateText);
+      else this.#addNote(duplicateText);
+    } else if (isFileDestination(first) && !isOpenRecord(first)) {
+      // The numbers fit, but a chain may continue in another file only with an `open` record.
+      this.#addFault(`${place}: record ${first.seq} was moved here`);
+    } else if (first.prev !== end.mac) {
+      this.#addFault(`${place}: the record does not continue its chain`);
+    }
   }
 
   /**
@@ -386,9 +399,8 @@ class Verifier {
     }
   }
 
-  #addFault(text: string): undefined {
+  #addFault(text: string): void {
     if (this.#faults.length < FINDINGS_MAX) this.#faults.push(text);
-    return undefined;
   }
 
   #addNote(text: string): void {
@@ -402,6 +414,10 @@ class Verifier {
  */
 function isFileDestination({ destination }: ChainName): boolean {
   return destination.startsWith('file');
+}
+
+function isOpenRecord({ offset }: SignedRecord): boolean {
+  return offset !== undefined;
 }
 
 /** The key that groups the chains of one gateway and destination. */

@@ -1,10 +1,11 @@
 /**
  * One connection: reads requests, writes responses in request order, and closes. An unusual request
- * (one that this fast path does not serve) hands the socket over to the `node:http` server.
+ * (one that this fast path does not serve, or that arrives too slowly) hands the socket over to the
+ * `node:http` server.
  *
  *   open ── unusual request ──► leaving ── all answered ───────► gone: handed over
  *     ├──── drain(), and the last response is written ─────────► ending ──► gone: closed
- *     └──── the peer closes, or stalls within a request ───────► ending
+ *     └──── the peer closes, or never sends a byte ────────────► ending
  *
  * Invariants
  *   1. Bytes are parsed once and in order, either here or by the server that takes over.
@@ -63,6 +64,8 @@ const LINGER_MS = 1_000;
  */
 const IDLE_MARGIN_MS = 1_000;
 const NOTHING = Buffer.alloc(0);
+/** An expected request size that every chunk reaches, so that parsing is retried each time. */
+const SIZE_UNKNOWN = 0;
 
 export class Http1Connection implements AnswerSink {
   readonly socket: Socket;
@@ -75,12 +78,11 @@ export class Http1Connection implements AnswerSink {
   /** The chunks received so far of an incomplete request. */
   #requestChunks: Buffer[] = [];
   #requestChunkBytes = 0;
-  /**
-   * The full size of the incomplete request. 0 while its head is incomplete, so that parsing is
-   * retried after every chunk.
-   */
-  #expectedRequestBytes = 0;
+  /** The full size of the incomplete request, or `SIZE_UNKNOWN` while its head is incomplete. */
+  #expectedRequestBytes = SIZE_UNKNOWN;
+  /** The number of socket reads that the incomplete head has taken so far. */
   #partialHeadReads = 0;
+  /** The responses that wait for `flush`, with one latin1 character for each byte. */
   #bufferedOutput = '';
   #isFlushScheduled = false;
   /** Set by `drain()`. */
@@ -129,28 +131,29 @@ export class Http1Connection implements AnswerSink {
     else this.#resumePendingWork();
   }
 
-  /**
-   * Enforces the timeouts. A streamed response that stalls closes the connection. The other
-   * timeouts apply only when all requests are answered, and the first matching case decides:
-   *   - Output is unsent: close if the peer has stopped reading.
-   *   - The connection is ending: close after `LINGER_MS`.
-   *   - A request is incomplete: hand over if it has taken more than one tick.
-   *   - No byte has ever arrived: refuse after `firstByteMsMax`.
-   *   - The connection is idle: close after the keep-alive timeout.
-   */
+  /** Enforces the timeouts. */
   tick(nowMs: number): void {
     const { idleMsMax, firstByteMsMax, tickMs } = this.#owner.limits;
     const quietMs = nowMs - this.#lastActivityMs;
     if (this.#isStreaming && quietMs > idleMsMax) this.destroy();
+    // The other timeouts apply only when all requests are answered.
     if (this.#unwrittenResponses > 0 || this.#isFlushScheduled) return;
-    if (this.socket.writableLength > 0) this.#checkStall(nowMs, quietMs > idleMsMax);
-    else if (this.#state === 'ending') {
+    if (this.socket.writableLength > 0) return this.#checkStall(nowMs, quietMs > idleMsMax);
+    if (this.#state === 'ending') {
       if (quietMs > LINGER_MS) this.destroy();
-    } else if (this.#requestChunkBytes > 0) {
+      return;
+    }
+    if (this.#hasPartialRequest) {
+      // A request that takes more than one tick to arrive is left to `node:http`.
       if (nowMs - this.#requestStartMs > tickMs) this.#startHandover(this.#takeRequestChunks());
-    } else if (!this.#hasReceivedData) {
+      return;
+    }
+    if (!this.#hasReceivedData) {
       if (quietMs > firstByteMsMax) this.#refuse('ERR_HTTP_REQUEST_TIMEOUT');
-    } else if (quietMs > idleMsMax + IDLE_MARGIN_MS) this.destroy();
+      return;
+    }
+    // The connection is idle between requests, so the keep-alive timeout applies.
+    if (quietMs > idleMsMax + IDLE_MARGIN_MS) this.destroy();
   }
 
   // --- requests -----------------------------------------------------------------------------------
@@ -165,7 +168,7 @@ export class Http1Connection implements AnswerSink {
     const nowMs = performance.now();
     this.#hasReceivedData = true;
     this.#lastActivityMs = nowMs;
-    if (this.#requestChunkBytes === 0) {
+    if (!this.#hasPartialRequest) {
       this.#requestStartMs = nowMs;
       this.#parseRequests(chunk);
       return;
@@ -178,6 +181,10 @@ export class Http1Connection implements AnswerSink {
       this.#startHandover(this.#takeRequestChunks());
     }
   };
+
+  get #hasPartialRequest(): boolean {
+    return this.#requestChunkBytes > 0;
+  }
 
   #takeRequestChunks(): Buffer {
     const bytes = Buffer.concat(this.#requestChunks, this.#requestChunkBytes);
@@ -217,14 +224,11 @@ export class Http1Connection implements AnswerSink {
     }
   }
 
-  /**
-   * Keeps an incomplete request head until more bytes arrive. `#partialHeadReads` counts the socket reads
-   * that this head has taken. After too many, the connection is handed over.
-   */
+  /** Keeps an incomplete head until more bytes arrive. Starts the handover after too many reads. */
   #keepPartialHead(piece: Buffer): void {
     this.#partialHeadReads++;
     if (this.#partialHeadReads === this.#owner.limits.headReadsMax) this.#startHandover(piece);
-    else this.#keepRequestChunk(piece, 0);
+    else this.#keepRequestChunk(piece, SIZE_UNKNOWN);
   }
 
   #keepRequestChunk(piece: Buffer, expectedBytes: number): void {
@@ -345,8 +349,8 @@ export class Http1Connection implements AnswerSink {
       for await (const piece of parts) {
         if (this.#isGone) break;
         this.#lastActivityMs = performance.now();
-        if (!this.socket.write(piece))
-          await new Promise<void>((resolve) => (this.#resumeStreaming = resolve));
+        const hasRoom = this.socket.write(piece);
+        if (!hasRoom) await new Promise<void>((resolve) => (this.#resumeStreaming = resolve));
         if (this.#isGone) break;
       }
     } catch (error) {
@@ -410,7 +414,7 @@ export class Http1Connection implements AnswerSink {
 
   /** False while the socket is paused, because requests may be waiting in it. */
   get #hasNoRequests(): boolean {
-    return this.#unwrittenResponses === 0 && this.#requestChunkBytes === 0 && !this.#isPaused;
+    return this.#unwrittenResponses === 0 && !this.#hasPartialRequest && !this.#isPaused;
   }
 
   get #isIdle(): boolean {
@@ -438,7 +442,7 @@ export class Http1Connection implements AnswerSink {
   }
 
   #endAfterPeerEnded(): void {
-    if (this.#requestChunkBytes > 0) this.#refuse('HPE_INVALID_EOF_STATE');
+    if (this.#hasPartialRequest) this.#refuse('HPE_INVALID_EOF_STATE');
     else this.#end();
   }
 
@@ -454,7 +458,7 @@ export class Http1Connection implements AnswerSink {
     this.socket.destroySoon();
   }
 
-  /** Handles a peer that reads its responses very slowly or not at all. */
+  /** Closes the connection if the peer has stopped reading the output that is still unsent. */
   #checkStall(nowMs: number, isQuietTooLong: boolean): void {
     const { writableLength } = this.socket;
     if (writableLength !== this.#lastUnsentBytes) {

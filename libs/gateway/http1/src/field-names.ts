@@ -1,13 +1,13 @@
 /**
  * The header fields that the parser recognizes. A name is a token (RFC 9110, 5.6.2), compared
- * case-insensitively.
+ * case-insensitively. Names are looked up in the request's bytes, without creating strings.
  */
 
 /** What the parser does with a field. */
 export const FieldRole = {
   /** The field is ignored. */
   skipped: 0,
-  // Handlers need the field, so its value is kept.
+  /** Handlers need the field, so its value is kept. */
   asked: 1,
   host: 2,
   contentLength: 3,
@@ -51,6 +51,7 @@ for (const char of "!#$%&'*+-.^_`|~0123456789abcdefghijklmnopqrstuvwxyz") {
 }
 
 export class FieldNames {
+  /** The known names, indexed by their length. */
   readonly #byLength: (readonly Candidate[])[] = [];
 
   /** `asked` lists the fields that handlers need, in lower case. */

@@ -54,6 +54,7 @@ const SPACE = 0x20;
 const HASH = 0x23;
 const COLON = 0x3a;
 const ZERO = 0x30;
+const VISIBLE_ASCII_MAX = 0x7e;
 /** A length with more digits might not be a safe integer. */
 const LENGTH_DIGITS_MAX = 15;
 
@@ -118,7 +119,7 @@ export class HeadParser implements RequestHead {
       const byte = bytes[at] as number;
       // The target ends at the first byte that is not visible ASCII, or at a `#`. Unless that byte
       // is a space, the check below makes the head unusual.
-      if (byte <= SPACE || byte > 0x7e || byte === HASH) break;
+      if (byte <= SPACE || byte > VISIBLE_ASCII_MAX || byte === HASH) break;
       at++;
     }
     this.#offset = at;
@@ -170,20 +171,22 @@ export class HeadParser implements RequestHead {
     const nameEnd = this.#fieldNames.tokenEnd(bytes, nameStart, end);
     if (nameEnd === end) return 'partial';
     if (bytes[nameEnd] !== COLON || nameEnd === nameStart) return 'unusual';
-    let start = nameEnd + 1;
-    while (start < end && bytes[start] === SPACE) start++;
-    let at = start;
-    while (at < end) {
-      const byte = bytes[at] as number;
-      if (byte < SPACE || byte > 0x7e) break;
-      at++;
+    let valueStart = nameEnd + 1;
+    while (valueStart < end && bytes[valueStart] === SPACE) valueStart++;
+    let valueEnd = valueStart;
+    while (valueEnd < end) {
+      const byte = bytes[valueEnd] as number;
+      if (byte < SPACE || byte > VISIBLE_ASCII_MAX) break;
+      valueEnd++;
     }
-    if (at === end) return 'partial';
-    if (bytes[at] !== CR || at === start || bytes[at - 1] === SPACE) return 'unusual';
-    if (at + 1 === end) return 'partial';
-    if (bytes[at + 1] !== LF) return 'unusual';
-    this.#offset = at + 2;
-    return this.#acceptField(nameStart, nameEnd, start, at) ? 'whole' : 'unusual';
+    if (valueEnd === end) return 'partial';
+    if (bytes[valueEnd] !== CR) return 'unusual';
+    if (valueEnd === valueStart || bytes[valueEnd - 1] === SPACE) return 'unusual';
+    const lineFeedAt = valueEnd + 1;
+    if (lineFeedAt === end) return 'partial';
+    if (bytes[lineFeedAt] !== LF) return 'unusual';
+    this.#offset = lineFeedAt + 1;
+    return this.#acceptField(nameStart, nameEnd, valueStart, valueEnd) ? 'whole' : 'unusual';
   }
 
   /**

@@ -95,7 +95,8 @@ export class JwtVerifier {
       if (options[name] === '') throw configError(`the ${name} of tokens is empty`, 'Name it.');
     }
     const verifier = new JwtVerifier(options, parts);
-    if (/^[a-z][a-z\d+.-]*:\/\//i.test(options.keys)) verifier.#startFetchingKeys();
+    const isUrl = /^[a-z][a-z\d+.-]*:\/\//i.test(options.keys);
+    if (isUrl) verifier.#startFetchingKeys();
     else await verifier.#followFile();
     return verifier;
   }
@@ -166,7 +167,7 @@ export class JwtVerifier {
   async #verifiedPayloadOf(token: string): Promise<JWTPayload> {
     // Imported lazily, because loading it would add 100 ms to every start.
     const jose = await import('jose');
-    const keys = this.#keySet;
+    const triedKeys = this.#keySet;
     try {
       return await this.#verifyWithKeys(jose, token);
     } catch (error) {
@@ -177,7 +178,7 @@ export class JwtVerifier {
         error instanceof JWKSNoMatchingKey || error instanceof JWSSignatureVerificationFailed;
       if (!mayBeRotated) throw error;
       await this.#providerKeys?.refreshIfDue();
-      if (this.#keySet === keys) throw error;
+      if (this.#keySet === triedKeys) throw error;
       return await this.#verifyWithKeys(jose, token);
     }
   }

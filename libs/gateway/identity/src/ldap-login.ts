@@ -163,9 +163,10 @@ function checkGroupOptions({ groups = [], userBase }: LdapOptions, { isDn }: Bin
 }
 
 function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): LdapServer {
-  // The last argument allows `ldap://` to another machine only if StartTLS is on. Whenever `target`
-  // is undefined, `addressProblem` says why.
-  const addressProblem = refusedAddress(url, ['ldaps', 'ldap'], startTls !== false);
+  // `ldap://` may lead to another machine only if StartTLS then encrypts the connection.
+  const allowsRemoteLdap = startTls !== false;
+  const addressProblem = refusedAddress(url, ['ldaps', 'ldap'], allowsRemoteLdap);
+  // Whenever `target` is undefined, `addressProblem` says why.
   const target = targetOf(url);
   if (addressProblem !== undefined || target === undefined) {
     const remedy = 'Specify it as ldaps://HOST, or as ldap://HOST with StartTLS.';
@@ -179,7 +180,8 @@ function serverOf({ url, startTls, tls, timeoutMs = TIMEOUT_MS }: LdapOptions): 
     }
     return { host, port: Number(port || 636), security: 'ldaps', tls, timeoutMs };
   }
-  const security = (startTls ?? !isLoopback(host)) ? 'start-tls' : 'none';
+  const usesStartTls = startTls ?? !isLoopback(host);
+  const security = usesStartTls ? 'start-tls' : 'none';
   return { host, port: Number(port || 389), security, tls, timeoutMs };
 }
 

@@ -60,7 +60,9 @@ export interface TraceableCall extends Call, TraceFields {
   setTraceResponse(value: string): void;
 }
 
-/** One operation in one protocol. `decode` and `encode` throw `FailureException` to fail the call. */
+/**
+ * One operation in one protocol. `decode` and `encode` throw `FailureException` to fail the call.
+ */
 export interface Codec<C extends Call, Input, Output, Answer = void> {
   decode(call: C, principal: string): Input | Promise<Input>;
   encode(
@@ -217,7 +219,9 @@ export class Calls {
     return isFailure(store) ? store : undefined;
   }
 
-  /** Runs a call that nothing awaits. If even its error cannot be sent, its connection is closed. */
+  /**
+   * Runs a call that nothing awaits. If even its error cannot be sent, its connection is closed.
+   */
   serve<C extends Call>(endpoint: (call: C) => Promise<unknown>, call: C): void {
     endpoint(call).catch((error: unknown) => {
       this.handleException(error, call.requestId);
@@ -271,8 +275,8 @@ export class Calls {
       const input = decoded instanceof Promise ? await decoded : decoded;
       const context = this.#contextOf(call, store, memory);
       callAudit?.setInput(input, store.client);
-      // An audited change is written to the audit log before it runs, and is refused if that fails.
       let refusal = checkTimeout(context.timeoutMs);
+      // An audited change is written to the audit log before it runs, and is refused if that fails.
       if (refusal === undefined && callAudit?.isAuditedAdminChange === true) {
         refusal = await callAudit.recordBeforeRun();
       }

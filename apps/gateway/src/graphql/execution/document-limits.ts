@@ -7,6 +7,9 @@
  * (a root field that returns several entries, such as `keys`) are multiplied by the number of
  * requested entries. That number may come from a variable, so the complexity limit is checked for
  * each request.
+ *
+ * For example, a listing with 3 fields below it has `fields` 4 and `fieldsPerEntry` 3. If it asks
+ * for 10 entries, its complexity is 4 + 9 × 3 = 31.
  */
 import { failure, FailureException } from '@kvstore/contract';
 import { isExactNumber } from '@kvstore/std';

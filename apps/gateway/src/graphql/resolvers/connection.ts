@@ -15,9 +15,9 @@ export interface Page {
   readonly nextCursor: string | null | undefined;
   /**
    * If true, `endCursor` points right after this page's last entry. Otherwise `endCursor` is
-   * `nextCursor`, which may point further ahead. The difference matters if each page is read at the
-   * latest revision: continuing at `nextCursor` would skip a key that was created between the last entry
-   * and `nextCursor`.
+   * `nextCursor`, which may point further ahead. Suppose the page ends with the key `b`, and
+   * `nextCursor` points at `f`. If the next page is read at a later revision, continuing at `f`
+   * would skip a newly created `d`.
    */
   readonly endsAtLastEntry?: boolean;
 }
@@ -67,7 +67,9 @@ export function connectionOf(
   };
 }
 
-/** Converts `first` to the limit of a request. Rejects 0, which a request would read as the default. */
+/**
+ * Converts `first` to the limit of a request. Rejects 0, which a request would read as the default.
+ */
 export function limitOf({ first }: { readonly first?: number | null }): number | undefined {
   if (first === undefined || first === null) return undefined;
   if (first >= 1) return first;

@@ -46,12 +46,13 @@ export async function createPastVersionMarker(
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   // A listing at an explicit revision reads history, so all its entries count as past.
   if (args['revision']) return asPastVersion;
-  // Entries are current on the first page, and with `present`. A query that does not select `id`
-  // needs no marks either, because a mark changes only the id.
-  if (!args['after'] || args['present'] || !selected.includes('id')) return (entry) => entry;
+  const isFirstPage = !args['after'];
+  const isReadAtLatestRevision = isFirstPage || Boolean(args['present']);
+  // A mark changes only the id, so it does not matter to a query that does not select `id`.
+  if (isReadAtLatestRevision || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
-  const present = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfFailed);
-  const currentRevisions = new Map(present.map((entry) => [entry.key, entry.mod_revision]));
+  const current = keys.length === 0 ? [] : await readCurrent(keys).catch(noneIfFailed);
+  const currentRevisions = new Map(current.map((entry) => [entry.key, entry.mod_revision]));
   return (entry) =>
     currentRevisions.get(entry.key) === entry.mod_revision ? entry : asPastVersion(entry);
 }

@@ -1,6 +1,9 @@
 /**
  * Resolves the fields of `Query`: converts the arguments to the request of an operation, and
  * returns its reply.
+ *
+ * GraphQL clients cache entries by `id`. An entry that was read at an earlier revision must not
+ * replace the current one there. So it is marked as a past version, whose `id` has its revision.
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
@@ -30,9 +33,6 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
-    // An entry read at an earlier revision may be outdated. `asPastVersion` makes the entry's GraphQL `id`
-    // include its revision, so that a client's cache does not take the entry for the current
-    // version.
     return entry && args['revision'] ? asPastVersion(entry) : entry;
   }
 
@@ -52,24 +52,15 @@ export class QueryResolver {
     @Info() info: FieldInfo,
   ): Promise<object> {
     const { directFields: pageFields, entryFields } = selectedFieldsOf(info);
-    // A cursor normally reads at the revision of the listing's first page. With the argument
-    // `present: true`, `pageArguments` calls `unpinListCursor`, so that the cursor reads the latest
-    // revision instead.
+    // Later pages normally read at the revision of the first page, which the cursor pins. The
+    // argument `present: true` unpins the cursor, so that each page reads the latest revision.
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
-    // Counts the entries of all pages. With `every: N`, the listing has only every Nth key. So this
-    // counts all keys (`every: 0`), and divides by N.
-    const countAt = async (revision: unknown): Promise<ReplyOf<'List'>> => {
-      const { every } = requestOf('List', args);
-      const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
-      return { ...all, count: Math.ceil((all.count ?? 0) / (every || 1)) };
-    };
     if (needsOnlyCount(pageFields)) {
-      const { count, revision } = await countAt(args['revision']);
+      const { count, revision } = await countListing(args, args['revision'], context);
       return { totalCount: count, revision };
     }
     const keysOnly = entryFields.every((name) => WITHOUT_VALUE.has(name));
     const page: ListMessage = await context.run('List', { ...pageArgs, keysOnly });
-    // An outdated entry gets an id of its own, so that it cannot replace the current one in a cache.
     const markPast = await createPastVersionMarker(page, args, entryFields, (keys) =>
       currentVersionsInRange(keys, args, context),
     );
@@ -95,7 +86,7 @@ export class QueryResolver {
       revision: page.revision,
       prefixes: page.prefixes ?? [],
       // A function, so that the keys are counted only if the query selects this field.
-      totalCount: async () => (await countAt(page.revision)).count,
+      totalCount: async () => (await countListing(args, page.revision, context)).count,
     };
   }
 
@@ -147,4 +138,16 @@ export class QueryResolver {
   status(@Context() context: GraphqlContext): Promise<ReplyOf<'Status'>> {
     return context.run('Status', {});
   }
+}
+
+/** Counts the entries of all pages of a listing. */
+async function countListing(
+  args: Arguments,
+  revision: unknown,
+  context: GraphqlContext,
+): Promise<ReplyOf<'List'>> {
+  // With `every: N`, the listing has only every Nth key. So count all keys, and divide by N.
+  const { every } = requestOf('List', args);
+  const all = await context.run('List', { ...args, revision, every: 0, countOnly: true });
+  return { ...all, count: Math.ceil((all.count ?? 0) / (every || 1)) };
 }

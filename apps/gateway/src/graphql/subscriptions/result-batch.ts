@@ -19,7 +19,8 @@ export class ResultBatch {
   }
 
   add(result: Buffer): void {
-    if (this.#results.push(result) === 1) process.nextTick(() => this.flush());
+    this.#results.push(result);
+    if (this.#results.length === 1) process.nextTick(() => this.flush());
     this.#bytes += result.length;
     if (this.#bytes >= BYTES_MAX) this.flush();
   }

@@ -5,6 +5,9 @@
  *   - names, such as the key (`nameJsonBytes`)
  *   - values (`valueJsonBytes`)
  *   - tags and content types (`attributeJsonBytes`)
+ *
+ * For example, the selection `{ key a: text b: text }` makes one copy of the names, and two of the
+ * values. A count can be a fraction: `value` is base64, and so counts as 4/3 copies.
  */
 import { type MessageFormat, parseJsonPointer } from '@kvstore/service';
 import { argumentsOf } from '../execution/execute.ts';
@@ -47,9 +50,8 @@ export function resultFormat(
   fingerprint: string,
 ): MessageFormat {
   const eventCopies = new CopyCounts();
-  const previous = new CopyCounts();
-  // Adds the fields that `shape` selects to `copies`, recursively. Everything under the field
-  // `previous` is counted separately, in `previous`.
+  // The copies under the field `previous`, which holds the key's previous version.
+  const previousCopies = new CopyCounts();
   const countCopies = (shape: Shape, copies: CopyCounts): void => {
     for (const field of fieldsOf(shape)) {
       const { name } = field.definition;
@@ -60,7 +62,7 @@ export function resultFormat(
       else if (name === 'text' || name === 'json') copies.values += 1;
       else if (name === 'contentType') copies.attributes += 1;
       else if (name === 'tags') copies.attributes += tagCopiesOf(field);
-      else countCopies(field.shape, name === 'previous' ? previous : copies);
+      else countCopies(field.shape, name === 'previous' ? previousCopies : copies);
     }
   };
   // The root's own fields, such as `revision` and `events`, occur once per result. Count only what
@@ -70,7 +72,7 @@ export function resultFormat(
   // `bytesOf` below receives only combined sizes, in which a previous version counts as one more
   // event. Multiplying them by the larger of the two counts gives an upper bound.
   const largerCount = (name: keyof CopyCounts): number =>
-    Math.max(eventCopies[name], previous[name]);
+    Math.max(eventCopies[name], previousCopies[name]);
   const eventBytes = largerCount('fixedBytes') + largerCount('errors') * ERROR_BYTES;
   const names = largerCount('names');
   const values = largerCount('values');
@@ -97,8 +99,9 @@ function fieldsOf(shape: Shape): readonly PlannedField[] {
 }
 
 /**
- * Each selected subfield counts as one copy of the tags. Its label (the JSON text `"alias":`) is
- * repeated for every tag, which adds at most `label.length / TAG_BYTES_MIN` of a copy.
+ * Each selected subfield counts as one copy of the tags, plus its label (the JSON text `"alias":`),
+ * which is repeated for every tag. Labels weigh most if all tags have the smallest size, 23 bytes.
+ * A label of 46 bytes then takes as much room as two more copies.
  */
 function tagCopiesOf({ shape }: PlannedField): number {
   return fieldsOf(shape).reduce(

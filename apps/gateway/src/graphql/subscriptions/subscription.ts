@@ -2,6 +2,11 @@
  * One GraphQL subscription, over any transport. It runs a watch, and queues the changes until it is
  * this subscription's turn to send on the shared connection.
  *
+ * A change passes through these steps:
+ *   - The watch calls `changes`, which queues it and asks the connection's `Outbox` for a turn.
+ *   - The outbox calls `sendNext`, at once or later, which encodes the change as a GraphQL result.
+ *   - `#send` passes the result to the transport (`Subscriber`). Small results go in batches.
+ *
  * Invariants
  *   1. Changes are sent in order. The watch pauses while a change is queued here.
  *   2. When the watch ends, for example because its caller loses a permission, the queued changes
@@ -136,13 +141,11 @@ export class Subscription implements WatchOutput, OutboxSender {
     if (this.#queue.length === 0) this.changes(new WatchedRevision(revision, []));
   }
 
-  /**
-   * Queues a change, which the outbox may send synchronously. Returns false to pause the watch if
-   * the change is still queued.
-   */
+  /** Queues a change. Returns false to pause the watch. */
   changes(watched: WatchedRevision): boolean {
     this.#queue.push(watched);
     if (this.#queue.length === 1) this.#subscriber.outbox.add(this);
+    // `outbox.add` may have called `sendNext` synchronously, and so emptied the queue.
     this.#isPaused = this.#queue.length > 0;
     return !this.#isPaused;
   }

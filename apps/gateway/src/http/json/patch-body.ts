@@ -11,8 +11,8 @@ const PLACEHOLDER = /^\s*(\{\s*\}|null|"")?\s*$/;
 const PLACEHOLDER_BYTES_MAX = 16;
 
 /**
- * Returns true for `Patch`, and false for `SetTtl`. An empty merge patch without `?ttl=` counts as
- * `Patch`, so that `patchIn` reports the missing body.
+ * Returns true for `Patch`, and false for `SetTtl`. A request that has the content type of a merge
+ * patch, but neither a body nor `?ttl=`, counts as `Patch`: `patchIn` then reports the empty body.
  */
 export function hasPatch(call: HttpCall): boolean {
   const { body } = call.request as { readonly body?: Buffer };

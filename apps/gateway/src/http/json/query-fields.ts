@@ -39,13 +39,12 @@ export interface QueryFields {
 export function queryFields(request: MessageSchema, route: Route): QueryFields {
   const { fields } = request;
   const inPath = pathFields(route.path);
-  // `route.body` names the field that is sent as the body. `*` means that the body is the whole
-  // message.
-  const isQueryField = ({ name }: FieldSchema): boolean =>
-    !inPath.has(name) &&
-    name !== route.body &&
-    !NOT_IN_QUERY.has(name) &&
-    (route.body !== '*' || ALWAYS_IN_QUERY.has(name));
+  // `route.body` names the field that is sent as the body, or is `*`.
+  const isWholeMessageInBody = route.body === '*';
+  const isQueryField = ({ name }: FieldSchema): boolean => {
+    if (inPath.has(name) || name === route.body || NOT_IN_QUERY.has(name)) return false;
+    return isWholeMessageInBody ? ALWAYS_IN_QUERY.has(name) : true;
+  };
   const parameters = fields
     .filter(isQueryField)
     .map((field) => [parameterOf(field), field] as const);
@@ -53,7 +52,7 @@ export function queryFields(request: MessageSchema, route: Route): QueryFields {
     name,
     rule === 'list' ? 'repeated' : 'single',
   ]);
-  const hasConditions = route.body !== '*' && fields.some(({ name }) => name === 'conditions');
+  const hasConditions = !isWholeMessageInBody && fields.some(({ name }) => name === 'conditions');
   return {
     table: {
       ...(Object.fromEntries(tableEntries) as ParameterTable),
@@ -110,7 +109,8 @@ function parseScalar(text: string, name: string, field: FieldSchema): unknown {
   // type.
   const { max, shown } = numberRange(type as 'uint64');
   const pattern = type === 'double' ? DECIMAL : INTEGER;
-  const value = pattern.test(text) ? Number(text) : NaN;
+  if (!pattern.test(text)) return refuseParameter(name, shown);
+  const value = Number(text);
   return Math.abs(value) <= max ? value : refuseParameter(name, shown);
 }
 

@@ -39,8 +39,8 @@ export function replySender(name: OperationName, route: Route): SendReply {
     const fields = `${JSON_HEADER_LINES}${revisionLines(reply, route)}${REQUEST_ID_HEADER}: ${exchange.requestId}\r\n`;
     const pieces = () => piecesOfReply(schema, reply, route, form);
     const sending = sendJson(exchange, { status: 200, fields, pieces, isWrite }, context);
-    // A `ListPage` holds buffers, which are released once it has been sent.
     if (!(reply instanceof ListPage)) return sending;
+    // A `ListPage` holds buffers until `sendJson` is done, which may happen synchronously.
     return sending instanceof Promise ? sending.then(() => reply.release()) : reply.release();
   };
 }

@@ -141,8 +141,8 @@ export function answerNotModified(exchange: KeyExchange, found: Found): void {
 }
 
 /** A failed condition includes the current entity tag, so that the client can retry with it. */
-export function answerFailure(exchange: KeyExchange, found: Failure): void {
-  const failure = found.code === 'CONDITION_FAILED' ? withWeakTagHint(exchange, found) : found;
+export function answerFailure(exchange: KeyExchange, why: Failure): void {
+  const failure = why.code === 'CONDITION_FAILED' ? withWeakTagHint(exchange, why) : why;
   const etag = currentEntityTag(failure);
   answerProblem(exchange, failure, etag === undefined ? '' : `etag: ${etag}\r\n`);
 }

@@ -5,9 +5,11 @@
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
  * its message. Generated clients use these names.
  *
- * One case is special: the gRPC method `Patch` has two routes, and shares the first with the method
- * `SetTtl`. OpenAPI allows only one operation per route. So the shared route keeps the id `SetTtl`,
- * which earlier releases published, and the second route has the id `Patch`.
+ * One case is special. OpenAPI allows only one operation per route, but the gRPC method `Patch` has
+ * two routes, and shares the first with the method `SetTtl`:
+ *   - The shared route has the id `SetTtl`, which earlier releases published. Its texts and
+ *     parameters are those of `Patch`.
+ *   - The second route has the id `Patch`.
  *
  * Invariant: a response has one media type. Given several, generated clients put all of them into
  * `Accept`, or choose one, and their types become unions. Other representations are named in the
@@ -46,6 +48,11 @@ import { type ValueOperation, valueOperations } from './value-operations.ts';
 import { watchPath } from './watch-path.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
+
+// `Route.body` names the request field that is sent as the body, or has one of these two values.
+/** The body holds all fields that are not in the path. */
+const WHOLE_REQUEST = '*';
+const NO_BODY = '';
 
 const DESCRIPTION = `A durable, strictly serializable key-value store.
 
@@ -118,11 +125,7 @@ function routesOf(name: OperationName): readonly Route[] {
 
 type MethodAndOperation = readonly [method: string, operation: Schema];
 
-/**
- * Returns the OpenAPI operations of a route: one, or GET and HEAD for `Get`. `route.body` names the
- * request field that is sent as the body. `*` means all fields outside the path, and empty means no
- * body.
- */
+/** Returns the OpenAPI operations of a route: one, or GET and HEAD for `Get`. */
 function openApiOperationsOf(
   name: OperationName,
   route: Route,
@@ -132,7 +135,7 @@ function openApiOperationsOf(
   const { request } = operationOf(documentingName);
   const [example = {}] = declarationTexts().examples[name] ?? [];
   const common = { tags: [tagOf(name)], ...summaryAndDescriptionOf(documentingName) };
-  const path = pathParameters(route.path, example);
+  const parametersInPath = pathParameters(route.path, example);
   const errors = problemResponsesFor(errorStatusesOf(documentingName, route, request));
   const method = route.method.toLowerCase();
   // The "value operations" are `Put`, `Get`, `Head` and `Delete` of one key. `valueOperations`
@@ -145,7 +148,7 @@ function openApiOperationsOf(
   }: ValueOperation): Schema => ({
     ...common,
     parameters: [
-      ...path,
+      ...parametersInPath,
       ...queryParameters(schemas, request, table, example),
       ...headerParameters(headers),
     ],
@@ -156,19 +159,14 @@ function openApiOperationsOf(
     const operations = valueOperations(schemas, example);
     const mainEntry: MethodAndOperation = [method, describeValueOperation(operations[name])];
     if (name !== 'Get') return [mainEntry];
-    return [
-      mainEntry,
-      [
-        'head',
-        { ...describeValueOperation(operations.Head), summary: 'Reads only the metadata of a key' },
-      ],
-    ];
+    const head = describeValueOperation(operations.Head);
+    return [mainEntry, ['head', { ...head, summary: 'Reads only the metadata of a key' }]];
   }
   // Every other operation is derived from its request and reply messages.
   const operation = {
     ...common,
     parameters: [
-      ...path,
+      ...parametersInPath,
       ...queryParameters(
         schemas,
         request,
@@ -177,7 +175,7 @@ function openApiOperationsOf(
       ),
       ...headerParameters(requestHeadersOf(request, route)),
     ],
-    ...(route.body === '*' && { requestBody: requestBodyOf(name, route, schemas) }),
+    ...(route.body === WHOLE_REQUEST && { requestBody: requestBodyOf(name, route, schemas) }),
     ...(route.body === 'patch' && {
       requestBody: name === 'Patch' ? PATCH_BODY : OPTIONAL_PATCH_BODY,
     }),
@@ -211,11 +209,11 @@ function summaryAndDescriptionOf(name: OperationName): Schema {
   return { summary, ...(rest.length > 0 && { description: rest.join(' ') }) };
 }
 
-/** Returns the example values for query parameters: none if the body holds the whole request (`*`). */
-const queryExampleOf = ({ body }: Route, example: Fields): Fields => (body === '*' ? {} : example);
+const queryExampleOf = ({ body }: Route, example: Fields): Fields =>
+  body === WHOLE_REQUEST ? {} : example;
 
 function requestHeadersOf({ byName }: MessageSchema, { body }: Route): readonly HeaderName[] {
-  const hasConditions = body !== '*' && byName.has('conditions');
+  const hasConditions = body !== WHOLE_REQUEST && byName.has('conditions');
   return [
     ...(hasConditions ? (['If-Match', 'If-None-Match'] as const) : []),
     ...(byName.has('idempotency_key') ? (['Idempotency-Key'] as const) : []),
@@ -271,7 +269,7 @@ function errorStatusesOf(
   // A transaction can return 404 too, because one of its writes may name a lease that does not
   // exist.
   const canBeNotFound = /\{(key|lease|name)\b/.test(path) || name === 'Transaction';
-  const hasConditions = body !== '*' && (byName.has('conditions') || name === 'Get');
+  const hasConditions = body !== WHOLE_REQUEST && (byName.has('conditions') || name === 'Get');
   const changesMembers = path.startsWith('/api/v1/admin/') && method !== 'GET';
   const candidates: readonly (readonly [ProblemStatus, boolean])[] = [
     [400, true],
@@ -279,7 +277,7 @@ function errorStatusesOf(
     [409, name === 'Transaction' || name === 'Patch' || name === 'LockAcquire'],
     [410, byName.has('revision')],
     [412, hasConditions || changesMembers || name === 'LockRelease'],
-    [413, body !== ''],
+    [413, body !== NO_BODY],
     [422, byName.has('idempotency_key')],
   ];
   return candidates.flatMap(([status, applies]) => (applies ? [status] : []));

@@ -22,7 +22,9 @@ const DURATION: Schema = { type: 'string', pattern: '^[0-9]{1,16}(ms|s|m|h|d)?$'
 const formatSeconds = (ms: number): string => `\`${ms / 1_000}s\``;
 const COUNT: Schema = { type: 'integer', minimum: 0 };
 
-/** Documentation of query parameters by name. It overrides the field's comment in the proto file. */
+/**
+ * Documentation of query parameters by name. It overrides the field's comment in the proto file.
+ */
 const DOCS_BY_NAME: Readonly<Record<string, ParameterDoc>> = {
   namespace: {
     description: 'The namespace (a separate key space) to operate on. Default: `default`.',
@@ -86,20 +88,18 @@ export function queryParameters(
   example: Fields,
 ): readonly Parameter[] {
   return Object.keys(table).map((name) => {
+    // A parameter such as `ttl` may stand for the field `ttl_seconds`. The field's example, such as
+    // 30, is then shown as the duration `30s`.
     const field = request.byName.get(name) ?? request.byName.get(`${name}_seconds`);
     const fieldExample = field && example[field.name];
+    const isInSeconds = typeof fieldExample === 'number' && field?.name !== name;
     return {
       name,
       in: 'query',
       ...(field?.rule === 'required' && { required: true }),
       ...queryParameterDoc(schemas, request, name, field),
       ...(fieldExample !== undefined && {
-        // A parameter such as `ttl` may stand for the field `ttl_seconds`. The field's example,
-        // such as 30, is then shown as the duration `30s`.
-        example:
-          typeof fieldExample === 'number' && field?.name !== name
-            ? `${fieldExample}s`
-            : fieldExample,
+        example: isInSeconds ? `${fieldExample}s` : fieldExample,
       }),
     };
   });

@@ -89,14 +89,16 @@ export class EventStream implements WatchOutput {
   }
 
   /**
-   * Ends the stream with a `failed` or `compacted` event. The id of a `compacted` event is the
-   * oldest retained revision, so a reconnecting browser resumes after the gap. If the response has
-   * not begun, no `failed` event is sent: the failure goes to `onOpened`, which refuses the
-   * request.
+   * Ends the watch in one of three ways:
+   *   - If its revision is compacted, with a `compacted` event. The event's id is the oldest
+   *     retained revision, so a reconnecting browser resumes after the gap.
+   *   - Otherwise, if the response has begun, with a `failed` event.
+   *   - Otherwise without an event: the failure goes to `onOpened`, which refuses the request.
    */
   end(why: Failure, deliveredRevision: Revision | undefined): void {
     const oldest = why.code === 'REVISION_COMPACTED' ? why.extra?.['oldest'] : undefined;
-    if (!this.connection.hasBegun && oldest === undefined) {
+    const isCompacted = oldest !== undefined;
+    if (!this.connection.hasBegun && !isCompacted) {
       this.#onOpened(why);
       return;
     }
@@ -104,7 +106,7 @@ export class EventStream implements WatchOutput {
       revision: deliveredRevision,
       ...problemOf(why, this.#request.id),
     });
-    if (oldest !== undefined) this.#write(eventOf('compacted', oldest as Revision, problem));
+    if (isCompacted) this.#write(eventOf('compacted', oldest as Revision, problem));
     else this.#write(`event: failed\ndata: ${problem}\n\n`);
     this.connection.end();
     this.#onOpened(undefined);

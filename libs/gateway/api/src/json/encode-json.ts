@@ -19,7 +19,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /**
  * Returns the JSON text of a value. All bytes fields of one message share one `encoding`: base64 if
  * any of them needs it, and UTF-8 otherwise. The JSON object names that encoding in an extra
- * member, after the first bytes field.
+ * member, after the first bytes field: `{"value":"/w==","encoding":"base64"}`.
  */
 type Write = (value: unknown, encoding: Encoding, form: ValueForm) => string;
 
@@ -65,7 +65,8 @@ export function* jsonParts<M>(
 ): Generator<string> {
   const message = applyValueForm(given, form);
   const encoding = encodingOfAll(bytesFieldNamesOf(schema), message);
-  let isEncodingMemberDone = false;
+  let hasWrittenEncoding = false;
+  // The text before the next member. The opening brace goes out with the first member, if any.
   let separator = '{';
   for (const [name, value] of Object.entries(message)) {
     if (value === undefined) continue;
@@ -85,9 +86,10 @@ export function* jsonParts<M>(
       yield* listParts(field, value as Fields[], writeItem, encoding, form);
     else if (isBytes) yield* stringParts(value as Uint8Array, encoding);
     else yield write(value, encoding, form);
-    if (isEncodingMemberDone || !isBytes || value === null) continue;
-    yield `,"${ENCODING}":"${encoding}"`;
-    isEncodingMemberDone = true;
+    if (isBytes && value !== null && !hasWrittenEncoding) {
+      yield `,"${ENCODING}":"${encoding}"`;
+      hasWrittenEncoding = true;
+    }
   }
   yield separator === '{' ? '{}' : '}';
 }
@@ -112,7 +114,10 @@ function* listParts(
   yield separator === '[' ? '[]' : ']';
 }
 
-/** For the form 'json', moves a stored JSON value from the member `value` to `json` (see `INLINE_JSON_MEMBER`). */
+/**
+ * For the form 'json', moves a stored JSON value from the member `value` to `json` (see
+ * `INLINE_JSON_MEMBER`).
+ */
 function applyValueForm(message: unknown, form: ValueForm): Fields {
   return form === 'json' ? withJsonMember(message as Fields) : (message as Fields);
 }
@@ -141,7 +146,7 @@ function objectWriter(schema: MessageSchema): Write {
   return (value, _encoding, form) => {
     const message = applyValueForm(value, form);
     const encoding = encodingOfAll(bytesFieldNames, message);
-    let isEncodingMemberDone = bytesFieldNames.length === 0;
+    let hasWrittenEncoding = false;
     let text = '{';
     for (const name in message) {
       const field = message[name];
@@ -151,9 +156,10 @@ function objectWriter(schema: MessageSchema): Write {
       if (text !== '{') text += ',';
       text += member.nameWithColon;
       text += field === null ? 'null' : member.write(field, encoding, form);
-      if (isEncodingMemberDone || !member.isBytes || field === null) continue;
-      text += `,"${ENCODING}":"${encoding}"`;
-      isEncodingMemberDone = true;
+      if (member.isBytes && field !== null && !hasWrittenEncoding) {
+        text += `,"${ENCODING}":"${encoding}"`;
+        hasWrittenEncoding = true;
+      }
     }
     return `${text}}`;
   };
@@ -216,7 +222,10 @@ function writerOfType(type: FieldSchema['type']): Write {
 /** Matches a double quote, a backslash, or any character that is not printable ASCII. */
 const MAY_NEED_ESCAPING = /[^ !#-[\]-~]/;
 
-/** Most strings need no escaping, and just adding quotes takes a third of the time of `JSON.stringify`. */
+/**
+ * Most strings need no escaping, and just adding quotes takes a third of the time of
+ * `JSON.stringify`.
+ */
 function quoted(text: string): string {
   return MAY_NEED_ESCAPING.test(text) ? JSON.stringify(text) : `"${text}"`;
 }

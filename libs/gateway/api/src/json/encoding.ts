@@ -22,8 +22,9 @@ export function textOfBytes(bytes: Uint8Array, encoding: Encoding): string {
 /** Returns undefined for invalid base64. Accepts both alphabets (RFC 4648), with or without padding. */
 export function bytesOfText(text: string, encoding: Encoding): Uint8Array | undefined {
   if (encoding === 'utf8') return Buffer.from(text, 'utf8');
-  const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
-  const digits = text.length - padding;
-  const isWhole = padding === 0 ? digits % 4 !== 1 : text.length % 4 === 0;
-  return isWhole && BASE64.test(text) ? Buffer.from(text, 'base64') : undefined;
+  // Base64 comes in groups of four characters. Padding must fill the last group. Without padding,
+  // that group may be shorter, but a single character (6 bits) cannot hold a byte.
+  const remainder = text.length % 4;
+  const hasValidLength = text.endsWith('=') ? remainder === 0 : remainder !== 1;
+  return hasValidLength && BASE64.test(text) ? Buffer.from(text, 'base64') : undefined;
 }

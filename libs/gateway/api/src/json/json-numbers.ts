@@ -12,6 +12,15 @@ const DAY_MS = 86_400_000;
 const YEAR_10000_MS = Date.UTC(10_000, 0);
 const ZERO = 0x30;
 const TIME_TEMPLATE = literal('"0000-00-00T00:00:00.000Z"');
+/** Where each part begins in `TIME_TEMPLATE`. The year 2024 is the century 20 and the year 24. */
+const CENTURY_AT = 1;
+const YEAR_AT = 3;
+const MONTH_AT = 6;
+const DAY_AT = 9;
+const HOUR_AT = 12;
+const MINUTE_AT = 15;
+const SECOND_AT = 18;
+const MS_AT = 21;
 /** The two ASCII digits of each number below 100, with the first digit in the low byte. */
 const PAIRS = Uint16Array.from(
   { length: 100 },
@@ -41,21 +50,23 @@ export function putTime(view: DataView, at: number, timeMs: number): number {
   const end = putLiteral(view, at, TIME_TEMPLATE);
   const day = (timeMs / DAY_MS) | 0;
   const msOfDay = (timeMs - day * DAY_MS) | 0;
+  // Each of these four counts from midnight: at 02:05, `minutes` is 125.
   const seconds = (msOfDay / 1_000) | 0;
   const minutes = (seconds / 60) | 0;
   const hours = (minutes / 60) | 0;
   const tenths = (msOfDay / 100) | 0;
+  // One byte for each part, from the highest: century, year, month, day.
   const date = packedDateOf(day);
-  putTwoDigits(view, at + 1, date >> 24);
-  putTwoDigits(view, at + 3, (date >> 16) & 0xff);
-  putTwoDigits(view, at + 6, (date >> 8) & 0xff);
-  putTwoDigits(view, at + 9, date & 0xff);
-  putTwoDigits(view, at + 12, hours);
-  putTwoDigits(view, at + 15, minutes - 60 * hours);
-  putTwoDigits(view, at + 18, seconds - 60 * minutes);
+  putTwoDigits(view, at + CENTURY_AT, date >> 24);
+  putTwoDigits(view, at + YEAR_AT, (date >> 16) & 0xff);
+  putTwoDigits(view, at + MONTH_AT, (date >> 8) & 0xff);
+  putTwoDigits(view, at + DAY_AT, date & 0xff);
+  putTwoDigits(view, at + HOUR_AT, hours);
+  putTwoDigits(view, at + MINUTE_AT, minutes - 60 * hours);
+  putTwoDigits(view, at + SECOND_AT, seconds - 60 * minutes);
   // The three digits of the milliseconds are written as one digit (tenths of a second) and a pair.
-  view.setUint8(at + 21, ZERO + tenths - 10 * seconds);
-  putTwoDigits(view, at + 22, msOfDay - 100 * tenths);
+  view.setUint8(at + MS_AT, ZERO + tenths - 10 * seconds);
+  putTwoDigits(view, at + MS_AT + 1, msOfDay - 100 * tenths);
   return end;
 }
 
@@ -73,7 +84,7 @@ const DATE_CACHE_SIZE = 1_024;
 const cachedDays = new Int32Array(DATE_CACHE_SIZE).fill(-1);
 const cachedDates = new Int32Array(DATE_CACHE_SIZE);
 
-/** Converts a day since 1970 to century, year of the century, month and day, packed as one byte each. */
+/** Converts a day since 1970 to a date of four bytes: 2024-03-09 is 20, 24, 3, 9. */
 function packedDateOf(day: number): number {
   const slot = day & (DATE_CACHE_SIZE - 1);
   if (cachedDays[slot] !== day) {

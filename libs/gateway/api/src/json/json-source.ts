@@ -33,16 +33,18 @@ export class JsonSource {
   }
 
   /**
-   * Parses a valid object or array of bounded depth. Members named `exactMember` are not parsed
-   * fully: their objects and arrays become a `JsonSource`, and their numbers keep all digits. If
-   * `exactMember` is `WHOLE_TEXT`, the whole text becomes one `JsonSource`. Throws `FieldError`.
+   * Parses a valid object or array of bounded depth. `exactMember` names the members, at any depth,
+   * whose JSON must keep all digits of its numbers. An object or array in such a member stays text.
+   * With the name `value`, `{"key":"a","value":[1]}` gives `{ key: 'a', value: <JsonSource> }`.
+   *
+   * With `WHOLE_TEXT`, the whole text becomes one `JsonSource`. Throws `FieldError`.
    */
   static parse(text: string, exactMember: string): unknown {
     const whole = new JsonSource(text.trim(), { items: 0 });
     return exactMember === WHOLE_TEXT ? whole : whole.#parseExcept(exactMember);
   }
 
-  /** Parses one level, with exact numbers. Throws `FieldError`. */
+  /** Parses one level, with exact numbers. Deeper levels stay text. Throws `FieldError`. */
   open(): object {
     return this.#mapMembers((text) => this.#nestedSource(text) ?? parseExactJson(text));
   }
@@ -62,8 +64,9 @@ export class JsonSource {
       bytesWritten += out.write(text.slice(copiedUpTo, start) + replacement, bytesWritten);
       copiedUpTo = end;
     };
-    for (let at = 0; at < text.length;) {
-      const start = at++;
+    let at = 0;
+    while (at < text.length) {
+      const start = at;
       const code = text.charCodeAt(start);
       if (code <= SPACE) {
         at = skipJsonSpace(text, start);
@@ -72,6 +75,8 @@ export class JsonSource {
         at = skipJsonString(text, start);
         const quoted = text.slice(start, at);
         if (quoted.includes('\\')) replace(start, at, JSON.stringify(JSON.parse(quoted)));
+      } else {
+        at += 1;
       }
     }
     return out.toString('utf8', 0, bytesWritten) + text.slice(copiedUpTo);
@@ -96,7 +101,8 @@ export class JsonSource {
     const text = this.#text;
     const members: [string, unknown][] = [];
     visitJsonMembers(text, 0, (name, start) => {
-      if (++this.#parsedCount.items > ITEMS_MAX) {
+      this.#parsedCount.items += 1;
+      if (this.#parsedCount.items > ITEMS_MAX) {
         throw new FieldError(
           `The body has more than ${ITEMS_MAX} fields and list items outside of JSON values: send several requests.`,
         );

@@ -18,6 +18,7 @@ const UTF8_LOOP_BYTES_MAX = 32;
 const ESCAPE_BYTES_MAX = '\\u0000'.length;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
+const HIGH_BIT_OF_EACH_BYTE = 0x8080_8080;
 
 export class JsonWriter {
   #buffer = Buffer.allocUnsafeSlow(SCRATCH_BYTES_INITIAL);
@@ -86,6 +87,7 @@ export class JsonWriter {
     let into = this.#buffer;
     let isUtf8Checked = false;
     into[start] = QUOTE;
+    // A long value is first copied whole. The loop then rewrites what follows its plain prefix.
     const plainLength =
       to - from > UTF8_LOOP_BYTES_MAX
         ? this.#copyAndMeasurePlainPrefix(bytes, from, to, start + 1)
@@ -103,8 +105,8 @@ export class JsonWriter {
         isUtf8Checked = true;
         into[at++] = byte;
       } else {
-        // An escape needs more room than was reserved. Advance the offset first, because `#ensureCapacity`
-        // may replace the buffer, and keeps only the bytes before the offset.
+        // An escape needs more room than was reserved. Advance the offset first, because
+        // `#ensureCapacity` may replace the buffer, and keeps only the bytes before the offset.
         this.#offset = at;
         this.#ensureCapacity(ESCAPE_BYTES_MAX + to - i);
         into = this.#buffer;
@@ -163,7 +165,9 @@ export class JsonWriter {
     let plainLength = 0;
     for (; plainLength + 8 <= length; plainLength += 8) {
       const low = specialBits(view.getInt32(at + plainLength, true));
-      if ((low | specialBits(view.getInt32(at + plainLength + 4, true))) & 0x8080_8080) break;
+      const high = specialBits(view.getInt32(at + plainLength + 4, true));
+      const hasSpecialByte = ((low | high) & HIGH_BIT_OF_EACH_BYTE) !== 0;
+      if (hasSpecialByte) break;
     }
     return plainLength;
   }
@@ -195,10 +199,11 @@ function isPlainAscii(code: number): boolean {
 }
 
 /**
- * Tests four bytes at once. If any of them fails `isPlainAscii`, some byte of the result has its high
- * bit set. Subtracting 0x20 sets the high bit of a control character. XOR turns a quote or
- * backslash into 0, and subtracting 1 then sets its high bit. A non-ASCII byte has that bit set
- * already.
+ * Tests four bytes at once. If any of them is special (fails `isPlainAscii`), some byte of the
+ * result has its high bit set:
+ *   - A non-ASCII byte has that bit set already.
+ *   - A control character wraps around when 0x20 is subtracted: 0x0a becomes 0xea.
+ *   - XOR turns a quote or backslash into 0, which wraps around to 0xff when 1 is subtracted.
  */
 function specialBits(word: number): number {
   const control = (word - 0x2020_2020) | 0;

@@ -125,8 +125,10 @@ export function nestingDepthOf(text: string): number {
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) isInString = !isInString;
-    else if (isInString) at += code === BACKSLASH ? 1 : 0;
-    else if (code === OPEN_ARRAY || code === OPEN_OBJECT) {
+    else if (isInString) {
+      // Skip an escaped character, which may be a quote.
+      if (code === BACKSLASH) at++;
+    } else if (code === OPEN_ARRAY || code === OPEN_OBJECT) {
       open++;
       deepest = Math.max(deepest, open);
     } else if (code === CLOSE_ARRAY || code === CLOSE_OBJECT) open--;

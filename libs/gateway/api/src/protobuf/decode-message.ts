@@ -22,6 +22,8 @@ const ITEMS_MAX = 100_000;
  * the longest keys fits. Maps are not counted: they hold only tags, which have their own limits.
  */
 const TEXT_CHARS_MAX = 7 * 1024 * 1024;
+/** What `nextField` returns after the last field. */
+const END = 0;
 const NANOS_MAX = 999_999_999;
 const UINT32_MAX = 2 ** 32 - 1;
 
@@ -45,7 +47,7 @@ function defaultOf({ rule, type }: FieldSchema): unknown {
   if (rule === 'optional') return undefined;
   if (rule === 'list') return [];
   if (rule === 'map') return NO_TEXTS;
-  if (typeof type === 'object') return 'numbers' in type ? type.names.get(0) : undefined;
+  if (typeof type === 'object') return type.is === 'enum' ? type.names.get(0) : undefined;
   return defaults[type];
 }
 
@@ -65,12 +67,8 @@ class MessageReader {
   #textChars = 0;
 
   read(reader: ProtoReader, schema: MessageSchema, into: Fields): void {
-    for (
-      let fieldNumber = reader.nextField();
-      fieldNumber !== 0;
-      fieldNumber = reader.nextField()
-    ) {
-      const field = schema.byNumber.get(fieldNumber);
+    for (let number = reader.nextField(); number !== END; number = reader.nextField()) {
+      const field = schema.byNumber.get(number);
       if (field === undefined) reader.skip();
       else this.#readField(reader, field, into);
     }
@@ -92,17 +90,15 @@ class MessageReader {
     }
   }
 
-  /**
-   * A map entry is a message with the key in field 1 and the value in field 2. If either has the
-   * wrong wire type, `matchOrSkip` skips it, so only other fields need an explicit `skip`.
-   */
+  /** A map entry is a message with the key in field 1 and the value in field 2. */
   #readMapEntry(reader: ProtoReader, into: Fields): void {
     let name = '';
     let value = '';
-    for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-      if (field === 1 && reader.matchOrSkip(WireType.bytes)) name = reader.text();
-      else if (field === 2 && reader.matchOrSkip(WireType.bytes)) value = reader.text();
-      else if (field > 2) reader.skip();
+    for (let field = reader.nextField(); field !== END; field = reader.nextField()) {
+      const isBytes = reader.wireType === WireType.bytes;
+      if (field === 1 && isBytes) name = reader.text();
+      else if (field === 2 && isBytes) value = reader.text();
+      else reader.skip();
     }
     this.#countItem();
     into[name] = value;
@@ -111,7 +107,8 @@ class MessageReader {
   /** Reads one item, or a packed list of numbers. */
   #readListItem(reader: ProtoReader, field: FieldSchema, into: unknown[]): void {
     const wireType = wireTypeOf(field.type);
-    if (reader.wireType === WireType.bytes && wireType !== WireType.bytes) {
+    const isPacked = reader.wireType === WireType.bytes && wireType !== WireType.bytes;
+    if (isPacked) {
       const packed = reader.message();
       while (!packed.done) this.#add(into, this.#readValue(packed, field, undefined));
     } else if (reader.matchOrSkip(wireType))
@@ -207,15 +204,16 @@ function readEnumName(reader: ProtoReader, type: EnumSchema, field: string): str
  * as for any message.
  */
 function readTimestampMs(reader: ProtoReader, name: string, previousOccurrence = 0): number {
-  // Split `previousOccurrence` into seconds and nanoseconds. The fraction of a second must not be negative,
-  // even before 1970.
+  // Start from the seconds and nanoseconds of the previous occurrence. The fraction is never
+  // negative, even before 1970: -1,200 ms is -2 s plus 800 ms.
   const millis = ((previousOccurrence % 1_000) + 1_000) % 1_000;
   let seconds = Math.round((previousOccurrence - millis) / 1_000);
   let nanos = millis * 1_000_000;
-  for (let field = reader.nextField(); field !== 0; field = reader.nextField()) {
-    if (field === 1 && reader.matchOrSkip(WireType.varint)) seconds = reader.int64();
-    else if (field === 2 && reader.matchOrSkip(WireType.varint)) nanos = reader.int64();
-    else if (field > 2) reader.skip();
+  for (let field = reader.nextField(); field !== END; field = reader.nextField()) {
+    const isVarint = reader.wireType === WireType.varint;
+    if (field === 1 && isVarint) seconds = reader.int64();
+    else if (field === 2 && isVarint) nanos = reader.int64();
+    else reader.skip();
   }
   if (nanos < 0 || nanos > NANOS_MAX) {
     throw new FieldError(`The field ${name} has nanos outside of 0 to ${NANOS_MAX}.`);

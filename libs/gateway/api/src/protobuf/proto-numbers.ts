@@ -2,7 +2,12 @@
  * Writes varints and times in protobuf's encoding, into space that the caller has reserved. Each
  * `put…` function returns the end offset. Varints are stored four bytes at a time, so up to three
  * bytes after that offset may be overwritten. The `…_BYTES_MAX` sizes allow for this.
+ *
+ * A varint holds 7 bits in each byte, the lowest bits first. The top bit of a byte, the
+ * continuation bit, says that another byte follows. For example, 300 (0x12c) is `ac 02`.
  */
+
+// Protobuf's wire types. A field begins with a tag: its number, then three bits of wire type.
 export const VARINT = 0;
 export const BYTES = 2;
 export const VARINT_BYTES_MAX = 10;
@@ -11,6 +16,8 @@ export const TIME_BYTES_MAX = 1 + 2 * (1 + VARINT_BYTES_MAX);
 
 const TWO_28 = 0x1000_0000;
 const CONTINUATION_BITS = 0x8080_8080 | 0;
+const SECONDS_TAG = (1 << 3) | VARINT;
+const NANOS_TAG = (2 << 3) | VARINT;
 
 /**
  * Writes an integer from 0 to 2^53-1. From 2^28 on, that takes two stores: the low 28 bits, then
@@ -43,11 +50,11 @@ export function putTimestamp(view: DataView, start: number, time: number): numbe
   const nanos = ((time - seconds * 1_000) * 1_000_000) | 0;
   let at = start + 1;
   if (seconds !== 0) {
-    view.setUint8(at, (1 << 3) | VARINT);
+    view.setUint8(at, SECONDS_TAG);
     at = seconds > 0 ? putVarint(view, at + 1, seconds) : putNegative(view, at + 1, seconds);
   }
   if (nanos !== 0) {
-    view.setUint8(at, (2 << 3) | VARINT);
+    view.setUint8(at, NANOS_TAG);
     at = putVarint(view, at + 1, nanos);
   }
   view.setUint8(start, at - start - 1);
@@ -60,12 +67,19 @@ function putVarint28(view: DataView, at: number, value: number): number {
   const significantBits = 32 - Math.clz32(value | 1);
   // Each byte holds 7 bits. Adding 6 rounds the division up.
   const length = ((significantBits + 6) / 7) | 0;
-  // The shifted mask sets the continuation bit in every byte of the varint except the last.
-  view.setInt32(at, spreadSevenBitGroups(value) | (0x80_8080 >> (32 - 8 * length)), true);
+  // One bit for each byte except the last: 0, 0x80, 0x8080 or 0x80_8080 for a length of 1 to 4.
+  const continuationBits = 0x80_8080 >> (32 - 8 * length);
+  view.setInt32(at, spreadSevenBitGroups(value) | continuationBits, true);
   return at + length;
 }
 
-/** Spreads the lowest 28 bits over four bytes, seven bits each. */
+/**
+ * Spreads the lowest 28 bits over four bytes, seven bits each:
+ *
+ *   value    ....dddd dddccccc ccbbbbbb baaaaaaa
+ *   halves   00dddddd dccccccc 00bbbbbb baaaaaaa
+ *   result   0ddddddd 0ccccccc 0bbbbbbb 0aaaaaaa
+ */
 function spreadSevenBitGroups(value: number): number {
   const halves = (value & 0x3fff) | ((value & 0xfff_c000) << 2);
   return (halves & 0x007f_007f) | ((halves & 0x3f80_3f80) << 1);

@@ -52,6 +52,7 @@ export class ProtoReader {
     const tag = this.uint64();
     if (tag > TAG_MAX || this.#offset - start > TAG_BYTES_MAX)
       throw new DecodeError('a field number is too large');
+    // A tag is the field number, followed by three bits for the wire type.
     this.#fieldNumber = tag >>> 3;
     this.#wireType = tag & 7;
     if (this.#fieldNumber === 0) throw new DecodeError('a field has the number 0');
@@ -65,6 +66,7 @@ export class ProtoReader {
     return false;
   }
 
+  /** Reads a varint: seven bits per byte, lowest first. A set top bit means that more follow. */
   uint64(): number {
     const bytes = this.#bytes;
     let value = 0;
@@ -91,7 +93,8 @@ export class ProtoReader {
     const isNegative = hasTenBytes && ((this.#bytes[last] as number) & 1) === 1;
     if (!isNegative) return value;
     // The number is negative. Its unsigned form is near 2^64, where a double loses precision. So
-    // read the inverted bits, which give its distance below -1.
+    // read the inverted bits, which give its distance below -1. For example, -3 is …11101, which
+    // inverts to 2.
     let distance = 0;
     let scale = 1;
     for (let at = start; at < last; at++) {
@@ -118,12 +121,12 @@ export class ProtoReader {
   }
 
   bool(): boolean {
-    // The offset of the varint's tenth byte, if it is that long.
-    const last = this.#offset + VARINT_BYTES_MAX - 1;
+    const start = this.#offset;
     const value = this.uint64();
+    const hasTenBytes = this.#offset - start === VARINT_BYTES_MAX;
     // Reject a varint of more than 64 bits: nine bytes hold 63, so the tenth may only be 0 or 1.
     // Other decoders drop the extra bits, and could read false where this one would read true.
-    if (this.#offset > last && (this.#bytes[last] as number) > 1)
+    if (hasTenBytes && (this.#bytes[this.#offset - 1] as number) > 1)
       throw new DecodeError('a number has more than 64 bits');
     return value !== 0;
   }
@@ -136,7 +139,8 @@ export class ProtoReader {
 
   text(): string {
     const start = this.#skipDelimited();
-    const encoding = this.#checkUtf8AndDetectAscii(start) ? 'latin1' : 'utf8';
+    const isAscii = this.#checkUtf8AndDetectAscii(start);
+    const encoding = isAscii ? 'latin1' : 'utf8';
     return start === this.#offset ? '' : this.#bytes.toString(encoding, start, this.#offset);
   }
 
@@ -194,6 +198,7 @@ export class ProtoReader {
     this.#offset += count;
   }
 
+  /** A group is proto2's form of a nested message: fields between a start tag and an end tag. */
   #skipGroup(field: number, depth: number): void {
     if (depth > GROUP_DEPTH_MAX) throw new DecodeError('groups are nested too deep');
     for (;;) {
@@ -208,7 +213,9 @@ export class ProtoReader {
 
 const ASCII_LOOP_MAX = 64;
 
-/** Returns false for long values without scanning them, because the native check is faster there. */
+/**
+ * Returns false for long values without scanning them, because the native check is faster there.
+ */
 function isShortAscii(bytes: Buffer, start: number, end: number): boolean {
   if (end - start > ASCII_LOOP_MAX) return false;
   for (let at = start; at < end; at++) if ((bytes[at] as number) >= 0x80) return false;

@@ -2,6 +2,9 @@
  * Writes proto3 messages, omitting default values. The `entry…` methods write a value even if it is
  * the default. Messages are written one at a time into a reused scratch buffer; `finish` returns a
  * copy, or the buffer itself if it has grown large.
+ *
+ * A nested message is preceded by its length, a varint whose size is known only afterwards. So the
+ * writer leaves a gap of `prefixBytes`, writes the message, and moves it if the gap does not fit.
  */
 import { isUtf8 } from 'node:buffer';
 import { viewOf } from '../literal.ts';
@@ -26,8 +29,10 @@ const SCRATCH_BYTES_MAX = 256 * 1024;
  * that the length fits in one byte.
  */
 const ASCII_LOOP_MAX = 64;
-/** The wire type of a double. A field begins with its tag, which is `(field << 3) | wire type`. */
+/** The wire type of a double. */
 const FIXED64 = 1;
+/** Room for two varints: a field's tag, and its value or length. */
+const TAG_AND_NUMBER_BYTES = 2 * VARINT_BYTES_MAX;
 
 export class ProtoWriter {
   #buffer = Buffer.allocUnsafeSlow(SCRATCH_BYTES_INITIAL);
@@ -60,16 +65,16 @@ export class ProtoWriter {
   /** An integer of 0..2^53-1. */
   uint(field: number, value: number): this {
     if (value === 0) return this;
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | VARINT);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES);
+    this.#writeVarint(tagOf(field, VARINT));
     this.#writeVarint(value);
     return this;
   }
 
   /** Writes any safe integer, even 0. */
   entryInt(field: number, value: number): this {
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | VARINT);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES);
+    this.#writeVarint(tagOf(field, VARINT));
     if (value >= 0) this.#writeVarint(value);
     else this.#offset = putNegative(this.#view, this.#offset, value);
     return this;
@@ -78,8 +83,8 @@ export class ProtoWriter {
   /** Any 64-bit integer. */
   bigInt(field: number, value: bigint): this {
     if (value === 0n) return this;
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | VARINT);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES);
+    this.#writeVarint(tagOf(field, VARINT));
     let rest = BigInt.asUintN(64, value);
     for (; rest >= 0x80n; rest >>= 7n) this.#buffer[this.#offset++] = Number(rest & 0x7fn) | 0x80;
     this.#buffer[this.#offset++] = Number(rest);
@@ -97,8 +102,8 @@ export class ProtoWriter {
 
   /** Writes a double, even 0. */
   entryDouble(field: number, value: number): this {
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | FIXED64);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES);
+    this.#writeVarint(tagOf(field, FIXED64));
     this.#offset = this.#buffer.writeDoubleLE(value, this.#offset);
     return this;
   }
@@ -130,14 +135,15 @@ export class ProtoWriter {
   }
 
   /**
-   * Begins a nested message, reserving `prefixBytes` bytes for its length prefix. Pass the result and the
-   * same `prefixBytes` to `close`.
+   * Begins a nested message, reserving `prefixBytes` bytes for its length prefix. Pass the result
+   * and the same `prefixBytes` to `close`.
    */
   open(field: number, prefixBytes = 1): number {
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | BYTES);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES);
+    this.#writeVarint(tagOf(field, BYTES));
+    const start = this.#offset;
     this.#offset += prefixBytes;
-    return this.#offset - prefixBytes;
+    return start;
   }
 
   close(start: number, prefixBytes = 1): this {
@@ -169,9 +175,9 @@ export class ProtoWriter {
   entryText(field: number, value: string): this {
     const { length } = value;
     if (length > ASCII_LOOP_MAX) return this.entryBytes(field, Buffer.from(value, 'utf8'));
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2 + ASCII_LOOP_MAX);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES + ASCII_LOOP_MAX);
     const start = this.#offset;
-    this.#writeVarint((field << 3) | BYTES);
+    this.#writeVarint(tagOf(field, BYTES));
     const bytes = this.#buffer;
     let at = this.#offset;
     bytes[at++] = length;
@@ -234,21 +240,16 @@ export class ProtoWriter {
    */
   entryMessage<M>(field: number, write: (writer: this, message: M) => void, message: M): this {
     const prefixBytes = this.#estimatedPrefixBytes;
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | BYTES);
-    const start = this.#offset;
-    this.#offset += prefixBytes;
+    const start = this.open(field, prefixBytes);
     write(this, message);
-    this.#writeLengthPrefix(start, prefixBytes);
-    return this;
+    return this.close(start, prefixBytes);
   }
 
   /** Writes milliseconds since 1970 (any safe integer) as a google.protobuf.Timestamp. */
   entryTime(field: number, time: number): this {
     const view = this.reserve(VARINT_BYTES_MAX + TIME_BYTES_MAX);
-    return this.commit(
-      putTimestamp(view, putVarint(view, this.#offset, (field << 3) | BYTES), time),
-    );
+    const afterTag = putVarint(view, this.#offset, tagOf(field, BYTES));
+    return this.commit(putTimestamp(view, afterTag, time));
   }
 
   /**
@@ -271,8 +272,8 @@ export class ProtoWriter {
    * of `finish`.
    */
   bytesHeader(field: number, length: number): this {
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2);
-    this.#writeVarint((field << 3) | BYTES);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES);
+    this.#writeVarint(tagOf(field, BYTES));
     this.#writeVarint(length);
     return this;
   }
@@ -303,19 +304,17 @@ export class ProtoWriter {
 
   /** Writes the tag and length of a field, and reserves at least `length` bytes for its content. */
   #beginLengthDelimitedField(field: number, length: number): void {
-    this.#ensureCapacity(VARINT_BYTES_MAX * 2 + length);
+    this.#ensureCapacity(TAG_AND_NUMBER_BYTES + length);
     const view = this.#view;
-    this.#offset = putVarint(view, putVarint(view, this.#offset, (field << 3) | BYTES), length);
+    const afterTag = putVarint(view, this.#offset, tagOf(field, BYTES));
+    this.#offset = putVarint(view, afterTag, length);
   }
 
   #writeVarint(value: number): void {
     this.#offset = putVarint(this.#view, this.#offset, value);
   }
 
-  /**
-   * Grows the buffer, if needed, so that `count` more bytes fit. Most callers ask for two varints:
-   * the field's tag, and its value or length.
-   */
+  /** Grows the buffer, if needed, so that `count` more bytes fit. */
   #ensureCapacity(count: number): void {
     const needed = this.#offset + count;
     if (needed <= this.#buffer.length) return;
@@ -324,6 +323,11 @@ export class ProtoWriter {
     this.#buffer = grown;
     this.#view = viewOf(grown);
   }
+}
+
+/** The number with which every field begins. */
+function tagOf(field: number, wireType: number): number {
+  return (field << 3) | wireType;
 }
 
 function varintBytes(value: number): number {

@@ -93,10 +93,9 @@ export class FileDestination implements Destination {
     const file = await open(path, 'a+', 0o600);
     try {
       const { ino, size } = await file.stat();
-      // Read the last byte. If the file is empty, the buffer keeps its newline, so the file does
-      // not count as torn.
+      // A crash may have left a part of a line, so check the last byte. If the file is empty, the
+      // buffer keeps its newline.
       const { buffer } = await file.read(Buffer.of(NEWLINE), 0, 1, Math.max(size - 1, 0));
-      // A crash may have left a part of a line.
       const isTorn = buffer[0] !== NEWLINE;
       if (isTorn) await file.appendFile('\n');
       await syncFolder(dirname(path));

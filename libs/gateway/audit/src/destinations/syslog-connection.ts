@@ -1,6 +1,8 @@
 /**
- * One TCP or TLS connection to a syslog server. Infers from how the connection closed whether the
- * server may have refused the frames (the syslog messages) that were sent.
+ * One TCP or TLS connection to a syslog server.
+ *
+ * Syslog has no acknowledgements, so a write succeeds even if the server refuses the frames (the
+ * syslog messages). This class infers a possible refusal from how and when the connection closed.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';

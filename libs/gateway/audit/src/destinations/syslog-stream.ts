@@ -11,9 +11,12 @@
  *      carried more than socket buffers hold, or it has closed without a sign of refusal.
  *   2. A new connection sends the kept frames first, in their order.
  *
- * The first write of a connection also waits for a probation period. An immediate refusal therefore
- * fails that write, and so also fails any administrative change that is waiting for its audit
- * record.
+ * A connection goes through three stages:
+ *   probation   Its first write succeeds only if the connection then stays open for a while. So an
+ *               immediate refusal fails the write, and any administrative change that waits for it.
+ *   unproven    Writes succeed at once, and their frames are kept. A refusal now comes too late to
+ *               fail those writes, and is reported through `onRefused` and `refusal`.
+ *   proven      More than `PROOF_BYTES` were sent. Frames are no longer kept.
  */
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
@@ -40,19 +43,11 @@ export class SyslogStream {
   readonly #dial: () => Socket;
   readonly #time: ClockAndTimers;
   #connection: SyslogConnection | undefined;
-  /**
-   * A connection is in `probation` until its first write has succeeded. It is then `unproven`, and
-   * its frames are kept. After more than `PROOF_BYTES` it is `proven`, and frames are no longer
-   * kept.
-   */
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
   #keptFrames = '';
   #keptFramesResent = Promise.resolve();
-  /**
-   * Whether the server has refused a connection, as shown by a failed probation or a TLS alert.
-   * Cleared when a probation succeeds.
-   */
-  #wasRefused = false;
+  /** Set by a failed probation or a TLS alert. Cleared when a probation succeeds. */
+  #needsLongProbation = false;
   /**
    * A suspected refusal of a connection that had passed its probation. The getter `refusal` returns
    * `reason` until a later connection has stayed open for `untilAgeMs`.
@@ -118,14 +113,15 @@ export class SyslogStream {
     await Promise.race([this.#keptFramesResent, once(signal, 'abort')]);
     signal.throwIfAborted();
     await connection.closeOnAbort(signal, connection.write(frames));
-    const probationMs = this.#wasRefused ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
-    this.#wasRefused = !(await connection.staysOpenFor(probationMs));
-    if (this.#wasRefused) throw new Error(connection.refusalReason);
+    const probationMs = this.#needsLongProbation ? PROBATION_MS.afterRefusal : PROBATION_MS.usual;
+    const hasStayedOpen = await connection.staysOpenFor(probationMs);
+    this.#needsLongProbation = !hasStayedOpen;
+    if (!hasStayedOpen) throw new Error(connection.refusalReason);
   }
 
   #onClosed(connection: SyslogConnection): void {
     this.#connection = undefined;
-    this.#wasRefused ||= connection.hasTlsAlert;
+    this.#needsLongProbation ||= connection.hasTlsAlert;
     // Only an unproven connection leaves frames in doubt. During probation the write itself fails,
     // and a proven connection keeps no frames.
     if (this.#stage !== 'unproven') return;

@@ -87,7 +87,6 @@ export class SyslogDestination implements Destination {
   /** Uses a new connected socket for each batch, to detect a closed port and to pick up DNS changes. */
   async #sendDatagrams(messages: readonly string[]): Promise<void> {
     const { host, port } = this.#options;
-    // `isLocal: false` allows a server on another machine.
     const addresses = await checkedAddresses(host, { isLoopbackOnly: false });
     const { address, family } = addresses.find((each) => each.family === 4) ?? addresses[0];
     const socket = createSocket(family === 6 ? 'udp6' : 'udp4');

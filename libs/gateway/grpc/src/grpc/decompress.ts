@@ -58,18 +58,20 @@ export class Decompressor {
     const { compressed = EMPTY, coding } = call;
     const bytesMax = Math.min(SYNC_BYTES_MAX, this.#bytesMax);
     const result = decompressSync(compressed, coding, bytesMax);
-    const exceedsSyncLimit =
-      !Buffer.isBuffer(result) && result.code === StatusCode.resourceExhausted;
-    // The call waits in two cases:
-    //   - The message is small, but the budget for small messages is full. The result is discarded
-    //     to free its memory, and computed again later.
-    //   - The message exceeds the synchronous limit, but may still be within `#bytesMax`.
-    const mustWait = Buffer.isBuffer(result)
-      ? result.length > 0 && this.#heldBytes.small >= this.#heldBytesMax
-      : exceedsSyncLimit && bytesMax < this.#bytesMax;
-    if (!mustWait) return this.#deliver(call, result);
+    if (!this.#mustQueue(result)) return this.#deliver(call, result);
+    // The result is discarded, so that a waiting call holds only its compressed message.
     this.#waiting.add(call);
     this.#startNext();
+  }
+
+  #mustQueue(syncResult: Buffer | Status): boolean {
+    // A small message waits only if the budget for small messages is full.
+    if (Buffer.isBuffer(syncResult)) {
+      return syncResult.length > 0 && this.#heldBytes.small >= this.#heldBytesMax;
+    }
+    // A message above the synchronous limit may still be within the real limit.
+    const exceedsSyncLimit = syncResult.code === StatusCode.resourceExhausted;
+    return exceedsSyncLimit && SYNC_BYTES_MAX < this.#bytesMax;
   }
 
   /** Releases a call's memory. `bytes` is the size of its decompressed message, or 0 if it received none. */
@@ -85,6 +87,7 @@ export class Decompressor {
   }
 
   #startNext(): void {
+    // A waiting message may be small or large, so both budgets must have room.
     const { small, large } = this.#heldBytes;
     if (this.#isRunning || Math.max(small, large) >= this.#heldBytesMax) return;
     const [call] = this.#waiting;

@@ -162,14 +162,11 @@ export class MessageReader {
   #ensureCapacity(needed: number): boolean {
     const oldBuffer = this.#messageBuffer as Buffer;
     if (needed <= oldBuffer.length) return true;
-    // While a request waits for a memory permit (see `onLengthAnnounced` in `unary-call.ts`), its
-    // stream is paused, and the peer can send only the initial flow-control window, normally 64
-    // KiB. The buffer should then be no larger than that window. Growing to the next power of two
-    // ensures this, because the window is a power of two itself.
-    const size = Math.min(
-      this.#messageLength,
-      Math.max(2 ** Math.ceil(Math.log2(needed)), BUFFER_BYTES_MIN),
-    );
+    // Round up to a power of two, so that a paused request takes no more memory than its peer may
+    // send. That is the initial flow-control window, itself a power of two (normally 64 KiB).
+    // A request is paused while it waits for a memory permit (`unary-call.ts`).
+    const nextPowerOfTwo = 2 ** Math.ceil(Math.log2(needed));
+    const size = Math.min(this.#messageLength, Math.max(nextPowerOfTwo, BUFFER_BYTES_MIN));
     const extraBytes = size - oldBuffer.length;
     if (!this.#budget.tryReserve(extraBytes)) return false;
     this.#reservedBytes += extraBytes;

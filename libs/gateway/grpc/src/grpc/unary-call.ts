@@ -37,8 +37,12 @@ import type { CompressedCall } from './decompress.ts';
 export type UnaryHandler = (message: Buffer, call: UnaryCall) => void;
 
 /**
- * Besides the handler, three objects call into this class: the HTTP/2 connection
- * (`StreamReceiver`), the `MessageReader` (`MessageSink`) and the decompressor (`CompressedCall`).
+ * Besides the handler, three objects call into this class. A request passes them in this order:
+ *   1. The HTTP/2 connection (`StreamReceiver`) passes each chunk to `data`.
+ *   2. Off the fast path, a `MessageReader` collects the chunks, and calls `onLengthAnnounced` and
+ *      `onMessage` (`MessageSink`).
+ *   3. The connection calls `onRequestEnd`, which runs the handler. A compressed message first goes
+ *      to the decompressor, and returns through `onDecompressed` (`CompressedCall`).
  */
 export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
   /** The request is a single message, so a peer that does not finish it in time is cut off. */

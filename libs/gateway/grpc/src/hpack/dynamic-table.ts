@@ -46,7 +46,7 @@ export class DynamicTable {
     if (index <= STATIC_INDEX_MAX) return STATIC_TABLE[index] as HeaderField;
     const back = index - STATIC_INDEX_MAX - 1;
     if (back >= this.#count) throw new HpackError('a header field has an index without an entry');
-    return this.#ring[(this.#newest - back) & (this.#ring.length - 1)] as HeaderField;
+    return this.#ring[this.#slotOf(back)] as HeaderField;
   }
 
   /** An entry that is larger than the table empties it (section 4.4). */
@@ -74,22 +74,27 @@ export class DynamicTable {
     this.#evictTo(sizeMax);
   }
 
+  /** The slot of the entry that is `back` entries older than the newest. The mask wraps around. */
+  #slotOf(back: number): number {
+    return (this.#newest - back) & (this.#ring.length - 1);
+  }
+
   #evictTo(size: number): void {
-    const mask = this.#ring.length - 1;
     while (this.#count > 0 && this.#size > size) {
-      const place = (this.#newest - this.#count + 1) & mask;
-      const { name, value } = this.#ring[place] as HeaderField;
+      const oldestSlot = this.#slotOf(this.#count - 1);
+      const { name, value } = this.#ring[oldestSlot] as HeaderField;
       this.#size -= name.length + value.length + ENTRY_OVERHEAD;
-      this.#ring[place] = undefined;
+      this.#ring[oldestSlot] = undefined;
       this.#count--;
     }
   }
 
+  /** Doubles the ring, and moves the entries to its start, the oldest first. */
   #grow(): void {
     const old = this.#ring;
     const ring = new Array<HeaderField | undefined>(old.length * 2);
     for (let back = 0; back < this.#count; back++) {
-      ring[this.#count - 1 - back] = old[(this.#newest - back) & (old.length - 1)];
+      ring[this.#count - 1 - back] = old[this.#slotOf(back)];
     }
     this.#ring = ring;
     this.#newest = this.#count - 1;

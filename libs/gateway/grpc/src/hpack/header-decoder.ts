@@ -7,7 +7,7 @@
  * the table stays in sync with the peer. But its fields are dropped, and `tooLarge` is set.
  *
  * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
- * parts, `SplitBlock` calls `begin`, then `add` and `skipField` as often as needed, then `finish`.
+ * parts, `SplitBlock` calls `begin`, then `decodePart` and `skipField` as needed, then `finish`.
  */
 import { DynamicTable } from './dynamic-table.ts';
 import { BlockEndsError, HpackError } from './hpack-error.ts';
@@ -26,6 +26,10 @@ export interface HeaderList {
 }
 
 const FIELD_OVERHEAD = 32;
+/** The highest set bit of a field's first octet gives its kind. Below these: a plain literal. */
+const INDEXED_FIELD = 0b1000_0000;
+const LITERAL_FOR_TABLE = 0b0100_0000;
+const TABLE_SIZE_UPDATE = 0b0010_0000;
 let scratch = Buffer.allocUnsafeSlow(1_024);
 
 export class HeaderDecoder {
@@ -100,25 +104,26 @@ export class HeaderDecoder {
   }
 
   /**
-   * Decodes one field and returns its end. Changes nothing if the field is incomplete. The leading
-   * bits give its kind: 1 an index, 01 a literal to add to the table, 001 a table size update, 000
-   * any other literal.
+   * Decodes one field and returns its end. Changes nothing if the field is incomplete. Each kind
+   * begins with an integer in the low 7, 6, 5 or 4 bits: a table index, or the new table size.
    */
   #decodeField(bytes: Buffer, at: number, end: number): number {
     const integerReader = this.#integerReader;
     const octet = bytes[at] as number;
-    if (octet >= 0x80) {
+    if (octet >= INDEXED_FIELD) {
       this.#addField(this.#table.field(integerReader.read(bytes, at, end, 7)));
       return integerReader.at;
     }
-    // The index of the field's name begins in the low 6 or 4 bits of the octet.
-    if (octet >= 0x40) return this.#decodeLiteral(bytes, at, end, 6, /* addsToTable */ true);
-    if (octet < 0x20) return this.#decodeLiteral(bytes, at, end, 4, /* addsToTable */ false);
-    // The remaining kind, 001, is a table size update, which is allowed only before a block's first
-    // field.
-    if (this.#listBytes > 0) throw new HpackError('a table size update follows a field');
-    this.#table.resize(integerReader.read(bytes, at, end, 5));
-    return integerReader.at;
+    if (octet >= LITERAL_FOR_TABLE) {
+      return this.#decodeLiteral(bytes, at, end, /* prefixBits */ 6, /* addsToTable */ true);
+    }
+    if (octet >= TABLE_SIZE_UPDATE) {
+      // An update is allowed only before a block's first field.
+      if (this.#listBytes > 0) throw new HpackError('a table size update follows a field');
+      this.#table.resize(integerReader.read(bytes, at, end, 5));
+      return integerReader.at;
+    }
+    return this.#decodeLiteral(bytes, at, end, /* prefixBits */ 4, /* addsToTable */ false);
   }
 
   #decodeLiteral(
@@ -147,8 +152,8 @@ export class HeaderDecoder {
   }
 
   /**
-   * Reads a string, which is Huffman-coded if its first bit is set. Leaves `#integerReader.at` after the
-   * string.
+   * Reads a string, which is Huffman-coded if its first bit is set. Leaves `#integerReader.at`
+   * after the string.
    */
   #readString(bytes: Buffer, start: number, end: number): string {
     const integerReader = this.#integerReader;

@@ -23,6 +23,8 @@ const LENGTHS = [
   24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
 const EOS = 256;
+const NIBBLE_BITS = 4;
+const SYMBOL_BITS = 9;
 const SYMBOL_MASK = 0x1ff;
 const NO_SYMBOL = 0x1ff;
 const PADDING_BITS_MAX = 7;
@@ -30,6 +32,10 @@ const PADDING_BITS_MAX = 7;
 const NODES = EOS;
 /** The state after EOS. It is never left. */
 const FAILED = NODES;
+const TO_FAILED = (FAILED << SYMBOL_BITS) | NO_SYMBOL;
+const ROOT = 0;
+/** 0 is free for this use, because the root is never a child. */
+const NO_CHILD = 0;
 
 const { children, endsWell } = buildTree();
 /**
@@ -49,15 +55,16 @@ export function decodeHuffman(
   end: number,
   out: Uint8Array,
 ): number {
-  let state = 0;
+  let state = ROOT;
   let length = 0;
   for (let at = start; at < end; at++) {
     const octet = bytes[at] as number;
-    const high = transitions[(state << 4) | (octet >> 4)] as number;
+    const high = transitions[(state << NIBBLE_BITS) | (octet >> NIBBLE_BITS)] as number;
     if ((high & SYMBOL_MASK) !== NO_SYMBOL) out[length++] = high & SYMBOL_MASK;
-    const low = transitions[((high >>> 9) << 4) | (octet & 0xf)] as number;
+    state = high >>> SYMBOL_BITS;
+    const low = transitions[(state << NIBBLE_BITS) | (octet & 0xf)] as number;
     if ((low & SYMBOL_MASK) !== NO_SYMBOL) out[length++] = low & SYMBOL_MASK;
-    state = low >>> 9;
+    state = low >>> SYMBOL_BITS;
   }
   if (state === FAILED) throw new HpackError('a header string holds the end-of-string code');
   if (endsWell[state] === 0) throw new HpackError('the padding of a header string is invalid');
@@ -66,7 +73,7 @@ export function decodeHuffman(
 
 /**
  * Builds the decoding tree. The children of node n are at `children[2n]` and `children[2n+1]`. Each
- * is the number of an inner node, or -1 - symbol for a leaf. `endsWell[n]` is 1 if the input may
+ * is the number of an inner node, or negative for a leaf. `endsWell[n]` is 1 if the input may
  * end at node n, because the bits since the last symbol are valid padding.
  */
 function buildTree(): { readonly children: Int32Array; readonly endsWell: Uint8Array } {
@@ -74,26 +81,27 @@ function buildTree(): { readonly children: Int32Array; readonly endsWell: Uint8A
   const symbols = LENGTHS.map((_, symbol) => symbol);
   symbols.sort((a, b) => (LENGTHS[a] as number) - (LENGTHS[b] as number) || a - b);
   let code = 0;
-  let length = 0;
+  let previousBits = 0;
   let nodes = 1;
   for (const symbol of symbols) {
     const bits = LENGTHS[symbol] as number;
     // In a canonical code, each symbol in this order gets the previous code plus one, with zeros
-    // appended up to its length.
-    code *= 2 ** (bits - length);
-    length = bits;
-    let node = 0;
+    // appended up to its length. After 01001, the last code of five bits, comes 010100.
+    code *= 2 ** (bits - previousBits);
+    previousBits = bits;
+    // All bits of the code but the last lead through inner nodes. The last one leads to the leaf.
+    let node = ROOT;
     for (let bit = bits - 1; bit > 0; bit--) {
       const edge = node * 2 + ((code >>> bit) & 1);
-      // 0 means that there is no child yet: node 0 is the root, which is never a child.
-      if (children[edge] === 0) children[edge] = nodes++;
+      if (children[edge] === NO_CHILD) children[edge] = nodes++;
       node = children[edge] as number;
     }
-    children[node * 2 + (code & 1)] = -1 - symbol;
+    children[node * 2 + (code & 1)] = leafOf(symbol);
     code++;
   }
   const endsWell = new Uint8Array(NODES + 1);
-  for (let node = 0, ones = 0; ones <= PADDING_BITS_MAX; ones++) {
+  // Valid padding is 0 to 7 ones, so mark the nodes along that path.
+  for (let node = ROOT, ones = 0; ones <= PADDING_BITS_MAX; ones++) {
     endsWell[node] = 1;
     node = children[node * 2 + 1] as number;
   }
@@ -104,9 +112,10 @@ function buildTransitions(): Uint32Array {
   const table = new Uint32Array((NODES + 1) * 16);
   for (let state = 0; state < NODES; state++) {
     for (let nibble = 0; nibble < 16; nibble++)
-      table[(state << 4) | nibble] = computeTransition(state, nibble);
+      table[(state << NIBBLE_BITS) | nibble] = computeTransition(state, nibble);
   }
-  return table.fill((FAILED << 9) | NO_SYMBOL, NODES << 4);
+  // The last row is that of `FAILED`.
+  return table.fill(TO_FAILED, FAILED << NIBBLE_BITS);
 }
 
 /** Computes one element of `transitions`, by following the nibble's four bits through the tree. */
@@ -115,10 +124,18 @@ function computeTransition(state: number, nibble: number): number {
   let symbol = NO_SYMBOL;
   for (let bit = 3; bit >= 0; bit--) {
     const next = children[node * 2 + ((nibble >> bit) & 1)] as number;
-    if (next === -1 - EOS) return (FAILED << 9) | NO_SYMBOL;
-    if (next < 0) symbol = -1 - next;
-    // After a leaf, which is negative, continue at the root.
-    node = Math.max(next, 0);
+    if (next === leafOf(EOS)) return TO_FAILED;
+    const isLeaf = next < 0;
+    if (isLeaf) symbol = symbolOf(next);
+    node = isLeaf ? ROOT : next;
   }
-  return (node << 9) | symbol;
+  return (node << SYMBOL_BITS) | symbol;
+}
+
+function leafOf(symbol: number): number {
+  return -1 - symbol;
+}
+
+function symbolOf(leaf: number): number {
+  return -1 - leaf;
 }

@@ -1,6 +1,10 @@
 /**
  * Integers of HPACK (RFC 7541, section 5.1): a prefix of 1 to 8 bits, then seven bits per octet.
  *
+ * The prefix is the low bits of the first octet, and holds a small value directly. A prefix of all
+ * ones means that the remainder follows, lowest bits first. The top bit of each further octet says
+ * whether another follows. With a 5-bit prefix, 1337 = 31 + 26 + 10 × 128 is 31, 0x80 | 26, 10.
+ *
  * No number here needs to be larger than 2^28. Larger values and longer encodings are refused, so
  * that no sum can overflow.
  */
@@ -9,20 +13,20 @@ import { BlockEndsError, HpackError } from './hpack-error.ts';
 /** Allows four octets after the prefix, which hold 28 bits. */
 const SHIFT_MAX = 21;
 
-/** Reads integers from one block. `at` is the position after the last one. */
 export class IntegerReader {
+  /** The second result of `read`: the offset after the integer. */
   at = 0;
 
-  /** `at` must be the octet with the prefix, which has `bits` bits. */
-  read(bytes: Uint8Array, at: number, end: number, bits: number): number {
-    if (at >= end) throw new BlockEndsError('a header block ends within an integer');
+  /** Reads the integer at `start`, whose prefix has `bits` bits. */
+  read(bytes: Uint8Array, start: number, end: number, bits: number): number {
+    if (start >= end) throw new BlockEndsError('a header block ends within an integer');
     const prefixMax = (1 << bits) - 1;
-    const prefix = (bytes[at] as number) & prefixMax;
+    const prefix = (bytes[start] as number) & prefixMax;
     if (prefix < prefixMax) {
-      this.at = at + 1;
+      this.at = start + 1;
       return prefix;
     }
-    return this.#readContinuation(bytes, at + 1, end, prefixMax);
+    return this.#readContinuation(bytes, start + 1, end, prefixMax);
   }
 
   #readContinuation(bytes: Uint8Array, from: number, end: number, prefixMax: number): number {

@@ -14,6 +14,9 @@ import { IntegerReader } from './integer.ts';
  */
 const HELD_BYTES_MAX = 32 * 1024;
 const NOTHING = Buffer.alloc(0);
+const LENGTH_PREFIX_BITS = 7;
+/** A flag in the first byte of a literal (RFC 7541, section 6.2.1). */
+const INCREMENTAL_INDEXING = 0x40;
 
 export class SplitBlock {
   readonly #decoder: HeaderDecoder;
@@ -64,21 +67,19 @@ export class SplitBlock {
 function literalEnd(bytes: Buffer): number {
   const integerReader = new IntegerReader();
   const end = bytes.length;
-  let valueStart = 0;
-  // A literal starts with the table index of its name, an HPACK integer that begins in the low 6 or
-  // 4 bits of the first byte. Index 0 means that the name follows as a string. The value comes
-  // last. Each string starts with its length, an integer that begins in the low 7 bits.
-  const nameIndex = integerReader.read(bytes, 0, end, addsToDynamicTable(bytes) ? 6 : 4);
-  if (nameIndex === 0) {
-    const nameLength = integerReader.read(bytes, integerReader.at, end, 7);
-    valueStart = integerReader.at + nameLength;
-  } else {
-    valueStart = integerReader.at;
-  }
-  const valueLength = integerReader.read(bytes, valueStart, end, 7);
+  // A literal is `table index of the name · [name length · name] · value length · value`.
+  // Each number is an HPACK integer, which begins in the low bits (the prefix) of its first byte.
+  const indexPrefixBits = addsToDynamicTable(bytes) ? 6 : 4;
+  const nameIndex = integerReader.read(bytes, 0, end, indexPrefixBits);
+  const isNameSpelledOut = nameIndex === 0;
+  const nameLength = isNameSpelledOut
+    ? integerReader.read(bytes, integerReader.at, end, LENGTH_PREFIX_BITS)
+    : 0;
+  const valueStart = integerReader.at + nameLength;
+  const valueLength = integerReader.read(bytes, valueStart, end, LENGTH_PREFIX_BITS);
   return integerReader.at + valueLength;
 }
 
 function addsToDynamicTable(bytes: Buffer): boolean {
-  return ((bytes[0] as number) & 0x40) !== 0;
+  return ((bytes[0] as number) & INCREMENTAL_INDEXING) !== 0;
 }

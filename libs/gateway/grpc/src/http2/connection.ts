@@ -38,6 +38,9 @@ export interface RequestHandler<Request> {
 
 /** Each new stream refunds this many tokens to the budget of useless frames. */
 const USELESS_FRAMES_PER_STREAM = 2;
+const STREAM_ID_MAX = 0x7fff_ffff;
+/** The priority fields: 4 bytes of stream dependency, and 1 of weight. */
+const PRIORITY_BYTES = 5;
 
 export class Http2Connection<Request = unknown> implements SenderHost {
   /** The current time. `Http2Session` sets it. */
@@ -49,6 +52,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #output: Output;
   readonly #sender: Sender;
   readonly #headDecoder: RequestHeadDecoder<Request>;
+  /** Collects a header block that is split over HEADERS and CONTINUATION frames. */
   readonly #partialBlock: HeaderBlock;
   readonly #peerSettings = new PeerSettings();
   readonly #streams = new Map<number, Http2Stream>();
@@ -71,11 +75,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   readonly #initialStreamWindow: number;
   #connectionReceiveWindow: number;
   #settingsSeen = false;
-  /**
-   * Streams with higher ids are refused, as GOAWAY has announced. Before GOAWAY it is the highest
-   * possible id, 2^31-1, which equals `WINDOW_MAX`.
-   */
-  #acceptedIdMax = WINDOW_MAX;
+  /** Lowered at GOAWAY, which announces that streams with higher ids are refused. */
+  #acceptedIdMax = STREAM_ID_MAX;
 
   constructor(options: {
     readonly limits: Http2Limits;
@@ -123,7 +124,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#acceptedIdMax = this.#lastId;
   }
 
-  /** Handles one frame of the peer. Throws `ConnectionError` or `HpackError`. */
+  /**
+   * Handles one frame of the peer. `id` is its stream, or 0 for the connection itself. The payload
+   * is `bytes` from `start` to `end`. Throws `ConnectionError` or `HpackError`.
+   */
   readonly handleFrame = (
     type: number,
     flags: number,
@@ -132,7 +136,8 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     start: number,
     end: number,
   ): void => {
-    if (this.#partialBlock.streamId !== 0 && type !== FrameType.continuation) {
+    const awaitsContinuation = this.#partialBlock.streamId !== 0;
+    if (awaitsContinuation && type !== FrameType.continuation) {
       throw protocolError('a frame within a header block');
     }
     if (!this.#settingsSeen && type !== FrameType.settings) throw protocolError('no SETTINGS');
@@ -224,13 +229,15 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #onData(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
     this.#consumeConnectionWindow(end - start);
     const stream = this.#findOpenStream(id, 'DATA');
+    // `from` and `to` enclose the body bytes. Flow control also counts the padding around them.
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
       to = end - paddingOf(bytes, start, end);
       from = start + 1;
     }
+    const hasBodyBytes = from < to;
     if (stream === undefined || !stream.remoteOpen)
-      return this.#onFrameAfterEnd(id, stream, from < to);
+      return this.#onFrameAfterEnd(id, stream, hasBodyBytes);
     stream.receiveWindow -= end - start;
     if (stream.receiveWindow < 0) return this.#streamError(stream, ErrorCode.flowControlError);
     stream.receivedBytes += to - from;
@@ -238,7 +245,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     // Clear `remoteOpen` before delivering the data. The receiver may answer at once, for example
     // to refuse the data, and `onLocalEnd` would otherwise send a needless reset.
     if (endsStream) stream.remoteOpen = false;
-    if (from < to) stream.receiver?.data(bytes, from, to);
+    if (hasBodyBytes) stream.receiver?.data(bytes, from, to);
     else if (!endsStream) this.#chargeUselessFrame();
     if (endsStream) this.#onRemoteEnd(stream);
     else if (stream.alive) this.#replenishStreamWindow(stream);
@@ -255,19 +262,18 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   }
 
   #onHeaders(flags: number, id: number, bytes: Buffer, start: number, end: number): void {
-    // Streams that a client opens have odd ids.
-    if ((id & 1) === 0) throw protocolError('HEADERS on a stream that a client cannot open');
+    if (!isClientStream(id)) throw protocolError('HEADERS on a stream that a client cannot open');
     let [from, to] = [start, end];
     if ((flags & Flag.padded) !== 0) {
       to = end - paddingOf(bytes, start, end);
       from = start + 1;
     }
     if ((flags & Flag.priority) !== 0) {
-      // Skip the priority fields: 4 bytes of stream dependency, and 1 of weight.
-      from += 5;
+      from += PRIORITY_BYTES;
       if (from > to) throw frameSizeError('HEADERS');
     }
     const endsStream = (flags & Flag.endStream) !== 0;
+    // A complete block is a request if its stream id is new, and otherwise a request's trailers.
     if ((flags & Flag.endHeaders) === 0)
       this.#partialBlock.begin(id, endsStream, bytes.subarray(from, to));
     else if (id > this.#lastId)
@@ -287,10 +293,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #onTrailers(id: number, endsStream: boolean, isValid: boolean): void {
     const stream = this.#streams.get(id);
+    if (stream === undefined && !this.#endedEarly.has(id)) {
+      throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS on a closed stream');
+    }
     if (stream === undefined || !stream.remoteOpen) {
-      if (stream === undefined && !this.#endedEarly.has(id)) {
-        throw new ConnectionError(ErrorCode.streamClosed, 'HEADERS on a closed stream');
-      }
       return this.#onFrameAfterEnd(id, stream, /* hasBodyBytes */ false);
     }
     if (isValid && endsStream) this.#onRemoteEnd(stream);
@@ -352,7 +358,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
    * is not 5 bytes long, the frame is a stream error (RFC 9113, section 6.3).
    */
   #onPriority(id: number, length: number): void {
-    if (length === 5) return this.#chargeUselessFrame();
+    if (length === PRIORITY_BYTES) return this.#chargeUselessFrame();
     const stream = this.#streams.get(id);
     if (stream === undefined) this.#chargeUselessFrame();
     else this.#streamError(stream, ErrorCode.frameSizeError);
@@ -360,6 +366,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 
   #onWindowUpdate(id: number, bytes: Buffer, start: number, end: number): void {
     if (end - start !== 4) throw frameSizeError('WINDOW_UPDATE');
+    // The mask clears the reserved top bit.
     const increment = bytes.readUInt32BE(start) & WINDOW_MAX;
     if (id === 0) {
       if (increment === 0) throw protocolError('a WINDOW_UPDATE of 0');
@@ -379,7 +386,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     // error. It is tolerated, because clients on gRPC's C core (Python, Ruby, PHP) do it when a
     // deadline passes before HEADERS are sent. `#lastId` is not advanced, because the client may
     // still open streams with lower ids.
-    if (id > this.#lastId && (id & 1) === 1) return this.#chargeReset();
+    if (id > this.#lastId && isClientStream(id)) return this.#chargeReset();
     const stream = this.#findOpenStream(id, 'RST_STREAM');
     if (stream === undefined) return this.#chargeUselessFrame();
     this.#chargeReset();
@@ -425,7 +432,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   #findOpenStream(id: number, what: string): Http2Stream | undefined {
     const recent = this.#lastUsedStream;
     if (recent?.id === id) return recent;
-    if (id > this.#lastId || (id & 1) === 0) throw protocolError(`${what} on an idle stream`);
+    if (id > this.#lastId || !isClientStream(id)) throw protocolError(`${what} on an idle stream`);
     const stream = this.#streams.get(id);
     if (stream !== undefined) this.#lastUsedStream = stream;
     return stream;
@@ -465,6 +472,10 @@ export class Http2Connection<Request = unknown> implements SenderHost {
     this.#connectionReceiveWindow = size;
   }
 
+  /**
+   * A stream keeps its initial window until half of that is used. From then on, the window is
+   * refilled to `streamWindowBytes` whenever less than half of that size is left.
+   */
   readonly #replenishStreamWindow = (stream: Http2Stream): void => {
     // Most requests fit the initial window, and need no WINDOW_UPDATE.
     const isSmall =
@@ -524,6 +535,11 @@ export class Http2Connection<Request = unknown> implements SenderHost {
 }
 
 const NOTHING = Buffer.alloc(0);
+
+/** Streams that a client opens have odd ids. */
+function isClientStream(id: number): boolean {
+  return (id & 1) === 1;
+}
 
 function uint32(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(4);

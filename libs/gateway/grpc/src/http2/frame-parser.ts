@@ -5,15 +5,11 @@
  * into its own buffer. Views stay valid while they are referenced, so chunks must not be
  * overwritten.
  */
-import {
-  ConnectionError,
-  ErrorCode,
-  FRAME_BYTES_MAX,
-  FRAME_HEAD_BYTES,
-  WINDOW_MAX,
-} from './protocol.ts';
+import { ConnectionError, ErrorCode, FRAME_BYTES_MAX, FRAME_HEAD_BYTES } from './protocol.ts';
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1');
+/** Clears the reserved top bit of a stream id. */
+const STREAM_ID_MASK = 0x7fff_ffff;
 
 /** The payload is `bytes[start..end)`. */
 export type FrameSink = (
@@ -73,14 +69,12 @@ export class FrameParser {
    * type, 1 of flags and 4 of stream id.
    */
   #deliver(bytes: Buffer, at: number, length: number): void {
-    // `WINDOW_MAX` (2^31-1) serves as a mask here, which clears the reserved top bit of the stream
-    // id.
     const id =
       (((bytes[at + 5] as number) << 24) |
         ((bytes[at + 6] as number) << 16) |
         ((bytes[at + 7] as number) << 8) |
         (bytes[at + 8] as number)) &
-      WINDOW_MAX;
+      STREAM_ID_MASK;
     const start = at + FRAME_HEAD_BYTES;
     const [type, flags] = [bytes[at + 3] as number, bytes[at + 4] as number];
     this.#sink(type, flags, id, bytes, start, start + length);

@@ -71,8 +71,10 @@ export class Output {
     // a short view would keep the whole buffer out of the pool.
     const copied = !this.#canReuseBuffers || socket.writableLength > 0;
     const chunk = bytes.subarray(0, length);
-    if (!socket.write(copied ? Buffer.from(chunk) : chunk)) this.#blocked = true;
-    if (copied || socket.writableLength === 0) recycle(bytes);
+    const acceptsMore = socket.write(copied ? Buffer.from(chunk) : chunk);
+    if (!acceptsMore) this.#blocked = true;
+    const isBufferFree = copied || socket.writableLength === 0;
+    if (isBufferFree) recycle(bytes);
   }
 
   onDrain(): void {

@@ -8,7 +8,10 @@
 const COPIED_BYTES_MAX = 1_024;
 const BLOCK_BYTES_MIN = 128;
 const BLOCK_BYTES_MAX = 16 * 1024;
-/** The chunk array is compacted once at least this many chunks, and at least half of it, have been sent. */
+/**
+ * The chunk array is compacted once at least this many chunks, and at least half of it, have been
+ * sent.
+ */
 const COMPACT_AFTER_CHUNKS = 64;
 const EMPTY = Buffer.alloc(0);
 
@@ -54,13 +57,11 @@ export class SendQueue {
   #dropFirstChunk(): void {
     this.#firstChunkOffset = 0;
     this.#chunks[this.#firstChunkIndex++] = EMPTY;
-    if (
-      this.#firstChunkIndex < COMPACT_AFTER_CHUNKS ||
-      this.#firstChunkIndex * 2 < this.#chunks.length
-    )
-      return;
-    this.#chunks = this.#chunks.slice(this.#firstChunkIndex);
-    this.#firstChunkIndex = 0;
+    const sentChunks = this.#firstChunkIndex;
+    if (sentChunks >= COMPACT_AFTER_CHUNKS && sentChunks * 2 >= this.#chunks.length) {
+      this.#chunks = this.#chunks.slice(sentChunks);
+      this.#firstChunkIndex = 0;
+    }
   }
 
   #newBlock(bytesMin: number): void {

@@ -5,8 +5,8 @@
  * Invariants
  *   1. DATA never exceeds the connection's window, the stream's window, or the smallest maximum
  *      frame size.
- *   2. A stream is in `#queuedStreams` exactly while it has a queue. After it has sent a frame, it moves
- *      behind the others.
+ *   2. A stream is in `#queuedStreams` exactly while it has a queue. After it has sent a frame, it
+ *      moves behind the others.
  *   3. While the socket applies backpressure, DATA stays in the queues. Their size is limited by
  *      the windows and the number of streams.
  *   4. `queuedBytes` is the sum over all queues.
@@ -42,6 +42,8 @@ export interface SenderHost {
   resetStream(stream: Http2Stream, code: ErrorCode): void;
 }
 
+/** A `sendRoomThreshold` that no queue can shrink to. */
+const NEVER_NOTIFY = -1;
 const COPY_BY_LOOP_MAX = 48;
 const BACKLOG_BYTES = 256 * 1024;
 /**
@@ -255,10 +257,9 @@ export class Sender implements StreamSender {
     this.#queuedBytes -= length;
     stream.sendWindow -= length;
     stream.lastProgressMs = this.#host.nowMs;
-    // When the queue shrinks to `sendRoomThreshold` bytes, the receiver gets a single notification. -1
-    // disables the notification.
+    // The receiver gets a single notification when the queue shrinks to `sendRoomThreshold` bytes.
     if (queue.length <= stream.sendRoomThreshold) {
-      stream.sendRoomThreshold = -1;
+      stream.sendRoomThreshold = NEVER_NOTIFY;
       this.#streamsWithRoom.push(stream);
     }
     if (queue.length === 0) this.#onQueueEmptied(stream);

@@ -18,14 +18,7 @@ import { Http2Connection, type RequestHandler } from './connection.ts';
 import { FrameParser } from './frame-parser.ts';
 import { firstWindowOf, type Http2Limits } from './limits.ts';
 import { Output } from './output.ts';
-import {
-  ConnectionError,
-  ErrorCode,
-  FrameType,
-  SettingId,
-  WINDOW_DEFAULT,
-  WINDOW_MAX,
-} from './protocol.ts';
+import { ConnectionError, ErrorCode, FrameType, SettingId, WINDOW_DEFAULT } from './protocol.ts';
 import { encodeSettings } from './settings.ts';
 
 export interface SessionOwner {
@@ -43,6 +36,10 @@ const KEEPALIVE_PING_PAYLOAD = Buffer.from('keepaliv', 'latin1');
 const DRAIN_PING_PAYLOAD = Buffer.from('drain...', 'latin1');
 /** If the peer does not answer the PING of a drain, the final GOAWAY is sent after this time. */
 const DRAIN_PING_MS_MAX = 1_000;
+const STREAM_ID_MAX = 2 ** 31 - 1;
+/** The stream id of frames that concern the whole connection. */
+const CONNECTION_STREAM = 0;
+const NO_FLAGS = 0;
 
 export class Http2Session {
   readonly #socket: Duplex;
@@ -110,10 +107,9 @@ export class Http2Session {
       this.#sendFinalGoaway();
       return this.#end();
     }
-    // `WINDOW_MAX` (2^31-1) is also the highest stream id, so this GOAWAY refuses nothing.
-    this.#sendGoaway(WINDOW_MAX, ErrorCode.noError, '');
-    // The zeros mean no flags and stream 0, which stands for the whole connection.
-    this.#output.writeFrame(FrameType.ping, 0, 0, DRAIN_PING_PAYLOAD);
+    // With the highest possible id, this GOAWAY refuses no stream.
+    this.#sendGoaway(STREAM_ID_MAX, ErrorCode.noError, '');
+    this.#output.writeFrame(FrameType.ping, NO_FLAGS, CONNECTION_STREAM, DRAIN_PING_PAYLOAD);
     this.#connection.drainStreams();
   }
 
@@ -153,11 +149,11 @@ export class Http2Session {
       [SettingId.initialWindowSize, firstWindowOf(this.#limits)],
       [SettingId.maxHeaderListSize, headerListBytesMax],
     ]);
-    this.#output.writeFrame(FrameType.settings, 0, 0, settings);
+    this.#output.writeFrame(FrameType.settings, NO_FLAGS, CONNECTION_STREAM, settings);
     // SETTINGS sets only the windows of streams. The connection's window needs a WINDOW_UPDATE.
     const windowIncrement = Buffer.alloc(4);
     windowIncrement.writeUInt32BE(connectionWindowBytes - WINDOW_DEFAULT);
-    this.#output.writeFrame(FrameType.windowUpdate, 0, 0, windowIncrement);
+    this.#output.writeFrame(FrameType.windowUpdate, NO_FLAGS, CONNECTION_STREAM, windowIncrement);
   }
 
   #read(chunk: Buffer): void {
@@ -206,7 +202,7 @@ export class Http2Session {
       if (nowMs - this.#keepaliveSentAtMs > keepaliveTimeoutMs) this.destroy();
     } else if (nowMs - this.#lastActivityMs > keepaliveMs) {
       this.#keepaliveSentAtMs = nowMs;
-      this.#output.writeFrame(FrameType.ping, 0, 0, KEEPALIVE_PING_PAYLOAD);
+      this.#output.writeFrame(FrameType.ping, NO_FLAGS, CONNECTION_STREAM, KEEPALIVE_PING_PAYLOAD);
     }
   }
 
@@ -256,6 +252,6 @@ export class Http2Session {
     payload.writeUInt32BE(lastId, 0);
     payload.writeUInt32BE(code, 4);
     payload.write(message, 8, 'latin1');
-    this.#output.writeFrame(FrameType.goaway, 0, 0, payload);
+    this.#output.writeFrame(FrameType.goaway, NO_FLAGS, CONNECTION_STREAM, payload);
   }
 }

@@ -29,10 +29,10 @@ export class HealthController {
   @Get('readyz')
   async ready(@Req() request: HttpRequest): Promise<Healthy> {
     // A verbose request also runs the slower checks that query other processes.
-    const inquires = hasQueryParameter(request, 'verbose');
+    const includesAsyncNotes = hasQueryParameter(request, 'verbose');
     const awaitsCatchUp = hasQueryParameter(request, 'caught-up');
     return answer(
-      await this.#health.answer({ kind: 'ready', includesAsyncNotes: inquires, awaitsCatchUp }),
+      await this.#health.answer({ kind: 'ready', includesAsyncNotes, awaitsCatchUp }),
       request,
     );
   }

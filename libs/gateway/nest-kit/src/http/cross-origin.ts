@@ -119,6 +119,7 @@ export class CorsPolicy {
   }
 }
 
+/** For `https://*.example.com`, `scheme` is `https://` and `domain` is `.example.com`. */
 function matches(origin: string, [scheme = '', domain = '']: readonly string[]): boolean {
   const subdomain = origin.slice(scheme.length, -domain.length);
   return origin === scheme + subdomain + domain && SUBDOMAIN.test(subdomain);

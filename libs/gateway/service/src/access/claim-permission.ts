@@ -15,7 +15,7 @@ export const CLAIM_RANGES_MAX = 100;
 
 const ESCAPE_OR_CLAIM = /(\$\$\{|\$\{[^{}]*\}?)/;
 const CLAIM = /^\$\{(\S+)\}$/;
-/** ASCII punctuation, except the characters that have a meaning in a permission. */
+/** ASCII punctuation, except `*`, `$`, `{` and `}`, which have a meaning in a permission. */
 const SEPARATOR = /^(?![*${}])[!-/:-@[-`|~]/;
 
 export interface ClaimPermission {
@@ -26,7 +26,7 @@ export interface ClaimPermission {
   readonly claims: readonly string[];
   /**
    * The text of the key before, between and after the claims. `literals[i]` precedes `claims[i]`,
-   * and `literals[i + 1]` follows it.
+   * and `literals[i + 1]` follows it. For `users/${sub}/*`, the literals are `users/` and `/`.
    */
   readonly literals: readonly string[];
   readonly isPrefix: boolean;
@@ -55,18 +55,19 @@ export function parseClaimPermission(text: string): ClaimPermission | string {
   if (typeof parsed === 'string') return parsed;
   const head = `${text.split(':', 2).join(':')}:`;
   const isPrefix = text.endsWith('*');
+  const keyPattern = text.slice(head.length, isPrefix ? -1 : undefined);
   const claims: string[] = [];
   const literals = [''];
   // `split` keeps the matches, so each part is a claim, an escape or plain text. A claim starts a
   // new literal. Escapes and plain text extend the last literal.
-  for (const part of text.slice(head.length, isPrefix ? -1 : undefined).split(ESCAPE_OR_CLAIM)) {
+  for (const part of keyPattern.split(ESCAPE_OR_CLAIM)) {
     const claim = CLAIM.exec(part)?.[1];
     if (claim !== undefined) {
       claims.push(claim);
       literals.push('');
     } else if (part.startsWith('${')) {
       return `"${text}" has a malformed claim: write \${name}, or $\${ for a literal \${`;
-    } else literals[claims.length] += unescapeClaims(part);
+    } else literals[literals.length - 1] += unescapeClaims(part);
   }
   const unseparated = claims.find((_, i) => {
     const after = literals[i + 1] ?? '';

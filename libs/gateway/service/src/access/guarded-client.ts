@@ -7,9 +7,17 @@
  * of the rules that allowed it. If that revision is outdated, the store rejects the command, which
  * is then authorized again. A read is authorized again if the rules changed while it ran.
  *
- * The authorizing methods take a function `needsOf…`, which lists the required permissions, and its
- * argument (undefined if it takes none). Throughout, an undefined `user` means an unrestricted
- * caller.
+ * The gateway has only a cached copy of the rules. Four methods authorize a request:
+ *   - `#cachedRefusal` uses that copy, and is synchronous.
+ *   - `#authorize` reloads the rules before it denies. Reads and writes use it.
+ *   - `#authorizeByLatestRules` also reloads before it allows, for requests that reach no storage.
+ *   - `#runWithLeaderlessAuthorization` is for reports that must work without a leader.
+ *
+ * Each takes a function `needsOf…`, which lists the required permissions, and its argument
+ * (undefined if it takes none).
+ *
+ * Throughout, an undefined `user` means an unrestricted caller. An isolated user is a guest, or one
+ * confined by permissions that refer to the claims in its token.
  *
  * Invariant: every write and every read is allowed by the rules in force when it takes effect.
  */
@@ -212,7 +220,8 @@ export class GuardedClient implements KvClient {
    */
   async write(request: WriteRequest & RequestStep, timeoutMs: number): Promise<WriteResult> {
     const deadlineMs = performance.now() + timeoutMs;
-    for (let attempt = 0, leftMs = timeoutMs; attempt < ATTEMPTS_MAX && leftMs > 0; attempt++) {
+    let leftMs = timeoutMs;
+    for (let attempt = 0; attempt < ATTEMPTS_MAX && leftMs > 0; attempt++) {
       // Read the revision first: the rules may change during the authorization.
       const { revision } = this.#access;
       // Check synchronously first, so that an allowed write need not await `#authorize`.
@@ -231,8 +240,8 @@ export class GuardedClient implements KvClient {
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
-      // `withGuestIdempotencyKey` hashes the idempotency key together with the command, so that guests who
-      // choose the same key do not conflict.
+      // A guest's idempotency key is hashed together with the command, so that guests who choose
+      // the same key do not conflict.
       const command = this.#withCurrentPrincipal(
         user?.isGuest === true ? withGuestIdempotencyKey(request) : request,
       );
@@ -245,10 +254,9 @@ export class GuardedClient implements KvClient {
         // when they are in force at this gateway too.
         await this.#access.loadRevisionOnAllThreads(result.outcome.access);
       }
-      // If the rules were outdated, the next attempt uses the new ones: the cluster client loads
-      // them before it returns the result.
       if (!hadOutdatedRules(result))
         return user && isIsolated(user) ? withoutQuotaUsage(result) : result;
+      // The next attempt uses the new rules, which the cluster client has already loaded.
       leftMs = Math.floor(deadlineMs - performance.now());
     }
     const detail = 'The access rules kept changing. Nothing was written. Try again.';
@@ -256,9 +264,8 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Checks the user's right to the leases in a write. An isolated user (a guest, or one confined by
-   * claim-based permissions) may use no lease of another user. Returns undefined if the write can
-   * be sent at once.
+   * Checks the user's right to the leases in a write. An isolated user may use no lease of another
+   * user. Returns undefined if the write can be sent at once.
    */
   #checkLeases(
     user: KnownUser,
@@ -348,9 +355,9 @@ export class GuardedClient implements KvClient {
   }
 
   /**
-   * Opens a watch, and authorizes it again whenever the rules change. `#limits.watch` takes one of
-   * the user's watch slots, or refuses. Failures are reported through `sink.end`, so even a refused
-   * watch is opened, and then ended at once.
+   * Opens a watch, and authorizes it again whenever the rules change. The watch takes one of the
+   * user's limited watch slots. Failures are reported through `sink.end`, so even a refused watch
+   * is opened, and then ended at once.
    *
    * A watch ends in one of three ways, each of which runs `cleanUp`:
    *   - The caller closes it (`close`).
@@ -564,16 +571,16 @@ export class GuardedClient implements KvClient {
    * the caller is unrestricted.
    */
   get #userOrFailure(): KnownUser | Failure | undefined {
-    // `isOwner` exempts the caller from the rules. `isKnown` means that the caller has
-    // authenticated. `mapped` is set if the caller is not a user of the store, and gets its roles
-    // from its groups or as a guest.
     const { isOwner, revoked, isKnown, mapped } = this.#caller;
     if (revoked !== undefined) return revoked;
     const { rules } = this.#access;
+    // A `mapped` caller is not a user of the store. It gets roles from its groups, or as a guest.
     if (mapped !== undefined)
       return rules.resolve(this.#caller) ?? unknownCallerFailure(this.#caller);
-    if (isOwner === true || !rules.hasUsers) return undefined;
-    const user = isKnown === true ? rules.resolve(this.#caller) : undefined;
+    const isExemptFromRules = isOwner === true || !rules.hasUsers;
+    if (isExemptFromRules) return undefined;
+    const hasAuthenticated = isKnown === true;
+    const user = hasAuthenticated ? rules.resolve(this.#caller) : undefined;
     return user ?? unknownCallerFailure(this.#caller);
   }
 

@@ -10,6 +10,7 @@ const FIRST = new Uint8Array(0);
 export const ALL_KEYS: KeyRange = { from: FIRST, to: undefined };
 
 export function onlyKey(key: Uint8Array): KeyRange {
+  // In byte order, the next possible key is this one followed by a zero byte.
   return { from: key, to: Buffer.concat([key, Buffer.of(0)]) };
 }
 

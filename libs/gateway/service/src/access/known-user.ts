@@ -48,7 +48,7 @@ export interface KnownUser extends UserLimits {
 interface ParsedRole {
   readonly literal: readonly LiteralPermission[];
   readonly withClaims: readonly ClaimPermission[];
-  /** Set if a literal permission looks like a claim reference, which can happen in roles stored by 0.3.0. */
+  /** Set if a literal permission looks like a claim reference, as in some roles stored by 0.3.0. */
   readonly warning: string | undefined;
 }
 
@@ -88,23 +88,19 @@ export class RoleTable {
     const keyPrefix = isMapped ? '' : (user.namespace_prefix ?? '');
     const prefixRange = keysWithPrefix(Buffer.from(keyPrefix));
     const expander = new ClaimExpander(claims, this.#separators);
-    // A guest gets only permissions on keys (the service `kvstore`), whatever else its roles grant.
-    const unnarrowedGrants = bindings.flatMap(({ roles, namespaces }) =>
-      roles
-        .flatMap((name) => this.#roles.get(name) ?? [])
-        .flatMap((role) => expander.permissionsOf(role))
-        .filter(({ service }) => service === 'kvstore' || !isGuest)
-        .map((permission) => ({ ...permission, namespaces })),
+    const unnarrowedGrants = bindings.flatMap((binding) =>
+      this.#grantsOf(binding, expander, isGuest),
     );
     // If none of a binding's roles exist, the binding gives a mapped user no namespaces. A stored
     // user keeps its namespaces in any case.
     const effectiveBindings = bindings.filter(
       ({ roles }) => !isMapped || roles.some((it) => this.has(it)),
     );
-    const missingRoles = rolesOf(bindings).filter((role) => !this.has(role));
+    const roleNames = rolesOf(bindings);
+    const missingRoles = roleNames.filter((role) => !this.has(role));
     return {
       ...user,
-      roles: rolesOf(bindings).filter((role) => this.has(role)),
+      roles: roleNames.filter((role) => this.has(role)),
       namespaces: namespacesOf(effectiveBindings),
       isGuest,
       claimValues: expander.values.size === 0 ? undefined : Object.fromEntries(expander.values),
@@ -114,9 +110,22 @@ export class RoleTable {
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
         ...missingRoles.map((role) => `The role ${role} does not exist.`),
         ...expander.warnings,
-        ...rolesOf(bindings).flatMap((role) => this.#roles.get(role)?.warning ?? []),
+        ...roleNames.flatMap((role) => this.#roles.get(role)?.warning ?? []),
       ],
     };
+  }
+
+  /** A guest gets only permissions on keys (the service `kvstore`), whatever its roles grant. */
+  #grantsOf(
+    { roles, namespaces }: RoleBinding,
+    expander: ClaimExpander,
+    isGuest: boolean,
+  ): (Grant & LiteralPermission)[] {
+    return roles
+      .flatMap((name) => this.#roles.get(name) ?? [])
+      .flatMap((role) => expander.permissionsOf(role))
+      .filter(({ service }) => service === 'kvstore' || !isGuest)
+      .map((permission) => ({ ...permission, namespaces }));
   }
 }
 

@@ -5,7 +5,7 @@
  *
  *   - The lease's owner and administrators may do both.
  *   - Another user must be allowed to write all of its keys, and the lease must have at least one
- *     key.
+ *     key. A user who may write the whole namespace may keep even an empty lease alive.
  *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by a
  *     user who may write all of its keys.
  *
@@ -41,9 +41,9 @@ export async function refusalOfLeaseChange(
   // A user who may write the whole namespace may keep any of its leases alive. An administrator
   // with that permission may also revoke them. Neither case needs to read the lease.
   if (mayWrite(ALL_KEYS) && (isKeepAlive || isAdministrator)) return undefined;
-  // Read the lease with one page of its keys at a time, until the request is decided or every key
-  // has been checked.
-  for (let from: Uint8Array | undefined = new Uint8Array(0); from !== undefined;) {
+  // Each query returns the lease with one page of its keys. `from` is where the next page begins.
+  let from: Uint8Array | undefined = new Uint8Array(0);
+  while (from !== undefined) {
     const query: LeaseQuery = { kind: 'lease', namespace, lease, from };
     const answer = await client.query(query, LINEARIZABLE, timeoutMs);
     if (isFailure(answer)) return answer;
@@ -57,6 +57,7 @@ export async function refusalOfLeaseChange(
     // answers by its idempotency key.
     if (found === undefined) return undefined;
     if (!hasOwner && isKeepAlive) return undefined;
+    // From here on, the keys decide. An empty lease would pass their check for every user.
     if (hasOwner && found.count === 0) {
       const detail =
         'The lease belongs to another user and has no keys. Ask its owner or an administrator.';

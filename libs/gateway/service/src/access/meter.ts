@@ -48,14 +48,16 @@ export class CellMeter implements Meter {
   charge(rate: Rate, perSecond: number, count: number, cannotBeRefused: boolean): number {
     const nowMs = performance.now();
     const debtCell = DEBT_CELLS[rate];
-    const drained = ((nowMs - this.#get(debtCell + 1)) * perSecond) / SECOND_MS;
+    const changedAtCell = debtCell + 1;
+    const drained = ((nowMs - this.#get(changedAtCell)) * perSecond) / SECOND_MS;
     const debt = Math.max(this.#get(debtCell) - drained, 0);
-    // The debt plus `count` must fit one second's allowance. A `count` that alone exceeds the
-    // allowance is admitted if nothing is owed.
-    const excess = debt - Math.max(perSecond - count, 0);
+    // The debt plus `count` must fit one second's allowance: at 100 a second, a count of 30 is
+    // admitted up to a debt of 70. A count of 500 would never fit, so it is admitted at debt 0.
+    const debtMax = Math.max(perSecond - count, 0);
+    const excess = debt - debtMax;
     if (excess > 0 && !cannotBeRefused) return Math.ceil((excess / perSecond) * SECOND_MS);
     this.#set(debtCell, debt + count);
-    this.#set(debtCell + 1, nowMs);
+    this.#set(changedAtCell, nowMs);
     const paidOffAtMs = nowMs + ((debt + count) / perSecond) * SECOND_MS;
     this.#set(PAID_OFF_AT_CELL, Math.max(this.#get(PAID_OFF_AT_CELL), paidOffAtMs));
     return 0;

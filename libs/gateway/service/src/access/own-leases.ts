@@ -60,6 +60,13 @@ export class OwnLeases {
     }
     if (leases.length === 0 && this.#lastCheck === undefined) return undefined;
     const refusals = leases.map((lease) => this.#checkOwner(user, request, lease, timeoutMs));
+    return this.#firstRefusalInOrder(refusals);
+  }
+
+  /** Resolves with the first refusal, if any, but only after the previous check has ended. */
+  #firstRefusalInOrder(
+    refusals: readonly Promise<Failure | undefined>[],
+  ): Promise<Failure | undefined> {
     const previousCheck = this.#lastCheck;
     const check = Promise.all([Promise.all(refusals), previousCheck]).then(([refusalPerLease]) =>
       refusalPerLease.find(isFailure),

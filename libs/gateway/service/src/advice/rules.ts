@@ -50,7 +50,9 @@ const SLOW_SYNC_US = 100_000;
 const WRITES_PER_MINUTE_MIN = 100;
 /** The disk space that a revision takes in addition to its key and value. */
 const REVISION_OVERHEAD_BYTES = 150;
-/** History is large if it reaches both this multiple of the live data and this fraction of the disk. */
+/**
+ * History is large if it reaches both this multiple of the live data and this fraction of the disk.
+ */
 const HISTORY_LARGE = { ofLive: 3, ofDisk: 0.1 };
 /**
  * The CPU use from which a thread counts as saturated. The "last minute" window covers only 55 to
@@ -209,8 +211,8 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
 
 /**
  * Advises how to enlarge the cache. In order of preference:
- *   1. Set `tuning: auto`, which needs no additional memory.
- *   2. Double the memory limit.
+ *   1. Set `tuning: auto`, which needs no additional memory, unless an option fixes the size.
+ *   2. Double the memory limit, if the cache's size follows from it.
  *   3. Double `block_cache_size`.
  *
  * `cacheSizedBy` says where the cache's size comes from: an option, the memory limit, or the
@@ -219,7 +221,8 @@ function cacheMisses({ storage }: NodeStatus): Advice | undefined {
  */
 function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const { cacheSizedBy, poolBytes, cacheLimitBytes, limitBytes, neededBytes } = memory;
-  if (cacheSizedBy !== 'option' && poolBytes === 0) {
+  const isAutoTuned = poolBytes > 0;
+  if (cacheSizedBy !== 'option' && !isAutoTuned) {
     const remedy =
       'Set it and restart the node: the cache then gets the memory that memtables do not use.';
     return { option: 'tuning', value: 'auto', remedy };
@@ -232,7 +235,7 @@ function largerCache(memory: StorageMemory): Omit<Advice, 'evidence'> {
   const addedBytes = cacheSizedBy === 'option' ? wanted - cacheLimitBytes : wanted;
   const requiredLimitBytes = HEADROOM * (neededBytes + addedBytes);
   const steps = ['Set it'];
-  if (poolBytes > 0) steps.push('remove tuning: auto (an explicit size disables it)');
+  if (isAutoTuned) steps.push('remove tuning: auto (an explicit size disables it)');
   if (requiredLimitBytes > limitBytes)
     steps.push(
       `raise the node's memory and memory_limit to ${sizeOptionValue(requiredLimitBytes)}`,
@@ -257,7 +260,7 @@ function moreMemory(bytes: number): Omit<Advice, 'evidence'> {
  * node has the same history, so the finding is reported only once.
  */
 function largeHistory({ nodes }: ClusterObservations): readonly Advice[] {
-  const writes = Math.max(0, ...nodes.map(({ storage }) => storage?.usage?.writes ?? 0));
+  const writesPerMinute = Math.max(0, ...nodes.map(({ storage }) => storage?.usage?.writes ?? 0));
   for (const { node, storage } of nodes) {
     const disk = storage?.capacity?.find(({ resource }) => resource === 'storage');
     if (storage?.history === undefined || disk === undefined) continue;
@@ -269,12 +272,13 @@ function largeHistory({ nodes }: ClusterObservations): readonly Advice[] {
     if (bytes < HISTORY_LARGE.ofDisk * disk.limit) continue;
     const keptRevisions = revision - history.oldest;
     const wanted = Math.ceil(keptRevisions / 4);
-    // Skip the advice if a lower retention would free nothing:
-    //   - History far beyond the configured retention is presumably kept for a sink.
-    //   - The last two minutes are always kept: about `2 * writes` revisions.
+    // A lower retention frees nothing if a sink still needs the history. That is presumed if far
+    // more is kept than the configured limit, `history.revisions` (0 means no limit).
     const isHeldBySink = history.revisions !== 0 && keptRevisions > 1.5 * history.revisions;
-    const isWithinTwoMinutes = wanted <= 2 * writes;
-    if (isHeldBySink || isWithinTwoMinutes) continue;
+    if (isHeldBySink) continue;
+    // The last two minutes are kept whatever the retention.
+    const alwaysKeptRevisions = 2 * writesPerMinute;
+    if (wanted <= alwaysKeptRevisions) continue;
     const age = history.ageMs === 0 ? 'none' : `${history.ageMs / 1_000}s`;
     const advice = {
       evidence: `${keptRevisions} revisions of history take about ${sizeText(bytes)} of the ${sizeText(disk.limit)} disk of ${node}, and live keys ${sizeText(liveBytes)}`,

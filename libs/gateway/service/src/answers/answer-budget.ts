@@ -11,6 +11,9 @@
  * Each gateway thread of a node has an equal part of that shared third. The threads publish their
  * usage and pass the priority on through an `AnswerLedger` in shared memory.
  *
+ * Small answers (`isSmall`) are not counted, because a socket takes them at once. That does not
+ * hold for a connection that is "backed up", which means that earlier answers on it are unsent.
+ *
  * Invariants
  *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget.
  *   2. The answer with priority waits only for answers that have stopped growing.
@@ -86,6 +89,8 @@ export class AnswerBudget {
   #heldBytes = 0;
   #priorityAccount: Account | undefined;
   #isSweepScheduled = false;
+  /** Set when a claim of priority has to wait for another thread. Each sweep clears it. */
+  #isQueuedForPriority = false;
 
   constructor(
     nodeBytesMax = BYTES_DEFAULT,
@@ -230,8 +235,12 @@ export class AnswerBudget {
       // Without a ledger there are no other threads. If it is another thread's turn, the sweep
       // tries again.
       const isThisThreadsTurn = this.#ledger?.claimPriority() ?? true;
-      if (isThisThreadsTurn) this.#priorityAccount = account;
-      else this.#scheduleSweep();
+      if (isThisThreadsTurn) {
+        this.#priorityAccount = account;
+      } else {
+        this.#isQueuedForPriority = true;
+        this.#scheduleSweep();
+      }
     }
     return this.#priorityAccount === account;
   }
@@ -271,13 +280,12 @@ export class AnswerBudget {
       this.#waiters.delete(waiter);
       waiter.resolve(this.#refuse(account, bytes));
     }
+    this.#isQueuedForPriority = false;
     this.#grantToWaiters();
     this.#ledger?.setWaiterCount(this.#waiters.size);
-    // `#grantToWaiters` has just tried to claim priority for the waiters. If this thread has to
-    // wait its turn, that attempt has scheduled a sweep. Otherwise no answer here needs the
-    // thread's place in the queue for priority, so give it up.
-    const isWaitingForPriority = this.#isSweepScheduled;
-    if (!isWaitingForPriority) this.#ledger?.leaveQueue();
+    // The threads queue for priority in the ledger. Give up this thread's place, unless one of the
+    // waiters has just asked for it again.
+    if (!this.#isQueuedForPriority) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
   }
 

@@ -57,7 +57,7 @@ export class AnswerMemory {
     const result = await read(timeoutMs, false);
     if (isFailure(result)) return result;
     const bytes = bytesOf(result);
-    // Do not `await` here: the suspended function would keep the dropped result in memory.
+    // Do not await `readAgain`: this suspended function would keep the dropped result in memory.
     return this.tryReserve(bytes)
       ? result
       : this.readAgain(bytes, read, bytesOf, endMs - performance.now());
@@ -79,14 +79,13 @@ export class AnswerMemory {
     if (refusal !== undefined) return refusal;
     const result = await read(Math.max(1, Math.floor(endMs - performance.now())), true);
     const newBytes = isFailure(result) ? 0 : bytesOf(result);
-    const grownBytes = newBytes - bytes;
-    if (grownBytes <= 0) {
-      this.release(-grownBytes);
+    if (newBytes <= bytes) {
+      this.release(bytes - newBytes);
       return result;
     }
-    if (this.tryReserve(grownBytes)) return result;
+    if (this.tryReserve(newBytes - bytes)) return result;
     this.release(bytes);
-    return this.readAgain(bytes + grownBytes, read, bytesOf, endMs - performance.now());
+    return this.readAgain(newBytes, read, bytesOf, endMs - performance.now());
   }
 
   /** Counts memory that exists already and cannot be refused, even beyond the budget. */

@@ -188,9 +188,9 @@ class AuditedRequest {
   }
 
   /**
-   * A caller starts as anonymous if the cached access rules have no users, and is authenticated
-   * later if newer rules do have users. So its principal may change before the entry is built, and
-   * this method keeps `client` instead of copying the principal.
+   * Records the decoded request. `client` is kept instead of a copy of its principal, because the
+   * principal can still change. That happens if the cached access rules had no users, so the caller
+   * began as anonymous, and newer rules then require authentication.
    */
   setInput(input: object, client: { readonly principal: string }): void {
     this.#input = input;
@@ -214,8 +214,7 @@ class AuditedRequest {
 
   /**
    * Records the request: as a refusal if access was refused, and otherwise under the operation's
-   * event, if it has one. The entry of an administrative change may use the reserve space of the
-   * log's queue when that queue is full.
+   * event, if it has one.
    */
   end(error: Failure | undefined): void {
     // A batch can succeed although some of its keys were denied. It then counts as an authorization
@@ -227,13 +226,13 @@ class AuditedRequest {
     const event = refusalEvent ?? this.#operation.event;
     if (event === undefined) return;
     const entry = this.#buildEntry(event, error?.code ?? 'OK');
+    // A full queue of the log still has reserve space for administrative changes.
+    const mayUseReserve = this.isAuditedAdminChange;
     if (event === 'authentication_failure') {
-      this.#log.record(
-        { ...entry, principal: undefined, ...this.#claimedIdentity() },
-        this.isAuditedAdminChange,
-      );
+      const unverifiedEntry = { ...entry, principal: undefined, ...this.#claimedIdentity() };
+      this.#log.record(unverifiedEntry, mayUseReserve);
     } else if (deniedKeys === undefined) {
-      this.#log.record(entry, this.isAuditedAdminChange);
+      this.#log.record(entry, mayUseReserve);
     } else {
       const others = entry.keys?.filter((key) => !deniedKeys.includes(key)) ?? [];
       const keys = [...deniedKeys, ...others].slice(0, KEYS_MAX);
@@ -271,9 +270,13 @@ class AuditedRequest {
   /** Returns undefined if access was not refused, or such refusals are not recorded. */
   #refusalEventOf(code: Failure['code'] | undefined): AuditEvent | undefined {
     if (code === undefined) return undefined;
-    const isUnauthenticated = this.#isAuthenticationRefused || code === 'UNAUTHENTICATED';
-    if (!isUnauthenticated && code !== 'PERMISSION_DENIED') return undefined;
-    const event = isUnauthenticated ? 'authentication_failure' : 'authorization_failure';
+    if (this.#isAuthenticationRefused || code === 'UNAUTHENTICATED') {
+      return this.#ifEnabled('authentication_failure');
+    }
+    return code === 'PERMISSION_DENIED' ? this.#ifEnabled('authorization_failure') : undefined;
+  }
+
+  #ifEnabled(event: AuditEvent): AuditEvent | undefined {
     return this.#log.events.has(event) ? event : undefined;
   }
 
@@ -298,6 +301,7 @@ class AuditedRequest {
       address: this.#address,
       protocol,
       request_id: this.#sender.requestId,
+      // The URL's path stands in for a request that was never decoded.
       path: input === undefined ? this.#sender.target?.replace(/[?#].*$/s, '') : undefined,
       namespace,
       keys,

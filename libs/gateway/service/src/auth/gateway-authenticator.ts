@@ -86,14 +86,16 @@ export class GatewayAuthenticator implements Authenticator {
     const tokenResult = this.#tokens?.admit(credentials);
     if (tokenResult?.kind === 'caller') return tokenResult;
     if (hasUsers || this.#assignsRoles) return this.#identities.admit(credentials);
-    // From here on, `tokenResult` is a failure, or undefined if there is no token file.
-    if (credentials === undefined) return tokenResult ?? ANONYMOUS;
-    // Case 4: the credentials are not a valid token. They might still belong to a user that an
-    // outage has kept this gateway from loading. So report an outage in preference to the invalid
-    // token.
-    if (tokenResult !== undefined) return this.#outageDuringLogin(credentials) ?? tokenResult;
-    // Case 5: the store appears to be open, so the caller is anonymous. The caller carries this
-    // callback, which checks its credentials later if users turn out to exist.
+    if (tokenResult !== undefined) {
+      // Case 4: there is a token file, and `tokenResult` is its refusal.
+      if (credentials === undefined) return tokenResult;
+      // The credentials may belong to a user that an outage has kept this gateway from loading. So
+      // report an outage in preference to the invalid token.
+      return this.#outageDuringLogin(credentials) ?? tokenResult;
+    }
+    // Case 5: the store appears to be open.
+    if (credentials === undefined) return ANONYMOUS;
+    // The caller carries a callback that checks its credentials later, if users turn out to exist.
     const verify = async (): Promise<Caller | Failure> => {
       await this.#identities.verify(credentials);
       return this.#identities.admit(credentials);

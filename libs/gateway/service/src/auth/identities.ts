@@ -3,7 +3,9 @@
  * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups.
  *
  * Checking credentials may be slow, so its result is cached: for a password until it changes, for a
- * JWT until it expires.
+ * JWT until it expires. A request awaits `verify`, which fills the cache, and then gets its caller
+ * from `admit`. A watch keeps its caller for a long time. To revoke a caller means to set its field
+ * `revoked`, from which such watches learn that the login is no longer valid.
  *
  * Invariants
  *   1. Before credentials are refused, the access rules are read again, because this gateway's copy
@@ -189,7 +191,7 @@ export class Identities {
     return verifying;
   }
 
-  /** Returns the result that `verify` has cached. Credentials without a cached result count as expired. */
+  /** Returns the result that `verify` has cached. Without one, the credentials count as expired. */
   admit(credentials: string | undefined): Caller | Failure {
     if (credentials === undefined) return MISSING;
     const known = this.#refusals.get(credentials) ?? this.#logins.get(credentials);
@@ -250,9 +252,8 @@ export class Identities {
     }
     this.#refusals.delete(credentials);
     this.#refusals.set(credentials, { answer: refusal, freshUntilMs });
-    // The map is not empty here, so the default only satisfies the type checker.
-    const [oldest = credentials] = this.#refusals.keys();
-    if (this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
+    const [oldest] = this.#refusals.keys();
+    if (oldest !== undefined && this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
   }
 
   #cacheCaller(

@@ -99,8 +99,10 @@ export class LdapSessions {
     for (const minute of [thisMinute, thisMinute - 1, thisMinute + 1]) {
       const found = await this.#hasLease(confirmationId(session, minute));
       if (found === false) continue;
-      if (found === true) await this.#setLease(usageId(session.id), IDLE_MS);
-      return found;
+      // A failed read ends the search.
+      if (found !== true) return found;
+      await this.#setLease(usageId(session.id), IDLE_MS);
+      return true;
     }
     return false;
   }
@@ -138,8 +140,9 @@ export class LdapSessions {
     issued.usedAtMs = Date.now();
     this.#issuedById.delete(issued.id);
     this.#issuedById.set(issued.id, issued);
-    const [oldest = issued.id] = this.#issuedById.keys();
-    if (this.#issuedById.size > SESSIONS_MAX) this.#issuedById.delete(oldest);
+    if (this.#issuedById.size <= SESSIONS_MAX) return;
+    const [leastRecentId] = this.#issuedById.keys();
+    if (leastRecentId !== undefined) this.#issuedById.delete(leastRecentId);
   }
 
   /**

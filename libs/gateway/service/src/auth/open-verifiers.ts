@@ -1,4 +1,4 @@
-/** Creates the credential verifiers from the configuration. */
+/** Creates the credential verifiers (password, LDAP and JWT) from the configuration. */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type * as Identity from '@kvstore/identity';
@@ -61,13 +61,12 @@ async function openLdapVerifiers(
     throw missingOptionError('ldap', url === undefined ? 'url' : 'user_dn');
   }
   const { LdapLogin } = await loadIdentity();
-  // The option `startTls` is text. Convert it to a boolean, but leave it undefined if it is not
-  // set.
   const ldapLogin = LdapLogin.open({
     url,
     userDn,
     userBase,
     groups,
+    // The option is text. If it is not set, it stays undefined.
     startTls: startTls && startTls === 'true',
     tls: await loadCaFile('ldap.ca_file', caFile, log),
   });
@@ -85,12 +84,13 @@ async function openLdapSessions(
 ): Promise<Verifiers['ldapSessions']> {
   const { LdapSessions } = await import('./ldap-sessions.ts');
   // The callback checks a session's password again. It returns the user's groups, or false if the
-  // password is now wrong. Groups are looked up only if the user's roles come from group mappings
-  // (`isMapped`). `isRevalidation` marks a password that was correct before, which bypasses the limit on
-  // failed attempts.
+  // password is now wrong.
   const sessions = new LdapSessions(client, async ({ username, password, isMapped }) => {
-    if (isMapped) return ldapLogin.groupsOf(username, password, /* wasRight */ true);
-    const answer = await ldapLogin.check(username, password, /* wasRight */ true);
+    // The password was correct before, so it bypasses the limit on failed attempts.
+    const isRevalidation = true;
+    // The groups are needed only if they are mapped to the user's roles.
+    if (isMapped) return ldapLogin.groupsOf(username, password, isRevalidation);
+    const answer = await ldapLogin.check(username, password, isRevalidation);
     return answer === true ? [] : answer;
   });
   shutdown.add('LDAP sessions', async () => sessions.stop());
@@ -103,8 +103,8 @@ async function openJwtVerifier(
   onKeysChanged: () => void,
 ): Promise<Verifiers['jwt']> {
   const { jwtIssuer: issuer, jwtAudience: audience, jwtKeys: keys, jwtCaFile: caFile } = config;
-  const given = { issuer, audience, keys };
-  const absent = Object.entries(given).filter(([, value]) => value === undefined);
+  const required = { issuer, audience, keys };
+  const absent = Object.entries(required).filter(([, value]) => value === undefined);
   const { jwtAudienceClaim: audienceClaim, jwtGroupRoles = [], jwtGroupsClaim } = config;
   const mapsGroups = jwtGroupRoles.length > 0;
   if (jwtGroupsClaim !== undefined && !mapsGroups) {
@@ -112,7 +112,7 @@ async function openJwtVerifier(
     throw new StartError('CONFIGURATION', 'jwt has a groups_claim and no group_roles', remedy);
   }
   const isOff =
-    absent.length === Object.keys(given).length && !mapsGroups && audienceClaim === undefined;
+    absent.length === Object.keys(required).length && !mapsGroups && audienceClaim === undefined;
   if (isOff) return undefined;
   if (issuer === undefined || audience === undefined || keys === undefined) {
     throw missingOptionError('jwt', absent.map(([name]) => name).join(' and no '));

@@ -4,6 +4,13 @@
  * The leader and the storage report durations, not times, so no two clocks are compared. Their
  * spans are placed within the span of the write, and the remaining time is divided evenly among the
  * three hops: gateway to leader, leader to storage, and storage to gateway.
+ *
+ *   | gateway batch | cluster write                                             |
+ *                   | hop | consensus commit        | hop | storage apply | hop |
+ *                         | wait | consensus quorum |
+ *
+ * "Hop" and "wait" (for the entry to be proposed) are gaps, not spans. The span `consensus fsync`
+ * begins together with `consensus quorum`.
  */
 import type { CallTracer, WriteTiming } from '@kvstore/cluster-client';
 import type { Trace, Tracer } from '@kvstore/tracing';
@@ -55,7 +62,7 @@ export function addWriteSpans(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming
     endMs: answeredMs,
     attributes: { 'kvstore.attempts': sent.attempts, 'kvstore.log.index': committed?.index },
   });
-  const addSpan = (
+  const addNodeSpan = (
     name: string,
     node: string | undefined,
     startMs: number,
@@ -80,12 +87,13 @@ export function addWriteSpans(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming
   if (commit !== undefined) {
     const { commitMs, syncMs } = commit;
     const { leader } = committed ?? {};
-    const commitSpanId = addSpan('consensus commit', leader, sentMs + hopMs, waitMs + commitMs);
+    const commitSpanId = addNodeSpan('consensus commit', leader, sentMs + hopMs, waitMs + commitMs);
     const proposedMs = sentMs + hopMs + waitMs;
-    if (syncMs !== undefined) addSpan('consensus fsync', leader, proposedMs, syncMs, commitSpanId);
-    addSpan('consensus quorum', leader, proposedMs, commitMs, commitSpanId);
+    if (syncMs !== undefined)
+      addNodeSpan('consensus fsync', leader, proposedMs, syncMs, commitSpanId);
+    addNodeSpan('consensus quorum', leader, proposedMs, commitMs, commitSpanId);
   }
   if (apply !== undefined) {
-    addSpan('storage apply', home, answeredMs - hopMs - apply.applyMs, apply.applyMs);
+    addNodeSpan('storage apply', home, answeredMs - hopMs - apply.applyMs, apply.applyMs);
   }
 }

@@ -1,4 +1,7 @@
-/** The settings chosen by `tuning: auto` on each node where it is enabled. */
+/**
+ * Reports how `tuning: auto` divides each node's memory pool between the block cache and memtables
+ * (`write_bytes`). A node with fixed sizes has a pool of 0 bytes, and is left out.
+ */
 import type { NodeStatus } from '@kvstore/cluster-client';
 
 export function tuningStatus(nodes: readonly NodeStatus[]) {

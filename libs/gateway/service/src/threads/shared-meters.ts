@@ -18,7 +18,7 @@ import { CellMeter, type Meter, METER_CELLS, type OpenMeter, type Rate } from '.
 
 const SETS = 4_096;
 const SLOTS_PER_SET = 32;
-/** A slot holds a tag (part of the name's hash), followed by a meter. */
+/** A cell is one 64-bit float. A slot has a tag (part of the name's hash), and then a meter. */
 const SLOT_CELLS = 1 + METER_CELLS;
 /** The tag of a slot that no name has taken yet. The tags of names begin at 1. */
 const NEVER_USED = 0;
@@ -44,7 +44,10 @@ export function shareMeters(
   };
   return (kind, name) => {
     const digest = hash('sha256', `${salt.toString('hex')} ${kind} ${name}`, 'buffer');
-    return new SharedMeter(table, digest.readUInt32BE(0) % sets, 1 + digest.readUIntBE(4, 6));
+    const set = digest.readUInt32BE(0) % sets;
+    // The next six bytes fit into a cell without rounding. Adding 1 avoids `NEVER_USED`.
+    const tag = 1 + digest.readUIntBE(4, 6);
+    return new SharedMeter(table, set, tag);
   };
 }
 
@@ -103,17 +106,12 @@ class SharedMeter implements Meter {
    */
   #withLockedMeter<Result>(use: (meter: Meter) => Result): Result | undefined {
     const { locks } = this.#table;
-    const set = this.#set;
-    if (Atomics.compareExchange(locks, set, Lock.free, Lock.held) !== Lock.free) {
-      while (Atomics.exchange(locks, set, Lock.contended) !== Lock.free) {
-        Atomics.wait(locks, set, Lock.contended);
-      }
-    }
+    lock(locks, this.#set);
     try {
       const meter = this.#findSlot() ?? this.#claimSlot();
       return meter && use(meter);
     } finally {
-      if (Atomics.exchange(locks, set, Lock.free) === Lock.contended) Atomics.notify(locks, set, 1);
+      unlock(locks, this.#set);
     }
   }
 
@@ -148,6 +146,21 @@ class SharedMeter implements Meter {
   }
 
   #offsetOf(slot: number): number {
-    return (slot * this.#table.locks.length + this.#set) * SLOT_CELLS;
+    const setCount = this.#table.locks.length;
+    return (slot * setCount + this.#set) * SLOT_CELLS;
   }
+}
+
+function lock(locks: Int32Array, set: number): void {
+  let previous = Atomics.compareExchange(locks, set, Lock.free, Lock.held);
+  while (previous !== Lock.free) {
+    // Ask the holder for a wake-up. If the lock has become free, the same write acquires it.
+    previous = Atomics.exchange(locks, set, Lock.contended);
+    if (previous !== Lock.free) Atomics.wait(locks, set, Lock.contended);
+  }
+}
+
+function unlock(locks: Int32Array, set: number): void {
+  const previous = Atomics.exchange(locks, set, Lock.free);
+  if (previous === Lock.contended) Atomics.notify(locks, set, 1);
 }

@@ -46,20 +46,14 @@ export async function shareVerifiers(
   const hasMethod = localVerifiers === undefined ? await askMainForMethods() : localMethods();
   // An object is passed between threads by a structured clone. That fails if the token's claims are
   // nested too deeply, and the request could not catch the error. So pass the result as JSON text.
-  const jwt = proxyToMainThread('jwt', async (token: string) =>
+  const verifyJwtToJson = proxyToMainThread('jwt', async (token: string) =>
     JSON.stringify(await localVerifiers?.jwt?.(token)),
   );
-  // This thread's listener for a change of the JWT issuer's keys. The main thread notices the
-  // change, notifies the other threads, and then calls its own listener.
-  let keysChangedListener: (() => void) | undefined;
-  const keysChangedChannel = thread.channel<undefined>(KEYS_CHANGED, () => keysChangedListener?.());
-  localVerifiers?.onIssuerKeysChanged?.(
-    () => void keysChangedChannel.askOthers(undefined).then(keysChangedListener, crash),
-  );
+  const onIssuerKeysChanged = shareKeyChanges(thread, localVerifiers);
   return {
     password: proxyToMainThread('password', localVerifiers?.password.bind(localVerifiers)),
     jwt: hasMethod.jwt
-      ? async (token) => JSON.parse(await jwt(token)) as VerifiedIdentity | Failure
+      ? async (token) => JSON.parse(await verifyJwtToJson(token)) as VerifiedIdentity | Failure
       : undefined,
     ldap: hasMethod.ldap ? proxyToMainThread('ldap', localVerifiers?.ldap) : undefined,
     ...(hasMethod.groups && {
@@ -72,9 +66,22 @@ export async function shareVerifiers(
         isConfirmed: proxyToMainThread('other session', sessions?.isConfirmed.bind(sessions)),
       },
     }),
-    onIssuerKeysChanged(listener) {
-      keysChangedListener = listener;
-    },
+    onIssuerKeysChanged,
+  };
+}
+
+/**
+ * Only the main thread notices when the JWT issuer's keys change. That thread notifies the others,
+ * and then calls its own listener. Returns the function that sets this thread's listener.
+ */
+function shareKeyChanges(thread: GatewayThread, localVerifiers: Verifiers | undefined) {
+  let ownListener: (() => void) | undefined;
+  const channel = thread.channel<undefined>(KEYS_CHANGED, () => ownListener?.());
+  localVerifiers?.onIssuerKeysChanged?.(
+    () => void channel.askOthers(undefined).then(ownListener, crash),
+  );
+  return (listener: () => void): void => {
+    ownListener = listener;
   };
 }
 

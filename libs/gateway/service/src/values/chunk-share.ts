@@ -1,9 +1,11 @@
 /**
- * Decides how many chunks of large values may be in flight concurrently with small writes. That
- * limit is called the width. The aim is to keep the mean and the worst latency of small writes
- * close to what they are without chunks. Latency is measured in windows of `WINDOW_MS`. The width
- * grows by 4 % after a window that is fast enough, and shrinks by 30 % after a slow one. Nine
- * increases make up for one decrease, so the width settles where one window in ten is too slow.
+ * Keeps uploads from slowing down small writes. A large value is uploaded in chunks, and this class
+ * decides how many chunks may be in flight at once. That limit is called the width.
+ *
+ * The mean and the worst latency of small writes are measured in windows of `WINDOW_MS`, and
+ * compared with the baseline: their values without chunks. The width grows by 4 % after a window
+ * that is fast enough, and shrinks by 30 % after a slow one. Nine increases make up for one
+ * decrease, so the width settles where one window in ten is too slow.
  *
  * A small write can queue behind a chunk in any process and on any disk of the cluster. Only the
  * write's own latency reveals that delay, so the small writes are measured, not the chunks.
@@ -27,6 +29,7 @@ const MEAN_FACTOR_MAX = 2;
 const SLOWEST_FACTOR_MAX = 3;
 const GROWTH = 1.04;
 const BACK_OFF = 0.7;
+/** One chunk at a time, followed by a pause three times as long (invariant 1). */
 const WIDTH_MIN = 0.25;
 /** Weight of the latest window without chunks in the baseline, which is a moving average. */
 const SMOOTHING = 1 / 8;
@@ -45,6 +48,7 @@ export interface SmallWrites {
 }
 
 export class ChunkShare {
+  /** `slots.ts` uses this callback to end a pause between chunks. */
   onSmallWrite: (() => void) | undefined;
   readonly #widthMax: number;
   #width: number;

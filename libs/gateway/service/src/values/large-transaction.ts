@@ -39,20 +39,30 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   if (draftFailure === undefined) return chosen;
   // More uploads can help only if the draft is too large.
   if (draftFailure.code !== 'VALUE_TOO_LARGE') return draftFailure;
+  return withSmallerPuts(request, puts, chosen);
+}
+
+/**
+ * Extends `chosen` with values that are small enough to be inline, until the transaction fits.
+ * `puts` has all puts, largest first, and so begins with those already chosen.
+ *
+ * When the state machine applies the transaction, it joins the chunks of each such value back into
+ * an inline value. To bound that work, `JOINED_BYTES_MAX` limits the total size of these values.
+ */
+function withSmallerPuts(
+  request: TransactionRequest,
+  puts: readonly Put[],
+  chosen: Put[],
+): readonly Put[] | Failure {
   let excessBytes =
     encodedBytesOf(draftOf(request, chosen)) + UPLOAD_COUNT_BYTES - Limits.transactionBytesMax;
-  // The transaction is still too large, so also upload values that are within
-  // `Limits.inlineBytesMax`, largest first. In the command, each is replaced by a reference that
-  // takes `UPLOADED_BYTES`.
-  //
-  // When the state machine applies the transaction, it joins the chunks of each such value back
-  // into an ordinary inline value. To bound that work, `JOINED_BYTES_MAX` limits the total size of
-  // these values.
   let joinedBytes = 0;
   for (const put of puts.slice(chosen.length, UPLOADS_MAX)) {
-    if (excessBytes <= 0 || put.value.length <= UPLOADED_BYTES) break;
+    // In the command, a reference of `UPLOADED_BYTES` replaces the value.
+    const savedBytes = put.value.length - UPLOADED_BYTES;
+    if (excessBytes <= 0 || savedBytes <= 0) break;
     chosen.push(put);
-    excessBytes -= put.value.length - UPLOADED_BYTES;
+    excessBytes -= savedBytes;
     joinedBytes += put.value.length;
   }
   if (joinedBytes > JOINED_BYTES_MAX) {
@@ -62,7 +72,12 @@ export function putsToUpload(request: TransactionRequest): readonly Put[] | Fail
   return checkWrite(draftOf(request, chosen)) ?? chosen;
 }
 
-/** Uploads the values of `puts`, and passes the transaction that names them to `send`. */
+/**
+ * Uploads the values of `puts`, and passes the transaction that names them to `send`.
+ *
+ * The rate limit admits or refuses the whole transaction once, at the first upload, which therefore
+ * runs alone. The other uploads and the transaction are marked `isFollowUp`, and skip that check.
+ */
 export async function transactWithUploads<Request extends TransactionRequest, Done extends Outcome>(
   context: UploadContext,
   request: Request,
@@ -94,14 +109,12 @@ export async function transactWithUploads<Request extends TransactionRequest, Do
     let mayHaveMore = true;
     while (mayHaveMore) mayHaveMore = await uploadNext();
   };
-  // The first upload runs alone, because its rate-limit check admits or refuses the whole
-  // transaction. The other uploads and the transaction itself are then follow-ups, which skip that
-  // check. `isFollowUp` is false only if there was nothing to upload.
-  const isFollowUp = await uploadNext();
+  const hasUploads = remaining.length > 0;
+  await uploadNext();
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, uploadRemaining));
   const transactionResult =
     uploadFailure === undefined
-      ? await send({ ...withUploads(request, finishedUploads), isFollowUp })
+      ? await send({ ...withUploads(request, finishedUploads), isFollowUp: hasUploads })
       : asNotWritten(uploadFailure);
   // Discard the uploads if the transaction may have ended without using them: it has definitely
   // failed, or its outcome may be that of an earlier request with the same idempotency key.

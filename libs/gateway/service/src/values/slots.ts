@@ -2,11 +2,11 @@
  * Limits how many chunks of large values are in flight to the store, because small writes queue
  * behind them. Further chunks wait in order of arrival.
  *
- * Each chunk in flight takes a slot. Two limits, called widths, bound the number of slots.
- * `#latencyWidth` grows only while the chunks do not slow each other down, which shows that the
- * path to the store has spare capacity (as in TCP Vegas, Brakmo and Peterson 1995). `#shareWidth`
- * comes from a `ChunkShare`, which measures the small writes. That limit can fall to one chunk at a
- * time, with pauses.
+ * Each chunk in flight takes a slot. The number of slots is the lower of two limits, called widths:
+ *   - `#latencyWidth` keeps chunks from queueing behind each other. This width grows while their
+ *     latency stays near its minimum (as in TCP Vegas, Brakmo and Peterson 1995).
+ *   - `#shareWidth` protects the small writes, whose latency a `ChunkShare` measures. This width
+ *     can fall below 1, which means one chunk at a time, with pauses.
  *
  * After a pause, the next chunk starts when a small write has just been answered. At that moment no
  * write is in flight, and a client that writes periodically has the most time until its next write.
@@ -23,6 +23,20 @@ export interface SlotsOptions {
   readonly clock?: Pick<Clock, 'monotonicMs'>;
   readonly timers?: Timers;
 }
+
+const BASE_LATENCY_DRIFT = 1.02;
+/** Weight of a chunk in the mean. */
+const SMOOTHING = 1 / 16;
+/** `#latencyWidth` shrinks when more than this many chunks are estimated to be queueing. */
+const QUEUED_MAX = 0.6;
+const WIDTH_STEP = 0.25;
+/** The longest window in which the end of a pause waits for a small write. */
+const ALIGNMENT_MS_MAX = 25;
+/**
+ * An upload may send a chunk at least this often. The largest value (64 chunks) is then sent within
+ * five minutes, if the store is fast enough.
+ */
+const CHUNK_INTERVAL_MS_MAX = 3_500;
 
 export class Slots {
   readonly #slotsMax: number;
@@ -67,16 +81,14 @@ export class Slots {
     }
   }
 
-  /**
-   * How many chunks may be in flight now: the smaller of the two widths. `#shareWidth` counts as at
-   * least 1 and at least `neededSlots`, so that uploads keep their minimum speed.
-   */
+  /** How many chunks may be in flight now. */
   get #slotLimit(): number {
-    // The concurrency needed to send all waiting chunks within `CHUNK_INTERVAL_MS_MAX`.
-    const neededSlots = Math.ceil(
-      (this.#waiting.length * this.#meanLatencyMs) / CHUNK_INTERVAL_MS_MAX,
-    );
-    return Math.floor(Math.min(this.#latencyWidth, Math.max(1, neededSlots, this.#shareWidth)));
+    // Uploads keep a minimum speed, whatever the share says. If the waiting chunks would take twice
+    // `CHUNK_INTERVAL_MS_MAX` one after another, they need two slots.
+    const backlogMs = this.#waiting.length * this.#meanLatencyMs;
+    const slotsMin = Math.max(1, Math.ceil(backlogMs / CHUNK_INTERVAL_MS_MAX));
+    const shareLimit = Math.max(slotsMin, this.#shareWidth);
+    return Math.floor(Math.min(this.#latencyWidth, shareLimit));
   }
 
   get #shareWidth(): number {
@@ -93,16 +105,22 @@ export class Slots {
     const shareWidth = this.#shareWidth;
     // The longest pause that still lets all waiting chunks be sent within `CHUNK_INTERVAL_MS_MAX`.
     const pauseMsMax = CHUNK_INTERVAL_MS_MAX / (this.#waiting.length + 1) - this.#meanLatencyMs;
-    // `#takenSlots` still counts this slot, so a pause begins only when no other chunk is in flight.
-    const shouldPause = shareWidth < 1 && pauseMsMax > 0 && this.#takenSlots <= 1;
+    const isLastInFlight = this.#takenSlots <= 1;
+    const shouldPause = shareWidth < 1 && pauseMsMax > 0 && isLastInFlight;
     if (share === undefined || !shouldPause) {
       this.#release();
       return;
     }
     const pauseMs = Math.min(tookMs / shareWidth - tookMs, pauseMsMax);
-    // The pause should end just after a small write. So the pause ends in a window around
-    // `pauseMs`: with the first small write that is answered in the window, or else when the window
-    // closes at `latestEndMs`.
+    this.#releaseAtSmallWrite(share, pauseMs, pauseMsMax);
+  }
+
+  /**
+   * Releases a slot after about `pauseMs`, if possible just after a small write. For a pause of
+   * 20 ms, the first small write that is answered in the window from 10 to 30 ms ends the pause.
+   * Without one, the pause ends at 30 ms. The window never extends beyond `pauseMsMax`.
+   */
+  #releaseAtSmallWrite(share: ChunkShare, pauseMs: number, pauseMsMax: number): void {
     const windowMs = Math.min(pauseMs, ALIGNMENT_MS_MAX);
     const latestEndMs = Math.min(pauseMs + windowMs / 2, pauseMsMax);
     const endPause = (): void => {
@@ -142,17 +160,3 @@ export class Slots {
       this.#latencyWidth = Math.min(this.#slotsMax, this.#latencyWidth + WIDTH_STEP);
   }
 }
-
-const BASE_LATENCY_DRIFT = 1.02;
-/** Weight of a chunk in the mean. */
-const SMOOTHING = 1 / 16;
-/** `#latencyWidth` shrinks when more than this many chunks in flight are estimated to be queueing. */
-const QUEUED_MAX = 0.6;
-const WIDTH_STEP = 0.25;
-/** The longest window in which the end of a pause waits for a small write. */
-const ALIGNMENT_MS_MAX = 25;
-/**
- * An upload may send a chunk at least this often. The largest value (64 chunks) is then sent within
- * five minutes, if the store is fast enough.
- */
-const CHUNK_INTERVAL_MS_MAX = 3_500;

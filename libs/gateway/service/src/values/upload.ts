@@ -39,6 +39,7 @@ const TRANSIENT_CODES: ReadonlySet<Failure['code']> = new Set([
   'UNAVAILABLE',
 ]);
 const RETRY_MS = 20;
+const UNKNOWN_SIZE = 0;
 const EMPTY_VALUE = new Uint8Array(0);
 
 type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Kind }> & RequestStep;
@@ -122,17 +123,15 @@ export async function stage(
   announcedBytes: number | undefined,
 ): Promise<StagedUpload | Failure> {
   // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
-  // `upload-begin` overrides this field with the caller's value, so it is the only command that can
-  // be limited.
   const commonFields = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
-  // `bytes` is 0 if the size is not known in advance.
   const beginCommand = {
     kind: 'upload-begin',
     ...commonFields,
     key,
     conditions,
-    bytes: announcedBytes ?? 0,
+    bytes: announcedBytes ?? UNKNOWN_SIZE,
   } as const;
+  // Only this first command can be rate-limited, so it gets the caller's `isFollowUp`.
   const begun = await steps.stage({ ...beginCommand, isFollowUp }, timeoutMs);
   if (isFailure(begun)) return begun;
   const { upload: uploadId } = begun;
@@ -207,6 +206,7 @@ async function sendWithRetries(
   for (;;) {
     const result = await send(Math.max(1, Math.ceil(endMs - performance.now())));
     if (!isFailure(result) && isStored(result)) return result;
+    // Without a failure, the chunk was ignored because it overtook its predecessor.
     const failed = isFailure(result) ? result : undefined;
     if (failed !== undefined && !TRANSIENT_CODES.has(failed.code)) return failed;
     const pauseMs = failed?.retryAfterMs ?? RETRY_MS;

@@ -1,8 +1,14 @@
 /**
- * Passes the revisions of one watch to its output, within the memory budget that all watches share.
- * A small revision goes straight through. Any other revision waits here until memory is reserved
- * for its message and the output has room. A `Hold` is a reservation of memory, which may have to
- * wait before it is granted.
+ * Passes the revisions of one watch to its output. Slow clients could fill the gateway's memory
+ * with unsent changes, so all watches share a budget. A `Hold` is a reservation in that budget,
+ * which may have to wait before it is granted.
+ *
+ * A small revision goes straight through. Any other revision takes these steps:
+ *   1. `#admit` reserves memory for the revision, which then waits in the queue.
+ *   2. When the output has room, `#buildAndWrite` reserves memory for the message, and builds it.
+ *   3. After `#write`, the holds go to `backlogs`, which tracks what each client has yet to read.
+ *
+ * `watched.renderCached(f)` returns `f(watched)`, computed once for all watches of the revision.
  *
  * An output with a `format` has its messages built and reserved here. An output without one has its
  * own queue, and reserves the memory of its messages itself.
@@ -116,7 +122,7 @@ export class ChangeQueue {
   add(watched: WatchedRevision): Delivered {
     if (this.#canBypassQueue(watched)) {
       // An output without a format queues revisions itself, so it gets a copy that keeps no reply
-      // buffer alive. `renderCached(detachedCopy)` returns `detachedCopy(watched)`, cached on the revision.
+      // buffer alive.
       this.#write(this.#output.format === undefined ? watched.renderCached(detachedCopy) : watched);
     } else {
       const admitted = this.#admit(watched);
@@ -124,14 +130,18 @@ export class ChangeQueue {
       this.#queued.push(admitted);
       this.#sendNext();
     }
+    this.#isWatchPaused = this.#mustPauseAfter(watched);
+    return !this.#isWatchPaused;
+  }
+
+  #mustPauseAfter(watched: WatchedRevision): boolean {
+    // Pages of a snapshot go one at a time: the watch pauses until the page is written and the
+    // output has room.
+    if (watched.snapshot !== undefined) return !this.#isIdle;
     // Even while the output is full, one revision is queued. Otherwise every short delay of the
     // client would make the watch reread the next revision from history.
     const queuedMax = this.#isOutputFull ? 1 : QUEUED_MAX;
-    // Pages of a snapshot go one at a time: the watch pauses until the page is written and the
-    // output has room.
-    this.#isWatchPaused =
-      watched.snapshot === undefined ? this.#queued.length >= queuedMax : !this.#isIdle;
-    return !this.#isWatchPaused;
+    return this.#queued.length >= queuedMax;
   }
 
   /** Called when the output has room again. */
@@ -163,8 +173,7 @@ export class ChangeQueue {
 
   /**
    * Whether the revision may be written at once, without a reservation. It must be small, no other
-   * revision may be ahead of it, and the client must be keeping up. `UNRESERVED_BACKLOG_BYTES_MAX` is the
-   * backlog that a connection may have without a reservation.
+   * revision may be ahead of it, and the client must be keeping up.
    */
   #canBypassQueue(watched: WatchedRevision): boolean {
     const { format, connection } = this.#output;
@@ -298,10 +307,9 @@ export class ChangeQueue {
   #write(watched: WatchedRevision, ...holds: readonly (Hold | undefined)[]): void {
     const hasRoom = this.#output.changes(watched);
     this.lastSent = watched.revision;
-    // `backlogs` tracks the messages that each connection's client has not read yet. This call
-    // passes no hold, and only lets `backlogs` notice a slow connection. The holds follow in
-    // `#handOverUnsentHolds`.
+    // Without a hold, this call only lets `backlogs` notice a slow connection.
     this.#memory.backlogs.recordWrite(this.#output.connection);
+    // The output counts as full until the holds are handed over: now, or in `resume`.
     this.#unsentHolds = holds;
     if (hasRoom) this.#handOverUnsentHolds();
   }

@@ -3,6 +3,10 @@
  * If the next changes are no longer in the history, the watch sends a new snapshot instead of
  * ending. In this file, "sink" means the watch's consumer (`WatchSink`).
  *
+ * Each of the two phases opens an ordinary watch of the cluster client, the "underlying watch". For
+ * a snapshot, that watch supplies the current revision, and its changes are ignored. After the last
+ * page, a second watch replaces it, and delivers the changes since that revision.
+ *
  * Invariants
  *   1. All pages of a snapshot show one revision, and the changes that follow begin right after it.
  *   2. Every page but the last is labelled with revision 0 (`INCOMPLETE`), and a watch from 0
@@ -116,7 +120,7 @@ export class CurrentWatch implements Watch {
     this.#resumeAfter = after;
     this.#replaceUnderlyingWatch(after, {
       open: () => this.#reportOpen(),
-      deliver: (revision) => this.#deliver(revision),
+      deliver: (watched) => this.#deliver(watched),
       end: (why, delivered) => this.#restartOrEnd(why, delivered),
     });
   }
@@ -191,8 +195,8 @@ export class CurrentWatch implements Watch {
   }
 
   /** Passes the changes of one revision, or one page of a snapshot, to the sink. */
-  #deliver(revision: WatchedRevision): Delivered {
-    const outcome = this.#sink.deliver(revision);
+  #deliver(watched: WatchedRevision): Delivered {
+    const outcome = this.#sink.deliver(watched);
     // `false` means that the sink has accepted the changes and is now full. `'declined'` means that
     // it has not accepted them. Both pause delivery.
     if (outcome !== true) this.#startStallTimer();
@@ -204,11 +208,12 @@ export class CurrentWatch implements Watch {
   }
 
   /**
-   * Waits for `resume` if the sink is full, that is, if the stall timer is running. Never resolves
-   * for a snapshot that is abandoned while it waits.
+   * Waits for `resume` if the sink is full. Never resolves for a snapshot that is abandoned while
+   * it waits.
    */
   async #waitForRoom(): Promise<void> {
-    if (this.#stallTimer === undefined) return;
+    const hasRoom = this.#stallTimer === undefined;
+    if (hasRoom) return;
     await new Promise<void>((resolve) => (this.#onRoom = resolve));
   }
 

@@ -7,6 +7,9 @@
  * with an expiry is held back until this region is sure of its role. If the key expired after a
  * demotion, the watch ends.
  *
+ * `RegionWatch` sits in the middle: it is the `WatchSink` of the underlying watch, and the `Watch`
+ * of the consumer.
+ *
  * Invariant: a revision that is held back does not count as delivered.
  */
 import type { Delivered, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
@@ -75,19 +78,20 @@ export class RegionWatch implements Watch, WatchSink {
       this.#heldBackRevision = undefined;
       return this.#sink.deliver(watched);
     }
-    this.#heldBackRevision = watched;
-    if (limit === undefined) {
-      this.#retryLater(watched);
-    } else {
-      this.#underlyingWatch.close();
-      this.#timer = setTimeout(() => this.#sink.end(DEMOTED, this.delivered), END_AFTER_MS);
-    }
+    if (limit === undefined) this.#retryLater(watched);
+    else this.#endBefore(watched);
     return false;
   }
 
   end(why: Failure, delivered: Revision | undefined): void {
     clearTimeout(this.#timer);
     this.#sink.end(why, this.#heldBackRevision === undefined ? delivered : this.delivered);
+  }
+
+  #endBefore(watched: WatchedRevision): void {
+    this.#heldBackRevision = watched;
+    this.#underlyingWatch.close();
+    this.#timer = setTimeout(() => this.#sink.end(DEMOTED, this.delivered), END_AFTER_MS);
   }
 
   /**
@@ -98,6 +102,8 @@ export class RegionWatch implements Watch, WatchSink {
     this.#heldBackRevision = watched;
     this.#timer = setTimeout(() => {
       const outcome = this.deliver(watched);
+      // False needs no action: either `deliver` has set a new timer, or the sink is full and will
+      // call `resume` itself.
       if (outcome === 'declined') this.#retryLater(watched);
       else if (outcome) this.#underlyingWatch.resume();
     }, RETRY_MS);

@@ -85,11 +85,11 @@ export class SharedMessage {
   async #readAllPrevious(): Promise<(KvEntry | undefined)[] | undefined> {
     const { format, bytesMax, readsMax } = this.#options;
     const { changes } = this.#watched;
-    // `roomForPrevious` is the space that the changes themselves leave for previous entries. An
-    // entry needs some of that space even without its value (`bareSizesOf`). The values get a share
-    // of what remains.
-    const roomForPrevious = bytesMax - format.bytesOf(this.#watched.renderCached(sizesOf));
-    let roomForValues = (roomForPrevious - format.bytesOf(bareSizesOf(changes))) * VALUES_SHARE;
+    const changesBytes = format.bytesOf(this.#watched.renderCached(sizesOf));
+    const roomForPrevious = bytesMax - changesBytes;
+    // Each previous entry takes some room even if its value is left out.
+    const bareEntriesBytes = format.bytesOf(bareSizesOf(changes));
+    let roomForValues = (roomForPrevious - bareEntriesBytes) * VALUES_SHARE;
     if (roomForValues < 0) return undefined;
     const previous: (KvEntry | undefined)[] = [];
     for (let from = 0; from < changes.length; from += readsMax) {
@@ -101,16 +101,14 @@ export class SharedMessage {
           previous.push(undefined);
           continue;
         }
-        const fullBytes = format.bytesOf(new EventSizes().add(change, entry));
-        const contentBytes = fullBytes - format.bytesOf(bareSizesOf([change]));
+        const contentBytes = contentBytesOf(change, entry, format);
         const fits = contentBytes <= roomForValues;
         if (fits) roomForValues -= contentBytes;
-        // The value is a view into a reply buffer, and would keep the large values of other reads
-        // in that buffer alive. So copy it.
-        const kept = fits ? { ...entry, value: new Uint8Array(entry.value) } : withoutValue(entry);
+        const kept = fits ? withCopiedValue(entry) : withoutValue(entry);
         this.previousSizes.add(change, kept);
         previous.push(kept);
       }
+      // Entries keep their tags even without their values, so the message can still overflow.
       if (format.bytesOf(this.previousSizes) > roomForPrevious) return undefined;
     }
     return previous;
@@ -143,6 +141,7 @@ export function previousCountOf({ changes, snapshot }: WatchedRevision): number 
   return snapshot === undefined ? changes.filter(hasPrevious).length : 0;
 }
 
+/** Whether the key existed before the change: it was deleted or overwritten, not created. */
 function hasPrevious({ record }: Change): boolean {
   return (
     record.modRevision > 1 &&
@@ -158,6 +157,17 @@ function bareSizesOf(changes: readonly Change[]): EventSizes {
   // overhead of each entry is included.
   sizes.entries = sizes.events;
   return sizes;
+}
+
+/** How much the value and the attributes of a previous entry add to the message. */
+function contentBytesOf(change: Change, previous: KvEntry, format: MessageFormat): number {
+  const fullBytes = format.bytesOf(new EventSizes().add(change, previous));
+  return fullBytes - format.bytesOf(bareSizesOf([change]));
+}
+
+/** A value is a view into a reply buffer, and would keep the other reads' values in it alive. */
+function withCopiedValue(entry: KvEntry): KvEntry {
+  return { ...entry, value: new Uint8Array(entry.value) };
 }
 
 /**

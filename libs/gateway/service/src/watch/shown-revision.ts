@@ -24,8 +24,10 @@ export function eventsOf({ changes, previous }: WatchedRevision): readonly Draft
 }
 
 /**
- * Converts a change to an event. Two fields are set only for live queries. `order` is the key's
- * first matching index value, and `left` means that the key still exists, but no longer matches.
+ * Converts a change to an event. Two fields are set only for live queries, which watch the result
+ * of an index query:
+ *   - `order` is the key's first matching index value.
+ *   - `left` means that the key has left the result: it still exists, but no longer matches.
  */
 export function eventOf(
   { namespace, key, record, order, left }: WatchedChange,
@@ -93,14 +95,13 @@ export function encodeRevisionProtobuf(watched: WatchedRevision): Buffer {
   return Buffer.concat([encodeMessage(reply, { revision: watched.revision }), ...pieces]);
 }
 
-/**
- * Whether to encode the message in one go. A snapshot is already divided into pages, and a single
- * change cannot be split. Any other message must be known to be small. That rules out one with
- * previous values, which `sizesOf` does not count.
- */
+/** Whether to encode the message in one go. */
 function isOnePiece(watched: WatchedRevision): boolean {
+  // A snapshot is already divided into pages, and a single change cannot be split.
   if (watched.snapshot !== undefined || watched.changes.length === 1) return true;
-  return watched.previous === undefined && watched.renderCached(sizesOf).heapBytes <= PIECE_BYTES;
+  // `sizesOf` does not count previous values, so a message that has them may be of any size.
+  if (watched.previous !== undefined) return false;
+  return watched.renderCached(sizesOf).heapBytes <= PIECE_BYTES;
 }
 
 function* piecesOf({
@@ -114,10 +115,12 @@ function* piecesOf({
     events.push(event);
     // This is only an estimate, which counts every key at the maximum length.
     bytes += Limits.keyBytesMax + (event.value?.length ?? 0) + (event.previous?.value?.length ?? 0);
-    if (bytes < PIECE_BYTES && at < changes.length - 1) continue;
-    yield events;
-    events = [];
-    bytes = 0;
+    const isLast = at === changes.length - 1;
+    if (bytes >= PIECE_BYTES || isLast) {
+      yield events;
+      events = [];
+      bytes = 0;
+    }
   }
 }
 

@@ -218,6 +218,11 @@ export class Watching implements WatchSink {
     return expiryLimit ? new RegionWatch(startWatch, this, expiryLimit) : startWatch(this);
   }
 
+  #restartFromNow(): void {
+    this.#underlying.close();
+    this.#underlying = this.#startUnderlying(undefined);
+  }
+
   /**
    * Returns the sink for a watch that only keeps a lease alive. Such a watch covers no keys, so it
    * cannot miss a change. After a gap in history, it therefore restarts at the present revision
@@ -228,12 +233,9 @@ export class Watching implements WatchSink {
       open: (revision) => this.open(revision),
       deliver: () => true,
       end: (why, delivered) => {
-        // Restart only a watch that had opened (`delivered` is set), and has then hit a gap in
-        // history.
-        if (delivered === undefined || !isPositionLost(why))
-          return this.end(why, delivered ?? this.#queue.lastSent);
-        this.#underlying.close();
-        this.#underlying = this.#startUnderlying(undefined);
+        const hadOpened = delivered !== undefined;
+        if (hadOpened && isPositionLost(why)) this.#restartFromNow();
+        else this.end(why, delivered ?? this.#queue.lastSent);
       },
     };
   }
@@ -264,8 +266,7 @@ export class Watching implements WatchSink {
       const detail = `A page of the snapshot has ${cause}. Select fewer fields, or raise the node's memory limit.`;
       this.end(failure('VALUE_TOO_LARGE', detail, { extra: { limit } }), lastSent);
     } else if (this.#target.current === true) {
-      this.#underlying.close();
-      this.#underlying = this.#startUnderlying(undefined);
+      this.#restartFromNow();
     } else {
       const detail = `The events of revision ${revision} have ${cause}. List the keys, and watch from the revision of the listing.`;
       this.end(
@@ -281,11 +282,8 @@ export class Watching implements WatchSink {
    */
   #onRevisionOfOtherStore(): void {
     const { current: startsWithSnapshot, afterStore } = this.#target;
+    if (startsWithSnapshot === true) return this.#restartFromNow();
     this.#underlying.close();
-    if (startsWithSnapshot === true) {
-      this.#underlying = this.#startUnderlying(undefined);
-      return;
-    }
     const detail = `The revision belongs to the store ${afterStore}, and this is the store ${this.#storeId}. List the keys, and watch from the revision of the listing.`;
     this.end(failure('REVISION_COMPACTED', detail), undefined);
   }

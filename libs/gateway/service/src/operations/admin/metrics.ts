@@ -26,7 +26,7 @@ export const metrics: Handler<'Metrics'> = async (_request, context) => {
   };
 };
 
-/** When the caller is the console, console requests are excluded. Every other caller sees all requests. */
+/** For the console, console requests are excluded. Every other caller sees all requests. */
 async function requestFigures(
   { recentRequests, call }: OperationContext,
   nowMs: number,
@@ -70,7 +70,7 @@ function nodeFigures({ node, consensus, storage }: NodeStatus, all: readonly Nod
   // Consensus and storage may share a process, which must be counted once.
   const processes = [...new Map(reported.map((each) => [each.id, each])).values()];
   const sum = (field: 'cpuPercent' | 'memoryBytes'): number | undefined =>
-    reported.length === 0 ? undefined : processes.reduce((sum, each) => sum + each[field], 0);
+    processes.length === 0 ? undefined : processes.reduce((total, each) => total + each[field], 0);
   return {
     node,
     elections: consensus?.usage?.electionsWon,

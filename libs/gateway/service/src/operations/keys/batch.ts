@@ -128,6 +128,10 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   return summary.reply(results);
 };
 
+/**
+ * Reads the keys in groups of `READS_AT_ONCE`. The first group uses the requested consistency.
+ * Later groups only wait for the newest revision that an earlier group has seen.
+ */
 export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const { keys } = request;
   checkBatch(keys, '');
@@ -143,6 +147,7 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
     const get = { namespace, key: bytesOf(key), consistency, minRevision, atRevision: undefined };
     const found = await reads.get(get);
     if (found === TOO_LARGE) throw new FailureException(TOO_LARGE);
+    // KEY_NOT_FOUND reports the store's revision, just as a successful read does.
     knowsStoreRevision ||= !isFailure(found) || found.code === 'KEY_NOT_FOUND';
     if (isFailure(found)) return summary.recordFailure(key, found);
     summary.recordSuccess(found.revision);

@@ -1,6 +1,9 @@
 /**
  * `ListAll`: streams a complete listing at one revision, in parts. A part is read only when the
  * previous one has been consumed. The request timeout applies to each part separately.
+ *
+ * All answers of a gateway share a memory budget (`AnswerMemory`). A listing reserves room for one
+ * part at a time, and gives it back before it reads the next part.
  */
 import { type ListRequest, PIECE_BYTES_MAX, type ValueForm } from '@kvstore/api';
 import { Limits, orThrow } from '@kvstore/contract';
@@ -44,8 +47,8 @@ async function* partsOf(
   let part = first;
   for (;;) {
     const { at, resumeAt } = part;
-    // When memory is short, only one answer at a time may reserve more. Pass that right on before
-    // waiting for the client to read this part.
+    // When memory is short, answers take turns to reserve more. End this answer's turn now, so that
+    // the others need not wait until the client has read this part.
     memory.finishGrowing();
     // Empty parts are yielded too, because the consumer can stop this generator only at a yield. A
     // long run of deleted keys may produce nothing but empty parts.
@@ -65,7 +68,10 @@ async function* partsOf(
   }
 }
 
-/** The memory for one part plus one piece of its JSON encoding. */
+/**
+ * The bytes to reserve for a part: its encoded entries (`items`), plus their JSON. The JSON is
+ * produced a piece at a time, so it needs at most `PIECE_BYTES_MAX`.
+ */
 function footprintOf({ items }: RangeResult): number {
   return items.length + Math.min(items.length * ESCAPED_BYTES_MAX, PIECE_BYTES_MAX);
 }

@@ -151,7 +151,10 @@ export class ListPage {
   }
 }
 
-/** The first `limit` entries as lines of JSON, in pieces. There is at least one piece, which may be empty. */
+/**
+ * The first `limit` entries as lines of JSON, in pieces. There is at least one piece, which may be
+ * empty.
+ */
 export function* jsonLinesOf(
   namespace: string,
   part: RangeResult,
@@ -180,14 +183,14 @@ function writeJsonDirectly(namespace: string, cursor: RangeItemCursor): void {
 
 /**
  * Whether the entry can be written as JSON straight from its buffer. Other entries go through
- * `writeDecodedJson`. The result depends on `form`:
- *   - `text` shows values as strings. The entry qualifies if its record (from `cursor.to` to
- *     `cursor.itemEnd`) is short.
- *   - `json` shows JSON values inline, which the direct path cannot do. The entry qualifies only if
- *     it has no record, as in a keys-only listing.
+ * `writeDecodedJson`.
  */
 function canWriteDirectly(cursor: RangeItemCursor, form: ValueForm): boolean {
-  return form === 'text' ? cursor.itemEnd - cursor.to <= SLICE_BYTES : cursor.record === undefined;
+  // The form `json` shows JSON values inline, which the direct path cannot do. So only an entry
+  // without a record qualifies, as in a keys-only listing.
+  if (form !== 'text') return cursor.record === undefined;
+  const recordBytes = cursor.itemEnd - cursor.to;
+  return recordBytes <= SLICE_BYTES;
 }
 
 /**

@@ -1,6 +1,10 @@
 /**
  * Handles `List`, which returns one page of a range of keys. A page may require several storage
  * queries, whose answers are called parts.
+ *
+ * All pages of a listing must show the same state. So the cursor of the next page holds the key at
+ * which to continue (`resumeAt`), and also the read point (`at`): the revision and the log time at
+ * which the first page was read.
  */
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';
@@ -104,11 +108,10 @@ async function pageOf(
     );
     parts.push(part);
     ({ at, resumeAt } = part);
-    // Stop if the range has ended or the entry limit is reached. Otherwise count this part's
-    // entries against the page's limits.
-    if (resumeAt === undefined || part.count >= limit) break;
-    for (const items = new RangeItemCursor(part.items); items.next();)
-      room.countEntry(items.key, items.record);
+    const hasRangeEnded = resumeAt === undefined;
+    if (hasRangeEnded || part.count >= limit) break;
+    const items = new RangeItemCursor(part.items);
+    while (items.next()) room.countEntry(items.key, items.record);
     // Skipping many deleted keys can take long. Near the deadline, return a short page instead of
     // timing out.
   } while (!room.isFull && !queryRun.isNearDeadline);
@@ -128,8 +131,7 @@ export function cursorAfterKey(request: ListRequest, reply: ReplyOf<'List'>, key
   const resumeAt = bytesOf(reverse ? key : `${key}\0`);
   if (every > 0) return cursorAfterPoint(listingIdentity, every, reply, resumeAt);
   const { next_cursor: next, revision } = reply;
-  // The read point is the revision and log time at which the listing reads. The last page has no
-  // cursor to take them from, so only its revision is known.
+  // The last page has no cursor to take the read point from, so only its revision is known.
   const readPoint = next ? decodeCursor(next, listingIdentity, readPosition).at : undefined;
   const at = readPoint ?? { revision: revision as Revision, logTime: undefined };
   return encodeCursor(listingIdentity, writePosition(at, resumeAt));

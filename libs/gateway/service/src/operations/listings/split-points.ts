@@ -64,11 +64,11 @@ export async function splitPoints(
     ({ at: readPoint, resumeAt } = result);
     if (isAtSplitPoint && result.count > 0) {
       if (result.entries.every(({ key }) => isUtf8(key))) pointResults.push(result);
-      // The next split point is `every` keys further on. The subtraction below counts the key just
-      // read.
-      keysToSkip = every;
+      // The key just read is the first of its part. Skip the rest of that part.
+      keysToSkip = every - result.count;
+    } else {
+      keysToSkip -= result.count;
     }
-    keysToSkip -= result.count;
   } while (resumeAt !== undefined && pointResults.length < pointsMax && !run.isNearDeadline);
   return new ListPage(query.namespace, pointResults, {
     next_cursor:

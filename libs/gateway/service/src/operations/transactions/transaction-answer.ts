@@ -45,6 +45,10 @@ const ENTRY = literal(',"entry":');
 const RESULT_END = literal('}');
 const END = literal(']}');
 
+/** The protobuf field numbers of `TransactionResponse` and `TransactionResult`. */
+const ResponseField = { succeeded: 1, revision: 2, results: 3 } as const;
+const ResultField = { type: 1, key: 2, version: 3, existed: 4, number: 5, entry: 6 } as const;
+
 /** All answers share these writers, so their output must be taken before each `yield` or `await`. */
 const json = new JsonWriter();
 const proto = new ProtoWriter();
@@ -108,23 +112,21 @@ export class TransactionAnswer {
     yield json.literal(END).finish();
   }
 
-  /**
-   * Field numbers are those of `TransactionResponse` and `TransactionResult`. `entryInt` and
-   * `entryBool` write their field even if it is 0 or false. Their names do not refer to `entry`.
-   */
   protobuf(): Buffer {
-    proto.clear().bool(1, this.#succeeded).uint(2, this.revision);
+    proto.clear().bool(ResponseField.succeeded, this.#succeeded);
+    proto.uint(ResponseField.revision, this.revision);
     for (const { key, result, entry } of this.#operations) {
       // Most entries need a two-byte length prefix. Reserving the right size avoids moving the
       // bytes later.
       const prefixBytes = entry === undefined ? 1 : 2;
-      const start = proto.open(3, prefixBytes);
-      proto.text(1, TYPES[result.kind]).text(2, key);
-      if (result.kind === 'deleted') proto.entryBool(4, result.existed);
-      else if (result.kind !== 'got') proto.entryInt(3, result.version);
-      if (result.kind === 'added') proto.entryInt(5, result.value);
+      const start = proto.open(ResponseField.results, prefixBytes);
+      proto.text(ResultField.type, TYPES[result.kind]).text(ResultField.key, key);
+      // The methods `entryBool` and `entryInt` write their field even if it is false or 0.
+      if (result.kind === 'deleted') proto.entryBool(ResultField.existed, result.existed);
+      else if (result.kind !== 'got') proto.entryInt(ResultField.version, result.version);
+      if (result.kind === 'added') proto.entryInt(ResultField.number, result.value);
       if (entry !== undefined) {
-        const entryStart = proto.open(6, prefixBytes);
+        const entryStart = proto.open(ResultField.entry, prefixBytes);
         writeEntryFields(proto, this.#namespace, key, entry);
         proto.close(entryStart, prefixBytes);
       }

@@ -1,9 +1,13 @@
 /**
- * Tracks the connections whose clients have not read what their watches wrote. A message keeps its memory until it is
- * read, even after its watch has ended.
+ * Keeps slow clients from using up the memory of all watches. A message keeps its memory until the
+ * client has read it, even after its watch has ended. A connection's backlog is its unsent bytes:
  *
- * Invariant: while anything waits for memory, a connection that stays backed up is closed. Its
- * timeout is `STALLED_MS_MAX` × (1 + unsent bytes / `BACKLOG_STEP_BYTES`).
+ *   below 16 KiB   not tracked
+ *   up to 64 KiB   backed up: tracked, but needs no `Hold` (a reservation of watch memory)
+ *   above that     backed up, and keeps the `Hold`s of its messages
+ *
+ * Invariant: while memory is short, a connection that stays backed up is closed. The timeout is
+ * 3 s, plus 3 s for each 4 MiB of its backlog.
  *
  * Many stalled clients could hold the memory one after another, each for the full timeout. So each
  * round of disconnects halves the timeout, until nothing is waiting for memory.
@@ -11,7 +15,7 @@
 import type { WatchConnection } from '../watch-output.ts';
 import type { Hold } from './memory-pool.ts';
 
-/** A connection may have this many unsent bytes without a `Hold`, which is a reservation of watch memory. */
+/** A connection may have this many unsent bytes without a `Hold`. */
 export const UNRESERVED_BACKLOG_BYTES_MAX = 64 * 1024;
 /**
  * A connection counts as backed up, and is tracked here, once it has this many unsent bytes. A
@@ -84,19 +88,16 @@ export class Backlogs {
   }
 
   #sweep(): void {
-    // The total of unsent bytes that need no reservation: up to `UNRESERVED_BACKLOG_BYTES_MAX` per connection.
     let unreservedBytes = 0;
     for (const [connection, backlog] of this.#backlogs) {
       const { unsentBytes } = connection;
       if (unsentBytes <= UNRESERVED_BACKLOG_BYTES_MAX) releaseHolds(backlog);
       if (unsentBytes < BACKED_UP_BYTES) this.#backlogs.delete(connection);
       unreservedBytes += Math.min(unsentBytes, UNRESERVED_BACKLOG_BYTES_MAX);
-      const earnedMs = Math.max(0, backlog.unsentBytes - unsentBytes) / READ_BYTES_PER_MS;
-      backlog.stalledMs = Math.max(0, backlog.stalledMs + SWEEP_MS - earnedMs);
-      backlog.unsentBytes = unsentBytes;
+      updateStallTime(backlog, unsentBytes);
     }
-    if (unreservedBytes > this.#unreservedBytesMax || this.#isContended())
-      this.#disconnectStalled();
+    const isMemoryShort = unreservedBytes > this.#unreservedBytesMax || this.#isContended();
+    if (isMemoryShort) this.#disconnectStalled();
     else this.#stallTimeoutMs = STALLED_MS_MAX;
     // Even without backlogs, keep sweeping until a sweep has restored the full timeout.
     if (this.#backlogs.size > 0 || this.#stallTimeoutMs < STALLED_MS_MAX) return;
@@ -118,6 +119,13 @@ export class Backlogs {
       releaseHolds(backlog);
     }
   }
+}
+
+/** Adds the time of one sweep, less what the client has earned by reading since the last one. */
+function updateStallTime(backlog: Backlog, unsentBytes: number): void {
+  const readBytes = Math.max(0, backlog.unsentBytes - unsentBytes);
+  backlog.stalledMs = Math.max(0, backlog.stalledMs + SWEEP_MS - readBytes / READ_BYTES_PER_MS);
+  backlog.unsentBytes = unsentBytes;
 }
 
 function releaseHolds({ holds }: Backlog): void {

@@ -1,4 +1,4 @@
-/** Measures events before they are encoded, so that their memory can be reserved first. */
+/** Measures watch events before they are encoded, so that their memory can be reserved first. */
 import { isUtf8 } from 'node:buffer';
 import type { KvEntry, WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { Limits } from '@kvstore/contract';
@@ -13,13 +13,15 @@ export class EventSizes {
   entries = 0;
   /** Bytes of names, values and attributes. */
   rawBytes = 0;
-  /** The JSON size of namespaces and keys, plus the extra field of live queries (see `LIVE_FIELD_BYTES`). */
+  /** The JSON size of namespaces and keys, and of the fields `order` and `left`. */
   nameJsonBytes = 0;
   valueJsonBytes = 0;
   /** Bytes of tags and content types in JSON. */
   attributeJsonBytes = 0;
 
   add({ namespace, key, order, left }: WatchedChange, entry: KvEntry | undefined): this {
+    // An event of a live query (a watch of an index) has one extra field: `left` if the key has
+    // left the result, or else its sort key, `order`.
     const hasLiveField = order !== undefined || left;
     const liveBytes = hasLiveField ? LIVE_FIELD_BYTES + (order?.length ?? 0) : 0;
     this.events += 1;
@@ -62,12 +64,13 @@ const OBJECT_BYTES = 224;
 const ESCAPE_BYTES = 6;
 /** The UTF-8 size of U+FFFD, which replaces each byte of a key that is not valid UTF-8. */
 const REPLACEMENT_BYTES = 3;
-/**
- * An event of a live query (a watch of an index) has one extra field: `,"left":true` if the key has
- * left the result, or else its sort key, `order`. This is the field's size in JSON, without the
- * text of the sort key.
- */
+/** The size of `,"left":true`, which is also enough for `,"order":""` without its text. */
 const LIVE_FIELD_BYTES = 12;
+const NEWLINE = 0x0a;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const FIRST_NON_ASCII = 0x80;
 const ATTRIBUTE_JSON_MAX = 32 * 1024;
 /** The bytes taken by field names, numbers and times. */
 const OVERHEAD = { json: { event: 80, entry: 340 }, protobuf: { event: 28, entry: 96 } } as const;
@@ -112,16 +115,15 @@ export function jsonLengthOf(value: Uint8Array): number {
 
 /**
  * An upper bound on the length of `bytes` inside a JSON string. Each non-ASCII byte counts as
- * `nonAsciiBytes`. A newline (0x0a), a quote (0x22) and a backslash (0x5c) have escapes of two
- * characters.
+ * `nonAsciiBytes`.
  */
 function escapedLength(bytes: Uint8Array, nonAsciiBytes: number): number {
   let length = 0;
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at] as number;
-    if (byte < 0x20) length += byte === 0x0a ? 2 : ESCAPE_BYTES;
-    else if (byte >= 0x80) length += nonAsciiBytes;
-    else length += byte === 0x22 || byte === 0x5c ? 2 : 1;
+    if (byte < SPACE) length += byte === NEWLINE ? 2 : ESCAPE_BYTES;
+    else if (byte >= FIRST_NON_ASCII) length += nonAsciiBytes;
+    else length += byte === QUOTE || byte === BACKSLASH ? 2 : 1;
   }
   return length;
 }
