@@ -24,6 +24,7 @@ export interface RunningService {
 /**
  * The backup state of the other nodes. In `BackupDuties`, `isRunning` says whether one of them runs
  * the service, `node` names that node, and `standby` lists those that are ready to take it over.
+ * `troubles` lists the blocked nodes.
  */
 export interface PeerBackupState extends BackupDuties {
   /**
@@ -59,9 +60,11 @@ const RESTART_GRACE_MS = 20_000;
 const STAGGER_MS = 4_000;
 /**
  * The delay before restarting a service that has exited on its own, so that another node can take
- * over first. A blocked node also waits this long for a standby node to start the service.
+ * over first.
  */
 const RETRY_MS = 60_000;
+/** How long a blocked node waits for a standby node to start the service. */
+const STANDBY_HEAD_START_MS = RETRY_MS;
 /**
  * How long a node with an unusable destination waits before handing over. The wait lets the other
  * nodes recheck their destinations, which avoids a useless handover if the outage affects them too.
@@ -80,7 +83,9 @@ export class BackupDuty {
   #lastRunner: string | undefined;
   /** The time since which no node has run the service, although this node was eligible to run it. */
   #vacantSinceMs: number | undefined;
+  /** The earliest time to restart a service that has exited on its own. */
   #retryAtMs = -Infinity;
+  /** The time since which this node has been blocked while running the service. */
   #blockedSinceMs: number | undefined;
   #earliestHandoverMs = -Infinity;
   #isStopped = false;
@@ -97,26 +102,26 @@ export class BackupDuty {
   async review(): Promise<void> {
     const others = await this.#options.fetchOtherNodes();
     if (this.#isStopped) return;
-    if (this.isRunning && this.#options.isBlocked())
-      this.#blockedSinceMs ??= this.#options.clock.monotonicMs();
-    else this.#blockedSinceMs = undefined;
+    this.#updateBlockedSince();
     if (this.#service !== undefined) {
       await this.#stopServiceIfNeeded(others);
       return;
     }
     this.#recordRunner(others.node);
-    if (this.#shouldStart(others)) {
-      const { log, startService } = this.#options;
-      if (this.#lastRunner !== undefined) {
-        log.event('info', 'this node takes over the backups', { node: this.#lastRunner });
-      }
-      this.#service = startService();
-    }
+    this.#startServiceIfDue(others);
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#stopService();
+  }
+
+  #updateBlockedSince(): void {
+    if (this.isRunning && this.#options.isBlocked()) {
+      this.#blockedSinceMs ??= this.#options.clock.monotonicMs();
+    } else {
+      this.#blockedSinceMs = undefined;
+    }
   }
 
   /**
@@ -153,7 +158,10 @@ export class BackupDuty {
       log.event('warn', 'this node cannot make backups, and hands them over', {
         nodes: standby,
       });
-    } else return;
+    } else {
+      // The service keeps running here.
+      return;
+    }
     await this.#stopService();
   }
 
@@ -176,24 +184,29 @@ export class BackupDuty {
     if (designatedNode === node) return 0;
     if (!isBlocked()) return standby.filter((other) => other < node).length * STAGGER_MS;
     const rank = troubles.filter((other) => other.node < node).length;
-    return (standby.length > 0 ? RETRY_MS : 0) + rank * STAGGER_MS;
+    const headStartMs = standby.length > 0 ? STANDBY_HEAD_START_MS : 0;
+    return headStartMs + rank * STAGGER_MS;
   }
 
   /**
-   * Tracks for how long the service has been vacant, and returns whether this node should start it
-   * now. The vacancy must have lasted for the node's start delay, plus `RESTART_GRACE_MS` if the
-   * last runner is still a member.
+   * Starts the service once no node has run it for long enough: this node's start delay, plus
+   * `RESTART_GRACE_MS` if the last runner is still a member.
    */
-  #shouldStart(others: BackupDuties): boolean {
+  #startServiceIfDue(others: BackupDuties): void {
     if (others.isRunning || !this.#isEligible()) {
       this.#vacantSinceMs = undefined;
-      return false;
+      return;
     }
-    const nowMs = this.#options.clock.monotonicMs();
+    const { clock, log, startService } = this.#options;
+    const nowMs = clock.monotonicMs();
     this.#vacantSinceMs ??= nowMs;
     const graceMs = this.#isMember(this.#lastRunner) ? RESTART_GRACE_MS : 0;
     const waitMs = graceMs + this.#startDelayMs(others);
-    return nowMs >= Math.max(this.#vacantSinceMs + waitMs, this.#retryAtMs);
+    if (nowMs < this.#vacantSinceMs + waitMs || nowMs < this.#retryAtMs) return;
+    if (this.#lastRunner !== undefined) {
+      log.event('info', 'this node takes over the backups', { node: this.#lastRunner });
+    }
+    this.#service = startService();
   }
 
   /** Whether this node is a member of a ready cluster, in which no other member is designated. */

@@ -64,8 +64,8 @@ export class BackupStandby {
     if (this.#probes && expectation) {
       const { primary, copy } = this.#probes;
       const includesWrite = forcesTestWrite || clock.monotonicMs() >= this.#nextTestWriteAtMs;
-      // If a probe has no record of its destination, it only lists the files, and writes nothing.
-      // So while the running service's destination is unknown, the test write stays due.
+      // Without `inUse`, the probe may have no record of its destination. Such a probe only lists
+      // the files, and writes nothing, so the test write stays due.
       if (includesWrite && expectation.inUse)
         this.#nextTestWriteAtMs = clock.monotonicMs() + WRITE_INTERVAL_MS;
       const trouble =

@@ -5,9 +5,15 @@
  * On a separate thread, heartbeats are not delayed by slow requests or by garbage collection on the
  * main thread.
  *
- * Messages travel in two lanes, `data` and `control`, and a `Lanes` object has one bus for each.
- * The network lanes reach only other nodes. To reach local services too, consensus and the main
- * thread each combine them with an in-process bus.
+ * This thread routes the messages between three parties:
+ *   - Consensus, which runs here.
+ *   - The main thread, with the gateway and the storage. It is connected through message ports.
+ *   - The other nodes, over the network.
+ *
+ * Consensus and the main thread reach each other through one in-process bus. Each gets a
+ * `JoinedBus` per lane (`data` and `control`), which combines that bus with the network.
+ *
+ * The main thread also sends requests outside the bus, such as for metrics (`thread-messages.ts`).
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -90,6 +96,7 @@ await runMain(async () => {
   );
   // Imported lazily, so that the NATS client is not loaded without nats-servers.
   const eventLogModule = nats && (await import('@kvstore/event-log'));
+  // Reads the log that is archived in JetStream, for the main thread's `archive` requests.
   const archive =
     nats &&
     eventLogModule &&
@@ -140,6 +147,7 @@ await runMain(async () => {
     }
   });
   post({ kind: 'joined', nats: nats === undefined ? null : natsState(nats) });
+  // Shares the leader's lease with the gateway, whose `lease` reads then need no message.
   const leaseBoard = new LeaseBoard(sharedClock, leases);
   // The routes from consensus to the storages: `local` reaches the storage of this process, and
   // `remote` those of other processes.

@@ -63,7 +63,7 @@ export async function joinNodes(
     const connection = await connectToMesh(start, { group, node, localTag, onStatus });
     // The sequencer, as the source of the membership. Undefined until `followMembership` is called.
     let members: Members | undefined;
-    const follow = (sequencer: Members): void => {
+    const followMembership = (sequencer: Members): void => {
       members = sequencer;
       followPeers(start, connection, sequencer);
     };
@@ -71,7 +71,7 @@ export async function joinNodes(
       connection,
       lanes: connection.lanes,
       nats: undefined,
-      followMembership: follow,
+      followMembership,
       knownNodes: () => knownNodes(connection, members),
       addNodeAddress: (name, endpoint) => connection.peers.recordReported(name, endpoint),
     };
@@ -132,7 +132,7 @@ function followPeers(
     linkAddress: config.linkAddress,
   };
   persistPeers(peerState, new NodeDisk(join(resolve(config.dataDir), nodeIdOf(config))), log);
-  const follow = (): void => {
+  const updatePeers = (): void => {
     const { voters, outgoing } = sequencer.configuration;
     peers.setMembers([...voters, ...outgoing]);
     for (const name of sequencer.committedConfiguration?.removed ?? []) {
@@ -141,7 +141,7 @@ function followPeers(
       if (!lanes.data.canReach(name) && !lanes.control.canReach(name)) peers.markDeparted(name);
     }
   };
-  follow();
-  const timer = setInterval(follow, MEMBERSHIP_POLL_MS).unref();
+  updatePeers();
+  const timer = setInterval(updatePeers, MEMBERSHIP_POLL_MS).unref();
   shutdown.add('peers', async () => clearInterval(timer));
 }

@@ -1,6 +1,7 @@
 /**
  * Backups in a cluster of nodes. One node runs the backup service, and the others stand by. In a
- * periodic review, each node decides whether to start or stop its service.
+ * periodic review, each node decides whether to start or stop its service. A standby also checks
+ * that it can use the destinations (the folders or buckets for backups), and so could take over.
  *
  * Each node with a destination can be asked whether it runs the service, on the subject
  * `backup.<node>.backup`. The main thread answers, so a busy service is not mistaken for a stopped
@@ -38,13 +39,17 @@ export interface NodeBackupsOptions {
   readonly subjects: Subjects;
 }
 
+/**
+ * The state of a node's backup destinations:
+ *   - an object describes a problem.
+ *   - 'none' means that they work.
+ *   - undefined means unknown: before the first check, and in answers from version 0.3.0.
+ */
+type TroubleState = DestinationTrouble | 'none' | undefined;
+
 interface DutyAnswer {
   readonly isRunning: boolean;
-  /**
-   * The state of the node's backup destinations: an object describes a problem, and 'none' means
-   * that they work. Absent before the first check, and in answers from version 0.3.0.
-   */
-  readonly trouble?: DestinationTrouble | 'none' | undefined;
+  readonly trouble?: TroubleState;
 }
 
 const REPLY_TIMEOUT_MS = 750;
@@ -79,7 +84,7 @@ export class NodeBackups {
   #duty: BackupDuty | undefined;
   #thread: BackupThread | undefined;
   /** The latest destination status, from the service or from the standby check. */
-  #reportedTrouble: DutyAnswer['trouble'];
+  #reportedTrouble: TroubleState;
   /** The number of consecutive reviews in which the service has not answered. */
   #silentReviews = 0;
   readonly #standbyMetrics = new MetricRegistry();
@@ -147,13 +152,12 @@ export class NodeBackups {
     review().catch(context.onFatal);
   }
 
-  /** The metrics of the service while it runs here and answers, and otherwise those of the standby. */
+  /** The service's metrics while it runs here and answers, and otherwise the standby's. */
   async families(): Promise<readonly MetricFamily[]> {
     if (this.#duty?.isRunning !== true) return this.#standbyMetrics.families();
-    const families = (await this.#thread?.families()) ?? [];
-    return families.length === 0 && isBlocking(this.#currentTrouble)
-      ? this.#standbyMetrics.families()
-      : families;
+    const serviceFamilies = (await this.#thread?.families()) ?? [];
+    const isSilentAndBlocked = serviceFamilies.length === 0 && isBlocking(this.#currentTrouble);
+    return isSilentAndBlocked ? this.#standbyMetrics.families() : serviceFamilies;
   }
 
   /** Returns which member runs the service, which members stand by, and their problems. */
@@ -163,7 +167,7 @@ export class NodeBackups {
     );
   }
 
-  get #currentTrouble(): DutyAnswer['trouble'] {
+  get #currentTrouble(): TroubleState {
     // `probe` checks that this node's data directory works.
     if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK_TROUBLE;
     return this.#silentReviews >= SILENT_REVIEWS_MAX
@@ -218,8 +222,8 @@ export class NodeBackups {
   }
 
   /**
-   * Asks the other members for their backup state. `ownAnswer` is this node's state, which is included in
-   * the result if given.
+   * Asks the other members for their backup state. `ownAnswer` is this node's state, which is
+   * included in the result if given.
    */
   async #queryMembers(ownAnswer?: DutyAnswer): Promise<PeerBackupState> {
     const { start: serviceStart, context, client, externalBus, frames, subjects } = this.#options;
@@ -245,10 +249,10 @@ export class NodeBackups {
       requestHello(externalBus, frames, serviceSubject, context.node, REPLY_TIMEOUT_MS),
       Promise.all(nodes.map(ask)),
     ]);
-    const node = nodes.find((_, index) => answers[index]?.isRunning === true);
+    const runner = nodes.find((_, index) => answers[index]?.isRunning === true);
     return {
-      isRunning: node !== undefined || hello !== undefined,
-      node,
+      isRunning: runner !== undefined || hello !== undefined,
+      node: runner,
       standby: nodes.filter((_, index) => isUsableStandby(answers[index])),
       hasCheckedStandby: answers.some(
         (each) => isUsableStandby(each) && each?.trouble !== undefined,
@@ -275,10 +279,10 @@ function runnerHasTrouble(others: PeerBackupState | undefined): boolean {
   return others?.troubles?.some(({ node }) => node === runner) === true;
 }
 
-function isTrouble(state: DutyAnswer['trouble']): state is DestinationTrouble {
+function isTrouble(state: TroubleState): state is DestinationTrouble {
   return typeof state === 'object';
 }
 
-function isBlocking(trouble: DutyAnswer['trouble']): boolean {
+function isBlocking(trouble: TroubleState): boolean {
   return isTrouble(trouble) && trouble.blocksBackups;
 }

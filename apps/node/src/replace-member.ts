@@ -45,8 +45,8 @@ const RETRY = { pauseMsMin: 250, pauseMsMax: 5_000 };
 /** The attempts to remove a member. They take about two minutes. */
 const ATTEMPTS_MAX = 28;
 /**
- * The attempts to learn the lost member's name from `namesDialedHere`. They take about 8 s, and members
- * dial a lost member at least every 5 s.
+ * The attempts to learn the lost member's name from `namesDialedHere`. They take about 8 s, and
+ * members dial a lost member at least every 5 s.
  */
 const DIAL_WAIT_ATTEMPTS_MAX = 5;
 /**
@@ -59,6 +59,7 @@ export async function replaceMember(options: Replacement): Promise<void> {
   const { lost, membership } = options;
   if (lost === undefined || membership === 'refused') return;
   if (lost === AUTO && membership !== 'joined') return;
+  // At a later start, a named member is only looked up, to log an error if it is still a member.
   const lostMembers = lost === AUTO ? await formerMembers(options) : [lost];
   for (const member of lostMembers) {
     await removeLostMember(member as NodeId, options);
@@ -88,21 +89,21 @@ async function removeLostMember(lost: NodeId, options: Replacement): Promise<voi
       cause,
       remedy: `correct replace_member; kvstore member list shows the members, and kvstore member remove removes one`,
     });
-  let cause = '';
+  let lastFailure = '';
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     if (attempts > 0) await wait(backoffMs(RETRY, attempts - 1));
     const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
     if (isFailure(list)) {
-      cause = list.detail;
+      lastFailure = list.detail;
       continue;
     }
     const member = list.members.find((each) => each.node === lost);
     if (member === undefined) {
-      // Warn only if the option names this member (not `auto`), and only in the run in which this
-      // node joined. At later starts the option may still be set, although the member was already
-      // removed.
+      // A missing member is normal if an earlier start or an earlier attempt has removed it. On the
+      // very first look, the name in the option may be wrong.
+      const isFirstLook = membership === 'joined' && attempts === 0;
       const isNamedByOption = options.lost === lost;
-      if (isNamedByOption && membership === 'joined' && attempts === 0) {
+      if (isFirstLook && isNamedByOption) {
         log.event('warn', `replace_member has no effect: ${lost} is not a member`, {
           remedy: 'none if it was removed before; otherwise see kvstore member list for its name',
         });
@@ -118,9 +119,9 @@ async function removeLostMember(lost: NodeId, options: Replacement): Promise<voi
     if (!isFailure(removed)) {
       return log.event('info', `${node} has replaced ${lost}, which is removed from the cluster`);
     }
-    cause = removed.detail;
+    lastFailure = removed.detail;
   }
-  logNotReplaced(cause);
+  logNotReplaced(lastFailure);
 }
 
 function waitUnref(ms: number): Promise<void> {

@@ -4,6 +4,7 @@
  * backup service also has its own thread. Parts are stopped in the reverse order.
  */
 import { resolve } from 'node:path';
+import type { ClusterClient } from '@kvstore/cluster-client';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import type { FeatureConfig } from '@kvstore/features/options';
@@ -26,7 +27,7 @@ import {
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import type { BackupDuties } from '@kvstore/service';
-import { isLaunchedByStart } from '@kvstore/std';
+import { isLaunchedByStart, type NodeId } from '@kvstore/std';
 import {
   observeStorage,
   REPLICA,
@@ -51,7 +52,8 @@ const NO_STORE =
  * metrics. Once the bus is connected, claims this node's names and starts serving. Becoming a
  * member continues in the background.
  *
- * Resolves when all parts run. Throws `StartError`. `consensusEntryPoint` is the entry point of the consensus thread.
+ * Resolves when all parts run. Throws `StartError`. `consensusEntryPoint` is the entry point of the
+ * consensus thread.
  */
 export async function startNode(
   start: ServiceStart<FeatureConfig>,
@@ -88,7 +90,7 @@ export async function startNode(
   observeProcess(metrics, log, { node, gateway: gatewayName });
   // The time serves as the gateway's incarnation, because a stateless gateway cannot count its
   // starts. The storage has its own, `context.incarnation`.
-  const incarnation = Date.now();
+  const startedAtMs = Date.now();
   const frameCodecFor = (role: SenderRole, incarnation: number): FrameCodec =>
     new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
   const storageFrames = frameCodecFor(SenderRole.storage, context.incarnation);
@@ -100,7 +102,7 @@ export async function startNode(
       cluster: {
         ...context,
         gateway: gatewayName,
-        incarnation,
+        incarnation: startedAtMs,
         home: node,
         diskTag: () => context.directory.clusterTag,
         lease: () => consensus.leaseBoard.readLeasedIndex(),
@@ -138,7 +140,7 @@ export async function startNode(
     client,
     subjects,
     externalBus: externalLanes.control,
-    frames: frameCodecFor(SenderRole.backup, incarnation),
+    frames: frameCodecFor(SenderRole.backup, startedAtMs),
   });
   const replica = gateway.http.get<Replica>(REPLICA);
   if (config.waitForInit === 'true') {
@@ -182,11 +184,31 @@ export async function startNode(
   shutdown.add('storage', () => stopReplica(replica, log));
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
-  // The steps below make this node a member, and then remove the member that it replaces, if any.
-  // `lost` names that member, or is `auto` for the members that used to have this node's address.
-  //
-  // The steps run even without the option `join`, because an earlier run with `join` may have
-  // exited before the node was added.
+  startMembershipTasks(start, { node, client, consensus, hasPeers, onFatal: context.onFatal });
+  if (hasPeers) backups.start();
+  log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
+  return addressesOf(config, gateway, metricsPort, hasTls);
+}
+
+interface RunningNode {
+  readonly node: NodeId;
+  readonly client: ClusterClient;
+  readonly consensus: ConsensusProcess;
+  readonly hasPeers: boolean;
+  readonly onFatal: (error: unknown) => void;
+}
+
+/**
+ * Starts up to two background tasks:
+ *   - Make this node a member, and then remove the member that it replaces, if any. This runs even
+ *     without the option `join`: an earlier run with `join` may have exited before it was added.
+ *   - With `join`, look for nodes whose addresses have changed.
+ */
+function startMembershipTasks(
+  { config, log }: ServiceStart<FeatureConfig>,
+  { node, client, consensus, hasPeers, onFatal }: RunningNode,
+): void {
+  // `lost` names the member to replace, or is `auto` for those that had this node's address.
   const { replaceMember: lost } = config;
   if (lost === 'auto' && !hasPeers) {
     log.event('warn', 'replace_member auto removes no member without peers: name the lost member');
@@ -195,17 +217,14 @@ export async function startNode(
     const namesDialedHere = async () => (await consensus.knownNodes())?.namesDialedHere ?? [];
     becomeMember(client, node, log)
       .then((membership) => replaceMember({ client, node, lost, membership, namesDialedHere, log }))
-      .catch(context.onFatal);
+      .catch(onFatal);
   }
   if (config.join !== undefined && hasPeers) {
-    findMovedNodes(config, config.join, consensus, log).catch(context.onFatal);
+    findMovedNodes(config, config.join, consensus, log).catch(onFatal);
   } else if (config.join !== undefined) {
     log.event(
       'warn',
       'join has no effect: without peers, nodes find each other through nats-servers',
     );
   }
-  if (hasPeers) backups.start();
-  log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
-  return addressesOf(config, gateway, metricsPort, hasTls);
 }
