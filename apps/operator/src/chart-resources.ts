@@ -1,15 +1,20 @@
 /**
  * Reads and updates the Kubernetes objects that the Helm chart creates for one cluster.
  *
- * The roster says which node each pod runs. The pods read each other's addresses from the key
- * `peers` of a ConfigMap. The roster is stored in the same ConfigMap, so one write updates both.
+ * The operator keeps its state in the ConfigMap `NAME-members`, so one write updates all of it:
+ *
+ *   seed         the initial node names, which the chart writes
+ *   roster       which node each pod runs (`roster.ts`)
+ *   cluster-id   the id that the cluster has reported
+ *   peers        the nodes' addresses, by which the pods find each other
+ *   nodes        the current members, which the pods read as `initial_cluster`
+ *
  * Like the volumes, the ConfigMap outlives the KVStoreCluster, the custom resource that describes
  * the cluster.
  *
- * The ConfigMap's key `nodes` lists the current members, and pods read it as `initial_cluster`. A
- * pod with an empty disk waits for all of them, so it cannot found a second cluster. This holds
- * even if the original nodes have lost their volumes, or if the pod runs a version that does not
- * ask its peers.
+ * A pod with an empty disk waits for all of `nodes`, so it cannot found a second cluster. This
+ * holds even if the original nodes have lost their volumes, or if the pod runs a version that does
+ * not ask its peers.
  */
 import type { StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { ConfigMap, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';

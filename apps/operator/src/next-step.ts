@@ -2,10 +2,15 @@
  * The operator's policy: a pure function from an observation to one step.
  *
  * The roster is the operator's stored state. It has one slot per pod, with the node that the pod
- * runs, the phase of any change in progress, and the uid of its volume claim. A replaced node goes
- * through the phases `leaving` (removed from the cluster), `clearing` (the slot gets a new node
- * name, and its claim is deleted), `starting`, `joining` and `member`. A surplus node goes from
- * `leaving` to `retiring`. An upgraded node goes from `member` to `restarting` and back.
+ * runs, the phase of any change in progress, and the uid of its volume claim. The changes are:
+ *
+ *   grow      starting → joining → member
+ *   upgrade   member → restarting → member
+ *   shrink    member → leaving → retiring
+ *   replace   member → leaving → clearing → starting → joining → member
+ *
+ * `leaving` removes the node from the cluster. `retiring` then deletes its pod, claim and slot.
+ * `clearing` deletes the claim and the pod too, but keeps the slot, under a new node name.
  *
  * Invariants
  *   1. A member is removed before its pod, and its volume claim is deleted last.
@@ -149,10 +154,9 @@ function advanceStarting(cluster: Cluster, replica: Replica): Step {
 
 function advanceJoining(cluster: Cluster, replica: Replica): Step {
   const { ordinal, slot, pod, member } = replica;
-  // The node may no longer be wanted, but an earlier request to add it may still be in flight. If
-  // the slot were simply dropped, that request could create a member whose pod is gone. So the node
-  // is always added, and removed later if need be. A late request is then harmless, because the
-  // cluster never accepts the name of a removed node again.
+  // A joining node is added even if it is no longer wanted, and is removed afterwards. Dropping its
+  // slot instead would be unsafe: an earlier `add` may still be in flight, and create a member
+  // without a pod. After a removal, a late `add` is harmless, because the cluster refuses the name.
   if (member === undefined) {
     if (!pod?.isStarted) return waitForPod(cluster, replica, 'start');
     const ifRefused = withSlot(cluster.roster, ordinal, { ...slot, phase: 'leaving' });
@@ -242,8 +246,10 @@ function restartFailedPod({ replicas }: Cluster): Step | undefined {
     pod && !pod.isAvailable && !member?.isUp ? [pod] : [],
   );
   const [target] = failed;
-  if (target === undefined || failed.some((pod) => !pod.isOutdated || pod.isDeleting))
-    return undefined;
+  if (target === undefined) return undefined;
+  const mayTemplateBeBroken = failed.some((pod) => !pod.isOutdated);
+  const isRestartUnderway = failed.some((pod) => pod.isDeleting);
+  if (mayTemplateBeBroken || isRestartUnderway) return undefined;
   return { kind: 'delete-pod', target };
 }
 
@@ -252,7 +258,7 @@ function restartFailedPod({ replicas }: Cluster): Step | undefined {
  * upgraded only to be removed.
  */
 function beginChange(cluster: Cluster): Step {
-  const { spec, roster, leader, replicas } = cluster;
+  const { spec, roster, replicas } = cluster;
   const nodes = roster.slots.map(({ node }) => node);
   const unknown = spec.replace?.find((node) => ![...nodes, ...roster.former].includes(node));
   if (unknown !== undefined) {
@@ -273,8 +279,12 @@ function beginChange(cluster: Cluster): Step {
     }
     return waitForOthers(cluster, leaving) ?? updateSlot(cluster, leaving, { phase: 'leaving' });
   }
-  // Upgrade unhealthy pods first, then the followers from the highest ordinal down, and the leader
-  // last.
+  return beginUpgrade(cluster);
+}
+
+/** Upgrades unhealthy pods first, then followers from the highest ordinal down, then the leader. */
+function beginUpgrade(cluster: Cluster): Step {
+  const { leader, replicas } = cluster;
   const outdated = replicas.filter(({ pod }) => pod?.isOutdated);
   const next =
     outdated.find((each) => !isHealthy(each)) ??
@@ -301,8 +311,8 @@ function stepBeforeDisruption(cluster: Cluster, replica: Replica): Step | undefi
   if (waitStep !== undefined) return waitStep;
   // A repair can leave several changes in progress. The first leaving replica goes first, so that
   // two operator instances never disrupt different nodes at once.
-  const firstLeaving = replicas.find(({ slot }) => slot.phase === 'leaving') ?? replica;
-  if (firstLeaving !== replica && isHealthy(replica))
+  const firstLeaving = replicas.find(({ slot }) => slot.phase === 'leaving');
+  if (firstLeaving !== undefined && firstLeaving !== replica && isHealthy(replica))
     return waitForPod(cluster, firstLeaving, 'leave');
   // Any other replica can take over the leadership, because `waitForOthers` has found all of them
   // healthy.
@@ -311,6 +321,7 @@ function stepBeforeDisruption(cluster: Cluster, replica: Replica): Step | undefi
   return { kind: 'transfer', node: successor.slot.node };
 }
 
+/** Returns a wait if any replica other than `except` is unhealthy, and otherwise undefined. */
 function waitForOthers(cluster: Cluster, except?: Replica): Waiting | undefined {
   const unhealthy = cluster.replicas.find((each) => each !== except && !isHealthy(each));
   if (unhealthy === undefined) return undefined;

@@ -12,8 +12,9 @@ import { waiting } from './observation.ts';
 import { ConflictError, messageOf, reconcile, type Store } from './reconcile.ts';
 import { describeStep, type KvStoreCluster, statusOf } from './status.ts';
 
-const PAUSE_MS: Partial<Record<Step['kind'], number>> = { done: 3_000, wait: 1_000 };
-const PAUSE_MS_MIN = 100;
+const DONE_PAUSE_MS = 3_000;
+const WAIT_PAUSE_MS = 1_000;
+const ACTION_PAUSE_MS = 100;
 
 export class Operator {
   readonly #name: string;
@@ -37,7 +38,7 @@ export class Operator {
           ? undefined
           : this.#report(waiting('RequestFailed', messageOf(error))),
       );
-      await sleep(PAUSE_MS[step?.kind ?? 'wait'] ?? PAUSE_MS_MIN);
+      await sleep(pauseMsAfter(step));
     }
   }
 
@@ -83,4 +84,10 @@ export class Operator {
     else this.#log.event('info', message, { operation: step.kind });
     return step;
   }
+}
+
+/** `step` is undefined after a round that ended in a conflict. */
+function pauseMsAfter(step: Step | undefined): number {
+  if (step === undefined || step.kind === 'wait') return WAIT_PAUSE_MS;
+  return step.kind === 'done' ? DONE_PAUSE_MS : ACTION_PAUSE_MS;
 }
