@@ -7,16 +7,19 @@ import { configureOutbound, openKeyring } from '@kvstore/process';
 import { assert } from '@kvstore/std';
 
 /**
- * Matches the environment variables to pass to the configuration loader: the encryption, outbound
+ * Selects the environment variables to pass to the configuration loader: the encryption, outbound
  * and config file options, and everything outside `KVSTORE_`. Other options are dropped, so that an
  * invalid one cannot fail this command.
  */
-const VARIABLES = /^(KVSTORE_(ENCRYPTION|OUTBOUND)_|KVSTORE_CONFIG$|(?!KVSTORE_))/;
+function isNeededVariable(name: string): boolean {
+  if (!name.startsWith('KVSTORE_')) return true;
+  return name === 'KVSTORE_CONFIG' || /^KVSTORE_(ENCRYPTION|OUTBOUND)_/.test(name);
+}
 
 /** Returns undefined if no encryption key is set. Throws `StartError` or `KeyUnavailableError`. */
 export async function keyringFor(argv: readonly string[]): Promise<Keyring | undefined> {
   const env = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => VARIABLES.test(name)),
+    Object.entries(process.env).filter(([name]) => isNeededVariable(name)),
   );
   const outcome = await loadConfig(FEATURE_OPTIONS, { ...processSources(), argv, env });
   assert(outcome.kind === 'config', 'the arguments must contain only flags with a value');
