@@ -1,6 +1,10 @@
 /**
  * `kvstore start` on a node that is, or now becomes, a member of a cluster: the process re-executes
- * itself as the `node` program, with the same options.
+ * itself as the `node` program, with the same options. There are three ways to get here:
+ *   - The data directory is already that of a member.
+ *   - The node joins a cluster during this start.
+ *   - The node ran standalone, and has restarted (`restartAsMemberAtExit`) in order to "grow": to
+ *     become the first member of a cluster.
  */
 import { resolve } from 'node:path';
 import type { Config } from '@kvstore/config';
@@ -20,9 +24,8 @@ import { withOptions } from './with-options.ts';
 export async function execNodeIfMember(start: ServiceStart): Promise<StandaloneStart> {
   const { config, log } = start;
   const dataDir = resolve(config.dataDir);
-  // `restartAsMemberAtExit` sets this variable. To grow is to convert a standalone node into the first member
-  // of a cluster.
-  if (process.env[GROW_VARIABLE] !== undefined) await tryToBecomeFirstMember(config, log);
+  const isRestartAsMember = process.env[GROW_VARIABLE] !== undefined;
+  if (isRestartAsMember) await tryToBecomeFirstMember(config, log);
   // `data` is undefined if the directory is not that of a cluster member.
   let data = await nodeDataIn(dataDir);
   if (data === undefined) {

@@ -91,7 +91,9 @@ export async function startStandalone(
   // Set once the gateway listens. The join handler needs the ports in order to restart the node on
   // the same ones.
   let ports: Ports | undefined;
-  // Opening the gateway also opens consensus and storage, as modules of its Nest application.
+
+  // 1. Open and start the services. Consensus and storage are modules of the gateway's Nest
+  //    application, so they are opened with it.
   const {
     gateway,
     client,
@@ -102,6 +104,7 @@ export async function startStandalone(
   } = await openGateway(start, {
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
+      // A standalone node has no NATS connection.
       nats: () => null,
       ...(backups && { backups: () => backupStatusOf(context.node, backups) }),
       ...(canRestart && { invite: createJoinHandler(config, shutdown, () => ports) }),
@@ -125,6 +128,8 @@ export async function startStandalone(
   const isNew = sequencer.log.recovered.last.index === 0;
   await gatewayThreads?.startClients();
   await startServices(context, { sequencer, replica, client }, log, shutdown);
+
+  // 2. Set up metrics and monitors.
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
   observeStorage(metrics, replica, GROUP);
@@ -137,6 +142,8 @@ export async function startStandalone(
   // The alarm reports traffic from another store with the same cluster name.
   const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
   consensus.otherStoreAlarm = otherStoreAlarm;
+
+  // 3. Open the ports, once that is safe.
   newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, replica), otherStoreAlarm);
   await newStoreGuard?.untilSafeToServe();
   // Set up an edge mirror before the ports open, so that it never accepts a write.
@@ -160,7 +167,8 @@ export async function startStandalone(
     etcd: gateway.etcdPort,
     metrics: metricsPort,
   };
-  // Wait until the node is ready, but for at most `READY_WAIT_MS`.
+
+  // 4. Wait until the node is ready, but for at most `READY_WAIT_MS`.
   await Promise.race([untilReady(client, gatewayThreads), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has

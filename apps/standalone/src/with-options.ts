@@ -11,7 +11,8 @@ export function withOptions(
   const isOverridden = (arg = ''): boolean => arg.startsWith('--') && arg.slice(2) in overrides;
   const kept = args.filter((arg, at) => {
     const [flag] = arg.split('=');
-    return !isOverridden(flag) && !isOverridden(args[at - 1]);
+    const isValueOfOverridden = isOverridden(args[at - 1]);
+    return !isOverridden(flag) && !isValueOfOverridden;
   });
   const set = Object.entries(overrides).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, value],

@@ -42,11 +42,10 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   const dataDir = resolve(config.dataDir);
   const waitsForInit = config.waitForInit === 'true';
   const hasStore = existsSync(join(dataDir, STANDALONE_FOLDER, 'identity.json'));
-  // `checkJoin` rejects the option `join` on a node that has its own store. But that combination is
-  // normal for the founder, the node that received `kvstore init`: it has `join` set like all other
-  // nodes, and runs its own store until they join it. So the founder skips the check. If a node
-  // listed in `join` already has a store, this node does not count as the founder.
+  // With `wait_for_init`, all nodes may have the same `join`. The node that receives `kvstore init`
+  // (the founder) creates the only store, and runs it alone until the others join.
   const isFounder = hasStore && waitsForInit && !(await isStoreElsewhere(config));
+  // On any other node, `join` together with a store of its own is an error.
   if (!isFounder) checkJoin(config);
   if (config.join !== undefined && !waitsForInit) {
     await acceptInvitation(start, config.join);
@@ -59,10 +58,9 @@ export async function findStore(start: ServiceStart): Promise<StandaloneStart | 
   // If this node receives `kvstore init`, it starts as a standalone node, which rejects
   // cluster-only flags. Reject them now, so that the init cannot fail on them.
   refuseClusterFlags(process.argv);
-  // `onFounded` is set if `kvstore init` has asked this node to create the store, and undefined if
-  // the node has joined a cluster instead.
   const onFounded = await waitForStore(start, calls);
-  return onFounded && { calls, onFounded };
+  const hasJoinedCluster = onFounded === undefined;
+  return hasJoinedCluster ? undefined : { calls, onFounded };
 }
 
 /** Whether any node listed in `join` has a store. */

@@ -9,6 +9,12 @@
  *      node restarts and waits to join that cluster.
  *   3. A store that users have written to (see `isUnusedStore`) is never set aside. It keeps
  *      serving, and raises an alarm.
+ *
+ * Yielding happens during a shutdown, whose steps run in reverse order of registration:
+ *   1. `#yieldToCluster` sets `#isYielding`, and begins the shutdown.
+ *   2. The gateway closes. Until then, it may still acknowledge a write.
+ *   3. The step from `watchForCalls` sets `#shouldSetAside` if the store is still unused.
+ *   4. The store closes, and the step from the constructor renames its folder.
  */
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -40,10 +46,7 @@ export class NewStoreGuard {
   #isYielding = false;
   #shouldSetAside = false;
 
-  /**
-   * Create the guard before the store is opened. Shutdown steps run in reverse order of
-   * registration, so the guard's step then runs after the store has closed.
-   */
+  /** Create the guard before the store is opened, to get the shutdown order above. */
   constructor(start: ServiceStart, callListener: ClusterCallListener) {
     this.#start = start;
     this.#callListener = callListener;
@@ -57,8 +60,6 @@ export class NewStoreGuard {
   /** Must be called after the storage has started, and before the gateway listens. */
   watchForCalls(storeUse: () => StoreUse, alarm: OtherStoreAlarm): void {
     this.#storeUse = storeUse;
-    // Check that the store is still unused at shutdown, because writes can be acknowledged until
-    // the gateway is closed.
     this.#start.shutdown.add('use of the store', async () => {
       this.#shouldSetAside = this.#isYielding && storeUse() === 'unused';
     });

@@ -3,6 +3,15 @@
  * by itself. The node waits indefinitely, until it has joined a cluster or receives `kvstore init`.
  * Meanwhile it refuses every request with the reason.
  *
+ * An empty directory may mean a lost disk, and a store founded on it would be a second store beside
+ * the real one. So the node waits if `join` or `wait_for_init` is set, or if it has had a "call": a
+ * connection attempt by a cluster that expects one of its members at this address.
+ *
+ * `kvstore init` is answered only when the store exists:
+ *   1. `#runInit` approves the request, and leaves it open.
+ *   2. `run` stops polling, and returns an `OnFounded` callback.
+ *   3. The caller creates the store and invokes the callback, which answers the request.
+ *
  * Invariant: the node neither founds nor joins a store once data has arrived in its directory.
  */
 import { randomUUID } from 'node:crypto';
@@ -28,8 +37,7 @@ const POLL_INTERVAL_MS = 500;
 
 /**
  * Resolves with undefined when the node has joined a cluster. Resolves with a callback when
- * `kvstore init` has told it to create a store. `callDetector` detects whether a cluster is trying to
- * reach one of its members at this address. Throws `StartError`.
+ * `kvstore init` has told it to create a store. Throws `StartError`.
  */
 export function waitForStore(
   startContext: ServiceStart,
@@ -40,7 +48,6 @@ export function waitForStore(
 
 class StoreWait {
   readonly #startContext: ServiceStart;
-  /** Detects "calls": connection attempts by a cluster that expects one of its members at this address. */
   readonly #callDetector: ClusterCallListener | undefined;
   /** Detects data that a restore or a copy puts into the directory during the wait. */
   readonly #lateDataDetector: LateDataDetector;
@@ -79,7 +86,8 @@ class StoreWait {
     });
     let loggedRemedy: string | undefined;
     for (;;) {
-      if (await this.#tryToJoinAnyStore()) {
+      const hasJoined = await this.#tryToJoinAnyStore();
+      if (hasJoined) {
         await Promise.all([server.close(), this.#callDetector?.close()]);
         return undefined;
       }
@@ -187,8 +195,8 @@ class StoreWait {
    */
   #waitingReason(lateData: WaitReason | undefined): WaitReason {
     const { join, waitForInit } = this.#startContext.config;
-    const hasStore = this.#surveyedNodes.some(({ kind }) => kind === 'store');
-    if (lateData !== undefined && hasStore) {
+    const hasPeerWithStore = this.#surveyedNodes.some(({ kind }) => kind === 'store');
+    if (lateData !== undefined && hasPeerWithStore) {
       return {
         cause: `${lateData.cause}, and the nodes listed in join may have another store`,
         remedy:
@@ -200,7 +208,7 @@ class StoreWait {
       const remedy = 'keep the data of both, and stop the store that was started by mistake';
       return { cause: 'the nodes listed in join belong to different stores', remedy };
     }
-    if (hasStore) {
+    if (hasPeerWithStore) {
       const cause = this.#joinProblem ?? 'it is joining the cluster';
       const remedy =
         'none while a majority of the members runs; otherwise start them, or run kvstore recover on a node with data if the disks of the majority are lost';
