@@ -163,7 +163,7 @@ async function openReplica(
       openSegmentBytes: memory.openSegmentBytes,
       onFatal: onStoreFailure,
     });
-    // Detects a log entry at which this storage crashes repeatedly, and logs it at startup.
+    // The monitor detects a log entry at which this storage crashes repeatedly.
     const entryMonitor = new UnfinishedEntries(join(dataPath, 'storage'), memory.limitBytes, log);
     entryMonitor.reportCrashes(node, store.durable.index);
     const createReplica = (): Replica =>
@@ -255,9 +255,9 @@ async function openOrSetAside(
 }
 
 /**
- * The first release of kvstore can read only the feature level `FIRST_RELEASE_LEVEL`, and would report
- * newer data as damaged. Once the level is higher, this marks the directory so that the first
- * release refuses it cleanly.
+ * The first release of kvstore can read only the feature level `FIRST_RELEASE_LEVEL`, and would
+ * report newer data as damaged. Once the level is higher, this marks the directory so that the
+ * first release refuses it cleanly.
  */
 function lockOutFirstRelease({ directory }: NodeContext, replica: Replica | undefined): void {
   if (replica === undefined || replica.status().featureLevel === FIRST_RELEASE_LEVEL) return;

@@ -1,7 +1,9 @@
 /**
  * Remembers the log entries at which this storage has crashed, so that its next start can say why.
- * An entry is recorded if it fails to apply, or causes a lot of work (measured in bytes). The
- * record is removed once the entry is durable. Ordinary entries are not recorded.
+ * An entry is recorded if it fails to apply. But a process that is killed for lack of memory cannot
+ * record anything. So an entry that causes a lot of work (measured in bytes) is recorded as a
+ * precaution. A record is removed once its entry is durable, so one that is left at the next start
+ * indicates a crash. Ordinary entries are not recorded.
  *
  * Invariant: the records are only diagnostic. No entry is skipped, and a file that cannot be read
  * or written stops nothing.
@@ -48,6 +50,7 @@ export class UnfinishedEntries implements EntryMonitor {
   readonly #entries: Map<number, UnfinishedEntry>;
   /** The log index of the entry that is being applied. */
   #currentIndex = 0;
+  /** One attempt may call `#record` several times, but must count only once. */
   #isAttemptCounted = false;
 
   constructor(directory: string, memoryBytes: number, log: EventLog) {
@@ -98,9 +101,9 @@ export class UnfinishedEntries implements EntryMonitor {
     const finished = [...this.#entries.values()].filter((entry) => entry.index <= index);
     for (const entry of finished) {
       this.#entries.delete(entry.index);
-      // Log the success only if `reportCrashes` has logged the crashes. `attempts` includes the successful
-      // one.
-      if (entry.attempts <= REPORTED_CRASHES_MIN) continue;
+      // Log the success only if `reportCrashes` has logged the crashes.
+      const failedAttempts = entry.attempts - 1;
+      if (failedAttempts < REPORTED_CRASHES_MIN) continue;
       this.#log.event('info', `log entry ${entry.index} is applied and on disk now`);
     }
     if (finished.length > 0) this.#save();
@@ -147,7 +150,7 @@ function diagnosisOf({ work, memoryBytes, error }: UnfinishedEntry, currentLimit
   }
   // Advise the memory of the failed attempt plus the entry's estimated need, but at least twice the
   // memory of that attempt.
-  const neededBytes = memoryBytes + Math.max(memoryBytes, MEMORY_PER_WORK * work);
+  const neededBytes = Math.max(memoryBytes + MEMORY_PER_WORK * work, 2 * memoryBytes);
   const advisedMib = Math.ceil(neededBytes / MIB / ADVICE_STEP_MIB) * ADVICE_STEP_MIB;
   return {
     cause: `the entry causes about ${sizeText(work)} of work, and the process had ${sizeText(memoryBytes)} of memory: ${error ?? 'it was probably killed for lack of memory'}`,

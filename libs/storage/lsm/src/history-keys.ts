@@ -1,6 +1,6 @@
 /**
- * Reads the revision from a history key, without copying. There are two kinds of history key, told
- * apart by their first byte (`begins` in `HistoryRules`).
+ * Reads the revision from a history key, without copying. There are two kinds of history key, which
+ * differ in their first byte (`begins` in `HistoryRules`).
  *
  * A version key names one version of a user key. It ends with the bitwise complement of its u64
  * revision, so that newer versions sort first. A change-log key has its u64 revision right after
@@ -25,7 +25,10 @@ export function revisionIn(history: HistoryRules, key: Uint8Array, length: numbe
   const first = key[0];
   if (first === history.versions.begins) {
     const at = length - REVISION_BYTES;
-    return (~u32At(key, at) >>> 0) * TWO_32 + (~u32At(key, at + 4) >>> 0);
+    // `~` undoes the complement, and `>>> 0` makes the result unsigned again.
+    const high = ~u32At(key, at) >>> 0;
+    const low = ~u32At(key, at + 4) >>> 0;
+    return high * TWO_32 + low;
   }
   if (first === history.changes.begins) {
     return u32At(key, 1) * TWO_32 + u32At(key, 5);

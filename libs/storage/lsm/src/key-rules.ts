@@ -17,7 +17,11 @@ export interface KeyRules {
   readonly history?: HistoryRules | undefined;
 }
 
-/** Defines the filter prefix of the keys that start with the bytes `begins`. */
+/**
+ * Defines the filter prefix of the keys that start with the bytes `begins`. For example, the stored
+ * key of a version ends with 8 bytes of revision. With `leavesOut: 8`, one filter lookup tells
+ * whether a segment may have any version of a user's key.
+ */
 export interface FilterRule {
   readonly begins: readonly number[];
   /** How many bytes at the end of the key the filter prefix leaves out. `all`: no filter. */

@@ -139,9 +139,8 @@ export class LsmEngine {
     };
     const live = await LiveSegments.open({ ...options, caches });
     const engine = new LsmEngine(options, caches, live);
-    // `watermark` is the oldest readable revision according to the owner's stored state, which the
-    // constructor has just read. According to the manifest, history was dropped up to
-    // `historyFrom`. A lower watermark would promise revisions that no longer exist.
+    // The owner's state says that revisions from `watermark` on can be read. The manifest says that
+    // history was dropped up to `historyFrom`. A lower watermark would promise dropped revisions.
     if (live.watermark >= recovered.historyFrom) return engine;
     await engine.discard();
     const detail = `history was dropped up to revision ${recovered.historyFrom}, but the state is older`;
@@ -508,11 +507,12 @@ export class LsmEngine {
    */
   #readOwnerState(): OwnerState {
     const ownerSettings = ownerState(this.#options.keys, (key) => this.get(key));
-    // Encryption, and the segment format 2 that it needs, normally wait for a certain feature
-    // level, so that older releases can still read the files. But a new cluster takes writes before
-    // its level rises, and would store them unencrypted. So a store that was created with an
-    // encryption key encrypts from the start: no older release has to read it. Such a store is
-    // recognized by having no plaintext segment.
+    // Encryption and its segment format 2 normally wait for a feature level, so that older releases
+    // can still read the files. A new cluster would then store its first writes unencrypted, before
+    // its level rises.
+    //
+    // So a store that was created with an encryption key encrypts from the start. No older release
+    // has to read such a store. It is recognized by having no plaintext segment.
     const beganWithKey =
       this.#options.segments.encrypts && !this.manifestState.segments.some(isPlain);
     return beganWithKey ? { ...ownerSettings, format: 2, mayEncrypt: true } : ownerSettings;

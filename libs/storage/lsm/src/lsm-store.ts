@@ -3,6 +3,10 @@
  * by reading a snapshot. Damaged or wrong data is replaced by a snapshot of another storage, or by
  * an empty store. Each replacement discards the engine and opens a new one.
  *
+ * Untrusted data is first fenced: a marker on disk says that it must not be served, even after a
+ * restart. When it is replaced, it is set aside: kept in another folder, for an operator to
+ * examine.
+ *
  * Invariants
  *   1. The disk holds either the old state or the new one. One commit of the manifest makes all
  *      segments of a snapshot live, and the old files are deleted after it.
@@ -78,18 +82,15 @@ export class LsmStore {
     // in below.
     const fatalHandler = { current: options.onFatal };
     const onFatal = (error: Error): void => fatalHandler.current(error);
-    const {
-      open: openFiles,
-      engine,
-      damage,
-    } = await openOrSetAside(options, onFatal).catch(async (error: unknown) => {
+    const opened = await openOrSetAside(options, onFatal).catch(async (error: unknown) => {
       await options.files.close();
       throw error;
     });
+    const { openFiles, engine, damage } = opened;
     const store = new LsmStore(options, openFiles, engine);
     const { fenceReason } = options.files;
-    store.#distrustReason =
-      damage ?? (fenceReason === undefined ? undefined : new Error(fenceReason));
+    if (damage !== undefined) store.#distrustReason = damage;
+    else if (fenceReason !== undefined) store.#distrustReason = new Error(fenceReason);
     fatalHandler.current = (error) => store.#onEngineFailure(engine, error);
     return store;
   }
@@ -333,6 +334,7 @@ export class LsmStore {
       this.#scrubber.stop();
       for (const snapshot of this.#snapshots) snapshot.release();
       await this.#engine.discard();
+      // The store must be opened again even if `step` fails, so its error is thrown afterwards.
       let failure: unknown;
       await step().catch((error: unknown) => {
         failure = error;
@@ -375,7 +377,7 @@ export class LsmStore {
     // The final error handler needs the engine, so it is swapped in once the engine exists.
     const fatalHandler = { current: this.#options.onFatal };
     const opened = await openOrSetAside(this.#options, (error) => fatalHandler.current(error));
-    const { open: openFiles, engine, damage } = opened;
+    const { openFiles, engine, damage } = opened;
     fatalHandler.current = (error) => this.#onEngineFailure(engine, error);
     this.#openFiles = openFiles;
     this.#engine = this.#forwardDurable(engine);
@@ -416,8 +418,9 @@ export class LsmStore {
 }
 
 interface OpenedEngine {
-  readonly open: OpenFiles;
+  readonly openFiles: OpenFiles;
   readonly engine: LsmEngine;
+  /** Set if the old data was damaged and has been set aside. The engine is then empty. */
   readonly damage: Error | undefined;
 }
 
@@ -442,7 +445,7 @@ async function openOrSetAside(
 async function openEngine(
   { files, config, timers, label, keys, onGarbage }: LsmStoreOptions,
   onFatal: (error: Error) => void,
-): Promise<Pick<OpenedEngine, 'open' | 'engine'>> {
+): Promise<Pick<OpenedEngine, 'openFiles' | 'engine'>> {
   let errorWhileOpening: Error | undefined;
   let isOpen = false;
   const reportFailure = (error: Error): void => {
@@ -465,7 +468,7 @@ async function openEngine(
       throw errorWhileOpening;
     }
     isOpen = true;
-    return { open: openFiles, engine };
+    return { openFiles, engine };
   } catch (error) {
     await closeFiles(openFiles);
     throw error;

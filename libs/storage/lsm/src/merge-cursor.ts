@@ -4,7 +4,8 @@
  * Tombstones are returned, too; the reader hides them.
  *
  * A cursor leaves the heap when it leaves the bounds. So all keys in the heap begin with the common
- * prefix of the bounds, and comparisons start after that.
+ * prefix of the bounds, and comparisons start after that. For example, every key between `user/a`
+ * and `user/m` begins with `user/`.
  */
 import type { CursorEntry } from './cursor-entry.ts';
 import type { Cursor } from './cursor.ts';
@@ -51,6 +52,7 @@ export class MergeCursor implements Cursor {
       const run = { cursor, entry: cursor.entry, age };
       if (this.#isInBounds(run)) this.#heap.push(run);
     }
+    // Build the heap, from the last parent up to the root.
     for (let i = (this.#heap.length >>> 1) - 1; i >= 0; i--) this.#siftDown(i);
   }
 
@@ -100,8 +102,9 @@ export class MergeCursor implements Cursor {
     const run = heap[heapIndex] as Run;
     run.cursor.next(skippedPrefixBytes);
     if (!this.#isInBounds(run)) {
+      // Fill the run's place with the heap's last run, unless this run was the last itself.
       const last = heap.pop() as Run;
-      if (heapIndex === heap.length) return;
+      if (last === run) return;
       heap[heapIndex] = last;
     }
     this.#siftDown(heapIndex);

@@ -39,6 +39,9 @@ export interface SegmentHold {
   release(): void;
 }
 
+const SKIP_NOTHING = 0;
+
+/** Wraps `merged`, a cursor over all memtables and segments, and hides its tombstones. */
 export class PairCursor {
   readonly #merged: Cursor;
   readonly #hold: SegmentHold;
@@ -61,10 +64,11 @@ export class PairCursor {
     if (this.#isClosed) return undefined;
     assert(this.#hold.isCurrent(), 'a scan must not continue after a write');
     const merged = this.#merged;
-    // On the first call, `merged` is already on its first entry. A prefix longer than the previous
-    // key skips nothing.
-    if (this.#hasBegun)
-      merged.next(skippedPrefixBytes > merged.entry.keyLength ? 0 : skippedPrefixBytes);
+    // On the first call, `merged` is already on its first entry.
+    if (this.#hasBegun) {
+      const exceedsPreviousKey = skippedPrefixBytes > merged.entry.keyLength;
+      merged.next(exceedsPreviousKey ? SKIP_NOTHING : skippedPrefixBytes);
+    }
     this.#hasBegun = true;
     for (; !merged.done; merged.next()) {
       const { entry } = merged;
@@ -85,12 +89,13 @@ export class PairCursor {
 export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<KeyValue> {
   const cursor = open();
   try {
-    for (let entry = cursor.next(0); entry !== undefined;) {
+    let entry = cursor.next(SKIP_NOTHING);
+    while (entry !== undefined) {
       const key = entry.copyKey();
       const value = entry.valueOrReference() as Uint8Array | SeparatedValue;
       if (value instanceof SeparatedValue) yield new SeparatedPair(key, value, entry.referrer);
       else yield { key, value };
-      entry = cursor.next(bounds.unwantedAfter?.(key) ?? 0);
+      entry = cursor.next(bounds.unwantedAfter?.(key) ?? SKIP_NOTHING);
     }
   } finally {
     cursor.close();

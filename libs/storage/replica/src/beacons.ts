@@ -1,8 +1,10 @@
 /**
- * Publishes beacons: periodic messages with this storage's state. A beacon is normally sent in
- * response to a mark (the leader's commit announcement), because all processes are awake then
- * anyway. It is sent earlier when something changes that others wait for. While the leader is idle
- * ("resting"), beacons are rare. If no marks arrive, a timer triggers them.
+ * Publishes beacons: periodic messages with this storage's state. A beacon is due a short interval
+ * after the previous one if the state has changed, because others may wait for that change. An
+ * unchanged state is repeated after a longer interval, which is longest while the leader rests.
+ *
+ * Each `on…` method sends a beacon only if one is due. That normally happens on a mark, when all
+ * processes are awake anyway. A timer sends the beacon if no mark arrives.
  */
 import {
   type Beacon,
@@ -30,8 +32,8 @@ export interface BeaconsOptions {
 /** The minimum interval between two beacons with changes. */
 const CHANGED_INTERVAL_MS = 250;
 /**
- * Replaces `CHANGED_INTERVAL_MS` while expiry is behind: more keys have expired than one entry can remove,
- * and each beacon prompts the leader to append another entry.
+ * Replaces `CHANGED_INTERVAL_MS` while expiry is behind: more keys have expired than one entry can
+ * remove, and each beacon prompts the leader to append another entry.
  */
 const EXPIRY_BEHIND_INTERVAL_MS = 20;
 /**
@@ -148,6 +150,7 @@ export class Beacons {
   #scheduleNextBeacon(): void {
     if (this.#stopped) return;
     const nowMs = this.#options.clock.monotonicMs();
+    // No mark is expected during a rest, so the interval then counts from the end of the rest.
     const repeatAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + UNCHANGED_INTERVAL_MS;
     const dueMs = this.#summary() === this.#lastSummary ? repeatAtMs : this.#changeDueMs;
     // An overdue beacon is one that could not be sent, so it is retried after a pause.

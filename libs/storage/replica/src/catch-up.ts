@@ -35,7 +35,10 @@ export interface CatchUpOptions {
 
 const PULL_DELAY_MS = 5;
 const RETRY_DELAY_MS = 50;
-/** Rounds without success before a snapshot is requested. */
+/**
+ * One round without success is not enough to request a snapshot. A consensus process that has just
+ * started may have the entry, but not yet know that it is committed.
+ */
 const ROUNDS_BEFORE_SNAPSHOT = 2;
 
 export class CatchUp {
@@ -101,8 +104,7 @@ export class CatchUp {
       // Ignore a log that claims to begin at index 1 but did not return that entry. Such a reply
       // comes from a member that has just joined, and has no entries yet.
       const { firstIndex } = reply;
-      if (firstIndex > indexOne && (lowestLogStart === undefined || firstIndex < lowestLogStart))
-        lowestLogStart = firstIndex;
+      if (firstIndex > indexOne) lowestLogStart = lowerOf(lowestLogStart, firstIndex);
     }
     if (archive === undefined || !this.#archiveEpoch) return lowestLogStart;
     this.archiveReads += 1;
@@ -151,45 +153,46 @@ export class CatchUp {
    */
   async #pullAll(): Promise<void> {
     let failedSources = 0;
-    let lowestFirstIndex: LogIndex | undefined;
+    let lowestLogStart: LogIndex | undefined;
     while (!this.#stopped && !this.#options.isPaused() && this.#options.applied() < this.#target) {
       const appliedBefore = this.#options.applied();
       const firstIndex = await this.#pullOnce(logIndex(appliedBefore + 1));
       if (this.#options.applied() !== appliedBefore) {
         failedSources = 0;
-        lowestFirstIndex = undefined;
+        lowestLogStart = undefined;
         this.#compactedRounds = 0;
         continue;
       }
       const isCompacted = firstIndex !== undefined && firstIndex > appliedBefore + 1;
-      if (isCompacted && (lowestFirstIndex === undefined || firstIndex < lowestFirstIndex))
-        lowestFirstIndex = firstIndex;
+      if (isCompacted) lowestLogStart = lowerOf(lowestLogStart, firstIndex);
       this.#currentSource = (this.#currentSource + 1) % this.#sourceCount;
       failedSources += 1;
-      if (failedSources >= this.#sourceCount) return this.#endRound(lowestFirstIndex);
+      if (failedSources >= this.#sourceCount) return this.#endRound(lowestLogStart);
     }
   }
 
   /**
    * Ends a round in which no source had the needed entry. If some logs have compacted that entry
-   * away, `lowestFirstIndex` is the lowest index at which one of them begins.
-   *
-   * One such round is not enough to request a snapshot: a consensus process that has just started
-   * may have the entry, but not yet know that it is committed. And rounds do not count before the
-   * first mark, because the archive cannot be read without its epoch.
+   * away, `lowestLogStart` is the lowest index at which one of them begins.
    */
-  async #endRound(lowestFirstIndex: LogIndex | undefined): Promise<void> {
+  async #endRound(lowestLogStart: LogIndex | undefined): Promise<void> {
+    // No round counts before the first mark, because the archive cannot be read without its epoch.
     if (this.#options.archive !== undefined && this.#archiveEpoch === undefined) return;
-    this.#compactedRounds = lowestFirstIndex === undefined ? 0 : this.#compactedRounds + 1;
-    if (lowestFirstIndex === undefined || this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
+    if (lowestLogStart === undefined) {
+      this.#compactedRounds = 0;
+      return;
+    }
+    this.#compactedRounds += 1;
+    if (this.#compactedRounds < ROUNDS_BEFORE_SNAPSHOT) return;
     this.#compactedRounds = 0;
-    await this.#options.onOvertaken(lowestFirstIndex);
+    await this.#options.onOvertaken(lowestLogStart);
   }
 
   /** The number of sources: the consensus nodes, then the archive. */
   get #sourceCount(): number {
     const { pulls, archive } = this.#options;
-    return pulls.nodes.length + (archive === undefined || !this.#archiveEpoch ? 0 : 1);
+    const canReadArchive = archive !== undefined && (this.#archiveEpoch ?? 0) > 0;
+    return pulls.nodes.length + (canReadArchive ? 1 : 0);
   }
 
   /** Pulls from the current source. Returns the first index in the source's log, if the source reports it. */
@@ -210,4 +213,8 @@ export class CatchUp {
     }
     return undefined;
   }
+}
+
+function lowerOf(lowestSoFar: LogIndex | undefined, index: LogIndex): LogIndex {
+  return lowestSoFar === undefined || index < lowestSoFar ? index : lowestSoFar;
 }

@@ -9,14 +9,16 @@
  * it discards its data if that differs from the majority's. So a faulty storage cannot get a
  * correct one rebuilt.
  *
+ * If no majority has the same data, all storages stop serving. An operator then chooses whose data
+ * to keep, by restarting that storage.
+ *
  * Invariants
  *   1. A storage discards its data only after two consecutive rechecks of its own, the second at a
  *      later revision if there is one.
  *   2. A silent member counts for neither side. While it could tip the result, no data is
  *      discarded.
- *   3. If no majority has the same data, all storages stop serving, and repeat their `look` for a
- *      while as a reminder. A storage started later ignores the reminders, because an operator has
- *      chosen to keep its data.
+ *   3. A storage that stopped for lack of a majority repeats its `look` for a while, so that the
+ *      others stop too. These reminders do not stop a storage that was restarted since.
  *   4. At most one pass and one recheck run at a time. `SliceSums` limits their share of the
  *      thread.
  */
@@ -323,8 +325,7 @@ export class Comparison {
    */
   #waitForRevisionAfter(seen: Revision): Promise<void> {
     const { waiters, served } = this.#options;
-    // Index 0 is always reached, so only the revision is awaited. If there are too many waiters,
-    // `waiters.add` returns false, and the wait is skipped.
+    // Index 0 is always reached, so only the revision is awaited.
     const awaited = { index: logIndex(0), revision: revision(seen + 1) };
     return new Promise((resolve) => {
       if (this.#stopped || served.appliedPosition().revision > seen) {
@@ -332,6 +333,7 @@ export class Comparison {
         return;
       }
       const isWaiting = waiters.add(awaited, NEW_REVISION_WAIT_MS, () => resolve());
+      // If there are too many waiters, the wait is skipped.
       if (!isWaiting) resolve();
     });
   }
@@ -351,8 +353,7 @@ export class Comparison {
     this.#localSumMs = clock.monotonicMs() - startMs;
     const answers = await Promise.all(pendingAnswers);
     if (sum === undefined) return undefined;
-    // Checksums are compared as text, in the form that `#requestPeerSum` returns.
-    const ownSum = `${sum.pairs} ${sum.hash}`;
+    const ownSum = sumAsText(sum);
     const peerSums = answers.filter((answer) => answer !== undefined);
     return {
       revision: request.revision,
@@ -371,14 +372,15 @@ export class Comparison {
     const { index } = served.appliedPosition();
     const { revision: currentRevision, oldest } = served.stateMachine().retained;
     const skippedRevisions = Math.ceil((currentRevision - oldest) / SKIPPED_HISTORY_DIVISOR);
+    const appliedDuringPause = Math.max(0, index - indexBeforePause);
     const needsExactIndex = needsSameAppliedIndex(from);
     return {
       kind: 'sum',
       clusterTag: tag,
       // A slice without history can be summed only while a storage is exactly at `index`, so the
-      // request must reach the peers before they move past that index. Choose an index in the near
-      // future: add as many entries as were applied during the pause.
-      index: needsExactIndex ? logIndex(index + Math.max(0, index - indexBeforePause)) : index,
+      // request must reach the peers before they move past that index. Choose the index that they
+      // will reach in about `SLICE_PAUSE_MS`.
+      index: needsExactIndex ? logIndex(index + appliedDuringPause) : index,
       revision: currentRevision,
       oldest: revision(oldest + skippedRevisions),
       from,
@@ -403,15 +405,15 @@ export class Comparison {
       const received = frames.receive(answer, FrameKind.compareReply, decodeCompareReply);
       if (received?.frame.sender.name !== node) return undefined;
       const { body } = received;
-      if (body.kind === 'sum') return `${body.pairs} ${body.hash}`;
+      if (body.kind === 'sum') return sumAsText(body);
+      if (body.kind !== 'no-majority') return undefined;
       // A 'no-majority' reply comes from a peer that has stopped serving. There are two cases:
       //   - The peer stopped after this storage started. It counts as differing from all other
       //     storages, so a unique text stands in for its checksum.
       //   - The peer stopped earlier. It counts as silent, because an operator has restarted this
       //     storage to keep the data here (invariant 3).
-      const hasStoppedSinceOurStart =
-        body.kind === 'no-majority' && clock.monotonicMs() - body.sinceMs > this.#startedAtMs;
-      return hasStoppedSinceOurStart ? `none with ${node}` : undefined;
+      const peerStoppedAtMs = clock.monotonicMs() - body.sinceMs;
+      return peerStoppedAtMs > this.#startedAtMs ? `none with ${node}` : undefined;
     } catch (error) {
       if (error instanceof BusError) return undefined;
       throw error;
@@ -431,4 +433,9 @@ export class Comparison {
       this.#endPauseCallbacks.add(end);
     });
   }
+}
+
+/** Joins the number of key-value pairs and their hash, so that sums can be compared with `===`. */
+function sumAsText({ pairs, hash }: { readonly pairs: number; readonly hash: number }): string {
+  return `${pairs} ${hash}`;
 }

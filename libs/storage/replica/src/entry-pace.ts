@@ -18,7 +18,7 @@ import { type Applied, decodeEntryContent, type EntryContent } from './applier.t
 import type { ReplicaStore } from './replica-store.ts';
 import { SLICE_MS, TurnTime } from './turn-time.ts';
 
-/** An entry counts as slow if it reaches both thresholds: the total time, and the time per command. */
+/** An entry is slow if it reaches both thresholds: the total time, and the time per command. */
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
@@ -29,9 +29,9 @@ const SLOW_COMMAND_MS = 0.1;
  * needed no file read lowers the countdown by its number of commands. Ten such entries of 100
  * commands end it.
  */
-const READ_AHEAD_ENTRIES = 1_000;
+const COUNTDOWN_START = 1_000;
 
-/** An entry with fewer keys is not sampled first: even from disk, it takes only tens of milliseconds. */
+/** An entry with fewer keys is not sampled: even from disk, it takes tens of milliseconds. */
 const MANY_KEYS = 100;
 /** An entry with fewer bytes cannot have `MANY_KEYS` keys, so it is not decoded for sampling. */
 const MANY_KEYS_BYTES = 4_096;
@@ -48,7 +48,7 @@ export class EntryPace {
   readonly #clock: Clock;
   readonly #store: Pick<ReplicaStore, 'fileReads'>;
   readonly #turnTime: TurnTime;
-  #entriesToReadAhead = 0;
+  #readAheadCountdown = 0;
   #fileReadsAfterLastEntry = 0;
   /**
    * The entry that is being read ahead, identified by its chain hash, and its keys that were not
@@ -81,7 +81,7 @@ export class EntryPace {
    */
   prepareToApply(entry: LogEntry, machine: StateMachine): boolean {
     if (this.#turnTime.isUsedUp) return false;
-    if (this.#entriesToReadAhead === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
+    if (this.#readAheadCountdown === 0 && entry.body.length < MANY_KEYS_BYTES) return true;
     return this.#turnTime.runTimed((startMs) => this.#readAhead(entry, machine, startMs));
   }
 
@@ -98,13 +98,13 @@ export class EntryPace {
       const applied = apply(content);
       const tookMs = this.#clock.monotonicMs() - startMs;
       if (isSlow(tookMs, applied) && this.#hasReadFilesSince(fileReadsAtStart)) {
-        this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
-      } else if (this.#entriesToReadAhead > 0) {
+        this.#readAheadCountdown = COUNTDOWN_START;
+      } else if (this.#readAheadCountdown > 0) {
         // Count from the end of the previous entry, to include the files that reading ahead has
         // read for this one.
         const wasCached = !this.#hasReadFilesSince(this.#fileReadsAfterLastEntry);
         const weight = wasCached ? Math.max(1, commandCountOf(applied)) : 1;
-        this.#entriesToReadAhead = Math.max(0, this.#entriesToReadAhead - weight);
+        this.#readAheadCountdown = Math.max(0, this.#readAheadCountdown - weight);
       }
       this.#fileReadsAfterLastEntry = this.#store.fileReads;
       return applied;
@@ -117,17 +117,7 @@ export class EntryPace {
    */
   #readAhead(entry: LogEntry, machine: StateMachine, startMs: number): boolean {
     try {
-      const { chain } = entry;
-      // The same entry may arrive as two objects, by broadcast and by a pull, so compare by chain.
-      // Unlike with `#decoded`, a wrong match is harmless here.
-      if (this.#pendingReadAhead?.chain !== chain) {
-        const content = decodeEntryContent(entry);
-        this.#decoded = { entry, content };
-        const keys = keysOf(content);
-        const shouldReadAhead = this.#entriesToReadAhead > 0 || this.#isSlowToRead(keys, machine);
-        this.#pendingReadAhead = { chain, keys: shouldReadAhead ? keys : [] };
-      }
-      const { keys } = this.#pendingReadAhead;
+      const keys = this.#keysLeftToRead(entry, machine);
       const { fileReads: fileReadsAtStart } = this.#store;
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
         // The result is not needed: the read only fills the cache.
@@ -135,8 +125,7 @@ export class EntryPace {
         if (this.#clock.monotonicMs() - startMs < SLICE_MS) continue;
         // The time slice is used up. If files were read in it, applying would have been slow, so
         // treat this like a slow entry.
-        if (this.#hasReadFilesSince(fileReadsAtStart))
-          this.#entriesToReadAhead = READ_AHEAD_ENTRIES;
+        if (this.#hasReadFilesSince(fileReadsAtStart)) this.#readAheadCountdown = COUNTDOWN_START;
         return keys.length === 0;
       }
       return true;
@@ -144,6 +133,21 @@ export class EntryPace {
       // Ignore the error: applying the entry will report any fault of the entry or the store.
       return true;
     }
+  }
+
+  /** The keys that are still to be read ahead. The first call for an entry chooses all or none. */
+  #keysLeftToRead(entry: LogEntry, machine: StateMachine): UserKey[] {
+    const { chain } = entry;
+    // The same entry may arrive as two objects, by broadcast and by a pull, so compare by chain.
+    // Unlike with `#decoded`, a wrong match is harmless here.
+    if (this.#pendingReadAhead?.chain !== chain) {
+      const content = decodeEntryContent(entry);
+      this.#decoded = { entry, content };
+      const keys = keysOf(content);
+      const shouldReadAhead = this.#readAheadCountdown > 0 || this.#isSlowToRead(keys, machine);
+      this.#pendingReadAhead = { chain, keys: shouldReadAhead ? keys : [] };
+    }
+    return this.#pendingReadAhead.keys;
   }
 
   /** Samples a few evenly spaced keys, and stops as soon as reading is slow. */

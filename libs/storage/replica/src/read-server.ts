@@ -1,6 +1,7 @@
 /**
- * Answers reads and outcome queries once the replica has applied what they wait for. Each is answered from the state between
- * two entries.
+ * Answers a gateway's reads, and its outcome queries, which ask for the results of write batches. A
+ * request names a log index or a revision, and waits until the replica has applied it. An answer
+ * never sees a partly applied entry.
  *
  * Reads that are not in a cache come from the disk, which blocks the thread. Each request therefore
  * has a time limit, so that it cannot hold up other work for long. The reply covers the reads done
@@ -101,6 +102,7 @@ export class ReadServer {
         bytes += answer.bytes.length + 8;
         if (answers.length > 0 && bytes > Limits.entryBytesMax) break;
         answers.push(answer);
+        // After the last read, there is no need to check the time.
         if (answers.length === batch.reads.length || timeBudget.isUsedUp()) break;
       }
     } catch (error) {
@@ -169,12 +171,15 @@ export class ReadServer {
     const answer = (startMs: number): void => {
       // Check again, because the query may have waited in the queue.
       if (isReached(this.#replica, awaited)) this.#answerOutcomes(message, query, startMs);
-      else this.#sendOutcomes(message, query, []);
+      else this.#refuseOutcomes(message, query);
     };
     whenReached(this.#replica, this.#waiters, awaited, OUTCOME_WAIT_MS, (status) => {
-      if (status !== ReadStatus.served) this.#sendOutcomes(message, query, []);
+      if (status !== ReadStatus.served) this.#refuseOutcomes(message, query);
       else if (this.#queue.canRunNow) this.#queue.runNow(answer);
-      else if (!this.#queue.enqueue(answer)) this.#sendOutcomes(message, query, []);
+      else {
+        const wasQueued = this.#queue.enqueue(answer);
+        if (!wasQueued) this.#refuseOutcomes(message, query);
+      }
     });
   }
 
@@ -187,11 +192,16 @@ export class ReadServer {
         if (found.length === query.batches.length || timeBudget.isUsedUp()) break;
       }
     } catch (error) {
-      this.#sendOutcomes(message, query, []);
+      this.#refuseOutcomes(message, query);
       this.#replica.onFailure(error);
       return;
     }
     this.#sendOutcomes(message, query, found);
+  }
+
+  /** Reports every batch of the query as `behind`. */
+  #refuseOutcomes(message: BusMessage, query: OutcomesQuery): void {
+    this.#sendOutcomes(message, query, []);
   }
 
   /**

@@ -3,8 +3,8 @@
  * over the possible sources. They are tried in descending order of durable index, except that
  * recently failed sources come last. Only one attempt runs at a time.
  *
- * An interrupted transfer resumes at the same source, as long as it makes progress. Each storage has files of its own, so
- * another source would have to send everything.
+ * An interrupted transfer resumes at the same source, as long as it makes progress. Each storage
+ * has files of its own, so another source would have to send everything.
  */
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import { ReceiveOutcome, type SnapshotReceiver } from './snapshot-receiver.ts';

@@ -1,12 +1,18 @@
 /**
- * Rebuilds the data of a replica that has fallen behind the start of the log or is fenced as
- * untrustworthy (`Fence` says what is allowed in which state).
+ * Rebuilds the data of a replica, in two cases.
  *
- * The fence is persisted first, so that the data is not trusted again after a crash. Then the other
- * storages are asked for a snapshot, which replaces the data. If there is none, and the log is
- * available from its first entry, the log is pulled instead. The old data stays in the store until
- * a snapshot or the log can replace it: it is mostly readable, and may be the only copy of some
- * entries. `fence.hasUntrustedData` is true while that data is there.
+ * An overtaken replica needs entries that the log no longer has. The replica asks the other
+ * storages for a snapshot.
+ *
+ * A fenced replica has data that cannot be trusted. Its `Fence` goes through these stages:
+ *   1. `found`: the damage is known, and not handled yet.
+ *   2. `asking`: the fence is persisted first, so that the data is not trusted again after a crash.
+ *      Then the other storages are asked for a snapshot, which replaces the data.
+ *   3. If there is no snapshot, and the log is available from its first entry, the store is emptied
+ *      and the log is pulled instead.
+ *
+ * The old data stays in the store until a snapshot or the log can replace it: it is mostly
+ * readable, and may be the only copy of some entries. `fence.hasUntrustedData` is true meanwhile.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -158,11 +164,13 @@ export class Recovery {
     onBeaconChange();
     // Cancel any snapshot attempt that began before this fence.
     this.#snapshotAttempts.cancelAttempt();
-    // If no majority of the storages agrees on the data, only persist the fence. Storages that have
-    // not noticed the disagreement may still offer snapshots, but their data is no more trustworthy
-    // than ours.
-    if (!canRebuild) this.#options.store.fence(why).catch(onFatal);
-    else if (!this.#isHandlingFence) this.#handleFence().catch(onFatal);
+    if (!canRebuild) {
+      // No majority of the storages agrees on the data, so only persist the fence. Storages that
+      // have not noticed may still offer snapshots, but those are no more trustworthy.
+      this.#options.store.fence(why).catch(onFatal);
+      return;
+    }
+    if (!this.#isHandlingFence) this.#handleFence().catch(onFatal);
   }
 
   /** Called when the replica has applied all entries that it knows to be committed. */
@@ -178,17 +186,13 @@ export class Recovery {
     store.dropIncoming().catch(onFailure);
   }
 
-  /**
-   * Rebuilds the data for as long as the fence is in the state `found`, which means that damage is
-   * known and not handled yet.
-   */
+  /** Rebuilds the data, and starts over if new damage is found during the rebuild. */
   async #handleFence(): Promise<void> {
     const { store, resumePulling } = this.#options;
     this.#isHandlingFence = true;
     try {
       while (this.fence.state.kind === 'found' && !this.#stopped) {
-        // `startRecovery` moves the fence from `found` to `asking`, the state in which
-        // snapshots are requested.
+        // The fence moves to `asking`.
         const why = this.fence.startRecovery();
         await store.fence(why);
         await this.#pauseBetweenRebuilds();

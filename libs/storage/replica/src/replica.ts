@@ -268,12 +268,15 @@ export class Replica {
     );
     this.#beacons.start();
     this.#started = true;
-    // Handle failures from before the start. `store.damage` is set if damage was found while
-    // opening the store, or if an earlier run fenced the replica. The store then holds untrusted
-    // data, unless it is empty (applied index 0).
-    if (this.#earlyFailure !== undefined) this.handleFailure(this.#earlyFailure);
-    else if (store.damage !== undefined) this.#fenceOff(store.damage, store.applied.index > 0);
-    else this.#beacons.publish();
+    if (this.#earlyFailure !== undefined) {
+      this.handleFailure(this.#earlyFailure);
+    } else if (store.damage !== undefined) {
+      // Damage was found while opening the store, or an earlier run has fenced the replica.
+      const holdsUntrustedData = store.applied.index > 0;
+      this.#fenceOff(store.damage, holdsUntrustedData);
+    } else {
+      this.#beacons.publish();
+    }
   }
 
   /** Stops serving, flushes what was applied and closes the store. */
@@ -304,8 +307,8 @@ export class Replica {
       return;
     }
     const isDamaged = store.isDamage(error) || error instanceof DivergedError;
-    if (isDamaged && this.#consensusPulls.nodes.length > 1)
-      this.#fenceOff(error as Error, /* holdsUntrustedData */ true);
+    const canBeRebuilt = this.#consensusPulls.nodes.length > 1;
+    if (isDamaged && canBeRebuilt) this.#fenceOff(error as Error, /* holdsUntrustedData */ true);
     else this.#stopWithFatalError(error);
   }
 
@@ -429,7 +432,12 @@ export class Replica {
     // storage fetch the cluster's data, and the cluster may still refuse to admit this node, for
     // example because it lacks the master key.
     if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
-    if (!this.#checkClusterOfMark(mark, received.frame.sender.name)) return;
+    const { name: leader } = received.frame.sender;
+    if (this.#clusterTag === undefined) this.#adoptCluster(mark.clusterTag);
+    const nowMs = this.#options.clock.monotonicMs();
+    if (mark.clusterTag !== this.#clusterTag) return this.#onForeignMark(mark, leader, nowMs);
+    this.#hasForeignData = false;
+    this.#lastMarkAtMs = nowMs;
     const { applied } = this.#options.store;
     this.#lastMark = mark;
     this.#catchUp.recordArchiveEpoch(mark.epoch);
@@ -445,7 +453,6 @@ export class Replica {
     this.#catchUp.ensureAppliedUpTo(mark.commitIndex);
     this.#checkCaughtUp();
     this.#beacons.onLeaderMark(mark.restMs);
-    const { name: leader } = received.frame.sender;
     this.#comparison.onLeaderMark(leader === this.#options.node);
     if (isNodeId(leader)) this.#readers.recordLeader(leader);
   }
@@ -509,31 +516,24 @@ export class Replica {
     return this.#isServing && this.#options.lanes.data.status === 'connected';
   }
 
+  /** A new storage adopts the cluster of the first mark that it accepts. */
+  #adoptCluster(clusterTag: number): void {
+    this.#clusterTag = clusterTag;
+    this.#options.onNotice?.({ kind: 'cluster-learned', clusterTag });
+    this.#beacons.publish();
+  }
+
   /**
-   * Returns whether the mark is from this storage's cluster, and updates `#hasForeignData`. A new
-   * storage adopts the cluster of its first mark.
+   * Handles a mark from another cluster. If that cluster lists this node as a member, its gateways
+   * will send reads here, and must not get this data. So the storage stops serving, unless its own
+   * cluster has sent a mark recently.
    */
-  #checkClusterOfMark({ clusterTag, members }: Mark, leader: string): boolean {
-    if (this.#clusterTag === undefined) {
-      this.#clusterTag = clusterTag;
-      this.#options.onNotice?.({ kind: 'cluster-learned', clusterTag });
-      this.#beacons.publish();
-    }
-    const nowMs = this.#options.clock.monotonicMs();
-    if (this.#clusterTag === clusterTag) {
-      this.#hasForeignData = false;
-      this.#lastMarkAtMs = nowMs;
-      return true;
-    }
+  #onForeignMark({ members }: Mark, leader: string, nowMs: number): void {
     this.#frames.recordRefusal(FrameRefusal.foreign);
-    // The mark is from another cluster. If that cluster lists this node as a member, its gateways
-    // will send reads here, and must not get this data. So stop serving, unless this storage's own
-    // cluster has sent a mark recently.
-    if (!members.includes(this.#options.node)) return false;
-    if (nowMs - this.#lastMarkAtMs < CLUSTER_FORGOTTEN_MS) return false;
+    if (!members.includes(this.#options.node)) return;
+    if (nowMs - this.#lastMarkAtMs < CLUSTER_FORGOTTEN_MS) return;
     if (!this.#hasForeignData) this.#options.onNotice?.({ kind: 'foreign-data', leader });
     this.#hasForeignData = true;
-    return false;
   }
 
   /**
@@ -586,9 +586,14 @@ export class Replica {
       }
       this.#apply(next);
     }
-    // Wait for the stalled store, unless a wait is already pending. If the loop ended because
-    // `#acceptsEntries` is false, no wait is needed: `Recovery` resumes applying.
-    if (this.#isWaitingForStore || !this.#acceptsEntries) return;
+    // Either the store is stalled, or the replica accepts no entries. In the second case,
+    // `Recovery` resumes applying.
+    if (this.#acceptsEntries) this.#applyBufferedWhenWritable();
+  }
+
+  #applyBufferedWhenWritable(): void {
+    if (this.#isWaitingForStore) return;
+    const { store } = this.#options;
     this.#isWaitingForStore = true;
     store
       .whenWritable()
@@ -616,17 +621,16 @@ export class Replica {
       return undefined;
     }
     this.#updateCounters(entry, applied, startMs);
-    // Make a heavy entry durable at once. The entry monitor looks for entries that are so heavy
-    // that they crash the process. Until this entry is durable, the monitor would blame it for any
-    // exit.
+    // The entry monitor looks for entries that are so heavy that they crash the process. It blames
+    // any exit on a heavy entry that is not durable yet, so flush such an entry at once.
     if (this.#stateMachine.lastEntryWork >= (this.#options.entryMonitor?.threshold ?? Infinity)) {
       this.#options.store.flush().catch((error: unknown) => this.handleFailure(error));
     }
     if (featureLevel < FEATURE_LEVEL) this.#trackUpgrade(featureLevel, routes, applied);
     if (routes.length > 0) this.#sendOutcomes(routes, applied);
     this.#waiters.notifyReached(this.#appliedPosition());
-    // More has expired than this entry could remove. A beacon prompts the leader to append another
-    // entry.
+    // Work is left over, such as expired keys that this entry could not remove. A beacon prompts
+    // the leader to append another entry.
     if (this.#stateMachine.hasBackgroundWork) this.#beacons.onExpiryBehind();
     this.#checkCaughtUp();
     return applied;

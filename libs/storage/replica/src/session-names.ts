@@ -4,9 +4,9 @@
  *
  * The names show operators which gateways still need an upgrade.
  *
- * Until a new session's gateway is known, the batch number of its registration is remembered in
- * place of the name. A gateway that missed the outcome of its registration finds its session by
- * that number.
+ * This class has a second job. A gateway opens a session with a registration batch, whose outcome
+ * has the session's id. If that outcome is lost, the gateway finds its session by the number of the
+ * batch. So that number is remembered until the gateway's name is known.
  */
 import type { LiveSession, OutcomeRoute } from '@kvstore/contract';
 import { decodeOutcomes } from '@kvstore/state-machine';

@@ -63,11 +63,14 @@ export class SliceSums {
     const { served, clock } = this.#options;
     const started = await this.#whenApplied(request, () => {
       const machine = served.stateMachine();
-      const sum = this.#canSum(request, machine) ? this.#startSum(request) : undefined;
+      if (!this.#canSum(request, machine)) return undefined;
+      const sum = needsSameAppliedIndex(request.from)
+        ? this.#sumAtOnce(request)
+        : this.#createSum(request);
       return sum && { machine, sum };
     });
-    // A slice without history is already done: `#startSum` has summed it in one step.
-    if (started === undefined || needsSameAppliedIndex(request.from)) return started?.sum;
+    if (started === undefined) return undefined;
+    if (needsSameAppliedIndex(request.from)) return started.sum;
     for (;;) {
       const startMs = clock.monotonicMs();
       const isDone = started.sum.run(() => clock.monotonicMs() - startMs >= STEP_MS);
@@ -96,21 +99,27 @@ export class SliceSums {
           reject(error instanceof Error ? error : new Error(String(error)));
         }
       };
-      if (index <= served.appliedPosition().index) done(/* isReached */ true);
+      if (index <= served.appliedPosition().index) {
+        done(/* isReached */ true);
+        return;
+      }
       // Only wait for the entry (revision 0 adds no condition). Do not ask the replica to pull it,
       // because the entry may not exist yet.
-      else if (!waiters.add({ index, revision: revision(0) }, WAIT_MS, done))
-        done(/* isReached */ false);
+      const isWaiting = waiters.add({ index, revision: revision(0) }, WAIT_MS, done);
+      if (!isWaiting) done(/* isReached */ false);
     });
   }
 
-  #startSum(request: SumRequest): StateSum | undefined {
-    const { store, served } = this.#options;
+  #createSum(request: SumRequest): StateSum {
     // `request` is passed twice: as the point in history to read at, and as the limits of the
     // slice.
-    const sum = new StateSum(store, request.from, request, request);
-    if (!needsSameAppliedIndex(request.from)) return sum;
-    if (served.appliedPosition().index !== request.index) return undefined;
+    return new StateSum(this.#options.store, request.from, request, request);
+  }
+
+  /** Sums a slice without history. Returns undefined if this storage is already past the index. */
+  #sumAtOnce(request: SumRequest): StateSum | undefined {
+    const sum = this.#createSum(request);
+    if (this.#options.served.appliedPosition().index !== request.index) return undefined;
     // The callback says when to pause, so this call sums the whole slice in one step.
     sum.run(() => false);
     return sum;
@@ -128,6 +137,7 @@ export class SliceSums {
   }
 
   #pauseAfterStep(workedMs: number): Promise<void> {
+    // At a share of 1 %, 1 ms of work needs a pause of 99 ms.
     const neededMs = Math.max(PAUSE_MS_MIN, workedMs / THREAD_SHARE - workedMs);
     const pauseMs = Math.min(neededMs, PAUSE_MS_MAX);
     return new Promise((resolve) => void this.#options.timers.after(pauseMs, resolve));

@@ -1,7 +1,6 @@
 /**
- * Fetches a snapshot from one other storage and installs it. In requests, file 0 is the manifest,
- * and the data files are numbered from 1. A snapshot's "chain" is the hash over all log entries
- * that it covers.
+ * Fetches a snapshot from one other storage and installs it. A snapshot's "chain" is the hash over
+ * all log entries that it covers.
  *
  * Invariants
  *   1. A snapshot is installed only if it ends above what this storage has applied, and consensus
@@ -73,10 +72,7 @@ export interface SnapshotReceiverOptions {
   readonly bus: Bus;
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
-  /**
-   * Reads entries from the logs of the consensus processes. The pulls in this file pass a size
-   * limit of 1 byte, which still returns one entry.
-   */
+  /** Reads entries from the logs of the consensus processes. */
   readonly pulls: ConsensusPulls;
   /** The commit index and chain from the leader's latest mark (commit announcement). */
   readonly latestMark: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
@@ -93,6 +89,11 @@ export interface SnapshotReceiverOptions {
 const OPEN_TIMEOUT_MS = 8_000;
 const PIECE_TIMEOUT_MS = 2_000;
 const PIECE_TRIES = 3;
+/** Requests name a file by number. The manifest comes first, then the data files in their order. */
+const MANIFEST_FILE = 0;
+const FIRST_DATA_FILE = 1;
+/** A size limit for a pull. A pull returns its first entry even if that exceeds the limit. */
+const ONE_ENTRY = 1;
 /**
  * Maximum number of snapshots per attempt. The last one is installed even if the log was compacted
  * past it, because the archive may have the entries that follow.
@@ -115,11 +116,8 @@ class AttemptAborted extends Error {
 
 type Opened = Extract<SnapshotReply, { kind: 'opened' }>;
 
-/**
- * Reads a piece of a file of the transfer: at least one byte. `fileIndex` is the number used in
- * requests, where 0 is the manifest.
- */
-type ReadPiece = (fileIndex: number, offset: number, length: number) => Promise<Uint8Array>;
+/** Reads a piece of a file of the transfer: at least one byte. */
+type ReadPiece = (fileNumber: number, offset: number, length: number) => Promise<Uint8Array>;
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
@@ -148,12 +146,12 @@ export class SnapshotReceiver {
     const generation = this.#generation;
     let transferId: number | undefined;
     try {
-      for (let round = 1, from = minIndex; ; round++) {
+      for (let round = 1, mustReach = minIndex; ; round++) {
         // Opening a transfer also ends the one from the previous round.
-        const opened = await this.#openTransfer(source, clusterTag, from);
+        const opened = await this.#openTransfer(source, clusterTag, mustReach);
         const { position } = opened;
         transferId = opened.transfer;
-        if (position.index < from) throw new AttemptAborted(ReceiveOutcome.behind);
+        if (position.index < mustReach) throw new AttemptAborted(ReceiveOutcome.behind);
         const incoming = await this.#fetchFiles(source, opened, generation);
         const mayFetchNewer = round < ROUNDS_MAX && this.#isLarge(incoming);
         const logBase = mayFetchNewer
@@ -164,7 +162,7 @@ export class SnapshotReceiver {
           await this.#options.replaceStore(() => incoming.install());
           return ReceiveOutcome.installed;
         }
-        from = logBase;
+        mustReach = logBase;
       }
     } catch (error) {
       this.#options.reportNeededIndex(undefined);
@@ -205,7 +203,7 @@ export class SnapshotReceiver {
     const next = logIndex(index + 1);
     const bases: number[] = [];
     for (const node of pulls.nodes) {
-      const reply = await pulls.pull(node, next, 1);
+      const reply = await pulls.pull(node, next, ONE_ENTRY);
       if (reply?.entries[0]?.index === next) return undefined;
       if (reply !== undefined && reply.firstIndex > next) bases.push(reply.firstIndex - 1);
     }
@@ -222,8 +220,8 @@ export class SnapshotReceiver {
     generation: number,
   ): Promise<IncomingSnapshot> {
     const { store, reportNeededIndex } = this.#options;
-    const readPiece: ReadPiece = async (fileIndex, offset, length) => {
-      const piece = await this.#fetchPiece(source, transferId, fileIndex, offset, length);
+    const readPiece: ReadPiece = async (fileNumber, offset, length) => {
+      const piece = await this.#fetchPiece(source, transferId, fileNumber, offset, length);
       this.#abortIfObsolete(position, generation);
       return piece;
     };
@@ -248,10 +246,10 @@ export class SnapshotReceiver {
     // Resume after the bytes that an earlier attempt received. If the finished file then fails
     // verification, fetch it again from offset 0: a power failure may have damaged those earlier
     // bytes.
-    for (const from of received > 0 ? [received, 0] : [0]) {
-      for (let offset = from; offset < bytes;) {
-        // Add 1, because file 0 of a request is the manifest.
-        const piece = await readPiece(fileIndex + 1, offset, bytes - offset);
+    const startOffsets = received > 0 ? [received, 0] : [0];
+    for (const startOffset of startOffsets) {
+      for (let offset = startOffset; offset < bytes;) {
+        const piece = await readPiece(FIRST_DATA_FILE + fileIndex, offset, bytes - offset);
         await incoming.write(fileIndex, offset, piece);
         offset += piece.length;
         this.receivedBytes += piece.length;
@@ -274,12 +272,12 @@ export class SnapshotReceiver {
       return;
     }
     for (const node of pulls.nodes) {
-      const entry = (await pulls.pull(node, position.index, 1))?.entries[0];
+      const entry = (await pulls.pull(node, position.index, ONE_ENTRY))?.entries[0];
       if (entry?.index === position.index) {
         requireSameChain(entry.chain, position.chain);
         return;
       }
-      const next = (await pulls.pull(node, logIndex(position.index + 1), 1))?.entries[0];
+      const next = (await pulls.pull(node, logIndex(position.index + 1), ONE_ENTRY))?.entries[0];
       if (next?.index !== position.index + 1) continue;
       const { index, term: entryTerm, kind, body, chain } = next;
       requireSameChain(chain, nextChain(position.chain, index, entryTerm, kind, body));
@@ -291,7 +289,7 @@ export class SnapshotReceiver {
   async #fetchPiece(
     source: NodeId,
     transferId: number,
-    fileIndex: number,
+    fileNumber: number,
     offset: number,
     remainingBytes: number,
   ): Promise<Uint8Array> {
@@ -299,7 +297,7 @@ export class SnapshotReceiver {
     const request = {
       kind: 'read',
       transfer: transferId,
-      file: fileIndex,
+      file: fileNumber,
       offset,
       length,
     } as const;
@@ -342,7 +340,7 @@ export class SnapshotReceiver {
 async function fetchManifest(bytes: number, readPiece: ReadPiece): Promise<Uint8Array> {
   const manifest = new Uint8Array(bytes);
   for (let offset = 0; offset < bytes;) {
-    const piece = await readPiece(0, offset, bytes - offset);
+    const piece = await readPiece(MANIFEST_FILE, offset, bytes - offset);
     manifest.set(piece, offset);
     offset += piece.length;
   }

@@ -7,9 +7,10 @@
  *   g0.fenced                              exists while the data must not be served
  *   g0.aside-20261125T141350Z              the data that was damaged or wrong; only the last is kept
  *
- * To fence the directory is to mark its data as unusable until it is rebuilt. Each fence reserves
- * one name (`aside`) for a copy of the bad data. `setAside` moves the data there, and `copyAside`
- * copies it. If that copy already exists, it is not replaced.
+ * Data that turns out to be damaged or wrong is fenced: marked as unusable until it is rebuilt. One
+ * copy of that data is kept for an operator to examine, under a name that the fence reserves
+ * (`aside`). `setAside` moves the data there, so that the engine starts empty. `copyAside` copies
+ * it, before a snapshot is installed over it. Neither replaces a copy that already has the name.
  *
  * Opening checks the whole manifest, and the size and properties of every live segment. It removes
  * files that a crash has left. The SHA-256 of whole files is compared later, in the background.
@@ -106,7 +107,8 @@ export class EngineDirectory implements EngineFiles {
   }
 
   async close(): Promise<void> {
-    if (this.#options.thread === undefined) await this.#thread.close();
+    const ownsThread = this.#options.thread === undefined;
+    if (ownsThread) await this.#thread.close();
   }
 
   get fenceReason(): string | undefined {
@@ -131,10 +133,9 @@ export class EngineDirectory implements EngineFiles {
 
   async #writeFence(why: string): Promise<void> {
     this.#fence ??= await readFence(this.#fenceFilePath);
-    const { aside: asideName = '' } = this.#fence ?? {};
-    // If a name for the bad data is already reserved, the directory is fenced, and there is nothing
-    // to do. The name is empty if the file `g0.fenced` is missing or cannot be parsed.
-    if (asideName !== '') return;
+    // A `g0.fenced` that cannot be parsed is read as a fence with an empty name, and is rewritten.
+    const hasIntactFence = this.#fence !== undefined && this.#fence.aside !== '';
+    if (hasIntactFence) return;
     const fence = { aside: await this.#unusedAsideName(), why };
     await writeFence(this.#fenceFilePath, fence);
     await this.#syncParent();
@@ -177,15 +178,15 @@ export class EngineDirectory implements EngineFiles {
     const { aside: asideName } = this.#fenceOrThrow;
     const { disk, root, directory } = this.#options;
     if ((await this.#listAsideNames()).includes(asideName)) return;
-    const copy = `${asideName}.new`;
-    await this.#removeSibling(copy);
-    const target = this.#siblingPath(copy);
+    const temporaryName = `${asideName}.new`;
+    await this.#removeSibling(temporaryName);
+    const target = this.#siblingPath(temporaryName);
     await mkdir(join(target, 'segments'), { recursive: true });
     await copyFile(join(root, directory, MANIFEST_FILE), join(target, MANIFEST_FILE));
     for (const name of await readdir(join(root, directory, 'segments'))) {
       await linkOrCopy(join(root, directory, 'segments', name), join(target, 'segments', name));
     }
-    const relativeTarget = join(dirname(directory), copy);
+    const relativeTarget = join(dirname(directory), temporaryName);
     await disk.syncDirectory(join(relativeTarget, 'segments'));
     await disk.syncDirectory(relativeTarget);
     await rename(target, this.#siblingPath(asideName));
@@ -220,8 +221,9 @@ export class EngineDirectory implements EngineFiles {
     const { directory, clock } = this.#options;
     const time = new Date(clock.wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, '');
     const taken = await this.#listAsideNames();
-    for (let copy = 0; ; copy++) {
-      const name = `${basename(directory)}.aside-${time}${copy === 0 ? '' : `-${copy}`}`;
+    for (let attempt = 0; ; attempt++) {
+      const suffix = attempt === 0 ? '' : `-${attempt}`;
+      const name = `${basename(directory)}.aside-${time}${suffix}`;
       if (!taken.includes(name)) return name;
     }
   }

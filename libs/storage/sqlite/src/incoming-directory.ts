@@ -50,10 +50,7 @@ export class IncomingDirectory implements IncomingFiles {
     for (const name of await disk.list(directory)) {
       const sha256 = name.slice(0, name.indexOf('.'));
       const sizeOnDisk = (await this.#fileSize(name)) ?? 0;
-      // The size of the complete file, or 0 if the file is not part of this snapshot.
-      const bytes = wanted.get(sha256)?.bytes ?? 0;
-      const isUsable = name.endsWith(WHOLE) ? sizeOnDisk === bytes : sizeOnDisk <= bytes;
-      if (isUsable && bytes > 0)
+      if (isUsable(name, sizeOnDisk, wanted.get(sha256)))
         receivedBytes.set(sha256, Math.max(sizeOnDisk, receivedBytes.get(sha256) ?? 0));
       else await disk.unlink(this.#path(name));
     }
@@ -164,6 +161,12 @@ export class IncomingDirectory implements IncomingFiles {
   #path(name: string): string {
     return `${this.#options.directory}/${name}`;
   }
+}
+
+/** Whether a file left by an earlier transfer can serve as all or the beginning of `segment`. */
+function isUsable(name: string, sizeOnDisk: number, segment: SnapshotSegment | undefined): boolean {
+  if (segment === undefined || segment.bytes === 0) return false;
+  return name.endsWith(WHOLE) ? sizeOnDisk === segment.bytes : sizeOnDisk <= segment.bytes;
 }
 
 /**

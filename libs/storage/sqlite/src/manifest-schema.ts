@@ -2,10 +2,11 @@
  * The tables of the manifest for TypeORM: one row per live segment, and one row of state. Only
  * migrations change the schema. `user_version` tells a release whether it can read the file.
  *
- * A new manifest has format 2, which the first release can read. To keep the file readable by that
- * old release for as long as possible, the migrations to later formats do not run when the file is
- * opened (see `manifest-format.ts`). `LevelsInManifest` runs in the first commit that needs format
- * 3. `DataKeysInManifest` (format 4) runs in the commit that lists the first encrypted segment.
+ * Older releases should be able to read the file for as long as possible. So opening it migrates
+ * only to format 2, which the first release can read. Later migrations wait until they are needed
+ * (see `manifest-format.ts`):
+ *   - Format 3, `LevelsInManifest`: in the first commit that needs this format.
+ *   - Format 4, `DataKeysInManifest`: in the commit that lists the first encrypted segment.
  */
 import type { ManifestFormat } from '@kvstore/lsm';
 import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm';

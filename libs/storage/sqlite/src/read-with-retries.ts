@@ -24,17 +24,19 @@ export function readWithRetries<Result>(
   what: string,
   step: () => Result,
 ): Result {
-  for (let tries = 0; ; tries++) {
+  for (let retries = 0; ; retries++) {
     try {
       return step();
     } catch (error) {
       const failure = diskErrorOf(error, 'read', path, `${file}: ${what}`);
       // `failure` is undefined if the error is not from the file system, as with invalid content.
       const isDamage = failure === undefined || isLost(failure);
-      if (isDamage && tries > 0) throw corrupt(file, what, error);
-      const pauseMs = PAUSES_MS[tries];
-      if (!isDamage && (!failure.retryable || pauseMs === undefined)) throw failure;
-      Atomics.wait(sleeper, 0, 0, pauseMs);
+      if (isDamage) {
+        if (retries > 0) throw corrupt(file, what, error);
+      } else if (!failure.retryable || retries === PAUSES_MS.length) {
+        throw failure;
+      }
+      Atomics.wait(sleeper, 0, 0, PAUSES_MS[retries]);
     }
   }
 }

@@ -123,17 +123,20 @@ export class SegmentBlobFile implements SegmentSource {
   #readData(descriptor: number, place: number, length: number): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const offsetInPage = place % PAGE_DATA_BYTES;
-    const linkCount = Math.max(0, Math.ceil((offsetInPage + length) / PAGE_DATA_BYTES) - 1);
-    const from = LEADING_PAGES_BYTES + page * PAGE_BYTES + LINK_BYTES + offsetInPage;
-    const bytes = this.#readAt(descriptor, from, length + linkCount * LINK_BYTES);
+    const pagesSpanned = Math.ceil((offsetInPage + length) / PAGE_DATA_BYTES);
+    const linkCount = Math.max(0, pagesSpanned - 1);
+    const pageStart = LEADING_PAGES_BYTES + page * PAGE_BYTES;
+    const fileOffset = pageStart + LINK_BYTES + offsetInPage;
+    const bytes = this.#readAt(descriptor, fileOffset, length + linkCount * LINK_BYTES);
     if (linkCount === 0) return bytes;
-    // The data of the first page is in place. Move that of each later page left, over all links
-    // before it.
-    let to = PAGE_DATA_BYTES - offsetInPage;
-    for (let link = 1; link <= linkCount; link++) {
-      const next = to + link * LINK_BYTES;
-      bytes.copyWithin(to, next, next + PAGE_DATA_BYTES);
-      to += PAGE_DATA_BYTES;
+    // Move the data of each later page left, over all links before it:
+    //   as read: data 0 · link · data 1 · link · data 2
+    //   result:  data 0 · data 1 · data 2
+    let target = PAGE_DATA_BYTES - offsetInPage;
+    for (let linksBefore = 1; linksBefore <= linkCount; linksBefore++) {
+      const source = target + linksBefore * LINK_BYTES;
+      bytes.copyWithin(target, source, source + PAGE_DATA_BYTES);
+      target += PAGE_DATA_BYTES;
     }
     return bytes.subarray(0, length);
   }

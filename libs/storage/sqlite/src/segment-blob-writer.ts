@@ -4,7 +4,8 @@
  *
  * The file is a SQLite database with a single row, written by hand. Page 1 holds the schema, and
  * page 2 the start of the row. The segment's data follows in overflow pages, each of which begins
- * with the number of the next page. The data ends with a "directory" of the blocks' positions.
+ * with a "link": the number of the next page. The data ends with a "directory" of the blocks'
+ * positions.
  */
 import type { Compression, SegmentPart, SegmentSink } from '@kvstore/lsm';
 import { assert, ByteWriter, crc32c } from '@kvstore/std';
@@ -35,6 +36,13 @@ const PIECE_BYTES = 16 * PAGE_BYTES;
 const LOCAL_BYTES = Math.floor(((PAGE_BYTES - 12) * 32) / 255) - 23;
 /** Offset of the number of pages in the header of SQLite. */
 const PAGE_COUNT_AT = 28;
+const LEADING_PAGES = LEADING_PAGES_BYTES / PAGE_BYTES;
+const FIRST_OVERFLOW_PAGE = 3;
+const PAGE_2_AT = PAGE_BYTES;
+/** Offsets of the fields at the start of a table leaf page, such as page 2. */
+const PAGE_HEADER = { typeAt: 0, rowCountAt: 3, rowAreaOffsetAt: 5, firstRowOffsetAt: 8 } as const;
+const TABLE_LEAF_TYPE = 0x0d;
+const ROWID = 1;
 
 export class SegmentBlobWriter implements SegmentSink {
   readonly #compression: Compression;
@@ -45,11 +53,13 @@ export class SegmentBlobWriter implements SegmentSink {
   readonly #directory = new ByteWriter(directoryBytes(2_000));
   #blockCount = 0;
   /** The number of pages started so far. */
-  #pageCount = LEADING_PAGES_BYTES / PAGE_BYTES;
+  #pageCount = LEADING_PAGES;
   #usedInLastPiece = LEADING_PAGES_BYTES;
   #storedBytes = 0;
 
-  /** `duty` throttles the writer by pausing it between blocks. With `secret`, the file is encrypted. */
+  /**
+   * `duty` throttles the writer by pausing it between blocks. With `secret`, the file is encrypted.
+   */
   constructor(compression: Compression, duty: DutyCycle, secret: Uint8Array | undefined) {
     this.#compression = compression;
     this.#dutyCycle = duty;
@@ -88,10 +98,9 @@ export class SegmentBlobWriter implements SegmentSink {
       directoryChecksum: crc32c(directory),
     });
     this.#append(directory);
-    const lastPiece = this.#pieces[this.#pieces.length - 1] as FilePiece;
+    const lastPiece = this.#lastPiece;
     const end = Math.ceil(this.#usedInLastPiece / PAGE_BYTES) * PAGE_BYTES;
-    // Each overflow page begins with a link, the number of the next page. A link of 0 marks the
-    // last page.
+    // A link of 0 marks the last page.
     viewOf(lastPiece).setUint32(end - PAGE_BYTES, 0);
     this.#pieces[this.#pieces.length - 1] = lastPiece.subarray(0, end);
     this.#writeFirstTwoPages(header);
@@ -115,9 +124,9 @@ export class SegmentBlobWriter implements SegmentSink {
     for (let from = 0; from < bytes.length;) {
       if (this.#usedInLastPiece % PAGE_BYTES === 0) this.#beginPage();
       const room = PAGE_BYTES - (this.#usedInLastPiece % PAGE_BYTES);
-      const fitting =
-        from === 0 && bytes.length <= room ? bytes : bytes.subarray(from, from + room);
-      (this.#pieces[this.#pieces.length - 1] as FilePiece).set(fitting, this.#usedInLastPiece);
+      const fitsWhole = from === 0 && bytes.length <= room;
+      const fitting = fitsWhole ? bytes : bytes.subarray(from, from + room);
+      this.#lastPiece.set(fitting, this.#usedInLastPiece);
       this.#usedInLastPiece += fitting.length;
       from += fitting.length;
     }
@@ -129,36 +138,38 @@ export class SegmentBlobWriter implements SegmentSink {
       this.#usedInLastPiece = 0;
     }
     this.#pageCount += 1;
-    const piece = this.#pieces[this.#pieces.length - 1] as FilePiece;
     // Link to the next page in advance. `finish` corrects the link of the last page.
-    viewOf(piece).setUint32(this.#usedInLastPiece, this.#pageCount + 1);
+    viewOf(this.#lastPiece).setUint32(this.#usedInLastPiece, this.#pageCount + 1);
     this.#usedInLastPiece += LINK_BYTES;
   }
 
+  get #lastPiece(): FilePiece {
+    return this.#pieces[this.#pieces.length - 1] as FilePiece;
+  }
+
   /**
-   * Writes the schema and the start of the row. `header` is the segment header, which goes at the
-   * end of page 2, just before the link to page 3.
+   * Writes the schema to page 1, and the start of the row to the end of page 2:
+   *
+   *   page header · unused · payload size · rowid · `LOCAL_BYTES` of payload · link to page 3
+   *
+   * That part of the payload begins with SQLite's record header, and ends with `segmentHeader`.
    */
-  #writeFirstTwoPages(header: Uint8Array): void {
+  #writeFirstTwoPages(segmentHeader: Uint8Array): void {
     const firstPiece = this.#pieces[0] as FilePiece;
     const view = viewOf(firstPiece);
     firstPiece.set(emptyDatabase());
     view.setUint32(PAGE_COUNT_AT, this.#pageCount);
-    const payloadBytes =
-      LOCAL_BYTES + (this.#pageCount - LEADING_PAGES_BYTES / PAGE_BYTES) * PAGE_DATA_BYTES;
-    // A row begins with its payload size and its rowid, 1.
-    const rowPrefix = [...varint(payloadBytes), ...varint(1)];
-    const rowAt = PAGE_BYTES - rowPrefix.length - LOCAL_BYTES - LINK_BYTES;
-    // Page 2 is a table leaf page. Its header is: u8 page type, u16 first free block, u16 row
-    // count, u16 offset of the row area, u8 0, then a u16 offset for each row.
-    view.setUint8(PAGE_BYTES, 0x0d);
-    view.setUint16(PAGE_BYTES + 3, 1);
-    view.setUint16(PAGE_BYTES + 5, rowAt);
-    view.setUint16(PAGE_BYTES + 8, rowAt);
-    firstPiece.set([...rowPrefix, ...recordHeader(payloadBytes)], PAGE_BYTES + rowAt);
-    firstPiece.set(header, HEADER_AT);
-    // The row continues in page 3, the first overflow page.
-    view.setUint32(HEADER_AT + HEADER_BYTES, 3);
+    const overflowPages = this.#pageCount - LEADING_PAGES;
+    const payloadBytes = LOCAL_BYTES + overflowPages * PAGE_DATA_BYTES;
+    const rowPrefix = [...varint(payloadBytes), ...varint(ROWID)];
+    const rowAtInPage = PAGE_BYTES - rowPrefix.length - LOCAL_BYTES - LINK_BYTES;
+    view.setUint8(PAGE_2_AT + PAGE_HEADER.typeAt, TABLE_LEAF_TYPE);
+    view.setUint16(PAGE_2_AT + PAGE_HEADER.rowCountAt, 1);
+    view.setUint16(PAGE_2_AT + PAGE_HEADER.rowAreaOffsetAt, rowAtInPage);
+    view.setUint16(PAGE_2_AT + PAGE_HEADER.firstRowOffsetAt, rowAtInPage);
+    firstPiece.set([...rowPrefix, ...recordHeader(payloadBytes)], PAGE_2_AT + rowAtInPage);
+    firstPiece.set(segmentHeader, HEADER_AT);
+    view.setUint32(HEADER_AT + HEADER_BYTES, FIRST_OVERFLOW_PAGE);
   }
 }
 
@@ -188,9 +199,9 @@ function emptyDatabase(): Uint8Array {
 }
 
 /**
- * Returns the SQLite record header for a row of `payloadBytes` bytes. The header holds its own length,
- * then a type code for each column. The id has type 0 (NULL), because SQLite stores it as the rowid
- * instead. A blob of n bytes has type 2n + 12.
+ * Returns the SQLite record header for a row of `payloadBytes` bytes. The header holds its own
+ * length, then a type code for each column. The id has type 0 (NULL), because SQLite stores it as
+ * the rowid instead. A blob of n bytes has type 2n + 12.
  *
  * The two lengths depend on each other: the blob is the payload minus the header, and the header
  * contains the blob's type code as a varint. So header lengths are tried until one fits.

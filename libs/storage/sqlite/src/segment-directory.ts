@@ -47,6 +47,7 @@ export class SegmentDirectory implements SegmentStore {
   readonly #dataKeys: DataKeys;
   /** Files that `verify` has yet to compare. */
   readonly #unverified = new Set<string>();
+  /** The running merges, by the handle that cancels them. */
   readonly #merges = new Map<WorkControl, Promise<unknown>>();
   /** Files that `remove` could not delete. The deletion is retried before the next file is written. */
   readonly #pendingDeletions = new Set<string>();
@@ -175,6 +176,7 @@ export class SegmentDirectory implements SegmentStore {
     for (const { file, sha256 } of segments) {
       if (!this.#needsVerification(file)) continue;
       const actualSha256 = await this.#hash(file);
+      // Check again: during the wait, the file may have been removed or the directory closed.
       if (this.#needsVerification(file) && actualSha256 !== sha256) {
         throw new SegmentError(
           'SEGMENT_CORRUPT',
@@ -267,12 +269,12 @@ export class SegmentDirectory implements SegmentStore {
   async #publish({ properties, pieces, sha256 }: BuiltSegment): Promise<SegmentMetadata> {
     const name = segmentName(properties.id);
     const file = name + SEGMENT_SUFFIX;
-    const path = this.#relativePath(name + TEMPORARY_SUFFIX);
+    const temporaryPath = this.#relativePath(name + TEMPORARY_SUFFIX);
     await this.#deletePendingFiles().catch(() => undefined);
-    await this.#unlinkIfExists(path);
-    let pathToCleanUp = path;
+    await this.#unlinkIfExists(temporaryPath);
+    let pathToCleanUp = temporaryPath;
     try {
-      const handle = await this.#disk.create(path);
+      const handle = await this.#disk.create(temporaryPath);
       let bytes = 0;
       try {
         let syncedBytes = 0;
@@ -287,7 +289,7 @@ export class SegmentDirectory implements SegmentStore {
       } finally {
         await handle.close();
       }
-      await this.#disk.rename(path, this.#relativePath(file));
+      await this.#disk.rename(temporaryPath, this.#relativePath(file));
       pathToCleanUp = this.#relativePath(file);
       await runSync(file, () => this.#disk.syncDirectory(this.#directory));
       return { ...properties, file, bytes, sha256 };

@@ -26,6 +26,7 @@ export function openSegment(
     throw new SegmentError('UNKNOWN_FORMAT', file, detail);
   }
   const path = { path: join(directory, file), file };
+  // Format 1 keeps its blocks in SQLite rows, and format 2 in one large blob.
   return formatVersion === 1
     ? new SegmentFile(path, openSegments)
     : new SegmentBlobFile(path, segment, secret, openSegments);

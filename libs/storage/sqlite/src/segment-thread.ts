@@ -4,6 +4,10 @@
  * Merges come next, and hashes last. If the worker dies, its task fails, and the next task starts a
  * new worker. An idle worker does not keep the process alive.
  *
+ * Builds and merges pause now and then, to leave CPU time for requests. The main thread turns the
+ * pauses off, or cancels a running task, through a `WorkControl`. The control's state is in shared
+ * memory, which a task carries to the worker in its field `hurry`.
+ *
  * A compaction may be split into parts (`MergeTask.part`). Each part after the first gets its own
  * worker, started on first use.
  */
@@ -49,10 +53,7 @@ export class SegmentThread {
   };
   #isBusy = false;
   #closed = false;
-  /**
-   * A build pauses now and then, to leave CPU time for requests. This control turns the pauses off
-   * and on again. Each merge has a separate control.
-   */
+  /** All builds share one control, while each merge has its own. */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
   /**
@@ -70,7 +71,6 @@ export class SegmentThread {
     options: SegmentOptions,
     secret?: Uint8Array,
   ): Promise<readonly BuiltSegment[]> {
-    // The shared memory from which the worker reads the control's state.
     const controlMemory = this.#buildControl.shared;
     const result = await this.#enqueue({
       kind: 'build',

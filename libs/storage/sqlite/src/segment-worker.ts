@@ -96,8 +96,8 @@ function piecesOf(result: SegmentTaskResult): readonly FilePiece[] {
 
 /** Only plain data can be sent to the other thread. */
 function failureOf(error: unknown): SegmentTaskResult {
-  const refused = asDiskError(error, 'segment worker');
-  const disk = refused instanceof DiskError ? refused.code : undefined;
+  const converted = asDiskError(error, 'segment worker');
+  const disk = converted instanceof DiskError ? converted.code : undefined;
   const message = error instanceof Error ? (error.stack ?? error.message) : String(error);
   if (!(error instanceof SegmentError)) return { kind: 'failed', message, disk };
   const { code, file, detail } = error;

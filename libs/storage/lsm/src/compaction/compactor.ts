@@ -89,6 +89,16 @@ export interface CompactionStatistics {
   readonly writtenBytes: number;
 }
 
+/** What the concurrent parts of one merge share. */
+interface RunningMerge {
+  readonly compaction: Compaction;
+  /** The inputs. Each run is a sorted list of segments that do not overlap. */
+  readonly runs: readonly (readonly SegmentMetadata[])[];
+  readonly watermark: number;
+  readonly outputs: SegmentReader[];
+  readonly failures: readonly unknown[];
+}
+
 export class Compactor {
   readonly #options: CompactorOptions;
   readonly #backoff: Backoff;
@@ -295,80 +305,82 @@ export class Compactor {
    * Merges the `upper` segments with the `lower` ones, and returns the uncommitted outputs. The
    * parts of the key range run concurrently, and share `outputs` and `failures`. Once a part fails,
    * the others stop early, and all outputs are discarded.
-   *
-   * `compaction.worn` lists the value files whose live values are copied to new files.
-   * `compaction.isLowest` means that no deeper level has keys of the inputs, so tombstones can be
-   * dropped.
    */
   async #merge(compaction: Compaction, watermark: number): Promise<readonly SegmentReader[]> {
-    const { segments, keys, config, label, nextId, mayEncrypt } = this.#options;
-    const {
-      from: sourceLevel,
-      to: targetLevel,
-      upper,
-      lower,
-      worn: wornValueFiles,
-      isLowest,
-      urgency,
-    } = compaction;
-    // A run is a sorted list of segments that do not overlap. Segments of level 0 may overlap, so
-    // each is its own run.
+    const { keys, config } = this.#options;
+    const { from: sourceLevel, upper, lower } = compaction;
+    // Segments of level 0 may overlap, so each is its own run.
     const upperRuns = sourceLevel === 0 ? upper.map((segment) => [segment]) : [upper];
     const runs = [...upperRuns, lower].filter(({ length }) => length > 0);
-    // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
-    // worth compressing.
-    const isRewrittenSoon = sourceLevel === 0 && targetLevel < LEVEL_MAX;
     const outputs: SegmentReader[] = [];
     const failures: unknown[] = [];
-    const runPart = async (
-      { from: firstKey, until }: MergePart,
-      partIndex: number,
-    ): Promise<void> => {
-      // Each `segments.merge` stops at a size limit, and returns the key to continue at.
-      let resumeKey = firstKey;
-      do {
-        // Two ids are taken: one for the segment, and one for the value file that may be written
-        // with it.
-        const options: SegmentOptions = {
-          formatVersion: SEGMENT_FORMAT_VERSION,
-          compression: isRewrittenSoon ? Compression.none : config.compression,
-          id: nextId(),
-          label,
-          level: targetLevel,
-          position: newestPosition([...upper, ...lower]),
-          blockBytes: config.blockBytes,
-          values: valueOptions(config, nextId(), sizeOf(upper)),
-          mayEncrypt: mayEncrypt(),
-        };
-        const { segmentBytes, valueFileBytes } = config;
-        const indexBytes = Math.max(INDEX_BYTES_MIN, config.indexCacheBytes / CACHED_INDEXES_MIN);
-        const limits = {
-          from: resumeKey,
-          until,
-          part: partIndex,
-          segmentBytes,
-          indexBytes,
-          valueFileBytes,
-        };
-        const task = { runs, worn: wornValueFiles, ...limits, keys, watermark, isLowest, options };
-        if (urgency >= URGENCY_WITHOUT_PAUSES) segments.skipPauses();
-        const result = await segments.merge(task);
-        outputs.push(...(await this.#openOutputs(result.segments)));
-        resumeKey = result.next;
-        if (this.#stopping && resumeKey !== undefined) throw new Error('the engine is closing');
-      } while (resumeKey !== undefined && failures.length === 0);
-    };
+    const merge: RunningMerge = { compaction, runs, watermark, outputs, failures };
     // Await all parts even after a failure: a part that kept running would leave files behind and
     // read removed ones.
     await Promise.all(
       mergeParts(runs, keys, config.compactors).map((range, partIndex) =>
-        runPart(range, partIndex).catch((error: unknown) => void failures.push(error)),
+        this.#mergePart(merge, range, partIndex).catch((error: unknown) => {
+          failures.push(error);
+        }),
       ),
     );
     if (failures.length === 0) return outputs;
     await this.#discardOutputs(outputs);
     // Prefer a fatal error, so that a retryable one does not hide it.
     throw failures.find((error) => error instanceof Error && mustStop(error)) ?? failures[0];
+  }
+
+  /**
+   * Merges one key range into `merge.outputs`. Each call of `segments.merge` stops at a size limit,
+   * and returns the key to continue at.
+   */
+  async #mergePart(merge: RunningMerge, range: MergePart, partIndex: number): Promise<void> {
+    const { segments, keys, config } = this.#options;
+    const { compaction, runs, watermark, outputs, failures } = merge;
+    let resumeKey = range.from;
+    do {
+      const task = {
+        runs,
+        // The value files whose live values are copied to new files.
+        worn: compaction.worn,
+        from: resumeKey,
+        until: range.until,
+        part: partIndex,
+        segmentBytes: config.segmentBytes,
+        indexBytes: Math.max(INDEX_BYTES_MIN, config.indexCacheBytes / CACHED_INDEXES_MIN),
+        valueFileBytes: config.valueFileBytes,
+        keys,
+        watermark,
+        // If no deeper level has keys of the inputs, tombstones can be dropped.
+        isLowest: compaction.isLowest,
+        options: this.#nextOutputOptions(compaction),
+      };
+      if (compaction.urgency >= URGENCY_WITHOUT_PAUSES) segments.skipPauses();
+      const result = await segments.merge(task);
+      outputs.push(...(await this.#openOutputs(result.segments)));
+      resumeKey = result.next;
+      if (this.#stopping && resumeKey !== undefined) throw new Error('the engine is closing');
+    } while (resumeKey !== undefined && failures.length === 0);
+  }
+
+  /** Takes two ids: one for the segment, and one for the value file that may be written with it. */
+  #nextOutputOptions(compaction: Compaction): SegmentOptions {
+    const { config, label, nextId, mayEncrypt } = this.#options;
+    const { from: sourceLevel, to: targetLevel, upper, lower } = compaction;
+    // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
+    // worth compressing.
+    const isRewrittenSoon = sourceLevel === 0 && targetLevel < LEVEL_MAX;
+    return {
+      formatVersion: SEGMENT_FORMAT_VERSION,
+      compression: isRewrittenSoon ? Compression.none : config.compression,
+      id: nextId(),
+      label,
+      level: targetLevel,
+      position: newestPosition([...upper, ...lower]),
+      blockBytes: config.blockBytes,
+      values: valueOptions(config, nextId(), sizeOf(upper)),
+      mayEncrypt: mayEncrypt(),
+    };
   }
 
   async #openOutputs(written: readonly SegmentMetadata[]): Promise<readonly SegmentReader[]> {

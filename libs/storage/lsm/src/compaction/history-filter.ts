@@ -10,8 +10,12 @@
  * the watermark: the "reference version". Older versions are dropped. The versions of a user key
  * are adjacent, newest first.
  *
- * If no lower level has older data, the merge also drops tombstones (entries with a negative
- * `valueLength`) and removals (versions that record the deletion of a user key).
+ * Example: with versions at revisions 12, 7 and 3, and the watermark at 10, version 7 is the
+ * reference, and only version 3 is dropped.
+ *
+ * Two kinds of entries mark a deletion. A tombstone is the engine's own, and deletes one stored
+ * key. A removal is a version that records the deletion of a user key. Both hide older data, so a
+ * tombstone, or a removal that is the reference, is dropped only if no lower level has such data.
  */
 import { ByteWriter } from '@kvstore/std';
 import { NOT_HISTORY, REVISION_BYTES, revisionIn } from '../history-keys.ts';
@@ -22,8 +26,8 @@ import type { MergeTask } from './merge-task.ts';
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * `drop changes`: all change-log entries before `firstRetainedChangeKey` are obsolete, so the merge can skip
- * them without reading them.
+ * `drop changes`: all change-log entries before `firstRetainedChangeKey` are obsolete, so the merge
+ * can skip them without reading them.
  */
 export type Verdict = 'keep' | 'drop' | 'drop changes';
 
@@ -38,9 +42,9 @@ export class HistoryFilter {
   /** The key length of the last reference version. */
   #referenceKeyLength = 0;
   /**
-   * How many leading bytes the current key shares with the reference version's key. If they differ
-   * only in the revision, both belong to one user key. Keys arrive in order, so this number is the
-   * minimum of the `shared` arguments since the reference.
+   * How many leading bytes the current key shares with the reference version's key. No comparison
+   * is needed, because keys arrive in order: this is the lowest `shared` since the reference. For
+   * example, after `abc` come `abd` (shares 2) and `ax` (shares 1), so `ax` shares 1 with `abc`.
    */
   #sharedWithReference = 0;
 
@@ -61,16 +65,22 @@ export class HistoryFilter {
     const { key, keyLength, valueLength } = entry;
     const rules = this.#rules;
     const revision = rules === undefined ? NOT_HISTORY : revisionIn(rules, key, keyLength);
-    const isUnaffectedByWatermark = revision === NOT_HISTORY || revision > this.#watermark;
-    if (!isUnaffectedByWatermark && key[0] === rules?.changes.begins) return 'drop changes';
-    if (valueLength < 0) return this.#isLowest ? 'drop' : 'keep';
-    if (isUnaffectedByWatermark) return 'keep';
-    // The entry is a version at or below the watermark. It is dropped if it belongs to the same
-    // user key as the reference version, and otherwise becomes the new reference.
-    const isOlderThanReference =
+    const isOldHistory = revision !== NOT_HISTORY && revision <= this.#watermark;
+    if (isOldHistory && key[0] === rules?.changes.begins) return 'drop changes';
+    const isTombstone = valueLength < 0;
+    if (isTombstone) return this.#isLowest ? 'drop' : 'keep';
+    return isOldHistory ? this.#classifyOldVersion(entry) : 'keep';
+  }
+
+  /** Classifies a version at or below the watermark. */
+  #classifyOldVersion(entry: PlacedEntry): Verdict {
+    const { keyLength } = entry;
+    // The keys of two versions of one user key differ only in the revision at their end.
+    const hasUserKeyOfReference =
       keyLength === this.#referenceKeyLength &&
       this.#sharedWithReference >= keyLength - REVISION_BYTES;
-    if (isOlderThanReference) return 'drop';
+    if (hasUserKeyOfReference) return 'drop';
+    // This is the first old version of its user key, and so the new reference.
     this.#referenceKeyLength = keyLength;
     this.#sharedWithReference = keyLength;
     return this.#isLowest && this.#isRemoval(entry) ? 'drop' : 'keep';

@@ -74,6 +74,7 @@ export class LevelMetadata {
   overlappingSegments(level: number, segments: Segments): Segments {
     const levelSegments = this.#mergeableIn(level);
     const { first, last } = this.#stemRangeOf(segments);
+    // The segments before `begin` lie wholly before the range, and those from `end` on after it.
     const begin = countWhile(
       levelSegments,
       (other) => compareBytes(this.#stem(other.lastKey), first) < 0,
@@ -92,8 +93,11 @@ export class LevelMetadata {
   runOfSize(level: number, begin: number, wantedBytes: number): Segments {
     const segments = this.#mergeableIn(level);
     let end = begin;
-    for (let bytes = 0; end < segments.length && (end === begin || bytes < wantedBytes); end++) {
+    let bytes = 0;
+    while (end < segments.length) {
       bytes += this.mergeBytesOf(segments.slice(end, end + 1));
+      end += 1;
+      if (bytes >= wantedBytes) break;
     }
     return this.runToCleanCut(level, begin, end);
   }
@@ -187,8 +191,8 @@ function endsWithChanges({ lastKey }: SegmentMetadata, { history }: KeyRules): b
 }
 
 /**
- * Counts the leading segments that satisfy `predicate`, by binary search. All segments that satisfy `predicate`
- * must come before all that do not.
+ * Counts the leading segments that satisfy `predicate`, by binary search. No later segment may
+ * satisfy it.
  */
 function countWhile(segments: Segments, predicate: (segment: SegmentMetadata) => boolean): number {
   let [from, to] = [0, segments.length];

@@ -41,11 +41,15 @@ export const END = 0x3fff_ffff;
 const SHARED_MAX = KEY_BYTES_MAX + 1;
 /** The width of a code's low field, which holds the first differing byte plus 1 (0 to 256). */
 const NEXT_BYTE_BITS = 9;
+/** Stands for the byte after a key's end, and sorts before every real byte. */
+const NO_BYTE = -1;
+/** The size of each restart offset in a block's trailer, and of their count. */
+const U32_BYTES = 4;
 const EMPTY_BYTES = new Uint8Array(0);
 
 /**
  * Builds the code for a key that shares `shared` bytes with the earlier key, and continues with
- * `byte`. A longer shared prefix gives a lower code. `byte` is -1 only for an empty key.
+ * `byte`. A longer shared prefix gives a lower code. `byte` is -1 (`NO_BYTE`) for an empty key.
  */
 export function offsetValueCode(shared: number, byte: number): number {
   return ((SHARED_MAX - shared) << NEXT_BYTE_BITS) | (byte + 1);
@@ -67,6 +71,7 @@ export class MergeInput implements PlacedEntry {
   valueOffset = 0;
   valueLength = 0;
   isSeparated = false;
+  /** The offset-value code of the current entry, or `END`. */
   code = 0;
   readonly #segments: readonly SegmentMetadata[];
   readonly #sources: readonly SegmentSource[];
@@ -112,14 +117,18 @@ export class MergeInput implements PlacedEntry {
     const common = Math.min(keyLength, base.length);
     let shared = 0;
     while (shared < common && key[shared] === base[shared]) shared++;
-    this.code = offsetValueCode(shared, shared < keyLength ? (key[shared] as number) : -1);
+    this.code = offsetValueCode(shared, shared < keyLength ? (key[shared] as number) : NO_BYTE);
   }
 
   /** Moves to the next entry. Its code is relative to the one before. */
   next(): void {
-    if (this.#nextEntryAt === this.#restartsAt && !this.#openNextBlock()) {
-      this.code = END;
-      return;
+    const isAtBlockEnd = this.#nextEntryAt === this.#restartsAt;
+    if (isAtBlockEnd) {
+      const hasBlock = this.#openNextBlock();
+      if (!hasBlock) {
+        this.code = END;
+        return;
+      }
     }
     const isRestart = this.#entriesUntilRestart === 0;
     if (isRestart) this.#verifyRestart();
@@ -142,6 +151,7 @@ export class MergeInput implements PlacedEntry {
     if (suffixLength > 0x7f) {
       suffixLength = this.#readVarint(at - 1);
       at = this.#nextEntryAt;
+      // The flag does not fit into a one-byte varint, so only this branch looks for it.
       this.isSeparated = suffixLength >= SEPARATED_FLAG;
       suffixLength %= SEPARATED_FLAG;
     }
@@ -170,22 +180,23 @@ export class MergeInput implements PlacedEntry {
    * shared prefix (`common`) is found by comparing the two keys.
    */
   #setKey(at: number, shared: number, length: number, isRestart: boolean): void {
-    const { key, keyLength, bytes } = this;
+    const { key, keyLength: previousLength, bytes } = this;
     let common = shared;
     if (isRestart) {
       if (shared !== 0) throw this.#corruptionError('restart');
-      const limit = Math.min(length, keyLength);
+      const limit = Math.min(length, previousLength);
       while (common < limit && key[common] === bytes[at + common]) common++;
     }
     // The offset at which the key would begin if it were stored whole. Byte `i` of the key is at
     // `keyAt + i`, for `i` from `shared` on.
     const keyAt = at - shared;
-    const byte = common < length ? (bytes[keyAt + common] as number) : -1;
+    const byte = common < length ? (bytes[keyAt + common] as number) : NO_BYTE;
     // The new key must extend the previous key, or have the greater byte where the two first
     // differ.
-    const ascends =
-      common === keyLength ? byte >= 0 : common < keyLength && byte > (key[common] as number);
-    if (!ascends && keyLength >= 0) throw this.#corruptionError('keys do not ascend');
+    const previousByte = common < previousLength ? (key[common] as number) : NO_BYTE;
+    const ascends = common <= previousLength && byte > previousByte;
+    const hasPreviousKey = previousLength >= 0;
+    if (hasPreviousKey && !ascends) throw this.#corruptionError('keys do not ascend');
     if (length > KEY_BYTES_MAX) throw this.#corruptionError('key too long');
     for (let i = common; i < length; i++) key[i] = bytes[keyAt + i] as number;
     this.keyLength = length;
@@ -199,7 +210,7 @@ export class MergeInput implements PlacedEntry {
     for (let shift = 0; shift < 35 && at < this.#restartsAt; shift += 7) {
       const byte = this.bytes[at++] as number;
       // The fifth byte may add only three bits, so that the result fits in 31 bits.
-      if (shift === 28 && byte > 7) break;
+      if (shift === 28 && byte > 7) throw this.#corruptionError('varint');
       varint |= (byte & 0x7f) << shift;
       if (byte > 0x7f) continue;
       this.#nextEntryAt = at;
@@ -213,11 +224,11 @@ export class MergeInput implements PlacedEntry {
    * that offset. The offsets end 4 bytes before the end of the block, where their count is stored.
    */
   #verifyRestart(): void {
-    if (this.#nextRestartSlotAt === this.bytes.length - 4)
+    if (this.#nextRestartSlotAt === this.bytes.length - U32_BYTES)
       throw this.#corruptionError('too few restarts');
     if (readU32(this.bytes, this.#nextRestartSlotAt) !== this.#nextEntryAt)
       throw this.#corruptionError('restart');
-    this.#nextRestartSlotAt += 4;
+    this.#nextRestartSlotAt += U32_BYTES;
     this.#entriesUntilRestart = RESTART_INTERVAL;
   }
 
@@ -226,7 +237,7 @@ export class MergeInput implements PlacedEntry {
    * of the finished block were used. Returns false at the end of the run.
    */
   #openNextBlock(): boolean {
-    if (this.bytes.length > 0 && this.#nextRestartSlotAt !== this.bytes.length - 4) {
+    if (this.bytes.length > 0 && this.#nextRestartSlotAt !== this.bytes.length - U32_BYTES) {
       throw this.#corruptionError('too many restarts');
     }
     this.#leaveBlock();
@@ -243,8 +254,11 @@ export class MergeInput implements PlacedEntry {
     const blockNumber = this.#nextBlock++;
     const unverified = (this.#sources[this.#segmentNumber] as SegmentSource).block(blockNumber);
     const bytes = verifiedBytes(segment, unverified, blockNumber, `block ${blockNumber}`);
-    const restartCount = bytes.length < 8 ? 0 : readU32(bytes, bytes.length - 4);
-    const restartsAt = bytes.length - 4 - 4 * restartCount;
+    // The shortest trailer has one restart offset and the count.
+    if (bytes.length < 2 * U32_BYTES) throw this.#corruptionError('restarts');
+    const countAt = bytes.length - U32_BYTES;
+    const restartCount = readU32(bytes, countAt);
+    const restartsAt = countAt - restartCount * U32_BYTES;
     if (restartCount === 0 || restartsAt <= 0) throw this.#corruptionError('restarts');
     this.bytes = bytes;
     this.#restartsAt = restartsAt;

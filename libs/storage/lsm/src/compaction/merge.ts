@@ -2,6 +2,9 @@
  * Merges sorted runs of segments into one segment (`MergeTask`). The code is pure and synchronous.
  * It runs in a worker thread, which waits whenever a block is read or written. No object is created
  * per small entry, and values are copied without being decoded.
+ *
+ * Large values are kept outside the segments, in value files, so a merge may also write one of
+ * those. When either output is full, the merge stops, and returns the key for the next task.
  */
 import { assert } from '@kvstore/std';
 import { filterPrefixLengthOf } from '../key-rules.ts';
@@ -86,9 +89,9 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     }
     if (until !== undefined && compareSlice(winner.key, 0, winner.keyLength, until) >= 0) break;
     const sharedWithPrevious = sharedLengthOfCode(winner.code);
-    // Keys may have been dropped since the last one was written. Because keys are sorted,
-    // `sharedWithLastWritten` is the minimum of `sharedWithPrevious` over those dropped keys and
-    // the current key.
+    // The writer compresses a key against the last written key, but keys in between may have been
+    // dropped. In sorted keys, the shared length is the minimum over all steps. For example, `abc`
+    // is written, `axy` (shares 1) is dropped, and `axz` (shares 2) shares 1 byte with `abc`.
     if (sharedWithPrevious < sharedWithLastWritten) sharedWithLastWritten = sharedWithPrevious;
     const verdict = historyFilter.classifyEntry(winner, sharedWithPrevious);
     if (verdict === 'keep') {
@@ -102,24 +105,27 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
       }
       wasLastAChange = isChange;
       const isOlderVersion = writer.isOlderVersion(winner, sharedWithLastWritten);
-      // First read the value back if it is in a worn file. Then `separate` moves a large value to
-      // the new value file. Older versions of a key have their own size threshold for that move.
-      const entry = valueSeparator.separate(wornValues.withInlinedValue(winner), isOlderVersion);
+      // A value in a worn file is read back into the entry.
+      const inlined = wornValues.withInlinedValue(winner);
+      // A large value moves to the new value file. Older versions have their own size threshold.
+      const entry = valueSeparator.separate(inlined, isOlderVersion);
       const blockEnded = writer.append(
         entry,
         sharedWithLastWritten,
         filterPrefixLength(key, keyLength),
       );
-      if (blockEnded)
-        isOutputFull =
-          writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytesMax;
-      if (valueSeparator.storedBytes >= task.valueFileBytes) isOutputFull = true;
-      if (valueSeparator.separatedCount >= VALUES_MAX) isOutputFull = true;
+      const isSegmentFull =
+        blockEnded &&
+        (writer.storedBytes >= task.segmentBytes || writer.indexBytes >= indexBytesMax);
+      const isValueFileFull =
+        valueSeparator.storedBytes >= task.valueFileBytes ||
+        valueSeparator.separatedCount >= VALUES_MAX;
+      isOutputFull = isSegmentFull || isValueFileFull;
       isOutputEmpty = false;
       sharedWithLastWritten = keyLength;
     }
-    // With 'drop changes', all change-log records before `firstRetainedChangeKey` are obsolete, so skip them
-    // unread.
+    // With 'drop changes', all change-log records before `firstRetainedChangeKey` are obsolete, so
+    // skip them unread.
     if (verdict === 'drop changes') tree.seek(historyFilter.firstRetainedChangeKey);
     else tree.next();
   }

@@ -12,9 +12,12 @@
  *   - change: a record of the change log. In levels 1 to 6, changes have their own segments.
  *   - value file: a separate file of large values, to which segments refer.
  *   - run: a series of adjacent segments of one level.
+ *   - clean cut: an end of a run that does not fall between two versions of one key.
+ *   - watermark: the oldest readable revision. History below it is garbage.
+ *   - format 1: the segments of the first release, whose metadata does not describe their history.
  *
- * `LevelMetadata.all` lists every segment of each level. `LevelMetadata.mergeable` lists the segments
- * that take part in merges, which leaves out those that hold only changes.
+ * `LevelMetadata.all` lists every segment of each level. `LevelMetadata.mergeable` leaves out the
+ * segments that hold only changes.
  *
  * Invariants
  *   1. A version never moves to a deeper level than an older version of its key. If a key's
@@ -91,6 +94,8 @@ const LEVEL_RATIO_MAX = 5;
 const LEVEL_ZERO_INPUTS_MAX = 64;
 /** The same limit for a deeper level that has exceeded its target size. */
 const LEVEL_INPUTS_MAX = 8;
+/** The most segments that are picked at once to have their obsolete history removed. */
+const REWRITE_INPUTS_MAX = LEVEL_ZERO_INPUTS_MAX;
 /** A level smaller than this many full-size segments is not worth keeping. */
 const SMALL_LEVEL_SEGMENTS = 2;
 /** Segments are rewritten if that removes at least this fraction of the bytes processed. */
@@ -119,7 +124,8 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
   if (choice.kind !== 'merge') return { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
   const worn = wear.filesToRewrite(inputs, config.valueFileBytes);
-  if (choice.from !== choice.to || state.rewritesPlain !== true) return { ...choice, worn };
+  const encryptsValues = choice.from === choice.to && state.rewritesPlain === true;
+  if (!encryptsValues) return { ...choice, worn };
   // A rewrite within one level also treats its unencrypted value files as worn, so that their
   // values are copied to encrypted files.
   const referencedBytesByFile = referencedBytes(inputs);
@@ -137,10 +143,9 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
 export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig): WriteLimit {
   const currentFormatCount = levelZero.filter(hasHistoryMetadata).length;
   if (currentFormatCount < SLOWED_AT * levelZeroSegments) return 'free';
+  if (currentFormatCount < STOPPED_AT * levelZeroSegments) return 'slowed';
   const hasFormat1Segments = currentFormatCount < levelZero.length;
-  return currentFormatCount < STOPPED_AT * levelZeroSegments || hasFormat1Segments
-    ? 'slowed'
-    : 'stopped';
+  return hasFormat1Segments ? 'slowed' : 'stopped';
 }
 
 /**
@@ -177,11 +182,8 @@ function pickLevelZero(levels: LevelMetadata, config: LsmConfig): Choice | undef
   const isLarge = levels.mergeBytesOf(segments) >= LEVEL_ZERO_SHARE * deeperBytes;
   const urgency = Math.max(currentFormatCount / config.levelZeroSegments, isLarge ? 1 : 0);
   if (urgency >= 1) return mergeLevelZero(levels, config, urgency);
-  // Segments of format 1 are not counted above. If there are any, they are merged down with low
-  // urgency.
-  return currentFormatCount < segments.length
-    ? mergeLevelZero(levels, config, LOW_URGENCY)
-    : undefined;
+  const hasFormat1Segments = currentFormatCount < segments.length;
+  return hasFormat1Segments ? mergeLevelZero(levels, config, LOW_URGENCY) : undefined;
 }
 
 /** Takes the oldest segments of level 0, up to a size limit. Usually all of them fit. */
@@ -192,14 +194,8 @@ function mergeLevelZero(levels: LevelMetadata, config: LsmConfig, urgency: numbe
   let takenCount = segments.length;
   while (takenCount > 1 && exceedsInputLimit(takenCount)) takenCount -= 1;
   const upper = segments.slice(-takenCount);
-  return planMoveOrMerge(
-    levels,
-    0,
-    targetLevelForLevelZero(levels, upper, config),
-    upper,
-    urgency,
-    config,
-  );
+  const to = targetLevelForLevelZero(levels, upper, config);
+  return planMoveOrMerge(levels, 0, to, upper, urgency, config);
 }
 
 /**
@@ -234,20 +230,12 @@ function* pickOversizedLevels(
     const to = levels.nextLevelInUse(from);
     const targetBytes = levels.mergeBytesOf(levels.mergeable[to] ?? []) / levelRatioOf(config);
     if (bytes <= targetBytes) continue;
-    // If the level's target size is this small, the level is not needed, so all of it counts as
-    // excess.
-    const excess =
-      targetBytes < SMALL_LEVEL_SEGMENTS * config.segmentBytes ? bytes : bytes - targetBytes;
+    const isLevelUnneeded = targetBytes < SMALL_LEVEL_SEGMENTS * config.segmentBytes;
+    const excess = isLevelUnneeded ? bytes : bytes - targetBytes;
     const wantedBytes = Math.min(excess, LEVEL_INPUTS_MAX * config.segmentBytes);
     const upper = cheapestRun(levels, from, to, wantedBytes, cursors[from]);
-    yield planMoveOrMerge(
-      levels,
-      from,
-      to,
-      upper,
-      targetBytes === 0 ? 1 : bytes / targetBytes,
-      config,
-    );
+    const urgency = targetBytes === 0 ? 1 : bytes / targetBytes;
+    yield planMoveOrMerge(levels, from, to, upper, urgency, config);
   }
 }
 
@@ -305,8 +293,10 @@ function planMoveOrMerge(
  */
 function smallChangeSegment(levels: LevelMetadata, level: number, config: LsmConfig): Segments {
   const last = levels.all[level]?.at(-1);
-  const isSmall = last !== undefined && 2 * levels.mergeBytesOf([last]) < config.segmentBytes;
-  return isSmall && !(levels.mergeable[level] ?? []).includes(last) ? [last] : [];
+  if (last === undefined) return [];
+  const isSmall = 2 * levels.mergeBytesOf([last]) < config.segmentBytes;
+  const isChangeSegment = !(levels.mergeable[level] ?? []).includes(last);
+  return isSmall && isChangeSegment ? [last] : [];
 }
 
 /**
@@ -352,18 +342,11 @@ function pickObsoleteHistory(
     const segments = levels.mergeable[level] ?? [];
     const begin = segments.findIndex(isWasteful);
     if (begin === -1) continue;
-    // Take the consecutive wasteful segments from `begin` on. This is not level 0, but the same
-    // limit on inputs is used.
-    const candidates = segments.slice(begin, begin + LEVEL_ZERO_INPUTS_MAX);
-    const end = candidates.findIndex((segment) => !isWasteful(segment));
-    const upper = levels.runToCleanCut(
-      level,
-      begin,
-      begin + (end === -1 ? candidates.length : end),
-    );
-    const isLowest = levels.isLowest(level, upper);
-    const urgency = LOW_URGENCY;
-    return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
+    // Take the consecutive wasteful segments from `begin` on.
+    const candidates = segments.slice(begin, begin + REWRITE_INPUTS_MAX);
+    const firstLean = candidates.findIndex((segment) => !isWasteful(segment));
+    const wastefulCount = firstLean === -1 ? candidates.length : firstLean;
+    return planRewrite(levels, level, begin, begin + wastefulCount);
   }
   return undefined;
 }
@@ -410,13 +393,17 @@ function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefi
     const n = segments.findIndex(
       (segment) => wear.reclaimableBytesOf(segment) > levels.mergeBytesOf([segment]),
     );
-    if (n === -1) continue;
-    const upper = levels.runToCleanCut(level, n, n + 1);
-    const isLowest = levels.isLowest(level, upper);
-    const urgency = LOW_URGENCY;
-    return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
+    if (n !== -1) return planRewrite(levels, level, n, n + 1);
   }
   return undefined;
+}
+
+/** Plans rewriting the mergeable segments from index `begin` up to `end` within their level. */
+function planRewrite(levels: LevelMetadata, level: number, begin: number, end: number): Choice {
+  const upper = levels.runToCleanCut(level, begin, end);
+  const isLowest = levels.isLowest(level, upper);
+  const urgency = LOW_URGENCY;
+  return { kind: 'merge', from: level, to: level, upper, lower: [], isLowest, urgency };
 }
 
 function sumOf(segments: Segments, numberOf: (segment: SegmentMetadata) => number): number {

@@ -1,11 +1,17 @@
 /**
- * The compactor's part in a reseal, which brings all files under the current master key.
+ * A segment file is encrypted with a data key. The manifest stores that key, wrapped (encrypted)
+ * with a master key. A reseal brings all files under the current master key, and these are the
+ * compactor's helpers for it.
+ *
  * Unencrypted files are rewritten. For encrypted files, only the wrapped data key in the manifest
  * is replaced. Both steps use ordinary manifest commits, so a crash loses nothing.
  */
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 
-/** Wraps a data key with the current master key. Resolves to undefined if it already uses that master key. */
+/**
+ * Wraps a data key with the current master key. Resolves to undefined if it already uses that
+ * master key.
+ */
 export type Rewrap = (dataKey: Uint8Array) => Promise<Uint8Array | undefined>;
 
 export function isPlain({ dataKey }: SegmentMetadata): boolean {

@@ -1,7 +1,10 @@
 /**
- * A value file holds large values, to which segments only refer. This module computes how much of
- * each value file is still live. The metadata of segments lists their references, so no file is
- * read.
+ * A value file holds large values, to which segments only refer. The file is immutable, so a value
+ * that is no longer needed stays in it as garbage. A file that is mostly garbage is called worn.
+ * Compaction frees that space by copying the live values to a new file.
+ *
+ * This module finds the worn files. The metadata of segments lists their references, so no file is
+ * read. Value files have `SegmentMetadata` too, with the pseudo-level `VALUE_LEVEL`.
  *
  * Invariant: a value file is removed by the same commit that removes the last segment that refers to
  * it.
@@ -29,9 +32,8 @@ const SMALL_FILE_FRACTION = 1 / 8;
 const COMBINED_FILES_MIN = 8;
 
 /**
- * The number of bytes that `segments` refer to, by value file id. Value files have
- * `SegmentMetadata` too, with the pseudo-level `VALUE_LEVEL`. They are skipped, because they refer
- * only to themselves.
+ * The number of bytes that `segments` refer to, by value file id. Any value files among `segments`
+ * are skipped, because they refer only to themselves.
  */
 export function referencedBytes(segments: Iterable<SegmentMetadata>): ReadonlyMap<number, number> {
   const sums = new Map<number, number>();
@@ -56,22 +58,29 @@ export function unreferencedFiles(files: Segments, segments: Iterable<SegmentMet
   return files.filter(({ id }) => !referenced.has(id));
 }
 
+interface FileUsage {
+  readonly file: SegmentMetadata;
+  /** The bytes of the file that segments still refer to. */
+  readonly liveBytes: number;
+}
+
+function liveShareOf({ file, liveBytes }: FileUsage): number {
+  return liveBytes / valueBytesOf(file);
+}
+
 export class ValueWear {
   /** All value files, by id. */
   readonly #files: ReadonlyMap<number, SegmentMetadata>;
-  /**
-   * The value files that are mostly garbage, by id, the most worn first. `needed` is the number of
-   * bytes that are still referenced.
-   */
-  readonly #worn: ReadonlyMap<number, { readonly file: SegmentMetadata; readonly needed: number }>;
+  /** The worn value files, by id, the most worn first. */
+  readonly #worn: ReadonlyMap<number, FileUsage>;
 
   constructor(files: Segments, segments: Iterable<SegmentMetadata>) {
     const referenced = referencedBytes(segments);
     this.#files = new Map(files.map((file) => [file.id, file]));
     const worn = files
-      .map((file) => ({ file, needed: referenced.get(file.id) ?? 0 }))
-      .filter(({ file, needed }) => needed < WORN_SHARE * valueBytesOf(file))
-      .toSorted((a, b) => a.needed / valueBytesOf(a.file) - b.needed / valueBytesOf(b.file));
+      .map((file) => ({ file, liveBytes: referenced.get(file.id) ?? 0 }))
+      .filter(({ file, liveBytes }) => liveBytes < WORN_SHARE * valueBytesOf(file))
+      .toSorted((a, b) => liveShareOf(a) - liveShareOf(b));
     this.#worn = new Map(worn.map((each) => [each.file.id, each]));
   }
 
@@ -83,18 +92,18 @@ export class ValueWear {
   filesToRewrite(segments: Segments, valueFileBytes: number): Segments {
     const referenced = referencedBytes(segments);
     const worn = [...this.#worn.values()].map(({ file }) => file);
-    const files: SegmentMetadata[] = [];
-    let rewrittenBytes = 0;
     const small = this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes);
+    const rewrittenBytesMax = REWRITTEN_FULL_FILES_MAX * valueFileBytes;
+    const chosen: SegmentMetadata[] = [];
+    let rewrittenBytes = 0;
     for (const file of new Set([...worn, ...small])) {
       const bytes = referenced.get(file.id);
       if (bytes === undefined) continue;
-      if (files.length > 0 && rewrittenBytes + bytes > REWRITTEN_FULL_FILES_MAX * valueFileBytes)
-        break;
+      if (chosen.length > 0 && rewrittenBytes + bytes > rewrittenBytesMax) break;
       rewrittenBytes += bytes;
-      files.push(file);
+      chosen.push(file);
     }
-    return files;
+    return chosen;
   }
 
   #smallFiles(referenced: ReadonlyMap<number, number>, bytesMax: number): Segments {
@@ -111,12 +120,13 @@ export class ValueWear {
    * share of the garbage in those files.
    */
   reclaimableBytesOf(segment: SegmentMetadata): number {
-    let wasted = 0;
+    let reclaimable = 0;
     for (const { file: id, bytes } of segment.values) {
       const worn = this.#worn.get(id);
       if (worn === undefined) continue;
-      wasted += (bytes / worn.needed) * (valueBytesOf(worn.file) - worn.needed);
+      const garbageBytes = valueBytesOf(worn.file) - worn.liveBytes;
+      reclaimable += (bytes / worn.liveBytes) * garbageBytes;
     }
-    return wasted;
+    return reclaimable;
   }
 }

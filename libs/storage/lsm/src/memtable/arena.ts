@@ -4,8 +4,8 @@
  * copy.
  *
  * An address is `chunk << 18 | word`: the index of the chunk, and the offset within it in 4-byte
- * words. An allocation lies within one chunk and is word-aligned. An
- * allocation larger than a chunk gets its own chunk.
+ * words. An allocation lies within one chunk and is word-aligned. An allocation larger than a chunk
+ * gets its own chunk.
  *
  * Why chunks: reading a growable SharedArrayBuffer took two to three times as long, and copying
  * into a larger buffer would stall the writer.
@@ -14,7 +14,8 @@ import { assert } from '@kvstore/std';
 
 export const CHUNK_WORDS_LOG2 = 18;
 export const WORD_MASK = (1 << CHUNK_WORDS_LOG2) - 1;
-const CHUNK_BYTES = 4 << CHUNK_WORDS_LOG2;
+const WORD_BYTES = 4;
+const CHUNK_BYTES = WORD_BYTES << CHUNK_WORDS_LOG2;
 /**
  * The first chunk is smaller, because many memtables stay small, and each chunk is cleared when it
  * is allocated.
@@ -30,7 +31,7 @@ export class Arena {
   readonly #buffers: SharedArrayBuffer[] = [];
   #currentChunkIndex = -1;
   #nextWord = 0;
-  /** Number of words in the current chunk. */
+  /** Number of words in the current chunk. 0 at first, so that the first allocation begins one. */
   #chunkWords = 0;
   #usedBytes = 0;
 
@@ -50,30 +51,32 @@ export class Arena {
 
   /** Allocates `byteLength` zeroed bytes and returns their address. */
   allocate(byteLength: number): number {
-    const wordCount = Math.max(1, (byteLength + 3) >>> 2);
-    this.#usedBytes += wordCount << 2;
+    const wordCount = Math.max(1, Math.ceil(byteLength / WORD_BYTES));
+    const paddedBytes = wordCount * WORD_BYTES;
+    this.#usedBytes += paddedBytes;
     if (byteLength > CHUNK_BYTES) {
-      return this.#addChunk(new SharedArrayBuffer(wordCount << 2)) << CHUNK_WORDS_LOG2;
+      const ownChunkIndex = this.#addChunk(new SharedArrayBuffer(paddedBytes));
+      return addressOf(ownChunkIndex, 0);
     }
-    if (this.#nextWord + wordCount > this.#chunkWords) {
-      const isFirst = this.#chunkWords === 0 && byteLength <= FIRST_CHUNK_BYTES;
-      const chunkBytes = isFirst ? FIRST_CHUNK_BYTES : CHUNK_BYTES;
-      this.#currentChunkIndex = this.#addChunk(new SharedArrayBuffer(chunkBytes));
-      this.#chunkWords = chunkBytes >>> 2;
-      this.#nextWord = 0;
-    }
-    const address = (this.#currentChunkIndex << CHUNK_WORDS_LOG2) | this.#nextWord;
+    if (this.#nextWord + wordCount > this.#chunkWords) this.#beginChunkFor(byteLength);
+    const address = addressOf(this.#currentChunkIndex, this.#nextWord);
     this.#nextWord += wordCount;
     return address;
   }
 
   /** Returns a view of allocated bytes. The view stays valid, because chunks never move. */
   view(address: number, byteLength: number): Uint8Array {
-    const start = (address & WORD_MASK) << 2;
-    return (this.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array).subarray(
-      start,
-      start + byteLength,
-    );
+    const chunk = this.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
+    const start = (address & WORD_MASK) * WORD_BYTES;
+    return chunk.subarray(start, start + byteLength);
+  }
+
+  #beginChunkFor(byteLength: number): void {
+    const isFirst = this.#chunkWords === 0;
+    const chunkBytes = isFirst && byteLength <= FIRST_CHUNK_BYTES ? FIRST_CHUNK_BYTES : CHUNK_BYTES;
+    this.#currentChunkIndex = this.#addChunk(new SharedArrayBuffer(chunkBytes));
+    this.#chunkWords = chunkBytes / WORD_BYTES;
+    this.#nextWord = 0;
   }
 
   /** Returns the index of the new chunk. */
@@ -84,4 +87,8 @@ export class Arena {
     this.bytes.push(new Uint8Array(buffer));
     return this.#buffers.length - 1;
   }
+}
+
+function addressOf(chunkIndex: number, word: number): number {
+  return (chunkIndex << CHUNK_WORDS_LOG2) | word;
 }

@@ -2,7 +2,10 @@
 import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor } from '../cursor.ts';
 
-/** The memtable operations that a cursor needs. Node 0 marks the end in both directions. */
+/** The node that marks the end of the list, in both directions. */
+const END = 0;
+
+/** The memtable operations that a cursor needs. */
 export interface MemtableNodes {
   /** Fills `entry` with the node's key and value. */
   fillEntry(node: number, entry: CursorEntry): void;
@@ -16,7 +19,7 @@ export class MemtableCursor implements Cursor {
   readonly entry = new CursorEntry();
   readonly #memtable: MemtableNodes;
   readonly #reverse: boolean;
-  #node = 0;
+  #node = END;
 
   constructor(memtable: MemtableNodes, node: number, reverse: boolean) {
     this.#memtable = memtable;
@@ -25,12 +28,12 @@ export class MemtableCursor implements Cursor {
   }
 
   get done(): boolean {
-    return this.#node === 0;
+    return this.#node === END;
   }
 
   /**
-   * When ascending, a positive `skipPrefixLength` skips all keys that begin with that many bytes of the
-   * current key.
+   * When ascending, a positive `skipPrefixLength` skips all keys that begin with that many bytes of
+   * the current key.
    */
   next(skipPrefixLength = 0): void {
     const memtable = this.#memtable;
@@ -42,6 +45,6 @@ export class MemtableCursor implements Cursor {
 
   #moveTo(node: number): void {
     this.#node = node;
-    if (node !== 0) this.#memtable.fillEntry(node, this.entry);
+    if (node !== END) this.#memtable.fillEntry(node, this.entry);
   }
 }

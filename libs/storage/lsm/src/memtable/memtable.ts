@@ -11,11 +11,15 @@
  * Each version of a user key is a node of its own. The versions are adjacent, newest first, and
  * share a "filter prefix": the leading bytes that Bloom filters cover.
  *
- * A node is a sequence of 32-bit words. Cache misses dominate the cost of a search, so the fields
- * that a search reads are kept together. These fields start at the node's address: `SHAPE` (key
- * length << 4 | height), one link per level, and the key. The other fields lie before the address,
- * and values have their own arena.
- * An address is `chunk << CHUNK_WORDS_LOG2 | word`: a chunk of an arena, and a word in that chunk.
+ * Nodes live in one arena (a list of memory chunks), and values in another. An address names a
+ * chunk and a 32-bit word in it: `chunk << CHUNK_WORDS_LOG2 | word`. In this file, a `node` is such
+ * an address. Cache misses dominate the cost of a search, so the fields that a search reads are
+ * kept together, from the address on. The other fields lie before it. For a node of height 2:
+ *
+ *   words -5 to -1   the "cold" fields, `OLDEST` to `PREVIOUS`
+ *   word 0           `SHAPE`: key length << 4 | height
+ *   words 1 and 2    `LINKS`: the next node on level 0, and on level 1
+ *   from word 3 on   the key
  *
  * Heights come from a generator with a fixed seed. `HEAD` is a node without a key, where all lists
  * begin. No forward link points to `HEAD`, and `END` (0) ends a list.
@@ -41,15 +45,13 @@ const HEIGHT_MAX = 12;
 const BRANCHING = 4;
 const FINGERS = 16;
 
-/**
- * The offsets of a node's fields, in words from its address. `OLDEST` links to the oldest version:
- * the last node with the same filter prefix at the time of insertion, or 0. `PREVIOUS` links back
- * on level 0.
- */
+// The offsets of a node's fields, in words from its address.
+/** Links to the oldest version: the last node of the filter prefix at insertion time, or `END`. */
 const OLDEST = -5;
 const FILTER_PREFIX_LENGTH = -4;
 const VALUE_ADDRESS = -3;
 const VALUE_LENGTH = -2;
+/** Links back on level 0. */
 const PREVIOUS = -1;
 /** Number of words before a node's address. They are "cold" because a search rarely reads them. */
 const COLD_WORDS = 5;
@@ -218,7 +220,7 @@ export class Memtable implements Layer {
     const words = this.#nodes.words[chunk] as Int32Array;
     const at = node & WORD_MASK;
     const shape = words[at + SHAPE] as number;
-    const keyAt = (at + LINKS + (shape & HEIGHT_MASK)) << 2;
+    const keyAt = keyByteOffsetOf(node, shape);
     // The 0 keeps no bytes of the entry's previous key.
     entry.setKey(0, this.#nodes.bytes[chunk] as Uint8Array, keyAt, shape >>> HEIGHT_BITS);
     entry.valueLength = words[at + VALUE_LENGTH] as number;
@@ -299,18 +301,20 @@ export class Memtable implements Layer {
     if (filterPrefixLen === 0) return this.#findOrInsertByFinger(key, filterPrefixLen);
     const hash = this.#hashOfSearchPrefix(filterPrefixLen);
     const first = this.#firstOfPrefix(hash, filterPrefixLen);
-    const order = first === END ? 1 : this.#compareSearchKeyTo(first);
-    if (order === 0) return first;
-    if (order < 0) {
-      const node = this.#insertBefore(first, key, filterPrefixLen);
-      this.#hashIndex.replace(hash, first, node);
+    if (first === END) {
+      // The node may exist all the same, because the index omits prefixes with too many collisions.
+      const entriesBefore = this.#entries;
+      const node = this.#findOrInsertByFinger(key, filterPrefixLen);
+      const isNewNode = this.#entries > entriesBefore;
+      if (isNewNode) this.#hashIndex.add(hash, node);
       return node;
     }
-    const entriesBefore = this.#entries;
-    const node = this.#findOrInsertByFinger(key, filterPrefixLen);
-    // Index the prefix if the index lacks it and the node was inserted just now.
-    if (first === END && this.#entries > entriesBefore) this.#hashIndex.add(hash, node);
-    return node;
+    const order = this.#compareSearchKeyTo(first);
+    if (order === 0) return first;
+    if (order > 0) return this.#findOrInsertByFinger(key, filterPrefixLen);
+    const newest = this.#insertBefore(first, key, filterPrefixLen);
+    this.#hashIndex.replace(hash, first, newest);
+    return newest;
   }
 
   #findOrInsertByFinger(key: Uint8Array, filterPrefixLen: number): number {
@@ -333,7 +337,8 @@ export class Memtable implements Layer {
     const height = this.#randomHeight();
     const node = this.#createNode(key, filterPrefixLen, height);
     // If `successor` has no `OLDEST` link, it counts as the oldest version itself.
-    this.#setWord(node, OLDEST, this.#word(successor, OLDEST) || successor);
+    const oldest = this.#word(successor, OLDEST);
+    this.#setWord(node, OLDEST, oldest === END ? successor : oldest);
     // A tombstone has the length -1, and counts as 0.
     this.#supersededValueBytes += Math.max(0, this.#word(successor, VALUE_LENGTH));
     // On levels 0 and 1, the predecessor is found by walking back. A taller node needs a search.
@@ -415,7 +420,8 @@ export class Memtable implements Layer {
     }
     // Round up to a positive multiple of 8: V8 copies into shared memory byte by byte unless both
     // sides are aligned.
-    const address = this.#values.allocate((value.length + 7) & ~7 || 8);
+    const alignedLength = Math.max(8, (value.length + 7) & ~7);
+    const address = this.#values.allocate(alignedLength);
     const bytes = this.#values.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
     bytes.set(value, (address & WORD_MASK) << 2);
     this.#setWord(node, VALUE_ADDRESS, address);
@@ -423,7 +429,7 @@ export class Memtable implements Layer {
   }
 
   /**
-   * Returns the first node at or after the search key, or 0, and positions the finger for an
+   * Returns the first node at or after the search key, or `END`, and positions the finger for an
    * insertion there.
    *
    * If the key is at or right after the finger's level 0 node, two comparisons are enough and the
@@ -432,6 +438,7 @@ export class Memtable implements Layer {
    */
   #seekByFinger(fingerOffset: number): number {
     const before = this.#fingers[fingerOffset] as number;
+    // Every key sorts after `HEAD`.
     const order = before === HEAD ? 1 : this.#compareSearchKeyTo(before);
     if (order === 0) return before;
     if (order > 0) {
@@ -477,10 +484,7 @@ export class Memtable implements Layer {
     return node === HEAD ? END : node;
   }
 
-  /**
-   * Copies `key` into a word-aligned buffer, as the search key that `#compareSearchKeyTo` and the seek methods
-   * use.
-   */
+  /** Makes `key` the search key. The copy is word-aligned, so that it can be compared by words. */
   #setSearchKey(key: Uint8Array): void {
     if (key.length > this.#searchBytes.length) {
       this.#searchWords = new Int32Array(key.length);
@@ -533,24 +537,14 @@ export class Memtable implements Layer {
   }
 
   #sharesSearchPrefix(node: number, length: number): boolean {
-    const chunk = node >>> CHUNK_WORDS_LOG2;
-    const words = this.#nodes.words[chunk] as Int32Array;
-    const shape = words[(node & WORD_MASK) + SHAPE] as number;
-    if (shape >>> HEIGHT_BITS < length) return false;
-    const keyByteOffset = ((node & WORD_MASK) + LINKS + (shape & HEIGHT_MASK)) << 2;
-    const keyBytes = this.#nodes.bytes[chunk] as Uint8Array;
-    const searchBytes = this.#searchBytes;
-    for (let i = length - 1; i >= 0; i--) {
-      if (searchBytes[i] !== keyBytes[keyByteOffset + i]) return false;
-    }
-    return true;
+    return this.#startsWith(node, this.#searchBytes, length);
   }
 
   /** Whether the node's key begins with the first `length` bytes of `key`. */
   #startsWith(node: number, key: Uint8Array, length: number): boolean {
     const shape = this.#word(node, SHAPE);
     if (shape >>> HEIGHT_BITS < length) return false;
-    const start = ((node & WORD_MASK) + LINKS + (shape & HEIGHT_MASK)) << 2;
+    const start = keyByteOffsetOf(node, shape);
     const bytes = this.#nodes.bytes[node >>> CHUNK_WORDS_LOG2] as Uint8Array;
     // Compare backwards, because adjacent keys tend to share a prefix.
     for (let at = length - 1; at >= 0; at--) if (bytes[start + at] !== key[at]) return false;
@@ -576,6 +570,12 @@ export class Memtable implements Layer {
     const words = this.#nodes.words[node >>> CHUNK_WORDS_LOG2] as Int32Array;
     words[(node & WORD_MASK) + field] = value;
   }
+}
+
+/** The offset in bytes of a node's key within its chunk. The key follows one link per level. */
+function keyByteOffsetOf(node: number, shape: number): number {
+  const height = shape & HEIGHT_MASK;
+  return ((node & WORD_MASK) + LINKS + height) << 2;
 }
 
 /** The offset in `#fingers` of the finger for a key. A finger holds one node for each level. */

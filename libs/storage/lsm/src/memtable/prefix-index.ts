@@ -1,15 +1,17 @@
 /**
- * Maps each filter prefix (the leading key bytes that all versions of a key share) to its first
- * node in a memtable. This is a hash table with open addressing and linear probing. It stores only
- * hashes and addresses; the memtable checks whether a node really has the prefix.
+ * Lets a point lookup find a key in a memtable without searching its sorted nodes. The index maps
+ * each filter prefix (the leading key bytes that all versions of a key share) to its first node.
+ *
+ * This is a hash table with open addressing and linear probing. It stores only hashes and node
+ * addresses; the memtable checks whether a node really has the prefix.
  *
  * A probe visits at most 128 slots, so that crafted keys cannot make it slow. At a load factor of
  * 0.5, that limit is not reached by chance. A prefix that finds no free slot is left out, and
  * `isComplete` is false from then on.
  *
  * Invariant: an indexed prefix always maps to its first node. An incomplete index therefore accepts
- * no more prefixes: a prefix that looks new may have been left out before, so the node being added
- * may not be its first.
+ * no more prefixes. Suppose that node A was left out, and node B with the same prefix sorts after
+ * it. `find` misses the prefix, so B would be added as its first node, and would hide A.
  */
 const SLOTS_MIN = 1024;
 const PROBE_MAX = 128;
@@ -51,7 +53,8 @@ export class PrefixIndex {
   /** Adds a prefix that `find` did not find. */
   add(hash: number, node: number): void {
     if (!this.#complete) return;
-    if (2 * (this.#used + 1) > this.#mask + 1) this.#grow();
+    const slotCount = this.#mask + 1;
+    if (this.#used >= slotCount / 2) this.#grow();
     this.#insert(hash, node);
   }
 

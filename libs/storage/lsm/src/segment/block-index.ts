@@ -23,11 +23,18 @@ export function encodeBlockIndex(blocks: readonly IndexedBlock[]): Uint8Array {
   return writer.finish();
 }
 
+const SIZE_AND_COUNT_BYTES = 8;
+/** What a block takes in the index if both of its keys are empty. */
+const BYTES_PER_BLOCK_MIN = 12;
+
+const firstKeySlot = (block: number): number => 2 * block;
+const lastKeySlot = (block: number): number => 2 * block + 1;
+
 export class BlockIndex {
   readonly blockCount: number;
   readonly byteLength: number;
   readonly #bytes: Uint8Array;
-  /** The offsets of the keys: slot 2n is the first key of block n, and slot 2n + 1 its last key. */
+  /** The offsets of the keys in `#bytes`. Each block has two slots, for its first and last key. */
   readonly #keysAt: Uint32Array;
 
   /** Throws `DecodeError` if the layout is invalid. */
@@ -35,30 +42,29 @@ export class BlockIndex {
     const reader = new ByteReader(bytes);
     this.#bytes = bytes;
     const blockCount = reader.u32();
-    // Each block takes at least 12 bytes of the index. Cap the array accordingly, so that a damaged
-    // count cannot cause a huge allocation.
-    this.#keysAt = new Uint32Array(2 * Math.min(blockCount, Math.ceil(bytes.length / 12)));
+    // Cap the array, so that a damaged count cannot cause a huge allocation.
+    const blockCountMax = Math.ceil(bytes.length / BYTES_PER_BLOCK_MIN);
+    this.#keysAt = new Uint32Array(2 * Math.min(blockCount, blockCountMax));
     for (let block = 0; block < blockCount; block++) {
-      // Skip the block's size and entry count.
-      reader.raw(8);
-      for (let side = 0; side < 2; side++) {
-        const length = reader.u16();
-        this.#keysAt[2 * block + side] = reader.offset;
-        reader.raw(length);
-      }
+      reader.raw(SIZE_AND_COUNT_BYTES);
+      this.#keysAt[firstKeySlot(block)] = skipKey(reader);
+      this.#keysAt[lastKeySlot(block)] = skipKey(reader);
     }
     reader.end();
     this.blockCount = blockCount;
     this.byteLength = bytes.length + this.#keysAt.byteLength;
   }
 
-  /** The first block whose last key is at or after `key`. Returns the number of blocks if there is none. */
+  /**
+   * The first block whose last key is at or after `key`. Returns the number of blocks if there is
+   * none.
+   */
   blockAtOrAfter(key: Uint8Array): number {
     let low = 0;
     let high = this.blockCount;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#compare(2 * middle + 1, key) < 0) low = middle + 1;
+      if (this.#compare(lastKeySlot(middle), key) < 0) low = middle + 1;
       else high = middle;
     }
     return low;
@@ -70,7 +76,7 @@ export class BlockIndex {
     let high = this.blockCount;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#compare(2 * middle, key) < 0) low = middle + 1;
+      if (this.#compare(firstKeySlot(middle), key) < 0) low = middle + 1;
       else high = middle;
     }
     return low - 1;
@@ -78,15 +84,17 @@ export class BlockIndex {
 
   /** Whether `key` lies between the first and the last key of the block. */
   covers(block: number, key: Uint8Array): boolean {
-    return this.#compare(2 * block, key) <= 0 && this.#compare(2 * block + 1, key) >= 0;
+    return (
+      this.#compare(firstKeySlot(block), key) <= 0 && this.#compare(lastKeySlot(block), key) >= 0
+    );
   }
 
   firstKey(block: number): Uint8Array {
-    return this.#key(2 * block);
+    return this.#key(firstKeySlot(block));
   }
 
   lastKey(block: number): Uint8Array {
-    return this.#key(2 * block + 1);
+    return this.#key(lastKeySlot(block));
   }
 
   #key(slot: number): Uint8Array {
@@ -103,4 +111,12 @@ export class BlockIndex {
   #lengthOfKeyAt(at: number): number {
     return ((this.#bytes[at - 2] as number) << 8) | (this.#bytes[at - 1] as number);
   }
+}
+
+/** Moves the reader past a key, and returns the offset of the key's bytes. */
+function skipKey(reader: ByteReader): number {
+  const length = reader.u16();
+  const keyAt = reader.offset;
+  reader.raw(length);
+  return keyAt;
 }

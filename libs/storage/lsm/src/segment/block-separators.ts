@@ -7,6 +7,9 @@
  * So only the shortest key that separates each pair of adjacent blocks is kept, without the prefix
  * that all keys of the file share (Bayer and Unterauer 1977). Separators cannot show that a key is
  * absent, but a value file is only asked for keys that it has.
+ *
+ * For example, all keys start with `user/`. If one block ends with `user/anna` and the next begins
+ * with `user/arthur`, their separator is `ar`.
  */
 import { ByteWriter } from '@kvstore/std';
 import type { BlockIndex } from './block-index.ts';
@@ -14,6 +17,7 @@ import { compareSlice } from './byte-slice.ts';
 
 export class BlockSeparators {
   readonly #prefixLength: number;
+  /** All separators, concatenated. */
   readonly #bytes: Uint8Array;
   /** The end offset of the separator before each block. The first block's separator is empty. */
   readonly #ends: Uint32Array;
@@ -41,6 +45,7 @@ export class BlockSeparators {
   /** Returns the block that contains `key`, or an arbitrary block if the key is not in the file. */
   blockOf(key: Uint8Array): number {
     const suffix = key.subarray(this.#prefixLength);
+    // Find the last block whose separator is at or below the suffix.
     let low = 1;
     let high = this.#ends.length;
     while (low < high) {

@@ -5,10 +5,10 @@
  *   restart*  u32 offset of every 16th entry, whose key is written whole
  *   u32       number of restarts
  *
- * `shared` is the length of the prefix in common with the previous key. Except at a restart it must
- * be the longest such prefix, because searches and merges rely on that. `unshared` is the length of
- * the rest of the key, plus 2^16 if the value is a reference to a value file
- * (`value-reference.ts`).
+ * An entry omits the prefix that its key has in common with the previous key. After `apple`, the
+ * key `apply` is stored as shared 4, unshared 1, and the byte `y`. Except at a restart, `shared`
+ * must cover the longest such prefix, because searches and merges rely on that. 2^16 is added to
+ * `unshared` if the value is a reference to a value file (`value-reference.ts`).
  */
 import { assert, InvariantError } from '@kvstore/std';
 import { KEY_BYTES_MAX, type Stored } from '../stored.ts';
@@ -25,6 +25,7 @@ const BLOCK_BYTES_MAX = 0x7fff_ffff;
 /** Up to this length a loop is faster than a view and `set`. */
 const LOOP_BYTES_MAX = 48;
 const EMPTY_BYTES = new Uint8Array(0);
+const NO_KEY_YET = -1;
 
 export class BlockWriter {
   #bytes = new Uint8Array(CAPACITY);
@@ -32,9 +33,9 @@ export class BlockWriter {
   #restarts: number[] = [];
   #entries = 0;
   #firstKey: Uint8Array = EMPTY_BYTES;
-  /** The last key that was added, kept across `finish`. `#lastKeyLength` is -1 before the first key. */
+  /** The last key that was added, kept across `finish`. */
   readonly #lastKeyBuffer = new Uint8Array(KEY_BYTES_MAX);
-  #lastKeyLength = -1;
+  #lastKeyLength = NO_KEY_YET;
 
   get entryCount(): number {
     return this.#entries;
@@ -90,6 +91,7 @@ export class BlockWriter {
     // A tombstone has a `valueLength` of -1, and is therefore stored as 0.
     at = putVarint(into, at, valueLength + 1);
     for (let i = shared; i < keyLength; i++) into[at++] = key[i] as number;
+    // Remember this key as the last one. The shared prefix is in that buffer already.
     for (let i = sharedWithLast; i < keyLength; i++) last[i] = key[i] as number;
     if (valueLength > 0) {
       const { bytes, valueOffset } = entry;
@@ -118,7 +120,7 @@ export class BlockWriter {
   #sortsAfterLastKey(key: Uint8Array, keyLength: number, sharedWithLast: number): boolean {
     // A key with no bytes beyond the shared prefix is allowed only as the very first key, which may
     // be empty.
-    if (sharedWithLast >= keyLength) return this.#lastKeyLength < 0;
+    if (sharedWithLast >= keyLength) return this.#lastKeyLength === NO_KEY_YET;
     const extendsLastKey = sharedWithLast >= this.#lastKeyLength;
     if (extendsLastKey) return true;
     return (this.#lastKeyBuffer[sharedWithLast] as number) < (key[sharedWithLast] as number);

@@ -2,6 +2,7 @@
  * Reads one block of a segment (`block-writer.ts` has the layout). Each entry stores how many key
  * bytes it shares with the previous entry, and the remaining suffix. Every 16th entry is a
  * "restart", which stores its whole key. The block ends with the offsets of its restarts.
+ * For example, "abc", "abcx", "ad" are stored as (0, "abc"), (3, "x"), (1, "d").
  *
  * The caller has verified the checksum. A block with an invalid layout throws `DecodeError`. Every
  * length is checked before it is used, and so are the order and spacing of restarts, so a damaged
@@ -33,7 +34,7 @@ const LINEAR_SKIPS_MAX = 2;
  */
 const SHORTCUT_BYTES_MIN = 1024;
 
-/** A cached skip: the run of entries that share a prefix of `prefixLength` bytes ends at offset `endOffset`. */
+/** A cached skip: the entries that share a prefix of `prefixLength` bytes end at `endOffset`. */
 interface Shortcut {
   readonly prefixLength: number;
   readonly endOffset: number;
@@ -116,17 +117,17 @@ export class Block {
   }
 
   /**
-   * Loads the next entry into `entry`. `end` is the offset at which the current entry ends. Returns
+   * Loads the entry after the current one, which ends at offset `currentEnd`, into `entry`. Returns
    * the new entry's end offset, or `NO_ENTRY`. If `skipPrefixLength` is positive, keys that share
    * that many leading bytes with the current key are skipped.
    */
-  stepForward(end: number, entry: CursorEntry, skipPrefixLength: number): number {
-    const shortcut = this.#shortcuts?.get(end);
-    const start = shortcut?.prefixLength === skipPrefixLength ? shortcut.endOffset : end;
-    // This call is needed even after a shortcut, because it decodes the entry for `#fillEntry`.
-    const offset = this.#skipPrefix(start, entry.key, skipPrefixLength);
-    if (offset - start >= SHORTCUT_BYTES_MIN)
-      this.#cacheShortcut(end, { prefixLength: skipPrefixLength, endOffset: offset });
+  stepForward(currentEnd: number, entry: CursorEntry, skipPrefixLength: number): number {
+    const shortcut = this.#shortcuts?.get(currentEnd);
+    const skipFrom = shortcut?.prefixLength === skipPrefixLength ? shortcut.endOffset : currentEnd;
+    // After a shortcut nothing is left to skip, and this call only decodes the entry.
+    const offset = this.#skipPrefix(skipFrom, entry.key, skipPrefixLength);
+    if (offset - skipFrom >= SHORTCUT_BYTES_MIN)
+      this.#cacheShortcut(currentEnd, { prefixLength: skipPrefixLength, endOffset: offset });
     if (offset === this.#entriesEnd) return NO_ENTRY;
     this.#fillEntry(entry);
     return this.#nextOffset;
@@ -146,7 +147,8 @@ export class Block {
       throw new DecodeError('block restarts do not ascend');
     }
     entry.keyLength = 0;
-    for (let offset = this.#restartOffset(restart), n = 0; n < RESTART_INTERVAL; n++) {
+    let offset = this.#restartOffset(restart);
+    for (let n = 0; n < RESTART_INTERVAL; n++) {
       this.#decode(offset);
       this.#fillEntry(entry);
       if (this.#nextOffset === end) return offset;
@@ -178,7 +180,8 @@ export class Block {
    */
   #cacheShortcut(from: number, shortcut: Shortcut): void {
     const shortcuts = (this.#shortcuts ??= new Map<number, Shortcut>());
-    if (shortcuts.size * SHORTCUT_BYTES_MIN >= this.bytes.length) shortcuts.clear();
+    const isFull = shortcuts.size * SHORTCUT_BYTES_MIN >= this.bytes.length;
+    if (isFull) shortcuts.clear();
     shortcuts.set(from, shortcut);
   }
 
@@ -230,13 +233,7 @@ export class Block {
       this.#decode(offset);
       if (this.#sharedLength < matched) return offset;
       if (this.#sharedLength === matched) {
-        const limit = Math.min(this.#suffixLength, key.length - matched);
-        let equalByteCount = 0;
-        while (
-          equalByteCount < limit &&
-          this.bytes[this.#suffixAt + equalByteCount] === key[matched + equalByteCount]
-        )
-          equalByteCount++;
+        const equalByteCount = this.#countEqualSuffixBytes(key, matched);
         const keyEnds = matched + equalByteCount === key.length;
         if (keyEnds) return offset;
         const entryEnds = equalByteCount === this.#suffixLength;
@@ -250,6 +247,14 @@ export class Block {
       offset = this.#nextOffset;
     }
     return this.#entriesEnd;
+  }
+
+  /** How many leading bytes of the decoded suffix equal those of `key` from `keyOffset` on. */
+  #countEqualSuffixBytes(key: Uint8Array, keyOffset: number): number {
+    const limit = Math.min(this.#suffixLength, key.length - keyOffset);
+    let count = 0;
+    while (count < limit && this.bytes[this.#suffixAt + count] === key[keyOffset + count]) count++;
+    return count;
   }
 
   /** Whether the entry that `#seek(key)` has found has exactly this key. */
@@ -326,8 +331,11 @@ export class Block {
   }
 
   /**
-   * An entry begins with three varints: the shared key length, the suffix length (plus `SEPARATED_FLAG`
-   * for a value reference), and the value length plus 1 (0 for a tombstone).
+   * Decodes the entry at `offset` into this block's fields, which avoids an object per entry. An
+   * entry has three varints, followed by the key's suffix and the value:
+   *   - the shared key length
+   *   - the suffix length, plus `SEPARATED_FLAG` if the value is a reference
+   *   - the value length plus 1, or 0 for a tombstone
    */
   #decode(offset: number): void {
     this.#nextOffset = offset;

@@ -4,8 +4,9 @@
  * moves to the end instead. With exact LRU, every hit would have to move its entry, and hits are
  * far more frequent than evictions.
  *
- * Entries that are added within `withTransientEntries` have a small limit of their own, and are evicted in
- * FIFO order. A hit outside of `withTransientEntries` promotes such an entry to a regular entry.
+ * A long scan reads many blocks only once, and would push the useful entries out. So entries that
+ * are added within `withTransientEntries` have a small limit of their own, and are evicted in FIFO
+ * order. A hit outside of `withTransientEntries` promotes such an entry to a regular entry.
  */
 
 /** Memory for the objects of an entry, besides its bytes. */
@@ -104,7 +105,10 @@ export class ByteBoundedCache<Value> {
     this.#bytes += bytes;
   }
 
-  /** Removes `count` entries with consecutive keys, starting at `first`. Missing entries are ignored. */
+  /**
+   * Removes `count` entries with consecutive keys, starting at `first`. Missing entries are
+   * ignored.
+   */
   remove(first: number, count = 1): void {
     for (let key = first; key < first + count && this.#entries.size > 0; key++) {
       const entry = this.#entries.get(key);

@@ -2,6 +2,10 @@
  * Reads one segment. Index and filter are cached in the index cache, blocks in the block cache.
  * When a part is read from the file, its checksum is verified. A damaged part throws
  * SEGMENT_CORRUPT and never gives a wrong answer.
+ *
+ * Large values are kept apart, so that merges need not copy them. An ordinary segment then stores a
+ * reference (`SeparatedValue`), and a "value file" stores the value under the same key. A value
+ * file is a segment too, on `VALUE_LEVEL`, but is read only with `find`.
  */
 import { assert, compareBytes, DecodeError, equalBytes, prefixEnd } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
@@ -31,15 +35,13 @@ import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
 const PART_NAMES = { index: 'index', filter: 'filter', properties: 'properties' } as const;
+const SMALLEST_KEY = new Uint8Array(0);
 /** A scratch entry that every call of `SegmentReader.first` reuses. */
 const scratchEntry = new CursorEntry();
 
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
-  /**
-   * The block indexes, by segment id. A value file (a segment that holds only values which other
-   * segments refer to) uses the smaller `BlockSeparators`.
-   */
+  /** The block indexes, by segment id. A value file uses the smaller `BlockSeparators`. */
   readonly indexes: ByteBoundedCache<SegmentIndex | BlockSeparators>;
   /**
    * The readers of the open value files, by id. Each reader registers itself with `opened`, and
@@ -99,7 +101,7 @@ export class SegmentReader implements Layer {
     );
   }
 
-  /** Returns false only if the segment has no key with this filter prefix. */
+  /** Asks the Bloom filter, which holds key prefixes. False means that no key has this prefix. */
   mayContain(prefix: PrefixHash): boolean {
     return this.#indexAndFilter().filter.mayContain(prefix);
   }
@@ -159,7 +161,9 @@ export class SegmentReader implements Layer {
     return this.#indexAndFilter().index.blockAtOrAfter(key);
   }
 
-  /** Also evicts the segment's cached data, which would otherwise stay until the caches are full. */
+  /**
+   * Also evicts the segment's cached data, which would otherwise stay until the caches are full.
+   */
   close(): void {
     const { values, indexes, blocks } = this.#caches;
     values.closed(this);
@@ -331,27 +335,22 @@ class SegmentCursor implements Cursor {
   }
 
   /**
-   * Moves to the next entry in the cursor's direction, starting at block number `startBlock`. If `bound`
+   * Moves to the next entry in the cursor's direction, starting at block `startBlock`. If `bound`
    * is set, the entry's key must be at or after it when ascending, and before it when descending.
    */
   #seekFromBlock(startBlock: number, bound: Uint8Array | undefined): void {
     const { blocks } = this.#segment.metadata;
     this.#blockCursor = undefined;
-    for (
-      let blockNumber = startBlock;
-      blockNumber >= 0 && blockNumber < blocks;
-      blockNumber += this.#reverse ? -1 : 1
-    ) {
-      this.#blockNumber = blockNumber;
-      const block = this.#segment.block(blockNumber);
+    const step = this.#reverse ? -1 : 1;
+    for (let number = startBlock; number >= 0 && number < blocks; number += step) {
+      this.#blockNumber = number;
+      const block = this.#segment.block(number);
       const blockCursor = this.#reverse
         ? block.descend(bound, this.entry)
-        : block.ascend(bound ?? NO_KEY, this.entry);
+        : block.ascend(bound ?? SMALLEST_KEY, this.entry);
       if (blockCursor.done) continue;
       this.#blockCursor = blockCursor;
       return;
     }
   }
 }
-
-const NO_KEY = new Uint8Array(0);

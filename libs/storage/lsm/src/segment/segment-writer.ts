@@ -1,6 +1,12 @@
 /**
- * Converts sorted entries into the parts of a segment: blocks, block index, filter, properties. Pure
- * and synchronous. It runs in a worker thread.
+ * Converts sorted entries into the parts of a segment: blocks, block index, filter, properties.
+ * The writer is pure and synchronous, and runs in a worker thread.
+ *
+ * Each version of a user's key is a separate entry, whose stored key ends with the revision. The
+ * versions of a key are adjacent, newest first. This matters in two places:
+ *   - The Bloom filter takes only the start of a stored key, its "filter prefix". That leaves out
+ *     the revision, so all versions of a key have the same filter prefix.
+ *   - The properties say how many bytes are history: older versions, and the change log.
  */
 import type { LogPosition } from '@kvstore/std';
 import { NOT_HISTORY, REVISION_BYTES, revisionIn } from '../history-keys.ts';
@@ -51,7 +57,10 @@ export interface SegmentOptions {
   readonly history?: HistoryRules | undefined;
   /** If undefined, all values are stored in the segment. Format 1 has no value files. */
   readonly values?: ValueOptions | undefined;
-  /** Allows a `SegmentStore` that has an encryption key to encrypt the files. Format 1 is never encrypted. */
+  /**
+   * Allows a `SegmentStore` that has an encryption key to encrypt the files. Format 1 is never
+   * encrypted.
+   */
   readonly mayEncrypt?: boolean;
 }
 
@@ -103,7 +112,10 @@ export class SegmentWriter {
     return this.#sink.storedBytes ?? this.#finishedBlockBytes;
   }
 
-  /** About the size of the block index and the filter so far. The filter takes about a byte for each entry. */
+  /**
+   * About the size of the block index and the filter so far. The filter takes about a byte for each
+   * entry.
+   */
   get indexBytes(): number {
     return this.#indexedKeyBytes + this.#entryCount;
   }
@@ -114,10 +126,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Whether the entry about to be appended is an older version of the previous entry's key. The
-   * stored key of a version ends with its revision, so two versions of one key differ only in their
-   * last `REVISION_BYTES`. Versions are adjacent, newest first. `versions.begins` is the first byte
-   * of all version keys.
+   * Whether the entry about to be appended is an older version of the previous entry's key. The two
+   * then differ only in their last `REVISION_BYTES`. `versions.begins` is the first byte of all
+   * version keys.
    */
   isOlderVersion({ key, keyLength }: PlacedEntry, sharedKeyBytes: number): boolean {
     return (
@@ -129,26 +140,22 @@ export class SegmentWriter {
   }
 
   /**
-   * Adds a copy of an entry. Keys must ascend. `sharedKeyBytes` is what `sharedPrefixLength` returns for
-   * it. `filterPrefixLength` is how many leading key bytes go into the Bloom filter. Returns true if the
-   * entry completed a block.
+   * Adds a copy of an entry. Keys must ascend. `sharedKeyBytes` is what `sharedPrefixLength`
+   * returns for it. `filterPrefixLength` is how many leading key bytes go into the Bloom filter.
+   * Returns true if the entry completed a block.
    */
   append(entry: PlacedEntry, sharedKeyBytes: number, filterPrefixLength: number): boolean {
     const writer = this.#blockWriter;
     const bytesBefore = writer.byteLength;
     writer.append(entry, sharedKeyBytes);
-    const valueBytes = this.#countValue(entry);
+    const bytesInValueFile = this.#countValueFileBytes(entry);
     this.#entryCount += 1;
     // A negative value length marks a tombstone.
     if (entry.valueLength < 0) this.#tombstoneCount += 1;
     if (this.#historyRules !== undefined) {
-      const bytes = writer.byteLength - bytesBefore + valueBytes;
-      this.#trackHistory(
-        this.#historyRules,
-        entry,
-        this.isOlderVersion(entry, sharedKeyBytes),
-        bytes,
-      );
+      const bytesInBlock = writer.byteLength - bytesBefore;
+      const isOlder = this.isOlderVersion(entry, sharedKeyBytes);
+      this.#trackHistory(this.#historyRules, entry, isOlder, bytesInBlock + bytesInValueFile);
     }
     this.#addToFilter(entry.key, sharedKeyBytes, filterPrefixLength);
     this.#lastKeyLength = entry.keyLength;
@@ -187,11 +194,11 @@ export class SegmentWriter {
   }
 
   /**
-   * Adds the size of the entry's value to `#bytesByValueFile`, and returns that size. Returns 0 for
-   * a value stored inline in a segment. If the file being written is itself a value file
-   * (`VALUE_LEVEL`), every value counts under this file's id.
+   * Large values are kept in value files, and the segment holds only a reference (`isSeparated`).
+   * Adds the size of such a value to its file's total, and returns that size. Returns 0 for a value
+   * within the segment. This class also writes the value files, where every value counts.
    */
-  #countValue(entry: PlacedEntry): number {
+  #countValueFileBytes(entry: PlacedEntry): number {
     const isValueFile = this.#options.level === VALUE_LEVEL;
     if (!entry.isSeparated && !isValueFile) return 0;
     const { file, length } = isValueFile
@@ -214,9 +221,11 @@ export class SegmentWriter {
   }
 
   /**
-   * Adds the first `prefixLength` bytes of the key to the filter, unless they are empty or equal to the
-   * prefix that was added last. The versions of a key follow each other, so their common prefix is
-   * added only once.
+   * Adds the key's filter prefix to the filter, unless it is empty or the same as the last one.
+   *
+   * No bytes are compared for that. Suppose the last prefix had 10 bytes. If every key since then
+   * has shared at least 10 bytes with the key before it, this key still starts with that prefix.
+   * So it is enough to track the minimum of `sharedKeyBytes`.
    */
   #addToFilter(key: Uint8Array, sharedKeyBytes: number, prefixLength: number): void {
     if (sharedKeyBytes < this.#sharedWithLastFilterPrefix)

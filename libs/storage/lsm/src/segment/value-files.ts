@@ -1,4 +1,7 @@
-/** The open value files, in which segment readers look up the values that they refer to. */
+/**
+ * Large values are stored in separate value files, so that a merge copies only references to them.
+ * This registry lets a segment reader find the open value file that a reference names.
+ */
 import type { Placed } from '../stored.ts';
 import type { SegmentMetadata } from './segment-metadata.ts';
 

@@ -9,6 +9,9 @@ import type { SegmentProperties } from './segment-metadata.ts';
 import { SegmentWriter, type SegmentOptions } from './segment-writer.ts';
 import { ValueSeparator, type SegmentSinks } from './value-separator.ts';
 
+/** What `nextOf` returns after the last node of a memtable. */
+const NO_NODE = 0;
+
 /**
  * The memtable must have at least one entry. Returns the properties of the segment, and those of its
  * value file if a value was large enough.
@@ -22,11 +25,14 @@ export function writeSegment(
   const writer = new SegmentWriter(options, options.history, sinks.segment);
   const separator = new ValueSeparator(options, sinks);
   const entry = new CursorEntry();
-  for (let node = memtable.firstNode(); node !== 0; node = memtable.nextOf(node)) {
+  for (let node = memtable.firstNode(); node !== NO_NODE; node = memtable.nextOf(node)) {
     memtable.fillEntry(node, entry);
-    const shared = writer.sharedPrefixLength(entry);
-    const placed = separator.separate(entry, writer.isOlderVersion(entry, shared));
-    writer.append(placed, shared, memtable.filterPrefixLengthOf(node));
+    // Both results compare the entry with the one that was appended before it.
+    const sharedKeyBytes = writer.sharedPrefixLength(entry);
+    const isOlderVersion = writer.isOlderVersion(entry, sharedKeyBytes);
+    // A large value goes to the value file, and the segment stores only a reference to it.
+    const segmentEntry = separator.separate(entry, isOlderVersion);
+    writer.append(segmentEntry, sharedKeyBytes, memtable.filterPrefixLengthOf(node));
   }
   const segment = writer.finish();
   assert(segment.entries === memtable.entries, 'the memtable lost an entry');

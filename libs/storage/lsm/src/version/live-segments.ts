@@ -6,7 +6,8 @@
  *   1. `levels` has exactly the segments of `state`, with the same metadata.
  *   2. A file is removed only when the manifest no longer lists it and nothing holds it.
  *   3. Compaction drops history only up to `watermark`, the oldest readable revision of the flushed
- *      data, because a crash takes the store back to that data.
+ *      data. Unflushed data may need less history, but a crash takes the store back to what was
+ *      flushed.
  */
 import { assert, type Timers } from '@kvstore/std';
 import { type CompactionStatistics, Compactor } from '../compaction/compactor.ts';
@@ -62,25 +63,11 @@ export class LiveSegments {
   readonly #filesBeingRemoved = new Set<SegmentMetadata>();
 
   private constructor(options: LiveSegmentsOptions, readers: readonly SegmentReader[]) {
-    const { segments, recovered } = options;
     this.#options = options;
-    this.#manifestState = recovered;
+    this.#manifestState = options.recovered;
     this.#levels = new Levels(readers);
     this.#nextId = 1 + Math.max(0, ...readers.map(({ metadata }) => metadata.id));
-    // The callback closes and deletes segments once the manifest no longer lists them and nothing
-    // holds them (invariant 2).
-    this.#holds = new SegmentHolds((unheldSegments) => {
-      for (const segment of unheldSegments) segment.close();
-      const files = unheldSegments.map(({ metadata }) => metadata);
-      // Files that cannot be removed now are removed at the next open.
-      const removal = segments.remove(files).catch(() => undefined);
-      for (const file of files) this.#filesBeingRemoved.add(file);
-      this.#pendingRemovals = this.#pendingRemovals.then(async () => {
-        await removal;
-        for (const file of files) this.#filesBeingRemoved.delete(file);
-        this.onFilesRemoved();
-      });
-    });
+    this.#holds = new SegmentHolds((unheldSegments) => this.#closeAndRemove(unheldSegments));
     this.#compactor = new Compactor({
       ...options,
       nextId: () => this.nextId(),
@@ -179,6 +166,20 @@ export class LiveSegments {
   close(): void {
     for (const segment of this.#levels.all()) segment.close();
     for (const segment of this.#holds.retired) segment.close();
+  }
+
+  /** Deletes segments that the manifest no longer lists and that nothing holds (invariant 2). */
+  #closeAndRemove(segments: readonly SegmentReader[]): void {
+    for (const segment of segments) segment.close();
+    const files = segments.map(({ metadata }) => metadata);
+    // Files that cannot be removed now are removed at the next open.
+    const removal = this.#options.segments.remove(files).catch(() => undefined);
+    for (const file of files) this.#filesBeingRemoved.add(file);
+    this.#pendingRemovals = this.#pendingRemovals.then(async () => {
+      await removal;
+      for (const file of files) this.#filesBeingRemoved.delete(file);
+      this.onFilesRemoved();
+    });
   }
 
   #applyCompaction(

@@ -60,15 +60,15 @@ export class SuperVersion {
   }
 
   #findInSegments(key: Uint8Array, filterPrefixLength: FilterPrefixLength): Stored | undefined {
-    const prefixLength = filterPrefixLength(key);
-    const prefix = prefixLength === 0 ? undefined : hashPrefix(key, prefixLength);
+    const bloomBytes = filterPrefixLength(key);
+    const bloomHash = bloomBytes === 0 ? undefined : hashPrefix(key, bloomBytes);
     for (const segment of this.levels.levelZero) {
-      const stored = findIn(segment, key, prefix);
+      const stored = findIn(segment, key, bloomHash);
       if (stored !== undefined) return stored;
     }
     for (const run of this.levels.runs) {
       const segment = run[indexAtOrAfter(run, key)];
-      const stored = segment && findIn(segment, key, prefix);
+      const stored = segment && findIn(segment, key, bloomHash);
       if (stored !== undefined) return stored;
     }
     return undefined;
@@ -79,29 +79,29 @@ export class SuperVersion {
    * `from`. The search stops at the newest layer with a match. That is correct only if newer keys
    * sort first within the prefix, as the versions of a user key do.
    *
-   * `filterPrefix` is how many leading bytes of `from` the Bloom filters cover, or 0.
+   * `bloomBytes` is how many leading bytes of `from` the Bloom filters cover, or 0.
    */
-  newest(from: Uint8Array, prefixLength: number, filterPrefix: number): Stored | undefined {
+  newest(from: Uint8Array, prefixLength: number, bloomBytes: number): Stored | undefined {
     // A match may have only `prefixLength` bytes in common with `from`. A filter that covers more
     // bytes could wrongly rule that match out, so such a filter is not used (0).
-    const usableFilterPrefix = filterPrefix <= prefixLength ? filterPrefix : 0;
-    const active = this.active.first(from, prefixLength, usableFilterPrefix);
+    const usableBloomBytes = bloomBytes <= prefixLength ? bloomBytes : 0;
+    const active = this.active.first(from, prefixLength, usableBloomBytes);
     if (active !== undefined) return active;
     for (const memtable of this.sealed) {
-      const stored = memtable.first(from, prefixLength, usableFilterPrefix);
+      const stored = memtable.first(from, prefixLength, usableBloomBytes);
       if (stored !== undefined) return stored;
     }
     if (this.levels.isEmpty) return undefined;
-    const prefix = usableFilterPrefix > 0 ? hashPrefix(from, usableFilterPrefix) : undefined;
+    const bloomHash = usableBloomBytes > 0 ? hashPrefix(from, usableBloomBytes) : undefined;
     for (const segment of this.levels.levelZero) {
-      const stored = firstIn(segment, from, prefixLength, prefix);
+      const stored = firstIn(segment, from, prefixLength, bloomHash);
       if (stored !== undefined) return stored;
     }
     for (const run of this.levels.runs) {
       // Only one segment of a run can have the first key at or after `from`: the first segment
       // whose last key is not below `from`.
       const segment = run[indexAtOrAfter(run, from)];
-      const stored = segment && firstIn(segment, from, prefixLength, prefix);
+      const stored = segment && firstIn(segment, from, prefixLength, bloomHash);
       if (stored !== undefined) return stored;
     }
     return undefined;
@@ -109,14 +109,14 @@ export class SuperVersion {
 
   /** The newest entry of every key within the bounds, including tombstones. */
   cursor(bounds: CursorBounds): Cursor {
-    const { from, to, reverse, prefix } = bounds;
+    const { from, to, reverse, prefix: bloomHash } = bounds;
     const cursors: Cursor[] = [];
     for (const memtable of [this.active, ...this.sealed]) {
       cursors.push(reverse ? memtable.descend(to) : memtable.ascend(from));
     }
     for (const segment of this.levels.levelZero) {
       if (!segment.overlaps(from, to)) continue;
-      if (prefix !== undefined && !segment.mayContain(prefix)) continue;
+      if (bloomHash !== undefined && !segment.mayContain(bloomHash)) continue;
       cursors.push(reverse ? segment.descend(to) : segment.ascend(from));
     }
     for (const run of this.levels.runs) cursors.push(new RunCursor(run, bounds));
@@ -127,17 +127,17 @@ export class SuperVersion {
 function findIn(
   segment: SegmentReader,
   key: Uint8Array,
-  prefix: PrefixHash | undefined,
+  bloomHash: PrefixHash | undefined,
 ): Stored | undefined {
   if (!segment.covers(key)) return undefined;
-  return prefix === undefined || segment.mayContain(prefix) ? segment.find(key) : undefined;
+  return bloomHash === undefined || segment.mayContain(bloomHash) ? segment.find(key) : undefined;
 }
 
 function firstIn(
   segment: SegmentReader,
   from: Uint8Array,
   prefixLength: number,
-  prefix: PrefixHash | undefined,
+  bloomHash: PrefixHash | undefined,
 ): Stored | undefined {
   const { firstKey, lastKey } = segment.metadata;
   if (compareBytes(lastKey, from) < 0) return undefined;
@@ -145,6 +145,6 @@ function firstIn(
   if (compareBytes(firstKey, from) > 0 && !sharesPrefix(firstKey, from, prefixLength)) {
     return undefined;
   }
-  if (prefix !== undefined && !segment.mayContain(prefix)) return undefined;
+  if (bloomHash !== undefined && !segment.mayContain(bloomHash)) return undefined;
   return segment.first(from, prefixLength);
 }
