@@ -1,6 +1,9 @@
 /**
  * Dispatches the subcommands of `kvstore cluster`. Errors that a person can correct are one line
  * and exit code 1; anything else is a bug and shows its stack.
+ *
+ * The command `run` makes this process the supervisor, the parent of a local cluster's processes.
+ * Most others ask a running supervisor through its control socket, or call a gateway's admin API.
  */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -162,10 +165,8 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
   const { processes, gateways } = state;
   const services = processes.filter(({ app }) => app !== App.nats);
   const admin = new AdminClient(gateways);
-  // Set by `adoptBuild` below, and read by `renew`. True if the running supervisor is from the
-  // first release. That supervisor lacks the requests `take-build` (copy a new build) and `renew`
-  // (restart processes with it), but a plain stop and start picks up whatever is built in its
-  // checkout.
+  // An upgrade sends the running supervisor two requests: `take-build` (copy the new build), then
+  // `renew` (restart processes with it). A supervisor of the first release knows neither.
   let isLegacySupervisor = false;
   await upgradeCluster({
     processes: services,
@@ -197,6 +198,7 @@ async function upgrade({ dataDir, timeoutMs }: UpgradeCommand): Promise<void> {
         await requestState(dataDir, { kind: 'renew', names });
         return;
       }
+      // With a legacy supervisor, a plain stop and start picks up what is built in its checkout.
       for (const name of names) await requestState(dataDir, { kind: 'stop', name });
       for (const name of names.toReversed()) await requestState(dataDir, { kind: 'start', name });
     },

@@ -40,21 +40,15 @@ const KEY_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
 const BACKUP_VARIABLES = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
 /**
- * Merges the file's settings into `options`. An etcd port in `options` takes precedence over the
- * file's. Rejects with `CommandError` if the file is invalid.
+ * Merges the file's settings into `options`, and checks the encryption settings, if any. Rejects
+ * with `CommandError` if the file is invalid.
  */
 export async function withConfigFile(
   options: ClusterOptions,
   environment: Environment,
   sources: ConfigSources = processSources(),
 ): Promise<FileOutcome> {
-  const names = [
-    ...VARIABLES_TO_READ,
-    ...Object.keys(environment).filter((name) => KEY_VARIABLES.test(name)),
-  ];
-  const env = Object.fromEntries(names.map((name) => [name, environment[name]]));
-  env['KVSTORE_ENCRYPTION_KEY_FILE'] =
-    options.encryptionKeyFile ?? env['KVSTORE_ENCRYPTION_KEY_FILE'];
+  const env = variablesForLoader(options, environment);
   try {
     const outcome = await loadConfig(FEATURE_OPTIONS, { ...sources, argv: [], env });
     if (outcome.kind !== 'config') return { options, notice: undefined };
@@ -72,6 +66,7 @@ export async function withConfigFile(
     }
     return {
       options: {
+        // The etcd settings come first, so that `options` overrides them.
         ...(etcdPort !== undefined && { etcdPort }),
         ...(etcdClientUrls !== undefined && { hasEtcdClientUrls: true }),
         ...options,
@@ -90,6 +85,24 @@ export async function withConfigFile(
     if (!(error instanceof StartError)) throw error;
     throw new CommandError(`${error.message}. ${error.remedy}`);
   }
+}
+
+/**
+ * Selects the environment variables that `loadConfig` may see: those that locate the file, and
+ * those for the gateway settings and keys. A key file in `options` overrides its variable.
+ */
+function variablesForLoader(
+  options: ClusterOptions,
+  environment: Environment,
+): Record<string, string | undefined> {
+  const names = [
+    ...VARIABLES_TO_READ,
+    ...Object.keys(environment).filter((name) => KEY_VARIABLES.test(name)),
+  ];
+  const env = Object.fromEntries(names.map((name) => [name, environment[name]]));
+  env['KVSTORE_ENCRYPTION_KEY_FILE'] =
+    options.encryptionKeyFile ?? env['KVSTORE_ENCRYPTION_KEY_FILE'];
+  return env;
 }
 
 /**
@@ -113,7 +126,8 @@ function tlsOf(
     certFile && keyFile ? { certFile: resolve(certFile), keyFile: resolve(keyFile) } : undefined;
   const needsClientCertificate = tlsClientAuth === 'require_and_verify_client_cert';
   const hasGeneratedCertificate = hasClusterTls && tlsCaFile === undefined;
-  if (client === undefined && needsClientCertificate && !hasGeneratedCertificate) {
+  const hasClientCertificate = client !== undefined || hasGeneratedCertificate;
+  if (needsClientCertificate && !hasClientCertificate) {
     throw new CommandError(
       'the gateways ask for a certificate, and this command has to connect to them too: specify one that they accept with KVSTORE_CERT_FILE and KVSTORE_KEY_FILE',
     );

@@ -63,12 +63,14 @@ interface PortAssignment {
 
 type Random = (low: number, high: number) => number;
 
-/** The ports `base + offset` for each offset. A base of 0 means any free ports. */
+/** The ports `base + offset` for each offset, or as many free ports if the base is `ANY_FREE`. */
 interface PortSeries {
   readonly base: number;
   readonly offsets: readonly number[];
 }
 
+/** The base that asks for any free ports. */
+const ANY_FREE = 0;
 const LOOPBACK = '127.0.0.1';
 const ROUTE_OFFSET = 2_000;
 const PORT_MAX = 65_535;
@@ -95,24 +97,25 @@ export async function planPorts(
     natsPort,
     backups: hasBackupService = false,
   } = requirements;
-  // The number of gateway, consensus and storage processes.
-  const serviceCount = gateways.length + 2 * nodeCount;
+  const gatewayNames = gateways.map((number) => `gateway-${number}`);
+  // The metrics ports form one series without gaps, in this order.
+  const metricsProcessNames = [
+    ...gatewayNames,
+    ...processNames('consensus', nodeCount),
+    ...processNames('storage', nodeCount),
+    ...processNames('backup', hasBackupService ? 1 : 0),
+  ];
   const allSeries = {
     http: { base: httpPort, offsets: places.map((place) => place - 1) },
     grpc: { base: grpcPort, offsets: places.map((place) => place - 1) },
     etcd: etcdSeries(requirements, places),
-    // The metrics ports form one series without gaps, in this order: gateways, consensus, storage,
-    // backup.
-    metrics: {
-      base: metricsPort,
-      offsets: consecutiveOffsets(serviceCount + Number(hasBackupService)),
-    },
+    metrics: { base: metricsPort, offsets: consecutiveOffsets(metricsProcessNames.length) },
     client: { base: natsPort, offsets: consecutiveOffsets(nats) },
     // Link ports are planned only without NATS, because the nodes then cannot announce them to each
     // other.
-    link: { base: 0, offsets: nats === 0 ? consecutiveOffsets(gateways.length) : [] },
+    link: { base: ANY_FREE, offsets: nats === 0 ? consecutiveOffsets(gateways.length) : [] },
     route: {
-      base: natsPort === 0 ? 0 : natsPort + ROUTE_OFFSET,
+      base: natsPort === ANY_FREE ? ANY_FREE : natsPort + ROUTE_OFFSET,
       offsets: consecutiveOffsets(nats > 1 ? nats : 0),
     },
   };
@@ -124,13 +127,6 @@ export async function planPorts(
   const natsClient = takePortsOfSeries(allSeries.client, freePortPool);
   const link = takePortsOfSeries(allSeries.link, freePortPool);
   const natsRoute = takePortsOfSeries(allSeries.route, freePortPool);
-  const gatewayNames = gateways.map((number) => `gateway-${number}`);
-  const metricsProcessNames = [
-    ...gatewayNames,
-    ...processNames('consensus', nodeCount),
-    ...processNames('storage', nodeCount),
-    ...processNames('backup', Number(hasBackupService)),
-  ];
   await refuseUnusable([
     ...assignments(http, gatewayNames, '--http-port', requirements.host),
     ...assignments(grpc, gatewayNames, '--grpc-port', requirements.host),
@@ -143,6 +139,10 @@ export async function planPorts(
       LOOPBACK,
     ),
   ]);
+  const metricsPortsOf = (app: string): { readonly metrics: number }[] =>
+    metrics
+      .filter((_, i) => metricsProcessNames[i]?.startsWith(`${app}-`) === true)
+      .map((port) => ({ metrics: port }));
   return {
     gateways: gateways.map((number, i) => ({
       number,
@@ -152,13 +152,9 @@ export async function planPorts(
       metrics: metrics[i] as number,
       ...linkOf(link[i]),
     })),
-    consensus: metrics
-      .slice(gateways.length, gateways.length + nodeCount)
-      .map((port) => ({ metrics: port })),
-    storage: metrics
-      .slice(gateways.length + nodeCount, serviceCount)
-      .map((port) => ({ metrics: port })),
-    backup: hasBackupService ? { metrics: metrics[serviceCount] as number } : undefined,
+    consensus: metricsPortsOf('consensus'),
+    storage: metricsPortsOf('storage'),
+    backup: metricsPortsOf('backup')[0],
     nats: natsClient.map((each, i) => ({ client: each, route: natsRoute[i] })),
   };
 }
@@ -173,7 +169,7 @@ export async function metricsPortsForAddedProcesses(
   { host, metricsPort }: Pick<PortRequirements, 'host' | 'metricsPort'>,
 ): Promise<readonly number[]> {
   const found: number[] = [];
-  if (metricsPort !== 0) {
+  if (metricsPort !== ANY_FREE) {
     const plannedPorts = new Set(allPorts(plan));
     const services = [...plan.gateways, ...plan.consensus, ...plan.storage, ...backupOf(plan)];
     const first = Math.max(...services.map(({ metrics }) => metrics)) + 1;
@@ -188,7 +184,7 @@ export async function metricsPortsForAddedProcesses(
 
 /** The ports stay reserved against other supervisors until this process exits. */
 export function anyFreePorts(count: number): Promise<readonly number[]> {
-  return reservePortPool([{ base: 0, offsets: consecutiveOffsets(count) }], randomInt);
+  return reservePortPool([{ base: ANY_FREE, offsets: consecutiveOffsets(count) }], randomInt);
 }
 
 /**
@@ -208,7 +204,7 @@ export async function portsForAddedGateway(
   const allSeries = {
     http: { base: httpPort, offsets: [number - 1] },
     grpc: { base: grpcPort, offsets: [number - 1] },
-    link: { base: 0, offsets: hasLinks ? [0] : [] },
+    link: { base: ANY_FREE, offsets: hasLinks ? [0] : [] },
     etcd: etcdSeries(requirements, [number]),
   };
   const freePortPool = await reservePortPool(Object.values(allSeries), randomInt);
@@ -257,7 +253,7 @@ function etcdSeries(
   { etcdPort }: Pick<PortRequirements, 'etcdPort'>,
   gateways: readonly number[],
 ): PortSeries {
-  if (etcdPort === undefined) return { base: 0, offsets: [] };
+  if (etcdPort === undefined) return { base: ANY_FREE, offsets: [] };
   return { base: etcdPort, offsets: gateways.map((number) => number - 1) };
 }
 
@@ -290,12 +286,12 @@ export function allPorts(plan: PortPlan): readonly number[] {
   ];
 }
 
-/** Returns the ports of a series. For a base of 0, takes them out of `freePortPool`. */
+/** Returns the ports of a series. For `ANY_FREE`, takes them out of `freePortPool`. */
 function takePortsOfSeries(
   { base, offsets }: PortSeries,
   freePortPool: number[],
 ): readonly number[] {
-  return base === 0
+  return base === ANY_FREE
     ? freePortPool.splice(0, offsets.length)
     : offsets.map((offset) => base + offset);
 }
@@ -354,17 +350,17 @@ async function bindError({
   return `${process} cannot listen on ${hostPort(host, port)} (${code}): check KVSTORE_HOST and ${flag}`;
 }
 
-/** Finds free ports for every series with base 0, avoiding the fixed ports of the other series. */
+/** Finds free ports for every `ANY_FREE` series, avoiding the fixed ports of the other series. */
 async function reservePortPool(
   allSeries: readonly PortSeries[],
   random: Random,
 ): Promise<number[]> {
   const count = allSeries.reduce(
-    (sum, series) => sum + (series.base === 0 ? series.offsets.length : 0),
+    (sum, series) => sum + (series.base === ANY_FREE ? series.offsets.length : 0),
     0,
   );
   const isRequested = (port: number): boolean =>
-    allSeries.some(({ base, offsets }) => base !== 0 && offsets.includes(port - base));
+    allSeries.some(({ base, offsets }) => base !== ANY_FREE && offsets.includes(port - base));
   const found = await reserveFreePorts(count, { isExcluded: isRequested, random });
   if (found.length < count)
     throw new CommandError(`cannot find ${count} free ports in ${reservableRange().join('..')}`);

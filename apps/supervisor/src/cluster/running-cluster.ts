@@ -4,6 +4,10 @@
  * here is the supervisor's own record of which nodes to run. Raft membership is decided by the
  * cluster itself, which `member-commands.ts` asks through a gateway.
  *
+ * An `add` without a name takes the next unused number. If that command is interrupted and run
+ * again, it must not add a second node or gateway. So the number is saved as "pending", and is
+ * reused until `markNodeAdded` or `markGatewayAdded` reports that the addition is complete.
+ *
  * Invariant: a node is on the member list before its first process runs. Its directory is moved
  * aside only after all its processes have exited and the node is off the list.
  */
@@ -104,8 +108,9 @@ export class RunningCluster {
   markGatewayAdded(name: string): Promise<void> {
     return this.#serialize(async () => {
       const { numbers, begun: pendingGateway } = this.#gateways;
-      if (pendingGateway === gatewayNumber(name))
-        this.#saveMembers(this.#withGateways({ numbers }));
+      if (pendingGateway !== gatewayNumber(name)) return;
+      const withoutPending = { numbers };
+      this.#saveMembers(this.#withGateways(withoutPending));
     });
   }
 
@@ -183,17 +188,16 @@ export class RunningCluster {
   async #addNode(name: string | undefined, replaces: string | undefined): Promise<string> {
     const { members } = this.#topology;
     const replacedNumber = replaces === undefined ? undefined : this.#requireMember(replaces);
-    const nextNumber = members.highest + 1;
-    const number =
+    let number =
       name === undefined ? pendingNodeFor(members, replacedNumber) : requireNodeNumber(name);
-    // There are three cases:
-    //   - No name, and no addition to resume: add a node with the next number.
-    //   - A new name: add a node of that name.
-    //   - The node is already on the member list: only start it.
-    if (number === undefined) await this.#planNewNode(withPendingNode(members, replacedNumber));
-    else if (!members.numbers.includes(number))
+    if (number === undefined) {
+      // There is neither a name nor an addition to resume. `withPendingNode` adds the next number.
+      number = members.highest + 1;
+      await this.#planNewNode(withPendingNode(members, replacedNumber));
+    } else if (!members.numbers.includes(number)) {
       await this.#planNewNode(this.#withNewMember(number));
-    const node = nodeName(number ?? nextNumber);
+    }
+    const node = nodeName(number);
     // Reload even if nothing new was added, because an earlier reload may have failed.
     await this.#reloadNats();
     this.supervisor.ensureNodeStarted(node);
@@ -237,7 +241,8 @@ export class RunningCluster {
 
   async #removeNode(name: string): Promise<string> {
     const { members, directory, ports, options } = this.#topology;
-    if (!this.#isRemovalUnfinished(name)) {
+    // An interrupted removal may have left only the last two steps to do.
+    if (!this.#isOnlyDirectoryLeft(name)) {
       const number = this.#requireMember(name);
       const remaining = withoutMember(members, number);
       if (options.layout === 'nodes') {
@@ -269,7 +274,7 @@ export class RunningCluster {
   }
 
   /** Whether the node is off the member list, but its directory has not been moved yet. */
-  #isRemovalUnfinished(name: string): boolean {
+  #isOnlyDirectoryLeft(name: string): boolean {
     const { members, directory } = this.#topology;
     const number = requireNodeNumber(name);
     if (members.numbers.includes(number) || number > members.highest) return false;

@@ -39,12 +39,18 @@ const REQUEST_TIMEOUT_MS = 2_000;
 
 type GroupStatus = ClusterStatus['groups'][number];
 
+type StatusResult =
+  | { readonly kind: 'answered'; readonly group: GroupStatus }
+  | { readonly kind: 'refused' | 'unanswered'; readonly why: string };
+
 /** `readState` returns the running cluster, if any. Rejects with `CommandError` for an unknown name. */
 export async function waitUntilReady(
   { names, timeoutMs }: WaitRequest,
   readState: () => Promise<ClusterState | undefined>,
 ): Promise<WaitOutcome> {
   const deadline = performance.now() + timeoutMs;
+  // By process name, the commit index at its first check. A storage has to reach only that index,
+  // so that it does not chase a moving target.
   const targetIndexes = new Map<string, number>();
   for (;;) {
     const state = await readState();
@@ -60,13 +66,7 @@ export async function waitUntilReady(
 /** Rejects with `CommandError` if the gateways do not let this command read the status. */
 export async function requireStatusAccess(state: ClusterState): Promise<void> {
   const status = await fetchGroupStatus(state);
-  if (isRefusal(status)) throw new CommandError(status);
-}
-
-function isRefusal(
-  status: GroupStatus | string | undefined,
-): status is `${typeof REFUSAL_PREFIX}${string}` {
-  return typeof status === 'string' && status.startsWith(REFUSAL_PREFIX);
+  if (status.kind === 'refused') throw new CommandError(status.why);
 }
 
 /** Returns one line for each awaited process that is not ready, with the reason. */
@@ -79,25 +79,36 @@ async function notReadyReasons(
     names.length === 0
       ? state.processes.filter(({ app }) => app === App.gateway || app === App.node)
       : [...new Set(names.flatMap((name) => processesNamed(state, name)))];
-  const isMember = ({ node }: ProcessEntry): boolean => node !== null;
-  const status = processes.some(isMember) ? await fetchGroupStatus(state) : undefined;
+  let status = processes.some(isMember) ? await fetchGroupStatus(state) : undefined;
   // A wait for the whole cluster ignores a refused status request, because it only needs `/readyz`,
   // which takes no credentials.
-  const group = names.length === 0 && isRefusal(status) ? undefined : status;
-  const faults = await Promise.all(
-    processes.map(async (each) => {
-      if (each.state === 'exited') return `${each.name} is not running`;
-      const fault =
-        group !== undefined && isMember(each) ? memberFault(each, group, targetIndexes) : undefined;
-      if (fault !== undefined) return `${each.name}: ${fault}`;
-      // Consensus and storage are judged by the group's status alone. Other processes are checked
-      // directly. An `App.node` process also contains a gateway, so it must pass both checks.
-      if (each.app === App.consensus || each.app === App.storage) return [];
-      const directCheckFault = await serverFault(each, state);
-      return directCheckFault === undefined ? [] : `${each.name}: ${directCheckFault}`;
-    }),
+  if (names.length === 0 && status?.kind === 'refused') status = undefined;
+  const reasons = await Promise.all(
+    processes.map((each) => notReadyReason(each, state, status, targetIndexes)),
   );
-  return faults.flat();
+  return reasons.filter((reason) => reason !== undefined);
+}
+
+async function notReadyReason(
+  entry: ProcessEntry,
+  state: ClusterState,
+  status: StatusResult | undefined,
+  targetIndexes: Map<string, number>,
+): Promise<string | undefined> {
+  if (entry.state === 'exited') return `${entry.name} is not running`;
+  if (status !== undefined && isMember(entry)) {
+    const faultInStatus = memberFault(entry, status, targetIndexes);
+    if (faultInStatus !== undefined) return `${entry.name}: ${faultInStatus}`;
+  }
+  // Consensus and storage are judged by the group's status alone. Other processes are checked
+  // directly. An `App.node` process also contains a gateway, so it must pass both checks.
+  if (entry.app === App.consensus || entry.app === App.storage) return undefined;
+  const fault = await serverFault(entry, state);
+  return fault === undefined ? undefined : `${entry.name}: ${fault}`;
+}
+
+function isMember({ node }: ProcessEntry): boolean {
+  return node !== null;
 }
 
 function processesNamed({ processes }: ClusterState, name: string): readonly ProcessEntry[] {
@@ -135,8 +146,8 @@ async function serverFault(
 }
 
 /** The Raft group's status from the first gateway that answers, or why there is none. */
-async function fetchGroupStatus({ gateways }: ClusterState): Promise<GroupStatus | string> {
-  let why = 'no gateway answers';
+async function fetchGroupStatus({ gateways }: ClusterState): Promise<StatusResult> {
+  let failed: StatusResult = { kind: 'unanswered', why: 'no gateway answers' };
   for (const gateway of gateways) {
     const answer = await askGateway(gateway, {
       method: 'GET',
@@ -144,12 +155,13 @@ async function fetchGroupStatus({ gateways }: ClusterState): Promise<GroupStatus
       timeoutMs: REQUEST_TIMEOUT_MS,
     });
     const group = answer?.status === 200 ? parseGroupStatus(answer.body) : undefined;
-    if (group !== undefined) return group;
+    if (group !== undefined) return { kind: 'answered', group };
     if (answer?.status === 401 || answer?.status === 403) {
-      why = `${REFUSAL_PREFIX} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
+      const why = `${REFUSAL_PREFIX} (HTTP ${answer.status}): ${CREDENTIALS_HINT}`;
+      failed = { kind: 'refused', why };
     }
   }
-  return why;
+  return failed;
 }
 
 /**
@@ -164,17 +176,14 @@ function parseGroupStatus(body: string): GroupStatus | undefined {
   }
 }
 
-/**
- * Returns why a member's process is not ready, or undefined if it is. `group` is the Raft group's
- * status, or a string that says why there is none. `targetIndexes` remembers the commit index at
- * each process's first check, so that a storage does not chase a moving target.
- */
+/** Returns why a member's process is not ready, or undefined if it is. */
 function memberFault(
   { name, app, node }: ProcessEntry,
-  group: GroupStatus | string,
+  status: StatusResult,
   targetIndexes: Map<string, number>,
 ): string | undefined {
-  if (typeof group === 'string') return group;
+  if (status.kind !== 'answered') return status.why;
+  const { group } = status;
   const member = group.members.find((each) => each.node === node);
   if (member === undefined) return `${node} is not a member yet`;
   // Each fault begins with the name of its service, `consensus` or `storage`. An `App.node` process

@@ -19,5 +19,6 @@ export async function fileStoreBytes(environment: Environment): Promise<number> 
   const outcome = await loadConfig(FEATURE_OPTIONS, sources).catch(() =>
     loadConfig(FEATURE_OPTIONS, emptySources),
   );
+  // Other outcomes come only from flags such as `--help`, and `argv` is empty here.
   return outcome.kind === 'config' ? SIZE_FACTOR * outcome.config.eventLogSize : 0;
 }

@@ -203,15 +203,16 @@ export class SupervisedProcess {
 
   /**
    * Reports an unexpected exit. Exit code 1 after a short run is a start error, and the last log
-   * line gives its reason. If several short runs in a row end with the same notice, it is printed
-   * only once.
+   * line gives its reason.
    */
   #reportExit(exit: number | string | null, uptimeMs: number, logOffset: number): void {
     const wasShortRun = uptimeMs < START_ERROR_MS;
     const lastLogLine = exit === 1 ? lastLine(this.plan.log, logOffset) : undefined;
     const fatalReason = lastLogLine === undefined ? undefined : fatalMessage(lastLogLine);
+    // A repeated notice is suppressed only in a series of short runs.
     if (!wasShortRun) this.#lastNotice = undefined;
-    if (wasShortRun && lastLogLine !== undefined) {
+    const isStartError = wasShortRun && lastLogLine !== undefined;
+    if (isStartError) {
       this.#reportOnce('cannot start', fatalReason ?? lastLogLine);
       return;
     }

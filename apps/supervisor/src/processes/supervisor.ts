@@ -129,9 +129,10 @@ export class Supervisor {
    * Begins an upgrade: selects the programs for processes that are added or passed to `renew` from
    * now on. Every other process keeps its current program, even across restarts.
    *
-   * Returns two lists of names. `older` has the processes that do not run the selected programs
-   * yet. `last` is the subset of `older` that the most recent `renew` restarted. If an earlier
-   * upgrade failed, it failed at these processes.
+   * Returns two lists of names:
+   *   - `older`: the processes that do not run the selected programs yet.
+   *   - `last`: those of them that the most recent `renew` restarted. If the previous upgrade
+   *     failed, it failed at these processes.
    */
   selectPrograms(programs: Programs): OutdatedProcesses {
     this.#programs = programs;
