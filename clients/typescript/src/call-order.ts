@@ -93,12 +93,12 @@ export class CallOrder {
       let cancelWaitLimit: (() => void) | undefined;
       // Abandons and rejects the call, on an abort or when it has waited too long. The call stays
       // in the queues until its turn comes.
-      const giveUp = (reason: unknown): void => {
+      const abandon = (reason: unknown): void => {
         isAbandoned = true;
         cancelWaitLimit?.();
         reject(reason);
       };
-      const abort = (): void => giveUp(signal?.reason);
+      const abort = (): void => abandon(signal?.reason);
       signal?.addEventListener('abort', abort, { once: true });
       // Runs when the call's turn has come. Skips `job` if the call was abandoned, and leaves the
       // queues in either case.
@@ -113,7 +113,7 @@ export class CallOrder {
         leave();
       };
       if (earlier.length === 0) return void start().catch(rethrow);
-      cancelWaitLimit = this.#limitWait(options, giveUp);
+      cancelWaitLimit = this.#limitWait(options, abandon);
       Promise.all(earlier).then(start).catch(rethrow);
     });
   }
@@ -192,10 +192,14 @@ export class CallOrder {
       for (const [other, interval] of pending.ranges) {
         if (isWithin(key, interval)) earlier.push(other);
       }
-      if (!isWrite) (queue.reads ??= new Set()).add(completion);
-      // A write replaces the key's queue. It waits for all calls in the old queue, so later calls
-      // need to wait only for this write.
-      pending.keys.set(key, isWrite ? { lastWrite: completion } : queue);
+      if (isWrite) {
+        // This write waits for the whole queue, so later calls need to wait only for this write.
+        pending.keys.set(key, { lastWrite: completion });
+      } else {
+        queue.reads ??= new Set();
+        queue.reads.add(completion);
+        pending.keys.set(key, queue);
+      }
     }
     if (range !== undefined) {
       const ownInterval = intervalOf(range);
@@ -230,17 +234,17 @@ export class CallOrder {
    * long as the store keeps responding, because a long queue is not a failure. Returns a function
    * that cancels the limit.
    */
-  #limitWait({ timeout }: CallOptions, giveUp: (error: KvError) => void): () => void {
+  #limitWait({ timeout }: CallOptions, abandon: (error: KvError) => void): () => void {
     const limitMs = timeout === undefined ? this.#transport.timeoutMs : millisecondsOf(timeout);
     const check = (): void => {
-      // The default timeout counts from `lastProgressAt`, the time at which any call last got a result.
+      // The default timeout counts from `lastProgressAt`, when any call last got a result.
       const leftMs = this.#transport.lastProgressAt + limitMs - nowMs();
       if (timeout === undefined && leftMs > 0) {
         timer = setTimeout(check, Math.min(leftMs, limitMs));
         return;
       }
       const message = `the call was not sent: earlier calls on the same key did not finish within ${limitMs} ms`;
-      giveUp(new KvError('DEADLINE_EXCEEDED', message, { retryable: true }));
+      abandon(new KvError('DEADLINE_EXCEEDED', message, { retryable: true }));
     };
     let timer = setTimeout(check, limitMs);
     return () => clearTimeout(timer);

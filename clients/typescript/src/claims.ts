@@ -31,11 +31,7 @@ export function claimOf(
 ): Claim | undefined {
   const fields = request as Fields;
   const text = (field: string): string => (typeof fields[field] === 'string' ? fields[field] : '');
-  // A missing namespace means the client's, and an empty one means `default`.
-  const namespace =
-    (fields['namespace'] ?? clientNamespace) === clientNamespace
-      ? clientNamespace
-      : text('namespace') || 'default';
+  const namespace = namespaceOf(fields, clientNamespace);
   if (name === 'DeleteRange') {
     const range = { prefix: text('prefix'), start: text('start'), end: text('end') };
     return { namespace, keys: [], range, isWrite: true };
@@ -49,4 +45,11 @@ export function claimOf(
     typeof item === 'object' ? (item as Fields | null)?.['key'] : item,
   );
   return { namespace, keys: keys.filter((key) => typeof key === 'string'), isWrite: writes };
+}
+
+/** A missing namespace means the client's, and an empty one means `default`. */
+function namespaceOf(fields: Fields, clientNamespace: string): string {
+  const requested = fields['namespace'] ?? clientNamespace;
+  if (requested === clientNamespace) return clientNamespace;
+  return typeof requested === 'string' && requested !== '' ? requested : 'default';
 }

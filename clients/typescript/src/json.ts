@@ -1,4 +1,7 @@
-/** Writes and reads the JSON of values. */
+/**
+ * Converts values to and from JSON. Both built-in functions can change data silently:
+ * `JSON.stringify` turns a Map into `{}`, and `JSON.parse` has a bug in some versions of Node.js.
+ */
 import { invalid, describeValue, typeOf } from './checks.ts';
 import { KvError } from './errors.ts';
 
@@ -50,6 +53,7 @@ function refuseLoss(this: Record<string, unknown>, member: string, value: unknow
   );
 }
 
+/** `holder` is the object or array that contains the value. */
 function isLostInJson(value: unknown, holder: object): boolean {
   if (typeof value === 'number') return !Number.isFinite(value);
   if (typeof value === 'bigint' || typeof value === 'symbol') return true;
@@ -64,8 +68,7 @@ function isLostInJson(value: unknown, holder: object): boolean {
   if (type === 'Number') return !Number.isFinite(Number(value));
   if (type === 'Error' || type === 'Map' || type === 'Set' || ArrayBuffer.isView(value))
     return true;
-  // Built-in objects, such as a RegExp or a Promise, keep their content outside of enumerable
-  // members.
+  // Any other type is lost if it would be written as `{}`, like a RegExp or a Promise.
   return Object.keys(value).length === 0;
 }
 
@@ -86,18 +89,21 @@ const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
  * escape may be replaced with a name from previously parsed text (nodejs/node#63785).
  */
 export function fromJson(text: string): unknown {
+  // This call always runs, because it also checks the syntax for `parseManually`.
   const value: unknown = JSON.parse(text);
   return text.includes('\\') && ESCAPED_NAME.test(text) ? parseManually(text) : value;
 }
 
 /**
- * Parses a text that is known to be valid. An unfinished object is held as a list of alternating
- * names and values.
+ * Parses a text that is known to be valid. The brackets are handled here, and `JSON.parse` gets
+ * only single strings and other scalars, which its bug does not affect.
  */
 function parseManually(text: string): unknown {
   // Matches a bracket, the opening quote of a string, or a number, `true`, `false` or `null`.
   // Commas, colons and spaces are skipped.
   const tokens = /[[\]{}"]|[\w.+-]+/g;
+  // `items` collects the content of the innermost open bracket: for an object, alternating names
+  // and values. `outer` is the stack of such lists for the brackets around it.
   const outer: unknown[][] = [];
   let items: unknown[] = [];
   for (let match = tokens.exec(text); match !== null; match = tokens.exec(text)) {

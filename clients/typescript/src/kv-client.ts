@@ -268,28 +268,26 @@ export class KvClient implements AsyncDisposable {
     const given = { ...options };
     const read = buildGetItem(namespacedKey, callOptionsOf(given));
     const { order, gets } = this.#connection;
-    // Calls on one key wait in a queue. This call keeps its position there from its read to its
-    // write, unless `change` takes too long. Without that time limit, a `change` that awaits
-    // another call on this key would deadlock.
-    return order.runSteps(
-      this.#claim(key, /* writes */ true),
-      read.options,
-      async (queuePosition) => {
-        for (;;) {
-          const found = (await undefinedIfNotFound(queuePosition.runStep(() => gets.run(read)))) as
-            Entry<Value> | undefined;
-          const entry = found && (await this.#withLargeValue(found, read.options));
-          const value = await queuePosition.holdDuring(change(entry?.value, entry));
-          if (value === undefined) return undefined;
-          const item = buildPutItem(namespacedKey, value, replacementOptions(entry, value, given));
-          try {
-            return (await queuePosition.runStep(() => this.#connection.write(item))) as Written;
-          } catch (thrown) {
-            if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
-          }
+    const claim = this.#claim(key, /* writes */ true);
+    // Calls on one key wait in a queue. This call keeps its position from its read to its write.
+    return order.runSteps(claim, read.options, async (queuePosition) => {
+      for (;;) {
+        const reading = queuePosition.runStep(() => gets.run(read));
+        const found = (await undefinedIfNotFound(reading)) as Entry<Value> | undefined;
+        const entry = found && (await this.#withLargeValue(found, read.options));
+        // `holdDuring` gives up the position if `change` takes too long. Otherwise a `change` that
+        // awaits another call on this key would deadlock.
+        const value = await queuePosition.holdDuring(change(entry?.value, entry));
+        if (value === undefined) return undefined;
+        const item = buildPutItem(namespacedKey, value, replacementOptions(entry, value, given));
+        try {
+          return (await queuePosition.runStep(() => this.#connection.write(item))) as Written;
+        } catch (thrown) {
+          if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+          // Another write came first, so read the key again.
         }
-      },
-    );
+      }
+    });
   }
 
   /** Yields entries in key order, at one revision: `for await (const entry of kv.list('users/'))`. */
@@ -315,8 +313,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Yields entries in index order, at one revision: `for await (const entry of kv.find('age', {
-   * from: 18 }))`.
+   * Yields entries in index order, at one revision:
+   * `for await (const entry of kv.find('age', { from: 18 }))`.
    */
   async *find<Value = unknown>(
     index: string,
@@ -368,8 +366,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Traverses a graph whose edges are the entries of an index: `await kv.traverse('follows', 'ann',
-   * { follow: '/to' })`.
+   * Traverses a graph whose edges are the entries of an index:
+   * `await kv.traverse('follows', 'ann', { follow: '/to' })`.
    */
   traverse(
     index: string,
@@ -426,8 +424,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Delivers each change once and in order, even across interruptions: `for await (const event of
-   * kv.watch('users/'))`.
+   * Delivers each change once and in order, even across interruptions:
+   * `for await (const event of kv.watch('users/'))`.
    */
   watch<Value = unknown>(range: KeyRange = '', options: WatchOptions = {}): Watch<Value> {
     const keys = rangeOf(range);
@@ -439,14 +437,13 @@ export class KvClient implements AsyncDisposable {
         keys,
         extraMs === 0 ? {} : { timeout: `${transport.timeoutMs + extraMs}ms` },
       );
-    const complete = (entry: Entry) => this.#withLargeValue(entry, options);
     const watchSource = {
       socket,
       closing,
       namespace: this.#namespace,
       range: keys,
       list,
-      loadLargeValue: complete,
+      loadLargeValue: (entry: Entry) => this.#withLargeValue(entry, options),
     };
     return new Watch<Value>(watchSource, options);
   }
@@ -547,8 +544,8 @@ export class KvClient implements AsyncDisposable {
   }
 
   /**
-   * Ends the watches, waits for the calls in progress, and releases the leases and locks. That covers all clients that share
-   * the connection through `namespace`.
+   * Ends the watches, waits for the calls in progress, and releases the leases and locks. That
+   * covers all clients that share the connection through `namespace`.
    */
   close(): Promise<void> {
     return this.#connection.close();

@@ -22,6 +22,8 @@ interface OpenedVersion {
 /** The maximum number of consecutive attempts that receive no new bytes. */
 const TRIES_MAX = 5;
 const RETRY = { pauseMsMin: 100, pauseMsMax: 500 };
+/** A read that names no revision gets the current one. */
+const CURRENT_REVISION = undefined;
 
 const QUERY = `query ($key: String!, $namespace: String, $revision: BigInt) {
   key(key: $key, namespace: $namespace, revision: $revision) { value modRevision }
@@ -63,26 +65,27 @@ export class LargeValues {
     options: CallOptions,
     readRevision?: number,
   ): AsyncGenerator<Uint8Array, void> {
-    const { key, omitted_bytes: bytes = 0 } = entryJson;
+    const { key, omitted_bytes: totalBytes = 0 } = entryJson;
     let receivedBytes = 0;
     let triesWithoutProgress = 0;
-    while (receivedBytes < bytes) {
+    while (receivedBytes < totalBytes) {
       const { reader } =
         (await this.#openAtReadRevision(entryJson, readRevision, options)) ??
         (await this.#openExactVersion(entryJson, options));
       // The byte offset within the value that this attempt has reached.
       let attemptOffset = 0;
       let cause: unknown;
+      const onReadFailed = (thrown: unknown): undefined => {
+        options.signal?.throwIfAborted();
+        cause = thrown;
+        return undefined;
+      };
       try {
         for (;;) {
-          // If the read fails, `next` is undefined, which ends this attempt. Only an abort is
-          // thrown.
           const next = await this.#transport
             .withTimeout(reader.next(), options)
-            .catch((thrown: unknown) => {
-              options.signal?.throwIfAborted();
-              cause = thrown;
-            });
+            .catch(onReadFailed);
+          // The attempt is over when a read fails or the response ends.
           if (next?.value === undefined || next.done === true) break;
           // Every attempt reads from the start of the value, so skip the bytes that were already
           // yielded.
@@ -96,10 +99,10 @@ export class LargeValues {
       } finally {
         discard(reader);
       }
-      if (receivedBytes >= bytes) return;
+      if (receivedBytes >= totalBytes) return;
       triesWithoutProgress++;
       if (options.retry === false || triesWithoutProgress === TRIES_MAX) {
-        const message = `the value of ${JSON.stringify(key)} ended after ${receivedBytes} of ${bytes} bytes`;
+        const message = `the value of ${JSON.stringify(key)} ended after ${receivedBytes} of ${totalBytes} bytes`;
         throw new KvError('UNAVAILABLE', message, { retryable: true, cause });
       }
       await sleep(backoffMs(RETRY, triesWithoutProgress - 1), options.signal);
@@ -107,8 +110,8 @@ export class LargeValues {
   }
 
   /**
-   * Opens the entry's value at the revision of the caller's read, `atRevision`. Returns undefined if the
-   * caller named no revision, or the version is not found there.
+   * Opens the entry's value at the revision of the caller's read, `atRevision`. Returns undefined
+   * if the caller named no revision, or the version is not found there.
    *
    * This method is tried first, because `#openExactVersion` starts with a read of the current
    * revision. A fenced region (one barred from acting as the primary) refuses that read, and serves
@@ -136,37 +139,41 @@ export class LargeValues {
    */
   async #openExactVersion(entryJson: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
     const { key, mod_revision: revision = 0 } = entryJson;
-    // The revision to try. Start with the current one (undefined): an unchanged key can be read
-    // there, even if the revision that wrote it has been compacted.
-    let atRevision: number | undefined;
-    for (;;) {
-      const found = await this.#open(entryJson, atRevision, options).catch((thrown: unknown) => {
-        if (KvError.is(thrown, 'KEY_NOT_FOUND')) return undefined;
-        if (atRevision !== revision || !KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
-        // The revision that wrote the version is compacted. The version may still be readable at
-        // the oldest retained revision, so return that revision as the next one to try.
-        const { oldest } = thrown.details;
-        if (typeof oldest !== 'number') throw thrown;
-        return { retryAtRevision: oldest };
-      });
-      if (found !== undefined && 'retryAtRevision' in found) {
-        atRevision = found.retryAtRevision;
-        continue;
-      }
-      if (found?.revision === revision) return found;
-      if (found !== undefined) discard(found.reader);
-      // The wanted version is not there. Give up, unless only the current revision has been tried
-      // so far.
-      if (atRevision !== undefined) {
-        const message = `the value of ${JSON.stringify(key)} at revision ${revision} is no longer kept`;
-        throw new KvError('REVISION_COMPACTED', message);
-      }
-      atRevision = revision;
+    // An unchanged key can be read now, even if the revision that wrote it has been compacted.
+    const found =
+      (await this.#tryOpenVersion(entryJson, CURRENT_REVISION, options)) ??
+      (await this.#tryOpenVersion(entryJson, revision, options));
+    if (found !== undefined) return found;
+    const message = `the value of ${JSON.stringify(key)} at revision ${revision} is no longer kept`;
+    throw new KvError('REVISION_COMPACTED', message);
+  }
+
+  /** Returns undefined if the key is missing at `atRevision`, or has another version there. */
+  async #tryOpenVersion(
+    entryJson: JsonEntry,
+    atRevision: number | undefined,
+    options: CallOptions,
+  ): Promise<OpenedVersion | undefined> {
+    const { mod_revision: writtenAt = 0 } = entryJson;
+    let found: OpenedVersion;
+    try {
+      found = await this.#open(entryJson, atRevision, options);
+    } catch (thrown) {
+      if (KvError.is(thrown, 'KEY_NOT_FOUND')) return undefined;
+      if (atRevision !== writtenAt || !KvError.is(thrown, 'REVISION_COMPACTED')) throw thrown;
+      // A version outlives the revision that wrote it. If it was written at 5 and replaced at 20,
+      // and history now starts at 10, it can still be read at 10.
+      const { oldest } = thrown.details;
+      if (typeof oldest !== 'number') throw thrown;
+      return this.#tryOpenVersion(entryJson, oldest, options);
     }
+    if (found.revision === writtenAt) return found;
+    discard(found.reader);
+    return undefined;
   }
 
   /**
-   * Opens whichever version the key had at revision `atRevision`, or has now if `atRevision` is undefined. The
+   * Opens whichever version the key had at `atRevision`, which may be `CURRENT_REVISION`. The
    * caller must check that this is the wanted version.
    */
   #open(

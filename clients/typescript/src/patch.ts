@@ -91,15 +91,18 @@ export class Patch {
       for (;;) {
         const stored = tryParseJson(entry.text());
         // If the stored value is not JSON, skip the check: the store will refuse the patch anyway.
-        if (stored !== undefined)
-          await position.holdDuring(check(applyMergePatch(stored, tryParseJson(this.#json))));
+        if (stored !== undefined) {
+          const patched = applyMergePatch(stored, tryParseJson(this.#json));
+          await position.holdDuring(check(patched));
+        }
         const { revision } = entry;
         const guarded = { ...options, ifRevision: options.ifRevision ?? revision };
         try {
           return await position.runStep(() => this.#send(guarded));
         } catch (thrown) {
-          if (!KvError.is(thrown, 'CONDITION_FAILED') || conditionsFail(options, entry))
-            throw thrown;
+          if (!KvError.is(thrown, 'CONDITION_FAILED')) throw thrown;
+          // Only the condition that was added above justifies a retry, not the caller's own.
+          if (conditionsFail(options, entry)) throw thrown;
           entry = await position.runStep(() => this.#read());
           // The key is unchanged, so no concurrent write caused the failure, and a retry would fail
           // too.

@@ -3,10 +3,12 @@
  * read has its own result. Writes are combined into one transaction, so the store keeps one
  * idempotency key for all of them, and a retry applies none twice.
  *
- * Each call becomes an item, and only items with the same `scope` share a batch. An item that is
- * the only one in its batch is sent as a single-key request if it has one, and otherwise as a batch
- * of one. Increments have no single-key request. Calls on the keys `.` and `..` (dot segments)
- * avoid theirs where possible, because a URL path cannot hold those keys.
+ * Each call becomes an item, and only items with the same `scope` share a batch. An item with
+ * `needsOwnRequest` shares none. An item that ends up alone is sent by its `singleKeyCall`, such as
+ * a plain PUT. Two kinds of items have no `singleKeyCall`, and are sent as a batch of one:
+ *   - Increments, for which there is no single-key request.
+ *   - Calls on the keys `.` and `..` (dot segments), provided that a batch can express the call.
+ *     A URL path cannot hold those keys.
  */
 import type { BatchItem, BatchKind } from './batches.ts';
 import { checkInteger, checkName, checkOptions } from './checks.ts';
@@ -182,14 +184,13 @@ export function buildPutItem(
   // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL.
   const hasWholeSeconds = ttlSeconds === undefined || Number.isInteger(ttlSeconds);
   const isTtlBatchable = hasWholeSeconds && !keepsTtl;
-  // Whether a transaction can carry this put at all. This matters only for the keys `.` and `..`,
-  // which are sent as a batch of one, even with a value that is too large to share a batch.
-  const isValidInTransaction = () =>
-    isTtlBatchable && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
+  // A batch of one can carry a value that is too large to share a batch.
+  const prefersBatchOfOne =
+    isDotSegment(target.key) && isTtlBatchable && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
   // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
-  // plain text, the string is resent as JSON. `encoded.text === value` holds only for a string that
-  // is sent as it is.
-  const mayResendAsJson = JSON_IF_REQUIRED in options && encoded.text === value;
+  // plain text, the string is resent as JSON.
+  const isPlainString = encoded.text === value;
+  const mayResendAsJson = JSON_IF_REQUIRED in options && isPlainString;
   return {
     ...baseItemOf(target, options),
     needsOwnRequest: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,
@@ -201,36 +202,32 @@ export function buildPutItem(
       : undefined,
     // Built lazily, because a large value that is sent alone is never converted to text.
     get operation() {
-      const value = jsonBytesOf(encoded);
+      const valueFields = jsonBytesOf(encoded);
       return {
         type: 'put',
         key: target.key,
-        ...value,
+        ...valueFields,
         ...fields,
         ...transactionConditions(conditions),
       } as const;
     },
-    singleKeyCall:
-      isDotSegment(target.key) && isValidInTransaction()
-        ? undefined
-        : {
-            buildRequest: () => {
-              const request = {
-                ...target,
-                ...fields,
-                ...idempotency,
-                ...(conditions && { conditions }),
-              };
-              return {
-                ...buildHttpCall('Put', request, { keepsTtl: keepsTtl }),
-                body: bytesOf(encoded),
-              };
-            },
-            parseResult: ({ text }) => {
-              const { version, revision } = JSON.parse(text) as Written;
-              return { version, revision };
-            },
+    singleKeyCall: prefersBatchOfOne
+      ? undefined
+      : {
+          buildRequest: () => {
+            const request = {
+              ...target,
+              ...fields,
+              ...idempotency,
+              ...(conditions && { conditions }),
+            };
+            return { ...buildHttpCall('Put', request, { keepsTtl }), body: bytesOf(encoded) };
           },
+          parseResult: ({ text }) => {
+            const { version, revision } = JSON.parse(text) as Written;
+            return { version, revision };
+          },
+        },
   };
 }
 

@@ -1,7 +1,11 @@
 /**
  * Preserves the object members that a validation schema strips as unknown, so that a
  * read-modify-write does not lose them. A newer version of the program may have written them.
- * `findStripped` records them after the read, and `restoreStripped` puts them back before the write.
+ *
+ * For example, the store has `{ items: [{ id: 1, note: 'x' }] }`, and the schema does not know
+ * `note`. Its output, which the program gets, is `{ items: [{ id: 1 }] }`. After the read,
+ * `findStripped` compares the two, and marks the item with what it has lost (`ORIGIN`). Before the
+ * write, `restoreStripped` finds the mark and puts `note` back, wherever the item is by then.
  *
  * Invariants
  *   1. A member that the schema has kept, or that the program has set, is never restored.
@@ -66,26 +70,33 @@ function findInArray(stored: readonly unknown[], output: readonly unknown[]): St
   const unmatched = new Set<unknown>(stored.filter(isRecord));
   const nested = new Map<string, Stripped>();
   const markedOutput = output.map((item, i) => {
-    // Find the stored item that this output item came from. The index alone is not enough, because
-    // the schema may have sorted, filtered or changed the items. The candidates, in order:
-    //   1. the item at the same index, if its content matches
-    //   2. the first unmatched item whose content matches
-    //   3. the item at the same index, whatever its content
-    //
-    // The index is used only if both arrays have the same length.
-    const storedAtSameIndex = stored.length === output.length ? stored[i] : undefined;
-    const isInPlace =
-      storedAtSameIndex !== undefined && hasMatchingPrimitives(storedAtSameIndex, item);
-    const source = isInPlace
-      ? storedAtSameIndex
-      : takeFirstMatch(unmatched, (each) => hasMatchingPrimitives(each, item));
-    unmatched.delete(source);
-    const strippedInChild = findStripped(source ?? storedAtSameIndex, item);
+    // Indexes are comparable only if both arrays have the same length.
+    const atSameIndex = stored.length === output.length ? stored[i] : undefined;
+    const storedItem = takeStoredItem(item, atSameIndex, unmatched);
+    const strippedInChild = findStripped(storedItem, item);
     if (strippedInChild === undefined) return item;
     nested.set(String(i), strippedInChild);
     return withOriginMark(strippedInChild);
   });
   return nested.size === 0 ? undefined : { output: markedOutput, members: [], nested };
+}
+
+/**
+ * Finds the stored item that `outputItem` came from. The index alone is not enough, because the
+ * schema may have sorted or filtered the items. An item found by content leaves `unmatched`.
+ */
+function takeStoredItem(
+  outputItem: unknown,
+  atSameIndex: unknown,
+  unmatched: Set<unknown>,
+): unknown {
+  if (atSameIndex !== undefined && hasMatchingPrimitives(atSameIndex, outputItem)) {
+    unmatched.delete(atSameIndex);
+    return atSameIndex;
+  }
+  const moved = takeFirstMatch(unmatched, (each) => hasMatchingPrimitives(each, outputItem));
+  // If no content matches, assume that the schema has changed the item in place.
+  return moved ?? atSameIndex;
 }
 
 /**
@@ -117,8 +128,8 @@ export function strippedNames({ members, nested }: Stripped): string[] {
 }
 
 /**
- * Returns a copy of `valueToWrite` without its `ORIGIN` marks. Of the stripped members, only those listed
- * in `namesToRestore` are put back.
+ * Returns a copy of `valueToWrite` without its `ORIGIN` marks. Of the stripped members, only those
+ * listed in `namesToRestore` are put back.
  */
 export function restoreStripped(
   valueToWrite: unknown,
@@ -127,13 +138,11 @@ export function restoreStripped(
 ): unknown {
   if (Array.isArray(valueToWrite)) return restoreItems(valueToWrite, stripped, namesToRestore);
   if (!isRecord(valueToWrite)) return valueToWrite;
-  const ownMembers = Object.entries(valueToWrite).map(
-    ([name, value]) =>
-      [
-        name,
-        restoreStripped(value, originOf(value) ?? stripped?.nested.get(name), namesToRestore),
-      ] as const,
-  );
+  const ownMembers = Object.entries(valueToWrite).map(([name, value]) => {
+    // A child without a mark takes over from the child that had its name (invariant 3).
+    const strippedInChild = originOf(value) ?? stripped?.nested.get(name);
+    return [name, restoreStripped(value, strippedInChild, namesToRestore)] as const;
+  });
   const restoredMembers = (stripped?.members ?? []).filter(
     ([name]) => namesToRestore.has(name) && !Object.hasOwn(valueToWrite, name),
   );
@@ -141,8 +150,8 @@ export function restoreStripped(
 }
 
 /**
- * Like `restoreStripped`, for the items of an array. An item's stripped members are found through its
- * `ORIGIN` mark. An item that has lost the mark, as in `structuredClone`, is matched by content
+ * Like `restoreStripped`, for the items of an array. An item's stripped members are found through
+ * its `ORIGIN` mark. An item that has lost the mark, as in `structuredClone`, is matched by content
  * instead, which works only if the item is unchanged.
  */
 function restoreItems(
@@ -151,6 +160,7 @@ function restoreItems(
   namesToRestore: ReadonlySet<string>,
 ): unknown[] {
   const origins = items.map(originOf);
+  // An item without a mark can match only the originals that no marked item came from.
   const unmatched = new Set(Array.isArray(stripped?.output) ? stripped.nested.values() : []);
   for (const origin of origins) if (origin !== undefined) unmatched.delete(origin);
   const matchByContent = (item: unknown) =>

@@ -80,14 +80,16 @@ export class ValueSchema {
     });
   }
 
-  /** Applies `change` to the entry's value, and preserves the members that the schema does not know. */
+  /**
+   * Applies `change` to the entry's value. Many schemas strip the members that they do not know,
+   * such as those that a newer program has written. The result keeps these members.
+   */
   async applyChange(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
     const { input, result } = await this.#validateStored(entry.value, entry.contentType);
     const output = outputOrThrow(entry.key, result);
-    // `stripped` describes the members that the schema has dropped from its output, if any.
     const stripped = findStripped(input, output);
     if (stripped === undefined) return change(output);
-    // `stripped.output` is `output` with marks on its nested objects, so that a dropped member can
+    // `stripped.output` is `output` with marks on its nested objects, so that a stripped member can
     // return to its object even if `change` moves that object.
     const changedValue = await change(stripped.output);
     return changedValue === undefined
@@ -96,10 +98,12 @@ export class ValueSchema {
   }
 
   /**
-   * Puts the stripped members back into `changedValue`, but only those that the schema does not know. A
-   * member can also be missing from the schema's output because a transform has consumed it, as in
-   * a rename. A trial distinguishes the two cases: adding an unknown member to the input leaves
-   * the schema's output unchanged.
+   * Puts the stripped members back into `changedValue`, but only those that the schema does not
+   * know. Suppose that a schema reads `{ name, color }` as `{ title }`. Both members are stripped:
+   *   - `color` is unknown to the schema, and must be put back.
+   *   - `name` was renamed by a transform. Putting it back could undo a change of `title`.
+   *
+   * A trial distinguishes the two: adding an unknown member leaves the schema's output unchanged.
    */
   async #restoreUnknownMembers(
     key: string,
@@ -117,9 +121,11 @@ export class ValueSchema {
       // The output differs, but the added members may not be the cause: a schema with a random
       // default gives a different output every time. So validate again without the members. If that
       // output differs too, count the members as ignored.
-      return !isSame(outputOrThrow(key, await this.#validate(withoutMembers)), intendedOutput);
+      const repeatedOutput = outputOrThrow(key, await this.#validate(withoutMembers));
+      return !isSame(repeatedOutput, intendedOutput);
     };
     const names = new Set(strippedNames(stripped));
+    // Try all members at once, and only then one by one.
     if (await areIgnoredBySchema(names)) return withMembers(names);
     const ignored: string[] = [];
     for (const name of names) if (await areIgnoredBySchema([name])) ignored.push(name);
@@ -132,7 +138,8 @@ export class ValueSchema {
    */
   #validateStored(input: unknown, contentType: string): MaybePromise<InputAndResult> {
     return andThen(this.#validate(input), (result): MaybePromise<InputAndResult> => {
-      const parsed = result.issues === undefined ? undefined : tryParseJson(input, contentType);
+      if (result.issues === undefined) return { input, result };
+      const parsed = tryParseJson(input, contentType);
       if (parsed === undefined) return { input, result };
       return andThen(this.#validate(parsed), (parsedResult) => ({
         input: parsed,

@@ -1,6 +1,7 @@
 /**
- * A store for the HTTP sessions of Express and Fastify: `session({ store:
- * sessionStore('http://127.0.0.1:8080', { Store: session.Store }) })`.
+ * A store for the HTTP sessions of Express and Fastify:
+ *
+ *   session({ store: sessionStore('http://127.0.0.1:8080', { Store: session.Store }) })
  *
  * Destroying a session leaves a tombstone key, so that a request still in flight cannot recreate
  * the session. Extending a session changes only its time to live.
@@ -22,7 +23,9 @@ export interface SessionStoreOptions<Store> extends AdapterCallOptions {
   readonly Store?: abstract new () => Store;
   /** The KVStore namespace. Default: `sessions`. */
   readonly namespace?: string;
-  /** The time to live of sessions whose cookie has no expiry. Default: one day. 0 means no expiry. */
+  /**
+   * The time to live of sessions whose cookie has no expiry. Default: one day. 0 means no expiry.
+   */
   readonly ttl?: Duration;
 }
 
@@ -44,6 +47,8 @@ export interface SessionMethods {
 const TRANSACTION_VALUE_BYTES_MAX = 320 * 1_024;
 /** How long the tombstone of a destroyed session is kept. No request lasts longer. */
 const TOMBSTONE_TTL = '1h';
+/** In a check, the revision of a key that does not exist. */
+const ABSENT = 0;
 
 function sessionKeyOf(id: string): string {
   checkName(id, 'the session id');
@@ -59,7 +64,7 @@ export function sessionStore<Store = object>(
   options: SessionStoreOptions<Store> = {},
 ): Store & SessionMethods {
   checkOptions(options, { ...ADAPTER_RULES, Store: checkFunction, ttl: checkDuration });
-  const { Store = Object, namespace, ttl = '1d' } = options;
+  const { Store = Object, namespace, ttl: defaultTtl = '1d' } = options;
   const client =
     addressesOrClient instanceof KvClient ? addressesOrClient : new KvClient(addressesOrClient);
   const kv = adapterClient(client, namespace, 'sessions');
@@ -74,14 +79,16 @@ export function sessionStore<Store = object>(
   const ttlSecondsOf = (session: Session): number | undefined => {
     checkObject(session?.cookie, 'the cookie of a session');
     const { expires } = session.cookie;
-    if (!expires) return Math.ceil(millisecondsOf(ttl) / 1_000);
+    if (!expires) return Math.ceil(millisecondsOf(defaultTtl) / 1_000);
     const ms = new Date(expires).getTime() - Date.now();
     if (Number.isNaN(ms)) throw invalid('cookie.expires of the session is not a date');
     return ms > 0 ? Math.ceil(ms / 1_000) : undefined;
   };
   /**
-   * Writes a session that is too large for a transaction. The conditional put fails if another
-   * request has changed or destroyed the session meanwhile.
+   * Writes a session that is too large for a transaction. That takes a put, which can check only
+   * its own key, and not the tombstone. But destroying a session also deletes its key. So the put
+   * requires the key to be unchanged since the tombstone was found absent. If another request has
+   * changed or destroyed the session meanwhile, the loop starts again.
    */
   const writeLarge = async (id: string, session: Session, ttl: number): Promise<void> => {
     const sessionKey = sessionKeyOf(id);
@@ -90,13 +97,13 @@ export function sessionStore<Store = object>(
       if ((await kv.get(tombstoneKeyOf(id), call)) !== undefined) return;
       let ifRevision = existing?.revision;
       if (ifRevision === undefined) {
-        // The session does not exist yet, and must not be written if it is destroyed meanwhile. But
-        // a put can check only its own key, not the tombstone. So first create a small stub of the
-        // session, in a transaction that requires both keys to be absent (revision 0). The put
-        // below then requires the stub's revision, and fails if a destroy has deleted the stub.
+        // A new session has no key that a destroy could delete, so create a small stub first.
         const ifBothAbsent = kv
           .atomic()
-          .check({ key: tombstoneKeyOf(id), revision: 0 }, { key: sessionKey, revision: 0 });
+          .check(
+            { key: tombstoneKeyOf(id), revision: ABSENT },
+            { key: sessionKey, revision: ABSENT },
+          );
         const created = await ifBothAbsent
           .set(sessionKey, { cookie: session.cookie }, { ttl })
           .commit(call);
@@ -147,7 +154,7 @@ export function sessionStore<Store = object>(
       return writeLarge(id, session, ttl);
     return kv
       .atomic()
-      .check({ key: tombstoneKeyOf(id), revision: 0 })
+      .check({ key: tombstoneKeyOf(id), revision: ABSENT })
       .set(sessionKey, session, { ttl })
       .commit(call);
   };

@@ -1,4 +1,7 @@
-/** A driver for unstorage, and so for the storage of Nitro and Nuxt: `createStorage({ driver: kvstore({ endpoints }) })`. */
+/**
+ * A driver for unstorage, and so for the storage of Nitro and Nuxt: `createStorage({ driver:
+ * kvstore({ endpoints }) })`.
+ */
 import { adapterClient } from '../adapter-client.ts';
 import { Backoff } from '../backoff.ts';
 import {
@@ -132,13 +135,15 @@ export default function kvstore(options: KvDriverOptions) {
         return;
       } catch (thrown) {
         onError(thrown);
-        // After an outage longer than the history retention, the watch continues from the current
-        // revision.
-        const isGap = KvError.is(thrown, 'REVISION_COMPACTED');
-        // Otherwise resume after the last delivered revision. If the failed watch has none, keep
-        // the previous starting point.
-        fromRevision = isGap ? undefined : currentWatch.revision || fromRevision;
-        if (!isGap) await sleep(backoff.nextMs(), signal).catch(() => undefined);
+        if (KvError.is(thrown, 'REVISION_COMPACTED')) {
+          // The outage was longer than the history retention: continue from the current revision.
+          fromRevision = undefined;
+        } else {
+          // Resume after the last delivered revision. If the failed watch has none, keep the
+          // previous starting point.
+          fromRevision = currentWatch.revision || fromRevision;
+          await sleep(backoff.nextMs(), signal).catch(() => undefined);
+        }
       }
       const from = fromRevision === undefined ? {} : { fromRevision };
       currentWatch = kv.watch(prefix, { signal, omitLarge: true, ...from });

@@ -52,21 +52,26 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
     const { snapshot, events } = change;
     if (!snapshot && events.length === 0) return false;
     if (snapshot?.first === true) this.#pendingSnapshot = new Map();
-    const currentEntries = this.#hasCompleteSnapshot ? this.#entries : undefined;
-    // A snapshot page goes into the pending snapshot, and any other change into the current
-    // entries. If that map does not exist, the start of the snapshot was missed.
-    const target = snapshot ? this.#pendingSnapshot : currentEntries;
-    if (target === undefined) throw new KvError('INVALID_ARGUMENT', MISSING_SNAPSHOT);
+    const target = this.#mapToUpdate(change);
     for (const event of events) {
       if (event.type === 'PUT') target.set(event.key, event);
       else target.delete(event.key);
     }
-    if (snapshot?.last === false) return false;
+    const hasMorePages = snapshot?.last === false;
+    if (hasMorePages) return false;
+    // `target` is either the snapshot that is now complete, or `#entries` itself.
     this.#entries = target;
     this.#pendingSnapshot = undefined;
     this.#hasCompleteSnapshot = true;
     this.#isSorted = false;
     return true;
+  }
+
+  /** A snapshot page goes into the pending snapshot, and a later change into the entries. */
+  #mapToUpdate({ snapshot }: WatchChange<Event>): Map<string, Event> {
+    if (snapshot && this.#pendingSnapshot !== undefined) return this.#pendingSnapshot;
+    if (!snapshot && this.#hasCompleteSnapshot) return this.#entries;
+    throw new KvError('INVALID_ARGUMENT', MISSING_SNAPSHOT);
   }
 }
 

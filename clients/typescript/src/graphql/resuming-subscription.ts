@@ -110,7 +110,9 @@ export class ResumingSubscription {
         if (isCurrent()) this.#receive(result);
       },
       error: (error) => {
-        if (isCurrent() && !this.#retryIfRecoverable(error)) this.#fail(withMessage(error));
+        if (!isCurrent()) return;
+        const willRetry = this.#retryIfRecoverable(error);
+        if (!willRetry) this.#fail(withMessage(error));
       },
       // A watch never completes by itself.
       complete: () => {
@@ -126,7 +128,8 @@ export class ResumingSubscription {
     if (!change) {
       // graphql-sse reports the error that ends a subscription as a result.
       const { errors = [] } = result;
-      if (!this.#retryIfRecoverable(errors)) this.#fail(errors);
+      const willRetry = this.#retryIfRecoverable(errors);
+      if (!willRetry) this.#fail(errors);
       return;
     }
     if (change.revision === undefined) return this.#fail(notResumable());
@@ -206,6 +209,7 @@ export class ResumingSubscription {
   }
 }
 
+/** Returns `from` for a query with `fromRevision: $from`. Exactly one such variable must exist. */
 function revisionVariableOf(query: string): string {
   const uses = query.replace(STRINGS_AND_COMMENTS, ' ').matchAll(FROM_REVISION);
   const [name, other] = new Set(Array.from(uses, (use) => use[1]));

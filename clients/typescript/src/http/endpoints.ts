@@ -1,9 +1,10 @@
 /**
  * Load balancing over the gateways that a client knows. A request goes to the gateway that is
- * expected to answer soonest, based on its latency and its requests in flight. A gateway that has
- * failed is skipped with exponential backoff. The recorded latency of an unused gateway decays over
- * time, so even a slow gateway is eventually tried again. A gateway that has timed out is used only
- * while the others fail, because each attempt there may stall a call.
+ * expected to answer soonest, based on its latency and its requests in flight.
+ *   - The recorded latency of an unused gateway decays, so even a slow one is tried again.
+ *   - A gateway that has failed is skipped during a "cooldown", which grows with each failure.
+ *   - A gateway that has timed out is "avoided": it is used only while the others fail, because
+ *     each attempt there may stall a call.
  */
 import { Backoff } from '../backoff.ts';
 import { checkText } from '../checks.ts';
@@ -59,7 +60,8 @@ export class Endpoints {
     const now = nowMs();
     const costOf = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;
-      const decayedLatencyMs = each.latencyMs * 2 ** ((each.lastAnswerAt - now) / HALF_LIFE_MS);
+      const halfLives = (now - each.lastAnswerAt) / HALF_LIFE_MS;
+      const decayedLatencyMs = each.latencyMs * 2 ** -halfLives;
       // Add 1 to each factor, so that a zero in one does not cancel out the other.
       return (decayedLatencyMs + 1) * (each.inFlight + 1);
     };
@@ -81,7 +83,8 @@ export class Endpoints {
   }
 
   recordAnswer(endpoint: Endpoint, latencyMs: number): void {
-    const before = endpoint.lastAnswerAt === 0 ? latencyMs : endpoint.latencyMs;
+    const isFirstAnswer = endpoint.lastAnswerAt === 0;
+    const before = isFirstAnswer ? latencyMs : endpoint.latencyMs;
     endpoint.latencyMs = before + (latencyMs - before) * SAMPLE_WEIGHT;
     endpoint.lastAnswerAt = nowMs();
     endpoint.backoff.reset();

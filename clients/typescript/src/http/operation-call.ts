@@ -98,32 +98,14 @@ export function buildHttpCall<Name extends OperationName>(
     const isAbsent = each === undefined || (each === null && !hasJsonBody);
     if (!isAbsent) remainingFields[field] = each;
   }
-  /** Removes and returns a field that is sent separately from the remaining fields. */
-  const takeField = (field: string, check = checkPrintable): string => {
-    const value = remainingFields[field] ?? '';
-    delete remainingFields[field];
-    check(value, field);
-    return scalarText(value, field);
-  };
   const query = new URLSearchParams();
-  const path = template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
-    const text = takeField(field, scalarText);
-    if (!isDotSegment(text)) return encodeURIComponent(text);
-    // A URL path cannot hold `.` or `..` (see `isDotSegment`), so such a value goes in the query,
-    // and its placeholder is left empty. Only a placeholder with a pattern, such as `{key=**}`, may
-    // be empty.
-    if (pattern === '')
-      throw invalid(
-        `this operation has its ${field} in a URL, which cannot hold ${describeValue(text)}`,
-      );
-    query.set(field, text);
-    return '';
-  });
+  const path = takePath(remainingFields, template, query);
   const headers: Record<string, string> = {};
-  const key = takesIdempotencyKey ? takeField('idempotency_key') : '';
-  if (key !== '') headers['idempotency-key'] = key;
+  const idempotencyKey = takesIdempotencyKey ? takeField(remainingFields, 'idempotency_key') : '';
+  if (idempotencyKey !== '') headers['idempotency-key'] = idempotencyKey;
   const isWrite = method !== 'GET' && !READS_WITH_A_BODY.has(name);
-  const retryTraits = { isWrite: isWrite, needsIdempotencyKey: takesIdempotencyKey && key === '' };
+  const needsIdempotencyKey = takesIdempotencyKey && idempotencyKey === '';
+  const retryTraits = { isWrite, needsIdempotencyKey };
   if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {
@@ -134,20 +116,9 @@ export function buildHttpCall<Name extends OperationName>(
       ...retryTraits,
     };
   }
-  let value: string | Uint8Array | undefined;
-  if (bodyField === 'patch') {
-    value = takeField('patch', checkText);
-    if (value === '')
-      throw invalid('patch is empty: it must be JSON text, such as {"theme": "dark"}');
-    headers['content-type'] = 'application/merge-patch+json';
-  } else if (bodyField !== '') {
-    value = valueBytesIn(remainingFields);
-    delete remainingFields['value'];
-    delete remainingFields['encoding'];
-    headers['content-type'] = takeField('content_type') || 'application/octet-stream';
-    const encoding = takeField('content_encoding');
-    if (encoding !== '') headers['content-encoding'] = encoding;
-  }
+  let body: string | Uint8Array | undefined;
+  if (bodyField === 'patch') body = takePatchBody(remainingFields, headers);
+  else if (bodyField !== '') body = takeValueBody(remainingFields, headers);
   if (name === 'Get') headers['accept'] = ENTRY_MEDIA_TYPE;
   if (keepsTtl) query.set('ttl', 'keep');
   addConditions(headers, query, remainingFields['conditions'] as Conditions | undefined);
@@ -159,8 +130,50 @@ export function buildHttpCall<Name extends OperationName>(
     path: targetOf(path, query),
     headers,
     ...retryTraits,
-    ...(value !== undefined && { body: value }),
+    ...(body !== undefined && { body }),
   };
+}
+
+/** Removes a field from `fields`, checks it, and returns it as text. An absent field gives ''. */
+function takeField(fields: Fields, field: string, check = checkPrintable): string {
+  const value = fields[field] ?? '';
+  delete fields[field];
+  check(value, field);
+  return scalarText(value, field);
+}
+
+/** Fills the placeholders of a path template, such as `{name}` or `{key=**}`, from `fields`. */
+function takePath(fields: Fields, template: string, query: URLSearchParams): string {
+  return template.replaceAll(/\{(\w+)([^}]*)\}/g, (_all, field: string, pattern: string) => {
+    const text = takeField(fields, field, scalarText);
+    if (!isDotSegment(text)) return encodeURIComponent(text);
+    // A URL path cannot hold `.` or `..`, so such a value goes in the query, and its placeholder is
+    // left empty. Only a placeholder with a pattern, such as `=**`, may be empty.
+    if (pattern === '')
+      throw invalid(
+        `this operation has its ${field} in a URL, which cannot hold ${describeValue(text)}`,
+      );
+    query.set(field, text);
+    return '';
+  });
+}
+
+function takePatchBody(fields: Fields, headers: Record<string, string>): string {
+  const patch = takeField(fields, 'patch', checkText);
+  if (patch === '')
+    throw invalid('patch is empty: it must be JSON text, such as {"theme": "dark"}');
+  headers['content-type'] = 'application/merge-patch+json';
+  return patch;
+}
+
+function takeValueBody(fields: Fields, headers: Record<string, string>): Uint8Array {
+  const bytes = valueBytesIn(fields);
+  delete fields['value'];
+  delete fields['encoding'];
+  headers['content-type'] = takeField(fields, 'content_type') || 'application/octet-stream';
+  const contentEncoding = takeField(fields, 'content_encoding');
+  if (contentEncoding !== '') headers['content-encoding'] = contentEncoding;
+  return bytes;
 }
 
 function scalarText(value: unknown, field: string): string {

@@ -165,23 +165,15 @@ export class Transport {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (!(thrown instanceof KvError)) throw thrown;
-        // Remember the store's last error for `withLastStoreError`. Errors sent by the store have
-        // `details.code`. WRONG_STORE may lack that field, because the client builds this error
-        // from a gateway's refusal.
-        if (thrown.details.code !== undefined || thrown.code === 'WRONG_STORE')
-          lastStoreError = thrown;
+        if (isFromStore(thrown)) lastStoreError = thrown;
         const isOutcomeUnknown = thrown.code === 'COMMIT_UNKNOWN';
         if (isOutcomeUnknown) outcomeUnknownSince ??= triedAt;
         const isPermanent = !thrown.retryable && !isOutcomeUnknown;
         if (isPermanent) this.#recordProgress();
-        // After NOT_PRIMARY, another endpoint may belong to the primary region, so the delay that
-        // this gateway asks for is ignored.
-        const isPrimaryElsewhere = hasOtherEndpoints && thrown.code === 'NOT_PRIMARY';
-        const serverDelayMs = isPrimaryElsewhere ? 0 : retryAfterMs(thrown);
+        const serverDelayMs = requestedDelayMs(thrown, hasOtherEndpoints);
         const waitMs = Math.max(withJitter(backoff.nextMs()), serverDelayMs);
-        // `promoted` means that a region has refused the retry because of its `kv-retry-age`.
-        const isLastAttempt = nowMs() + waitMs >= endsAt || thrown.details['promoted'] === true;
-        if (!retry || isLastAttempt || isPermanent) {
+        const isOutOfTime = nowMs() + waitMs >= endsAt;
+        if (!retry || isOutOfTime || isPermanent || isRefusedAfterFailover(thrown)) {
           const error = withLastStoreError(thrown, lastStoreError);
           const mayHaveBeenApplied = outcomeUnknownSince !== undefined;
           throw mayHaveBeenApplied && error.retryable ? commitUnknownError(error) : error;
@@ -356,6 +348,7 @@ function shareForOneAttempt(leftMs: number): number {
   return Math.min(leftMs, Math.max(leftMs / ATTEMPT_TIME_DIVISOR, ATTEMPT_MS_MIN));
 }
 
+/** The expected upload time, rounded down to whole seconds, so 0 for a small body. */
 function uploadMs({ body = '' }: HttpCall): number {
   return Math.floor(body.length / BYTES_PER_SECOND) * 1_000;
 }
@@ -413,7 +406,23 @@ function innermost(error: SystemError): SystemError {
   return inner === undefined ? error : innermost(inner);
 }
 
-function retryAfterMs({ details }: KvError): number {
+/**
+ * Errors sent by the store have `details.code`. WRONG_STORE may lack that field, because the client
+ * builds this error from a gateway's refusal.
+ */
+function isFromStore({ code, details }: KvError): boolean {
+  return details.code !== undefined || code === 'WRONG_STORE';
+}
+
+/** Whether a new primary region has refused a retry because of its `kv-retry-age`. */
+function isRefusedAfterFailover({ details }: KvError): boolean {
+  return details['promoted'] === true;
+}
+
+/** How long the gateway asks the client to wait before a retry. */
+function requestedDelayMs({ code, details }: KvError, hasOtherEndpoints: boolean): number {
+  // Another endpoint may belong to the primary region, so this gateway's delay does not apply.
+  if (hasOtherEndpoints && code === 'NOT_PRIMARY') return 0;
   const seconds = details['retry_after_seconds'];
   return typeof seconds === 'number' ? seconds * 1_000 : 0;
 }

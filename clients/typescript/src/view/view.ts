@@ -2,6 +2,10 @@
  * The live result of one query, for any number of subscribers. It works with React's
  * `useSyncExternalStore`.
  *
+ * A view can outlive a login, which is the identity behind the client's token. If Alice logs out
+ * and Bob logs in, the running watch still has Alice's entries. So each new subscriber makes the
+ * view check the login, and restart the watch if the login has changed.
+ *
  * Invariants
  *   1. A snapshot never changes, and its entries are those of one revision of the store.
  *   2. A view has at most one watch, from its first subscriber until shortly after its last one.
@@ -39,14 +43,15 @@ export const LOADING: ViewSnapshot<never> = Object.freeze({
 
 export class View<Item> {
   /**
-   * True if the client's login (the identity behind its token) can change. A new subscriber then
-   * gets `loading` until the login has been checked.
+   * True if the client's login can change. A new subscriber then gets `loading` until the login has
+   * been checked.
    */
   readonly checksLogin: boolean;
   readonly #source: ViewSource<Item>;
   readonly #readLogin: LoginReader | undefined;
   readonly #listeners = new Set<() => void>();
   #snapshot: ViewSnapshot<Item> = LOADING;
+  /** Aborts the current watch. Undefined before the first watch, and after `#stopWatch`. */
   #watchController: AbortController | undefined;
   /** The login that the watch has started with. Undefined after a failure. */
   #watchLogin: Promise<string | undefined> | undefined;
@@ -74,10 +79,10 @@ export class View<Item> {
     // current login.
     let isCheckingLogin = this.checksLogin && this.#watchController !== undefined;
     // This listener sees `LOADING` until the login is checked and the snapshot is from the current
-    // watch (invariant 3).
+    // watch (invariant 3). From then on it sees every snapshot, even while the watch restarts.
     let maySeeSnapshot = false;
     const notify = (): void => {
-      maySeeSnapshot ||= !isCheckingLogin && !this.#awaitsFirstSnapshot;
+      if (!isCheckingLogin && !this.#awaitsFirstSnapshot) maySeeSnapshot = true;
       const snapshot = maySeeSnapshot ? this.#snapshot : LOADING;
       if (seen === snapshot) return;
       seen = snapshot;
@@ -129,7 +134,8 @@ export class View<Item> {
       this.#watchLogin,
       this.#currentLogin(),
     ]);
-    if (checkedWatch !== this.#watchController) return;
+    const wasStoppedOrRestarted = checkedWatch !== this.#watchController;
+    if (wasStoppedOrRestarted) return;
     const isSameLogin = currentLogin !== undefined && currentLogin === loginAtStart;
     if (!isSameLogin) this.#startWatch();
   }
@@ -160,9 +166,10 @@ export class View<Item> {
         KvError.is(error, 'PERMISSION_DENIED') || KvError.is(error, 'UNAUTHENTICATED');
       // A failed view normally keeps its entries. They are dropped if access was refused, or if
       // they come from an earlier watch, which may have had another login.
-      const kept = isRefused || this.#awaitsFirstSnapshot ? LOADING : this.#snapshot;
+      const dropsEntries = isRefused || this.#awaitsFirstSnapshot;
+      const { entries, revision } = dropsEntries ? LOADING : this.#snapshot;
       this.#watchLogin = undefined;
-      this.#setSnapshot({ ...kept, status: 'failed', error });
+      this.#setSnapshot({ status: 'failed', entries, revision, error });
     });
   }
 

@@ -4,6 +4,12 @@
  * that it received: nothing is lost or delivered twice. A connection failure ends the watches only
  * if no socket has ever opened, and the cause is permanent.
  *
+ * The connection is in one of these states. Subscriptions are sent only while it is open.
+ *   - closed: there are no watches, no socket and no timer.
+ *   - preparing: the token or the store's id is being fetched (`#isAwaitingTokenOrSurvey`).
+ *   - connecting, then open: there is a socket, and the timer is its idle timeout.
+ *   - pausing: the socket was dropped, and the timer leads back to preparing.
+ *
  * Invariant: a new watch never uses an outdated login (the identity behind a token). The token
  * function is called again before each new watch is sent. If the login has changed, the socket is
  * reopened first.
@@ -125,8 +131,8 @@ export class WatchSocket {
     if (replacedId !== undefined) this.remove(replacedId);
     // While a socket is connecting or a reconnect is scheduled, neither branch runs: the `open`
     // handler will send all subscriptions.
-    if (this.#socket === undefined && this.#idleOrReconnectTimer === undefined)
-      this.#prepareAndConnect();
+    const needsSocket = this.#socket === undefined && this.#idleOrReconnectTimer === undefined;
+    if (needsSocket) this.#prepareAndConnect();
     else if (this.#isOpen()) this.#sendSubscription(id, subscription);
     return id;
   }
@@ -134,7 +140,8 @@ export class WatchSocket {
   remove(id: number): void {
     if (!this.#subscriptions.delete(id)) return;
     // A subscription that still waits for its login check has not been sent to the gateway.
-    const wasSent = !this.#awaitingLoginCheck.delete(id);
+    const wasSent = !this.#awaitingLoginCheck.has(id);
+    this.#awaitingLoginCheck.delete(id);
     if (this.#subscriptions.size === 0) this.#close();
     else if (wasSent && this.#isOpen()) this.#send({ op: 'unsubscribe', id });
   }
@@ -237,8 +244,9 @@ export class WatchSocket {
    */
   async #checkForRefusal(): Promise<void> {
     const refusal = await socketRefusal(this.#transport);
-    this.#consecutiveRefusals =
-      refusal === undefined || this.#hasEverOpened ? 0 : this.#consecutiveRefusals + 1;
+    // Another socket may have opened during the check.
+    const isRefused = refusal !== undefined && !this.#hasEverOpened;
+    this.#consecutiveRefusals = isRefused ? this.#consecutiveRefusals + 1 : 0;
     if (this.#consecutiveRefusals >= REFUSALS_MAX * this.#endpoints.all.length)
       this.#failAllSubscriptions(refusal);
   }
@@ -302,6 +310,7 @@ export class WatchSocket {
     else this.#reconnectAfterPause();
   }
 
+  /** If the subscription needs a login check first, `#checkLogin` calls this method again. */
   #sendSubscription(id: number, subscription: Subscription): void {
     if (this.#awaitingLoginCheck.has(id)) {
       this.#checkLogin(id, subscription).catch((error: unknown) =>
@@ -360,8 +369,9 @@ export class WatchSocket {
       this.#onUnauthenticated(String(detail)).catch(rethrow);
       return;
     }
-    const subscription = this.#subscriptions.get(id ?? 0);
-    if (subscription === undefined || id === undefined) return;
+    if (id === undefined) return;
+    const subscription = this.#subscriptions.get(id);
+    if (subscription === undefined) return;
     if (store !== undefined) {
       // A watch adopts the first store id that it receives, and fails if the id changes later.
       const { storeId: expected = store } = subscription;

@@ -50,7 +50,10 @@ export interface WatchOptions extends LiveQueryOptions {
   readonly previous?: boolean;
   /** Ends the watch. */
   readonly signal?: AbortSignal;
-  /** Values above 320 KiB are not read: `entry.size` says how large they are, and `entry.stream()` reads them. */
+  /**
+   * Values above 320 KiB are not read: `entry.size` says how large they are, and `entry.stream()`
+   * reads them.
+   */
   readonly omitLarge?: boolean;
 }
 
@@ -61,7 +64,9 @@ export interface WatchSource {
   readonly closing: AbortSignal;
   readonly namespace: string;
   readonly range: Range;
-  /** Lists the range in pages, all at one revision. Each page's timeout is extended by `extraMs`. */
+  /**
+   * Lists the range in pages, all at one revision. Each page's timeout is extended by `extraMs`.
+   */
   readonly list: (extraMs: number) => AsyncIterable<JsonPage>;
   /** Reads the large value that an entry omits, and returns the entry with that value. */
   readonly loadLargeValue: (entry: Entry) => Promise<Entry>;
@@ -88,14 +93,17 @@ const EXTRA_TIMEOUT_MS = { first: 30_000, max: 480_000 };
 export class Watch<Value = unknown>
   implements AsyncIterableIterator<WatchEvent<Value>, undefined>, AsyncDisposable
 {
-  /** Resolves with the current revision once the watch is established. Every later write is delivered. */
+  /**
+   * Resolves with the current revision once the watch is established. Every later write is
+   * delivered.
+   */
   readonly ready: Promise<number>;
   readonly #source: WatchSource;
   readonly #options: WatchOptions;
   readonly #readyDeferred = deferred<number>();
   /**
-   * Shared with the socket, which advances `fromRevision` to each revision that it receives. Subscribing
-   * with this object again therefore resumes the watch.
+   * Shared with the socket, which advances `fromRevision` to each revision that it receives.
+   * Subscribing with this object again therefore resumes the watch.
    */
   readonly #subscription: Subscription;
   /**
@@ -117,14 +125,21 @@ export class Watch<Value = unknown>
   #subscriptionId: number | undefined;
   #queue: WatchEvent<Value>[] = [];
   #nextEventIndex = 0;
-  /** The index in `#queue` after the last event of a snapshot. 0 if the queue holds no snapshot events. */
+  /**
+   * The index in `#queue` after the last event of a snapshot. 0 if the queue holds no snapshot
+   * events.
+   */
   #snapshotEndIndex = 0;
-  /** The revision that the `revision` getter reports while snapshot events are still waiting in the queue. */
+  /**
+   * The revision that the `revision` getter reports while snapshot events are still waiting in the
+   * queue.
+   */
   #revisionBeforeSnapshot = 0;
   /** The revision of the last change or whole snapshot that was queued. */
   #queuedRevision: number;
   #error: unknown;
   #isDone = false;
+  /** Whether the watch has unsubscribed because the queue was full. An empty queue resumes it. */
   #isPaused = false;
   #waitingReaders: (() => void)[] = [];
   /** Set while a listing waits for room in the queue. */
@@ -154,13 +169,7 @@ export class Watch<Value = unknown>
       fromRevision: this.#isSnapshotOnSocket ? undefined : options.fromRevision,
       hasBegun: false,
       storeId: undefined,
-      onSubscribed: (revision) => {
-        this.#wasAccepted = true;
-        if (!this.#isSnapshotOnSocket) this.#readyDeferred.resolve(revision);
-        // With a snapshot on the socket, `ready` resolves only after the last page. Revision 0
-        // means that the store is not resuming the watch, and will send a snapshot.
-        else if (revision === 0) this.#knownKeys?.beginSnapshot();
-      },
+      onSubscribed: (revision) => this.#onSubscribed(revision),
       onChange: (revision, events, snapshot) =>
         snapshot
           ? this.#onSnapshotPage(revision, events, snapshot)
@@ -171,9 +180,10 @@ export class Watch<Value = unknown>
     const stopSignals = [source.closing, options.signal];
     for (const signal of stopSignals)
       signal?.addEventListener('abort', this.#abort, { once: true });
+    const needsListing = options.current === true && !this.#isSnapshotOnSocket;
     if (stopSignals.some((signal) => signal?.aborted)) this.close();
-    else if (this.#knownKeys === undefined || this.#isSnapshotOnSocket) this.#subscribe();
-    else this.#beginListing();
+    else if (needsListing) this.#beginListing();
+    else this.#subscribe();
   }
 
   /**
@@ -221,7 +231,7 @@ export class Watch<Value = unknown>
    */
   async *batches(): AsyncGenerator<WatchBatch<Value>, void, undefined> {
     let events: WatchEvent<Value>[] = [];
-    let isFirstSnapshotPending = this.#knownKeys !== undefined;
+    let mustYieldEvenIfEmpty = this.#knownKeys !== undefined;
     try {
       for (;;) {
         // Each pass moves the queued events to `events`, and yields them unless a snapshot is still
@@ -231,10 +241,10 @@ export class Watch<Value = unknown>
         this.#resetQueueAndResume();
         const { revision } = this;
         for (const event of arrived) events.push(await this.#prepareEvent(event));
-        if (isSnapshotComplete && (isFirstSnapshotPending || events.length > 0)) {
+        if (isSnapshotComplete && (mustYieldEvenIfEmpty || events.length > 0)) {
           yield { revision, events };
           events = [];
-          isFirstSnapshotPending = false;
+          mustYieldEvenIfEmpty = false;
         } else if (arrived.length === 0) {
           if (this.#error !== undefined) throw this.#error;
           if (this.#isDone) return;
@@ -313,7 +323,8 @@ export class Watch<Value = unknown>
    * Unsubscribes when the queue is full, keeping a position in the store's history instead of
    * buffering more events.
    */
-  #pauseIfFull(unreadCount: number): void {
+  #pauseIfFull(): void {
+    const unreadCount = this.#queue.length - this.#nextEventIndex;
     if (unreadCount < QUEUED_EVENTS_MAX || this.#subscriptionId === undefined) return;
     this.#source.socket.remove(this.#subscriptionId);
     this.#subscriptionId = undefined;
@@ -330,12 +341,23 @@ export class Watch<Value = unknown>
     this.#subscribe();
   }
 
+  #onSubscribed(revision: number): void {
+    this.#wasAccepted = true;
+    if (!this.#isSnapshotOnSocket) {
+      this.#readyDeferred.resolve(revision);
+      return;
+    }
+    // With a snapshot on the socket, `ready` resolves only after the last page. Revision 0 means
+    // that the store is not resuming the watch, and will send a snapshot.
+    if (revision === 0) this.#knownKeys?.beginSnapshot();
+  }
+
   #onChanges(revision: number, events: readonly JsonEvent[]): void {
     this.#lastSocketRevision = revision;
     this.#queuedRevision = revision;
     for (const event of events) this.#knownKeys?.recordChange(event, revision);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
-    this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
+    this.#pauseIfFull();
   }
 
   #onSnapshotPage(
@@ -355,7 +377,7 @@ export class Watch<Value = unknown>
       this.#queuedRevision = revision;
       this.#readyDeferred.resolve(revision);
     }
-    this.#pauseIfFull(this.#queue.length - this.#nextEventIndex);
+    this.#pauseIfFull();
   }
 
   /**
@@ -430,8 +452,8 @@ export class Watch<Value = unknown>
       fromRevision: undefined,
       storeId: undefined,
       onSubscribed: () => {
-        // The socket calls `onSubscribed` again after each reconnect, but the listing must start only
-        // once.
+        // The socket calls `onSubscribed` again after each reconnect, but the listing must start
+        // only once.
         if (isListing) return;
         isListing = true;
         if (probe.storeId !== this.#subscription.storeId) this.#knownKeys?.forgetRevisions();
