@@ -39,6 +39,7 @@ export const aggregate: Handler<'Aggregate'> = async (request, context) => {
   const scan = new Scan(request, context, 'raise it, or set paged and follow next_cursor');
   // A paged request returns a cursor when its deadline is near (`isNearDeadline`).
   const shouldEndPage = (): boolean => request.paged && scan.isNearDeadline;
+  // `at` is the state that all slices read, and `resumeAt` is the key at which the next one begins.
   let { at, resumeAt } = cursor === '' ? query : decodeCursor(cursor, cursorScope, readPosition);
   do {
     const slice: RangeResult = await scan.readSlice({ ...query, at, resumeAt });
@@ -81,6 +82,7 @@ class Totals {
   }
 
   add(item: RangeItemCursor): void {
+    // On failure, `readStoredJson` returns the reason as a string.
     const read = readStoredJson(item.record as NonNullable<RangeItemCursor['record']>);
     const reason = typeof read === 'string' ? read : this.#count(read.json);
     if (reason === undefined) return;

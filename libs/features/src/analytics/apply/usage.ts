@@ -1,7 +1,10 @@
 /**
  * Runs one slice (a bounded amount of work) of the query `usage`, which counts keys and bytes per
- * group. A group is a folder or a single key. The result has the read point, the number of groups,
- * the groups, and the key to resume at (see `formats/usage-query.ts` of the state machine).
+ * group, like `du`. A group is a folder or a single key. With the prefix `a/` and the delimiter
+ * `/`, the keys `a/b/c` and `a/b/d` form the folder `a/b/`, and the key `a/e` is a group by itself.
+ *
+ * The result has the read point, the number of groups, the groups, and the key to resume at (see
+ * `formats/usage-query.ts` of the state machine).
  */
 import {
   boundsOf,
@@ -55,43 +58,62 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
   const groupCountOffset = writer.length;
   writer.u32(0);
   let keyBuffer = new Uint8Array(64);
-  /**
-   * The name of the group being counted, or undefined if that group is a single key. A group's name
-   * is written when the group begins, and its counts when it ends.
-   */
-  let folder: Uint8Array | undefined;
-  let [groupCount, groupKeys, groupBytes] = [0, 0, 0];
-  while (writer.length - groupCountOffset < RESULT_BYTES_MAX - RESERVE_BYTES && walk.nextLive()) {
+  const groups = new GroupWriter(query, writer);
+  const fullLength = groupCountOffset + RESULT_BYTES_MAX - RESERVE_BYTES;
+  while (writer.length < fullLength && walk.nextLive()) {
     // `walk.key` is a buffer whose first `walk.keyLength` bytes are the stored key. The user key
     // decoded from it is shorter, so a buffer of the same capacity is enough.
     if (walk.keyLength > keyBuffer.length) keyBuffer = new Uint8Array(walk.key.length);
     const userKeyLength = copyUserKey(walk.key, walk.keyLength, userKeyOffset, keyBuffer);
-    const startsGroup = folder === undefined || !isInFolder(keyBuffer, userKeyLength, folder);
-    if (startsGroup) {
-      if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
-      groupCount += 1;
-      // A key's folder ends with the first delimiter after the query's prefix: under the prefix
-      // `a/`, the key `a/b/c` is in the folder `a/b/`. The length is 0 if there is no such
-      // delimiter.
-      const folderLength = offsetAfterDelimiter(
-        keyBuffer,
-        userKeyLength,
-        query.prefix.length,
-        query.delimiter,
-      );
-      folder = folderLength === 0 ? undefined : keyBuffer.slice(0, folderLength);
-      writer.bytes16(folder ?? keyBuffer.subarray(0, userKeyLength));
-      groupKeys = groupBytes = 0;
-    }
-    groupKeys += 1;
-    groupBytes += userKeyLength + readValueLength(walk.bytes, walk.recordOffset);
+    groups.addKey(keyBuffer, userKeyLength, readValueLength(walk.bytes, walk.recordOffset));
   }
-  if (groupCount > 0) writer.u32(groupKeys).u64(groupBytes);
-  writer.patchU32(groupCountOffset, groupCount);
+  groups.endGroup();
+  writer.patchU32(groupCountOffset, groups.count);
   // `nextVersionKey` is the next unread key, at which the next slice resumes. Undefined at the end of the
   // range.
   const { nextVersionKey } = walk;
   writer.bytes16(nextVersionKey === undefined ? NONE : userKeyOf(nextVersionKey, userKeyOffset));
+}
+
+/** Takes keys in order. Writes a group's name when the group begins, and its sums when it ends. */
+class GroupWriter {
+  /** The number of groups that have begun. */
+  count = 0;
+  readonly #query: UsageQuery;
+  readonly #writer: ByteWriter;
+  /** The name of the current group, if that group is a folder. */
+  #folder: Uint8Array | undefined;
+  #groupKeys = 0;
+  #groupBytes = 0;
+
+  constructor(query: UsageQuery, writer: ByteWriter) {
+    this.#query = query;
+    this.#writer = writer;
+  }
+
+  addKey(keyBuffer: Uint8Array, keyLength: number, valueLength: number): void {
+    if (this.#folder === undefined || !isInFolder(keyBuffer, keyLength, this.#folder)) {
+      this.endGroup();
+      this.#beginGroup(keyBuffer, keyLength);
+    }
+    this.#groupKeys += 1;
+    this.#groupBytes += keyLength + valueLength;
+  }
+
+  endGroup(): void {
+    if (this.count > 0) this.#writer.u32(this.#groupKeys).u64(this.#groupBytes);
+  }
+
+  #beginGroup(keyBuffer: Uint8Array, keyLength: number): void {
+    const { prefix, delimiter } = this.#query;
+    // The length is 0 if the key has no delimiter after the prefix.
+    const folderLength = offsetAfterDelimiter(keyBuffer, keyLength, prefix.length, delimiter);
+    this.#folder = folderLength === 0 ? undefined : keyBuffer.slice(0, folderLength);
+    this.#writer.bytes16(this.#folder ?? keyBuffer.subarray(0, keyLength));
+    this.count += 1;
+    this.#groupKeys = 0;
+    this.#groupBytes = 0;
+  }
 }
 
 function isInFolder(keyBuffer: Uint8Array, keyLength: number, folder: Uint8Array): boolean {
