@@ -96,9 +96,9 @@ const ACCESS_STATUS_NAMES = new Map([
  */
 export function etcdStatusOf(cause: Failure): EtcdStatus {
   const reason = cause.extra?.['reason'];
-  const equivalent = REASONS.get(reason) ?? EQUIVALENTS[cause.code] ?? cause;
-  // A failure that already has one of etcd's error texts is not translated.
-  const { code, detail } = statusByText.has(cause.detail) ? cause : equivalent;
+  const isEtcdError = statusByText.has(cause.detail);
+  const translated = isEtcdError ? undefined : (REASONS.get(reason) ?? EQUIVALENTS[cause.code]);
+  const { code, detail } = translated ?? cause;
   const knownStatus = statusByText.get(detail);
   if (knownStatus !== undefined) return { code: knownStatus, message: detail };
   const isOverLimit =

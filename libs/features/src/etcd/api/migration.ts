@@ -1,4 +1,10 @@
-/** The methods that `kvstore import --from-etcd` needs beyond etcd's API. All are safe to retry. */
+/**
+ * The methods that `kvstore import --from-etcd` needs beyond etcd's API. All are safe to retry.
+ *
+ * Clients that move from etcd must never see the revision go back. So an import raises the store's
+ * revision above etcd's (a "jump"). A jump drops the store's history, so in a store that is in use
+ * it needs the user's consent (`drop_history`).
+ */
 import { levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract';
 import { needsOfWrite, type OperationContext, failureOfRejection } from '@kvstore/service';
@@ -53,9 +59,8 @@ export function serveMigration(registry: EtcdRegistry): void {
     return quotaRefusal(orThrow(quota), request) ?? { header };
   });
 
-  // Raises the store's revision above etcd's, so that clients never see it go back. The margin,
-  // `REVISIONS_AHEAD`, is large because etcd keeps issuing revisions during the import. A request
-  // with revision 0 changes nothing.
+  // Jumps to `REVISIONS_AHEAD` above etcd's revision. That lead is large, because etcd keeps
+  // issuing revisions during the import. A request with revision 0 changes nothing.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
     const { currentRevision: storeRevision } = await historyOf(keyspace, context);
@@ -86,9 +91,8 @@ export function serveMigration(registry: EtcdRegistry): void {
 }
 
 /**
- * Whether the store's revision must be raised (a "jump"). A jump gives the store a lead of
- * `REVISIONS_AHEAD` over etcd. No jump is needed while more than half of that lead remains.
- * Otherwise a retry with a slightly higher etcd revision would jump again.
+ * A jump is needed if the store has at most half of the full lead over etcd. If the full lead were
+ * required, a retry with a slightly higher etcd revision would jump again.
  */
 function needsJump(etcdRevision: number, storeRevision: Revision): boolean {
   return etcdRevision > 0 && storeRevision <= etcdRevision + REVISIONS_AHEAD / 2;

@@ -21,8 +21,9 @@ const STANDBY = 'this store is a standby, which serves only serializable reads';
  */
 interface RegionFence {
   /**
-   * The client for the port's own writes, which refuses them while this gateway holds no failover
-   * lease. Undefined if no failover witness (the arbiter between the regions) is configured.
+   * The client for the port's own writes under automatic failover. This client writes only
+   * while the gateway holds a failover lease, its time-limited right to serve as the primary.
+   * Undefined if no failover witness (the arbiter between the regions) is configured.
    */
   readonly client: KvClient | undefined;
   /** Returns the failure with which streams are refused, if any. */
@@ -57,10 +58,10 @@ export function ifRegionIsCurrent<Result>(
   const roleQuery = gateway.client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs);
   return Promise.all([read, roleQuery]).then(([result, answer]) => {
     const state = orThrow(answer).result;
-    const refusal = refusalFor(
-      mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined),
-    );
-    orThrow(refusal);
+    const whyNotCurrent =
+      mirror.follower.whyUnusable(state) ?? (state.role === 'standby' ? STANDBY : undefined);
+    // Throws if there is a refusal.
+    orThrow(refusalFor(whyNotCurrent));
     return result;
   });
 }

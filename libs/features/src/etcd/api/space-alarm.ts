@@ -75,7 +75,8 @@ export class SpaceAlarm {
    */
   async #recheckRefusal(quota: Quota | undefined): Promise<boolean> {
     await this.#recordingRefusal;
-    if (quota === undefined || hasMoreRoom(quota, this.#quotaAtRefusal ?? quota))
+    if (this.#quotaAtRefusal === undefined) return false;
+    if (quota === undefined || hasMoreRoom(quota, this.#quotaAtRefusal))
       this.#quotaAtRefusal = undefined;
     return this.#quotaAtRefusal !== undefined;
   }

@@ -70,13 +70,9 @@ export class EtcdTokens {
 
   constructor(secret: FrameSecret, thread?: GatewayThread) {
     this.#secrets = secret instanceof Uint8Array ? [secret] : secret;
-    // The callback runs when another thread reports the use of a token. Setting `sharedExpiryMs`
-    // keeps `#extend` from broadcasting that use again.
-    this.#threadChannel = thread?.channel<TokenUse>('etcd tokens', ({ token, atMs }) => {
-      const login = this.#cachedOrDecrypted(token);
-      if (login !== undefined)
-        this.#extend(token, { ...login, sharedExpiryMs: atMs + LIFETIME_MS }, atMs);
-    });
+    this.#threadChannel = thread?.channel<TokenUse>('etcd tokens', (use) =>
+      this.#onUseInOtherThread(use),
+    );
   }
 
   issue(proof: LoginProof, nowMs = Date.now()): string {
@@ -93,20 +89,27 @@ export class EtcdTokens {
    * `auth_token_file`.
    */
   authorizationOf(token: string, nowMs = Date.now()): string {
-    const login = this.#cachedOrDecrypted(token);
-    if (login === undefined || login.expiresAtMs <= nowMs) return `Bearer ${token}`;
-    const wasJustExtended =
-      this.#cache.has(token) && login.expiresAtMs > nowMs + LIFETIME_MS - EXTEND_MS;
-    if (!wasJustExtended) this.#extend(token, login, nowMs);
-    return login.authorization;
+    const decrypted = this.#cachedOrDecrypted(token);
+    if (decrypted === undefined || decrypted.expiresAtMs <= nowMs) return `Bearer ${token}`;
+    const lastExtendedAtMs = decrypted.expiresAtMs - LIFETIME_MS;
+    const wasJustExtended = this.#cache.has(token) && nowMs - lastExtendedAtMs < EXTEND_MS;
+    if (!wasJustExtended) this.#extend(token, decrypted, nowMs);
+    return decrypted.authorization;
+  }
+
+  #onUseInOtherThread({ token, atMs }: TokenUse): void {
+    const decrypted = this.#cachedOrDecrypted(token);
+    if (decrypted === undefined) return;
+    // Setting `sharedExpiryMs` keeps `#extend` from broadcasting this use again.
+    this.#extend(token, { ...decrypted, sharedExpiryMs: atMs + LIFETIME_MS }, atMs);
   }
 
   #cachedOrDecrypted(token: string): DecryptedToken | undefined {
-    let login = this.#cache.get(token);
+    let decrypted = this.#cache.get(token);
     for (const secret of this.#secrets) {
-      if (secret !== undefined) login ??= this.#decrypt(token, secret);
+      if (secret !== undefined) decrypted ??= this.#decrypt(token, secret);
     }
-    return login;
+    return decrypted;
   }
 
   #extend(token: string, { authorization, sharedExpiryMs }: DecryptedToken, nowMs: number): void {
@@ -120,6 +123,10 @@ export class EtcdTokens {
       expiresAtMs: expiryMs,
       sharedExpiryMs: shouldBroadcast ? expiryMs : sharedExpiryMs,
     });
+    this.#evictExpiredAndSurplus(nowMs);
+  }
+
+  #evictExpiredAndSurplus(nowMs: number): void {
     for (const [oldest, { expiresAtMs }] of this.#cache) {
       if (expiresAtMs > nowMs && this.#cache.size <= CACHED_TOKENS_MAX) break;
       this.#cache.delete(oldest);
@@ -155,15 +162,19 @@ function encodeProof(proof: LoginProof): string {
 }
 
 /**
- * Converts a login to an `Authorization` value. The argument is the result of `encodeProof`, split
- * at its commas. `join()` puts back the commas within a name or within JSON. A `Basic` login has no
- * commas, so `firstField` is all of it.
+ * Converts a login (the result of `encodeProof`), split at its commas, to an `Authorization` value.
+ * JSON and names may contain commas themselves, so their parts are joined again.
  */
 function toAuthorization([firstField = '', ...fields]: readonly string[]): string {
-  if (firstField === 'Ldap')
-    return ldapSessionCredentials(JSON.parse(fields.join()) as LdapSession);
-  const [passwordId = '', ...name] = fields;
-  return firstField === 'User' ? earlierLoginCredentials(name.join(), passwordId) : firstField;
+  if (firstField === 'Ldap') {
+    return ldapSessionCredentials(JSON.parse(fields.join(',')) as LdapSession);
+  }
+  if (firstField === 'User') {
+    const [passwordId = '', ...nameParts] = fields;
+    return earlierLoginCredentials(nameParts.join(','), passwordId);
+  }
+  // A `Basic` login has no commas, and is already an `Authorization` value.
+  return firstField;
 }
 
 function keyOf(secret: Uint8Array, salt: Uint8Array): Buffer {

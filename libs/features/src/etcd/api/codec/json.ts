@@ -41,8 +41,9 @@ export function encodeJson(layout: Layout, message: object): string {
 }
 
 /**
- * Encodes a response that may be too large for memory ("paged"). Each piece is either finished
- * bytes, or rows that are read and encoded while the response is sent.
+ * Encodes a response as a list of pieces. A range may have too many rows (key-value pairs) for
+ * memory. The response is then "paged": its rows are read a page at a time while it is sent. So a
+ * piece is either finished bytes, or such unread rows with the functions that will encode them.
  */
 export function jsonPieces(layout: Layout, message: Message): Piece[] {
   if (!isPaged(message)) return [Buffer.from(encodeJson(layout, message))];
@@ -64,6 +65,7 @@ function fieldPieces(message: Message, field: FieldLayout): Piece[] | undefined 
     return value ? [Buffer.from(JSON.stringify(toJsonValue(field, value)))] : undefined;
   const rows = pagedRowsOf(message, field);
   if (rows !== undefined) {
+    // Both functions run later, while the response is sent. A comma precedes all but the first row.
     const encode = (page: readonly object[], isFirst: boolean) =>
       Buffer.from((isFirst ? '' : ',') + page.map((row) => encodeJson(nestedLayout, row)).join());
     const encodeLarge = (large: LargeRow, isFirst: boolean) =>
@@ -77,7 +79,9 @@ function fieldPieces(message: Message, field: FieldLayout): Piece[] | undefined 
   return joinInBrackets('[', items, ']');
 }
 
-/** Streams a row whose value is stored in chunks: first its other fields, then the value in base64. */
+/**
+ * Streams a row whose value is stored in chunks: first its other fields, then the value in base64.
+ */
 async function* largeRowParts(
   layout: Layout,
   { row, parts: valueChunks }: LargeRow,
@@ -145,14 +149,17 @@ function scalarOf({ kind, names: enumNames }: FieldLayout, value: unknown): unkn
   if (kind === 'bool') return typeof value === 'boolean' ? value : undefined;
   if (kind === 'text') return typeof value === 'string' ? value : undefined;
   if (kind === 'bytes') {
+    // A last group of one character is invalid: its six bits do not make a byte.
     const isBase64 = typeof value === 'string' && value.length % 4 !== 1 && BASE64.test(value);
     return isBase64 ? Buffer.from(value, 'base64') : undefined;
   }
   if (enumNames.includes(value as string)) return enumNames.indexOf(value as string);
+  // What remains is an integer, or an enum given by its number.
   const digits = typeof value === 'number' ? String(value) : value;
   if (typeof digits !== 'string' || !INTEGER.test(digits)) return undefined;
   const exact = BigInt(digits);
-  if (BigInt.asIntN(64, exact) !== exact) return undefined;
+  const fitsInt64 = BigInt.asIntN(64, exact) === exact;
+  if (!fitsInt64) return undefined;
   return kind === 'id' ? exact : Number(exact);
 }
 
@@ -164,7 +171,8 @@ function toJsonObject({ fields }: Layout, message: Message): Message {
   const json: Message = {};
   for (const field of fields) {
     const value = message[field.name];
-    if (!value || (value as { length?: number }).length === 0) continue;
+    const isDefault = !value || (value as { length?: number }).length === 0;
+    if (isDefault) continue;
     json[field.name] = field.isList
       ? (value as unknown[]).map((item) => toJsonValue(field, item))
       : toJsonValue(field, value);

@@ -5,10 +5,11 @@ import { defaultMessage, type Field, type Schema } from '../schema.ts';
 
 export type Message = Record<string, unknown>;
 
-/** One field of a message. For an enum field, `enumNames` lists the enum's values by number. */
+/** One field of a message. */
 export interface FieldLayout extends Pick<Field, 'number' | 'kind'> {
   readonly name: string;
   readonly isList: boolean;
+  /** For an enum field, the names of the enum's values by number. */
   readonly names: readonly string[];
   /** The layout of a nested message. */
   nestedLayout: Layout | undefined;

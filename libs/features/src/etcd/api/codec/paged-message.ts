@@ -16,13 +16,12 @@ interface RowsPiece {
   encodeLarge(large: LargeRow, isFirst: boolean): AsyncIterable<Uint8Array>;
 }
 
-/**
- * Returns the paged rows to send in one field of a message. `slot` describes the field, and
- * `slot.nestedLayout` is the layout of the field's message type. Returns undefined if that type is not
- * `KeyValue`, or if the message's paged rows are absent or empty (their encoded size is 0).
- */
-export function pagedRowsOf({ paged }: MaybePaged, slot: FieldLayout): PagedRows | undefined {
-  return slot.nestedLayout?.schema === KeyValue && paged?.protobufBytes !== 0 ? paged : undefined;
+/** Returns the message's paged rows, if it has any and `field` is the field that holds rows. */
+export function pagedRowsOf({ paged }: MaybePaged, field: FieldLayout): PagedRows | undefined {
+  const holdsRows = field.nestedLayout?.schema === KeyValue;
+  if (!holdsRows || paged === undefined) return undefined;
+  const isEmpty = paged.protobufBytes === 0;
+  return isEmpty ? undefined : paged;
 }
 
 /** Yields the encoded response, reading rows page by page. Throws `FailureException`. */

@@ -68,6 +68,7 @@ async function* largeRowParts(
   fieldNumber: number,
   { row, valueBytes, parts }: LargeRow,
 ): AsyncGenerator<Uint8Array> {
+  // A lease of 0 is omitted, which holds the field back until after the value.
   writeKeyValue(sharedWriter.clear(), { ...row, lease: 0n });
   const beforeValue = sharedWriter.bytesHeader(5, valueBytes).finish();
   const afterValue = sharedWriter.clear().bigInt(6, row.lease).finish();
@@ -92,6 +93,7 @@ export function protobufLength(pieces: readonly Piece[]): number {
  */
 function fieldHead(fieldNumber: number, length: number): Buffer {
   const head = sharedWriter.clear().entryInt(fieldNumber, length).finish();
+  // The wire type is in the low three bits of the first byte, and is 0 for an integer.
   head.writeUInt8(head.readUInt8() | WireType.bytes);
   return head;
 }
@@ -144,9 +146,12 @@ function writeFields(writer: ProtoWriter, { fields }: Layout, message: Message):
   for (const field of fields) {
     const value = message[field.name];
     if (!value) continue;
-    if (field.isList) for (const item of value as unknown[]) writeValue(writer, field, item);
-    else if (field.kind !== 'bytes' || (value as Uint8Array).length > 0)
-      writeValue(writer, field, value);
+    if (field.isList) {
+      for (const item of value as unknown[]) writeValue(writer, field, item);
+      continue;
+    }
+    const isEmptyBytes = field.kind === 'bytes' && !(value as Uint8Array).length;
+    if (!isEmptyBytes) writeValue(writer, field, value);
   }
 }
 

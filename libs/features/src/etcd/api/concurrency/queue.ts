@@ -74,7 +74,10 @@ export class CandidateQueue {
     return { header, kv: (await this.#kvService.range(valueRequest, this.#context)).kvs?.[0] };
   }
 
-  /** Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed meanwhile. */
+  /**
+   * Joins the queue and waits to be first. The result has no `kv` if the caller's key was removed
+   * meanwhile.
+   */
   async acquire(requestedLease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Holder> {
     const lease = requestedLease || (await this.#grantLease());
     const key = suffixed(this.#candidatesRequest.key, lease.toString(16));
@@ -88,11 +91,10 @@ export class CandidateQueue {
     let kvs = joinResponse.responses?.[1]?.response_range?.kvs;
     try {
       for (;;) {
-        const kv = kvs?.find((each) => hasKey(each, key));
-        const predecessor =
-          kv && kvs?.findLast((each) => each.create_revision < kv.create_revision);
-        // Either the caller's key is the oldest, or that key was removed and `kv` is undefined.
-        if (predecessor === undefined) return { header, kv };
+        const own = kvs?.find((each) => hasKey(each, key));
+        if (own === undefined) return { header, kv: undefined };
+        const predecessor = kvs?.findLast((each) => each.create_revision < own.create_revision);
+        if (predecessor === undefined) return { header, kv: own };
         // Wait until the predecessor or the caller's own key is removed. Then list the candidates
         // again, because older ones may remain.
         const isRelevant = (change: Change): boolean =>

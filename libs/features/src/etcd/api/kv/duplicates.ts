@@ -3,7 +3,8 @@
  * or both put and delete a key, even in a branch that is not taken. Deletes may overlap each other.
  *
  * Sets of keys are represented as bit masks. The keys of all puts are sorted, and bit n stands for
- * the key at index n.
+ * the key at index n. If a Txn puts a, c and e, then the put of c has the mask 0b010, and a delete
+ * from b to f has 0b110. The two masks share a bit, so these writes conflict.
  */
 import { FailureException } from '@kvstore/contract';
 import type { Branch, Leaf, NestedOperation } from '@kvstore/state-machine';
@@ -24,8 +25,8 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
   const repeatsKey = keys.some(
     (key, at) => at > 0 && compareBytes(key, keys[at - 1] as Uint8Array) === 0,
   );
-  // Puts of distinct keys cannot conflict. In any other case, walk the Txn: `checkOperation` throws on a
-  // duplicate, and its result is not needed here.
+  // Puts of distinct keys cannot conflict. In any other case, walk the Txn: `checkOperation` throws
+  // on a duplicate, and its result is not needed here.
   if (hasDeletes || repeatsKey) checkOperation({ kind: 'branch', ...root }, keys);
 }
 
@@ -37,15 +38,26 @@ function checkOperation(operation: NestedOperation, keys: readonly Uint8Array[])
   if (operation.kind === 'range') return { put: 0n, deleted: 0n };
   if (operation.kind === 'branch')
     return union(checkSequence(operation.success, keys), checkSequence(operation.failure, keys));
-  // An undefined `end` means a single key, and an empty one means no upper bound.
-  const end = operation.kind === 'put' ? undefined : operation.end;
-  const before = leadingMask(keys, (key) => compareBytes(key, operation.key) < 0);
+  return operation.kind === 'put'
+    ? { put: rangeMask(keys, operation.key, undefined), deleted: 0n }
+    : { put: 0n, deleted: rangeMask(keys, operation.key, operation.end) };
+}
+
+/**
+ * Returns the mask of the keys from `start` up to, but excluding, `end`. An undefined `end` means
+ * only the key `start`, and an empty one means no upper bound.
+ */
+function rangeMask(
+  keys: readonly Uint8Array[],
+  start: Uint8Array,
+  end: Uint8Array | undefined,
+): bigint {
+  const beforeStart = leadingMask(keys, (key) => compareBytes(key, start) < 0);
   const upToEnd = leadingMask(keys, (key) => {
-    if (end === undefined) return compareBytes(key, operation.key) <= 0;
+    if (end === undefined) return compareBytes(key, start) <= 0;
     return end.length === 0 || compareBytes(key, end) < 0;
   });
-  const mask = upToEnd & ~before;
-  return operation.kind === 'put' ? { put: mask, deleted: 0n } : { put: 0n, deleted: mask };
+  return upToEnd & ~beforeStart;
 }
 
 function checkSequence(

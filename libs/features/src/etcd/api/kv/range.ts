@@ -1,7 +1,9 @@
 /**
- * etcd's Range: chooses what to scan, then applies the request's filters, order and limit. A result
- * that is too large for memory is "paged": its rows are read once to measure them, and again while
- * they are sent. A scan for 'attributes' reads keys without their values.
+ * etcd's Range: chooses what to scan, then applies the request's filters, order and limit. A scan
+ * for 'attributes' reads keys without their values.
+ *
+ * A result that is too large for memory is "paged". gRPC sends the size of a message first, so the
+ * rows of such a result are read twice: once to measure them, and again while they are sent.
  */
 import { FailureException } from '@kvstore/contract';
 import type { ReadPoint } from '@kvstore/state-machine';
@@ -40,6 +42,7 @@ export function scanOf(request: RangeRequest): ScanOptions {
   const { sort_order: order, sort_target: target } = request;
   if (request.count_only) return { give: 'count', reverse: false, limit: 0 };
   const give = request.keys_only && target !== SortTarget.VALUE ? 'attributes' : 'entries';
+  // Filters are applied after the scan, so a filtered scan cannot stop at the limit.
   const limit = hasFilter(request) ? Infinity : limitOf(request);
   if (target === SortTarget.KEY) return { give, reverse: order === SortOrder.DESCEND, limit };
   // With a sort target but no sort order, etcd reads only the first `limit + 1` keys and sorts
@@ -98,7 +101,7 @@ async function pagedByKey(
       matching.length = rows.length = 0;
     }
   });
-  return { header, paged, more: (hasFilter(request) ? matchCount : count) > limit, count };
+  return { header, paged, more: hasMore(request, matchCount, count), count };
 }
 
 /**
@@ -149,14 +152,12 @@ async function pagedByValue(
   const paged = await reads.measurePagedRows(() =>
     request.keys_only ? [kvs.map(withoutValue)] : reads.readKeysInBatches(kvs, readPoint),
   );
-  return { header, paged, more: (hasFilter(request) ? matching.length : count) > limit, count };
+  return { header, paged, more: hasMore(request, matching.length, count), count };
 }
 
 /**
  * Builds the response from rows in memory, which were read by `scanOf(request)`. A large value is
- * stored in chunks, which the scan has not read. The chunks are read here: for all rows if they are
- * sorted by value, and otherwise only for the selected rows. If the selected rows turn out too
- * large, the response is paged after all.
+ * stored in chunks, which the scan has not read. `withFullValues` reads them.
  */
 export async function rangeResponse(
   request: RangeRequest,
@@ -166,6 +167,7 @@ export async function rangeResponse(
 ): Promise<RangeResponse & MaybePaged> {
   const { rows, count } = scanned;
   const hasChunks = rows.some((row) => row.chunked);
+  // Sorting by value needs the chunks of all rows. Otherwise those of the selected rows are enough.
   const sortsByChunkedValues = hasChunks && request.sort_target === SortTarget.VALUE;
   const sortable = sortsByChunkedValues
     ? { rows: await reads.withFullValues(rows), count }
@@ -173,7 +175,9 @@ export async function rangeResponse(
   const response = selectRows(request, sortable, header);
   const { kvs } = response;
   if (kvs === undefined || kvs.length === 0) return response;
-  if (!reads.tryAdmitUnpaged(kvs))
+  // If the selected rows turn out too large, the response is paged after all.
+  const isAdmitted = reads.tryAdmitUnpaged(kvs);
+  if (!isAdmitted)
     return { ...response, kvs: undefined, paged: await reads.measurePagedRows(() => [kvs]) };
   return hasChunks ? { ...response, kvs: await reads.withFullValues(kvs) } : response;
 }
@@ -189,9 +193,7 @@ export function selectRows(
   const limit = limitOf(request);
   const isFiltered = hasFilter(request);
   let kvs = isFiltered ? rows.filter((row) => matchesFilters(request, row)) : rows;
-  // Without a filter, the scan may have stopped at the limit, so `count` (all keys in the range)
-  // tells whether there are more.
-  const more = (isFiltered ? kvs.length : count) > limit;
+  const more = hasMore(request, kvs.length, count);
   if (target !== SortTarget.KEY) {
     const ascending = COMPARATORS[target] as Comparator;
     kvs = kvs.toSorted(order === SortOrder.DESCEND ? (a, b) => ascending(b, a) : ascending);
@@ -216,6 +218,12 @@ function withoutValue(row: Row): Row {
 
 function limitOf({ limit }: RangeRequest): number {
   return limit > 0 ? limit : Infinity;
+}
+
+/** Whether the limit has cut the result short. */
+function hasMore(request: RangeRequest, matchingRows: number, keysInRange: number): boolean {
+  // Without a filter, the scan may have stopped at the limit, so its rows do not tell.
+  return (hasFilter(request) ? matchingRows : keysInRange) > limitOf(request);
 }
 
 function hasFilter(request: RangeRequest): boolean {

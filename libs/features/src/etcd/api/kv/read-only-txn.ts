@@ -58,12 +58,13 @@ async function compareHoldsForSpan(
     reverse: false,
     limit: Infinity,
   })) {
-    isEmpty &&= rows.length === 0;
+    if (rows.length > 0) isEmpty = false;
     for await (const row of give === 'entries' ? reads.eachWithValue(rows) : rows) {
       if (!compareHoldsForRow(compare, row)) return false;
     }
   }
-  return !isEmpty || spanCompareHolds(compare, undefined, () => NO_BYTES);
+  if (isEmpty) return spanCompareHolds(compare, undefined, () => NO_BYTES);
+  return true;
 }
 
 function compareHoldsForRow(compare: SpanCompare, row: Row): boolean {

@@ -1,13 +1,16 @@
 /**
- * The reads of one request, with the permissions of its caller and within its time limit. Failures
- * are thrown as `FailureException`.
+ * The reads of one etcd request, with the permissions of its caller and within its time limit.
+ * Failures are thrown as `FailureException`.
  *
  * A span is one key or a range of keys. A row is one key with its value, and a page holds the rows
  * that one read from a storage returns. A large value is stored in chunks, which are read
  * separately from its row. A `ReadPoint` is the revision and log time at which data is read.
  *
- * A small response is built in memory. A large one is "paged": its rows are read once to measure
- * their size, and again while they are sent.
+ * etcd's API returns a whole range in one message of up to 2 GiB, which may not fit in memory. A
+ * message begins with its length, so its rows cannot simply be streamed either. Hence two ways:
+ *   - A small response is built in memory (`scanIfSmall`).
+ *   - A large one is "paged". Its rows are read once to measure their size (`measurePagedRows`),
+ *     and again, at the same read point, while they are sent (`#readAgain`).
  *
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
  * one page at a time, and a large value one chunk.
@@ -117,7 +120,9 @@ export class RequestReader {
    * applies to each read, and only the client limits the total time.
    */
   #isLarge = false;
+  /** Set by `close`. Measuring then stops, but paged rows can still be sent. */
   #isClosed = false;
+  /** Set when the second read of paged rows begins. */
   #isSending = false;
 
   /** `options` apply to the first read. */
@@ -382,8 +387,11 @@ export class RequestReader {
 
   /**
    * Yields the pages of a range, all at one read point: `requestedPoint`, or else that of the first page.
-   * Once the limit of rows is reached, the remaining keys are only counted. Each page stays
-   * reserved in memory until the caller releases it.
+   * Each page stays reserved in memory until the caller releases it.
+   *
+   * The response needs the number of all keys in the span, even beyond the limit of rows. With
+   * `countsRest`, the page that reaches the limit also counts all later keys, if the storage has
+   * time. Otherwise further pages follow, which only count.
    */
   async *#rangePages(
     { key, end }: Span,
@@ -392,7 +400,7 @@ export class RequestReader {
   ): AsyncGenerator<Page> {
     let returnedRows = 0;
     let at = requestedPoint;
-    let count = 0;
+    let countedKeys = 0;
     let from = key;
     let to = end;
     for (;;) {
@@ -416,15 +424,12 @@ export class RequestReader {
       };
       const page = await this.#readPage(query);
       if (at === undefined) this.continueFromRevision(page.at.revision);
-      ({ at } = page);
-      count += page.count;
+      at = page.at;
+      countedKeys += page.count;
       returnedRows += page.rows.length;
       yield page;
-      // The response needs the number of all keys in the span, even beyond the limit. With
-      // `countsRest`, the page that reaches the limit also counts all later keys, if the storage
-      // has time. More keys have then been counted than returned, and the scan is done. Otherwise
-      // count-only pages follow.
-      const hasCountedRest = give !== 'count' && count > returnedRows;
+      // A page with rows counts more keys than it returns only if `countsRest` took effect.
+      const hasCountedRest = give !== 'count' && countedKeys > returnedRows;
       if (page.resumeAt === undefined || hasCountedRest) return;
       if (query.reverse) to = page.resumeAt;
       else from = page.resumeAt;
@@ -478,16 +483,18 @@ export class RequestReader {
           const bytes = encodedBytesOf(rows);
           unsentBytes -= bytes;
           assert(unsentBytes >= 0, 'a range has grown within one revision');
+          // A row with a chunked value is always alone in its batch.
           const row = rows[0] as Row;
           const { chunked } = row;
-          // Reserve the memory for sending this batch. A chunked value has yet to be read, so wait
-          // until there is room for its chunks.
-          //
-          // Other rows are in memory already, and need room only for their encoded copy. Take that
-          // room even beyond the limit, because sending the rows is what frees them.
           const heldBytes = chunked ? 2 * Limits.inlineBytesMax : bytes;
-          if (chunked) await this.reserve(heldBytes);
-          else this.#memory.forceReserve(heldBytes);
+          if (chunked) {
+            // The value has yet to be read, so wait until there is room for its chunks.
+            await this.reserve(heldBytes);
+          } else {
+            // The rows are in memory already, and need room only for their encoded copy. Take it
+            // even beyond the limit, because sending the rows is what frees them.
+            this.#memory.forceReserve(heldBytes);
+          }
           // When memory is short, only one response at a time may reserve more. This response has
           // what it needs, so let another one take its turn.
           this.#memory.finishGrowing();

@@ -49,11 +49,8 @@ export interface Decision extends Pick<NestedOutcome, 'revision' | 'branches' | 
 type Draft<Message> = { -readonly [Field in keyof Message]: Message[Field] };
 
 const PLAIN_RANGE = defaultMessage(RangeRequest);
-/**
- * A scan's `give` selects what is read for each key: `entries` includes the value, and `attributes`
- * does not.
- */
-const EVERYTHING: ScanOptions = { give: 'entries', reverse: false, limit: Infinity };
+const ALL_WITH_VALUES: ScanOptions = { give: 'entries', reverse: false, limit: Infinity };
+const ALL_WITHOUT_VALUES: ScanOptions = { give: 'attributes', reverse: false, limit: Infinity };
 
 export class TxnResponseBuilder {
   readonly #decision: Decision;
@@ -62,6 +59,7 @@ export class TxnResponseBuilder {
   readonly #writtenSpans: Span[] = [];
   /** The reads that are still needed. Each fills in one response. */
   readonly #pendingReads: (() => Promise<void>)[] = [];
+  /** Positions in the decision's `branches` and `deleted`, which are in the order of the walk. */
   #nextBranchIndex = 0;
   #nextDeleteIndex = 0;
 
@@ -124,6 +122,7 @@ export class TxnResponseBuilder {
 
   #answerDelete(request: DeleteRangeRequest): ResponseOp {
     const span = spanOf(request);
+    // Counted before this delete is added: `prev_kvs` shows the range just before the delete.
     const writeCount = this.#writtenSpans.length;
     const deleted = this.#decision.deleted[this.#nextDeleteIndex++];
     if (deleted !== 0) this.#writtenSpans.push(span);
@@ -150,6 +149,7 @@ export class TxnResponseBuilder {
     const writeCount = this.#writtenSpans.length;
     const response: Draft<ResponseOp> = { response_range: undefined };
     this.#pendingReads.push(async () => {
+      // A range that names a revision is read there. With 0, it sees the Txn's earlier writes.
       const revision = request.revision as Revision;
       response.response_range = await (revision > 0
         ? readRange(request, { revision, logTime: undefined }, () => header, this.#reads)
@@ -193,8 +193,8 @@ export class TxnResponseBuilder {
   }
 
   /**
-   * Reconstructs a span as it was midway through the Txn. Keys within `earlierWrites` come from the state
-   * after the Txn, and all others from the state before.
+   * Reconstructs a span as it was midway through the Txn. Keys within `earlierWrites` come from
+   * the state after the Txn, and all others from the state before.
    */
   async #scanMidway(
     earlierWrites: readonly Span[],
@@ -202,8 +202,8 @@ export class TxnResponseBuilder {
     span: Span,
     scan: ScanOptions,
   ): Promise<ScanResult> {
-    const fullScan: ScanOptions =
-      scan.give === 'entries' ? EVERYTHING : { ...EVERYTHING, give: 'attributes' };
+    // The order and the limit of `scan` can be applied only after the two states are combined.
+    const fullScan = scan.give === 'entries' ? ALL_WITH_VALUES : ALL_WITHOUT_VALUES;
     const { rows: rowsBefore } = await this.#reads.scan(span, this.#decision.before, fullScan);
     const { rows: rowsAfter } = await this.#reads.scan(span, after, fullScan);
     const rows = [
@@ -242,6 +242,7 @@ function filterBySpans(
     let span = remainingSpans.at(-1);
     while (span !== undefined && byKey(span, row) <= 0) {
       if (contains(span, row.key)) return keepInside;
+      // The span begins at or before the row without containing it, so it ends before the row.
       remainingSpans.pop();
       span = remainingSpans.at(-1);
     }

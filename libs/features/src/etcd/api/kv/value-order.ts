@@ -4,6 +4,9 @@
  * the value first differs from the pivot, and the next few bytes. Sorting the ranks puts most
  * values in order, however long their common prefix is. Each group of values whose ranks tie gets
  * another pass.
+ *
+ * Example: against the pivot `user-500`, the value `user-72` has the rank "above the pivot, 5 bytes
+ * shared, then `72`".
  */
 import { compareBytes } from '@kvstore/std';
 
@@ -16,12 +19,18 @@ type ValuesOf<Item> = (items: readonly Item[]) => AsyncIterable<Uint8Array>;
 
 interface Rank<Item> {
   readonly item: Item;
-  /** The sign of the comparison with the pivot. */
+  /** -1 if the value is below the pivot, 0 if it is equal, and 1 if it is above. */
   readonly side: number;
   /** The length of the prefix that the value shares with the pivot. */
   readonly sharedPrefixLength: number;
   /** The bytes after that prefix, as Latin-1. */
   readonly excerpt: string;
+}
+
+/** Items that are adjacent in the result. */
+interface Group<Item> {
+  readonly items: readonly Item[];
+  readonly isSorted: boolean;
 }
 
 /** Items with equal values keep their order. `direction` is 1 for ascending and -1 for descending. */
@@ -31,7 +40,8 @@ export async function sortedByValue<Item>(
   direction: number,
 ): Promise<Item[]> {
   const sorted: Item[] = [];
-  const stack = [{ items, isSorted: false }];
+  // The groups that have yet to go into `sorted`. The top group comes next in the order.
+  const stack: Group<Item>[] = [{ items, isSorted: false }];
   for (let group = stack.pop(); group !== undefined; group = stack.pop()) {
     if (group.isSorted || group.items.length < 2) {
       for (const item of group.items) sorted.push(item);
@@ -40,19 +50,19 @@ export async function sortedByValue<Item>(
     const ranks = await ranksOf(group.items, valuesOf);
     ranks.sort((a, b) => direction * compareRanks(a, b));
     // Push the groups of tied ranks from the last to the first, so that the first is popped next.
-    while (ranks.length > 0) {
-      const last = ranks.at(-1) as Rank<Item>;
-      const firstTieIndex = ranks.findLastIndex((each) => compareRanks(each, last) !== 0) + 1;
-      const ties = ranks.splice(firstTieIndex);
-      // An excerpt shorter than `EXCERPT_BYTES` reaches the end of its value. The tied values are
-      // then equal, and need no further pass.
-      stack.push({
-        items: ties.map(({ item }) => item),
-        isSorted: last.excerpt.length < EXCERPT_BYTES,
-      });
-    }
+    while (ranks.length > 0) stack.push(takeLastTies(ranks));
   }
   return sorted;
+}
+
+/** Removes the last of the sorted `ranks` and all that tie with it, and returns their items. */
+function takeLastTies<Item>(ranks: Rank<Item>[]): Group<Item> {
+  const last = ranks.at(-1) as Rank<Item>;
+  const lastDifferentIndex = ranks.findLastIndex((each) => compareRanks(each, last) !== 0);
+  const ties = ranks.splice(lastDifferentIndex + 1);
+  // A short excerpt reaches the end of its value, so no later byte can break the tie.
+  const areValuesEqual = last.excerpt.length < EXCERPT_BYTES;
+  return { items: ties.map(({ item }) => item), isSorted: areValuesEqual };
 }
 
 /** Makes one pass: ranks each item against the pivot, which is the value of the middle item. */
@@ -61,12 +71,15 @@ async function ranksOf<Item>(
   valuesOf: ValuesOf<Item>,
 ): Promise<Rank<Item>[]> {
   const ranks: Rank<Item>[] = [];
-  const middle = items.length >> 1;
+  const middle = Math.floor(items.length / 2);
   // The outer loop runs once. It is a loop because `valuesOf` keeps the pivot's memory reserved
   // only until the iteration moves on.
   for await (const pivot of valuesOf(items.slice(middle, middle + 1))) {
-    for await (const value of valuesOf(items))
-      ranks.push(rankOf(items[ranks.length] as Item, value, pivot));
+    let index = 0;
+    for await (const value of valuesOf(items)) {
+      ranks.push(rankOf(items[index] as Item, value, pivot));
+      index += 1;
+    }
   }
   return ranks;
 }
@@ -81,7 +94,7 @@ function rankOf<Item>(item: Item, value: Uint8Array, pivot: Uint8Array): Rank<It
   return {
     item,
     side,
-    sharedPrefixLength: sharedPrefixLength,
+    sharedPrefixLength,
     excerpt: Buffer.from(next).toString('latin1'),
   };
 }

@@ -1,12 +1,13 @@
 /**
- * The send queue of one watch stream, which carries the responses of several watches. The field
- * `to` of a queued item is the watch that the item is for. The outbox also fetches the data that is
- * missing from events (the key's previous entry, and values that are stored in chunks). It does so
- * for up to `batchEventsMax` queued events at a time, called a batch.
+ * The send queue of one etcd watch stream, which carries the responses of several watches.
  *
- * An event moves from `#queue` into a batch, and then into `#partialEvents` until its response is
- * complete. An event from before its watch was created then also waits in `#gathered` (invariant
- * 4).
+ * A change cannot always be sent as it arrives. The client may be slow, or the event may need data
+ * that must be read first: the key's previous entry, or a value that is stored in chunks. Such a
+ * change passes through these stages:
+ *   - `#queue` holds it, in an item whose field `to` is the watch.
+ *   - A batch takes up to `batchEventsMax` events from the queue, and reads their missing data.
+ *   - `#partialEvents` collects the events of one revision, which may span several batches.
+ *   - The complete revision is sent, or waits in `#gathered` if it is a past one (invariant 4).
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
@@ -58,7 +59,9 @@ export interface OutboxOwner<Watch extends Recipient> {
 export interface OutboxLimits {
   /** How many previous entries are read concurrently. Each may be up to 320 KiB. */
   readonly batchEventsMax: number;
-  /** The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value. */
+  /**
+   * The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value.
+   */
   readonly queueBytesMax: number;
   /**
    * The size above which a response is split into fragments, if its watch allows that. Also the
@@ -78,12 +81,14 @@ interface RevisionEvents<Watch> {
   readonly revision: number;
   readonly changes: readonly Change[];
   /** False if further slices of the same revision follow. */
-  readonly isLast: boolean;
+  readonly endsRevision: boolean;
   /** The bytes freed when this item is dequeued. The last slice counts for the whole revision. */
   readonly bytes: number;
 }
 
-/** Past revisions of one watch, each complete, that are gathered into one response (invariant 4). */
+/**
+ * Past revisions of one watch, each complete, that are gathered into one response (invariant 4).
+ */
 interface Gathered<Watch> {
   readonly to: Watch;
   readonly events: WatchEvent[];
@@ -116,7 +121,10 @@ export class Outbox<Watch extends Recipient> {
   /** Events of a revision whose response is not complete yet. */
   #partialEvents: WatchEvent[] = [];
   #partialBytes = 0;
-  /** Past revisions that share a response. They are sent before anything else, and at the latest when the queue is empty. */
+  /**
+   * Past revisions that share a response. They are sent before anything else, and at the latest
+   * when the queue is empty.
+   */
   #gathered: Gathered<Watch> | undefined;
   /** Resolved when the output has room again. Undefined unless the output is full. */
   #drainWaiter: PromiseWithResolvers<void> | undefined;
@@ -162,7 +170,7 @@ export class Outbox<Watch extends Recipient> {
    * queue. If this returns false, add no more events until `onRoomAvailable` is called.
    */
   addEvents(recipient: Watch, revision: number, changes: readonly Change[]): boolean {
-    const bytes = bytesOf(changes);
+    const bytes = inlineBytesOf(changes);
     const isSmall = bytes <= Math.min(SMALL_MESSAGE_BYTES, this.#limits.fragmentBytes);
     const isReadyToSend =
       isSmall && changes.every((change) => !needsPrevious(recipient, change) && !hasChunks(change));
@@ -172,14 +180,14 @@ export class Outbox<Watch extends Recipient> {
       this.#send({ id: recipient.id, revision, events });
       return true;
     }
-    // A revision above `queueBytesMax` fills the queue, and so pauses its watch. A paused watch
-    // keeps memory reserved for the whole revision, in a reservation that all streams share. The
-    // excess is counted there, so count at most `queueBytesMax` here.
+    // Count at most `queueBytesMax`, because the excess is counted elsewhere. A larger revision
+    // fills the queue, which pauses its watch. A paused watch keeps memory reserved for the whole
+    // revision, in a reservation that all streams share.
     this.#enqueue({
       to: recipient,
       revision,
       changes,
-      isLast: true,
+      endsRevision: true,
       bytes: Math.min(bytes, this.#limits.queueBytesMax),
     });
     return !this.isFull;
@@ -203,7 +211,7 @@ export class Outbox<Watch extends Recipient> {
   #enqueue(item: Item<Watch>): void {
     if (this.#isClosed) return;
     this.#queue.push(item);
-    this.#addQueuedBytes('response' in item ? EVENT_BYTES : item.bytes);
+    this.#addQueuedBytes(queuedBytesOf(item));
     if (this.#isSending) return;
     this.#isSending = true;
     // Deferred, so that the revisions that arrive in this event loop turn form one batch.
@@ -248,7 +256,7 @@ export class Outbox<Watch extends Recipient> {
       if (this.#gathered !== undefined && !canShareResponse(item, this.#gathered))
         await this.#sendGathered();
       if (this.#isClosed) return;
-      this.#addQueuedBytes('response' in item ? -EVENT_BYTES : -item.bytes);
+      this.#addQueuedBytes(-queuedBytesOf(item));
       if (item.to?.hasFailed === true) continue;
       if ('response' in item) this.#send(item.response);
       else await this.#sendEvents(item, previousResults[index] ?? []);
@@ -263,21 +271,31 @@ export class Outbox<Watch extends Recipient> {
     const { batchEventsMax } = this.#limits;
     const [first] = this.#queue;
     if (first !== undefined && 'changes' in first && first.changes.length > batchEventsMax) {
-      const changes = first.changes.slice(this.#eventsTaken, this.#eventsTaken + batchEventsMax);
-      this.#eventsTaken += batchEventsMax;
-      if (this.#eventsTaken < first.changes.length && !first.to.hasFailed)
-        return [{ ...first, changes, isLast: false, bytes: 0 }];
-      // This is the last slice, or the watch has failed and needs no further slices.
-      this.#eventsTaken = 0;
-      this.#queue.shift();
-      return [{ ...first, changes }];
+      return [this.#takeSlice(first)];
     }
-    let events = 0;
-    const end = this.#queue.findIndex((item) => {
-      events += 'response' in item ? 1 : item.changes.length;
-      return events > batchEventsMax;
-    });
-    return this.#queue.splice(0, end < 0 ? this.#queue.length : end);
+    let itemCount = 0;
+    let eventCount = 0;
+    for (const item of this.#queue) {
+      eventCount += 'response' in item ? 1 : item.changes.length;
+      if (eventCount > batchEventsMax) break;
+      itemCount += 1;
+    }
+    return this.#queue.splice(0, itemCount);
+  }
+
+  /** Takes the next slice of the queue's first item. The item is dequeued with its last slice. */
+  #takeSlice(first: RevisionEvents<Watch>): RevisionEvents<Watch> {
+    const start = this.#eventsTaken;
+    const end = start + this.#limits.batchEventsMax;
+    const changes = first.changes.slice(start, end);
+    const needsMoreSlices = end < first.changes.length && !first.to.hasFailed;
+    if (needsMoreSlices) {
+      this.#eventsTaken = end;
+      return { ...first, changes, endsRevision: false, bytes: 0 };
+    }
+    this.#eventsTaken = 0;
+    this.#queue.shift();
+    return { ...first, changes };
   }
 
   async #readPrevious(item: Item<Watch>): Promise<(KvEntry | Failure | undefined)[]> {
@@ -298,7 +316,7 @@ export class Outbox<Watch extends Recipient> {
    * oversized response fails the watch.
    */
   async #sendEvents(
-    { to: recipient, revision, changes, isLast }: RevisionEvents<Watch>,
+    { to: recipient, revision, changes, endsRevision }: RevisionEvents<Watch>,
     previousResults: readonly (KvEntry | Failure | undefined)[],
   ): Promise<void> {
     const { fragmentBytes, responseBytesMax } = this.#limits;
@@ -319,7 +337,7 @@ export class Outbox<Watch extends Recipient> {
         if (this.#isClosed) return;
         this.#partialEvents.push(await this.#eventOf(change, previousEntry));
       }
-      if (!isLast) {
+      if (!endsRevision) {
         // The revision continues in the next batch. If other watches wait for memory, send the
         // events so far as a fragment, so that `#sendBatch` can release the reservation.
         const shouldFreeMemory =
@@ -416,6 +434,10 @@ export class Outbox<Watch extends Recipient> {
   }
 }
 
+function queuedBytesOf(item: Item<Recipient>): number {
+  return 'response' in item ? EVENT_BYTES : item.bytes;
+}
+
 function canShareResponse<Watch extends Recipient>(
   item: Item<Watch>,
   { to: recipient }: Gathered<Watch>,
@@ -434,7 +456,7 @@ function hasChunks({ record }: Change): boolean {
   return record.kind === 'value' && record.chunks !== undefined;
 }
 
-function bytesOf(changes: readonly Pick<Change, 'key' | 'record'>[]): number {
+function inlineBytesOf(changes: readonly Pick<Change, 'key' | 'record'>[]): number {
   let bytes = 0;
   for (const { key, record } of changes) {
     bytes += EVENT_BYTES + key.length + (record.kind === 'value' ? record.value.length : 0);

@@ -30,14 +30,16 @@ export class ResponseMemory {
    * already has a reservation.
    */
   async reserve(bytes: number): Promise<void> {
-    if (this.#large === undefined)
-      await (this.#ordinary ??= this.#memory.messages.hold(bytes)).granted;
+    if (this.#large !== undefined) return;
+    this.#ordinary ??= this.#memory.messages.hold(bytes);
+    await this.#ordinary.granted;
   }
 
   /** Upgrades the reservation to the maximum response size. */
   async enlarge(): Promise<void> {
     const { largeMessages, messageBytesMax } = this.#memory;
-    await (this.#large ??= largeMessages.hold(messageBytesMax)).granted;
+    this.#large ??= largeMessages.hold(messageBytesMax);
+    await this.#large.granted;
     this.#ordinary?.release();
     this.#ordinary = undefined;
   }

@@ -3,10 +3,14 @@
  * responses. Creations and cancellations are answered in the order of their requests, because
  * clients match them by order.
  *
+ * A progress response has a revision but no events. A client that reconnects can resume from that
+ * revision, even if its keys have not changed for a long time.
+ *
  * Invariants
- *   1. A watch gets `created`, then every event of its range from its start on, once and in order, until `canceled`.
- *   2. Progress to revision R means that every event up to R was sent before it, and none above R. With the id
- *      `NO_WATCH` this holds for all watches of the stream. R is never 0.
+ *   1. A watch gets `created`, then every event of its range from its start on, once and in order,
+ *      until `canceled`.
+ *   2. A progress response with revision R follows every event up to R, and precedes all later
+ *      ones. With the id `NO_WATCH` this holds for all watches of the stream. R is never 0.
  *   3. A transient failure ends the stream, which clients resume. Any other failure cancels only
  *      its watch.
  */
@@ -30,6 +34,7 @@ interface StreamWatch extends Recipient, Omit<CreateRequest, 'key' | 'rangeEnd'>
   readonly hasServerAssignedId: boolean;
   /** If the stream broke, the client would resume this watch after this revision. */
   resumeAfter: number;
+  /** If true, the outbox drops the watch's later responses, even a cancellation by the store. */
   hasFailed: boolean;
   /** The underlying watch on the store. Undefined once the watch has ended. */
   storeWatch: Watch | undefined;
@@ -39,10 +44,6 @@ const MIB = 1024 * 1024;
 /** The size limit of queued requests. Each counts as its keys plus `REQUEST_OVERHEAD_BYTES`. */
 const QUEUED_REQUEST_BYTES_MAX = 4 * MIB;
 const REQUEST_OVERHEAD_BYTES = 256;
-/**
- * The maximum size of `#retiredIds`: the ids of watches that the server has canceled. As in etcd, such
- * an id stays taken until the client cancels the watch too.
- */
 const RETIRED_IDS_MAX = 1_000;
 /**
  * A progress request is dropped if the watches have not caught up within this time. Clients retry,
@@ -57,6 +58,10 @@ export class WatchStream {
   readonly #outbox: Outbox<StreamWatch>;
   readonly #failureOf: (error: unknown) => Failure;
   readonly #watches = new Map<bigint, StreamWatch>();
+  /**
+   * The ids of watches that the server has canceled, oldest first. As in etcd, such an id stays
+   * taken until the client cancels the watch too.
+   */
   readonly #retiredIds = new Set<bigint>();
   readonly #paused = new Set<StreamWatch>();
   #nextId = 0n;
@@ -316,15 +321,8 @@ export class WatchStream {
     while (!this.#isClosed && performance.now() < endMs) {
       // As in etcd, a stream without watches has no progress.
       if (this.#watches.size === 0) return;
-      let revision = Infinity;
-      let lowestReportable = Math.max(1, currentRevision);
-      for (const { storeWatch, resumeAfter } of this.#watches.values()) {
-        revision = Math.min(revision, storeWatch?.delivered ?? 0);
-        // After a reconnect, a client resumes every watch from the reported revision. If that
-        // revision were below a watch's `resumeAfter`, the watch could get events twice.
-        lowestReportable = Math.max(lowestReportable, resumeAfter);
-      }
-      if (revision >= lowestReportable && !this.#outbox.isFull) {
+      const revision = this.#reportableRevision(currentRevision);
+      if (revision !== undefined && !this.#outbox.isFull) {
         this.#highestRevision = Math.max(this.#highestRevision, revision);
         return this.#outbox.add({ id: NO_WATCH, revision });
       }
@@ -332,7 +330,20 @@ export class WatchStream {
     }
   }
 
-  /** Reads the store's current and oldest revisions, and raises `#highestRevision` to the current one. */
+  /** The revision that all watches have reached, or undefined while that is too low to report. */
+  #reportableRevision(currentRevision: number): number | undefined {
+    let reachedByAll = Infinity;
+    let lowestReportable = Math.max(1, currentRevision);
+    for (const { storeWatch, resumeAfter } of this.#watches.values()) {
+      reachedByAll = Math.min(reachedByAll, storeWatch?.delivered ?? 0);
+      // After a reconnect, a client resumes every watch from the reported revision. If that
+      // revision were below a watch's `resumeAfter`, the watch could get events twice.
+      lowestReportable = Math.max(lowestReportable, resumeAfter);
+    }
+    return reachedByAll >= lowestReportable ? reachedByAll : undefined;
+  }
+
+  /** Reads the store's current and oldest revisions, and updates `#highestRevision`. */
   async #readHistory(): Promise<History | Failure> {
     const history = await this.#source.history();
     if (history.kind === 'history')
@@ -340,10 +351,7 @@ export class WatchStream {
     return history;
   }
 
-  /**
-   * Called when the outbox fails to build an event. `hasFailed` makes the outbox drop the watch's
-   * later responses, including a cancellation by the store.
-   */
+  /** Called when the outbox fails to build an event. */
   #onEventFailed(watch: StreamWatch, why: Failure, revision: number): StreamResponse | undefined {
     watch.hasFailed = true;
     return this.#cancelForFailure(watch, why, revision);
@@ -371,7 +379,7 @@ export class WatchStream {
     return { ...canceled, compactRevision: oldestWatchableRevision(why, firstUndelivered) };
   }
 
-  /** Removes a watch that the server has canceled, and keeps its id taken (see `RETIRED_IDS_MAX`). */
+  /** Removes a watch that the server has canceled, and keeps its id taken. */
   #retire(watch: StreamWatch): void {
     this.#closeStoreWatch(watch);
     // The client may already have canceled the watch, and even reused its id.
@@ -414,8 +422,8 @@ function filterChanges(
   { withPuts, withDeletes }: StreamWatch,
   watched: WatchedRevision,
 ): readonly Change[] {
-  // The watch wants either both kinds of events, or neither.
-  if (withPuts === withDeletes) return withPuts ? watched.changes : [];
+  if (withPuts && withDeletes) return watched.changes;
+  if (!withPuts && !withDeletes) return [];
   return watched.renderCached(withPuts ? putsOf : deletesOf);
 }
 
@@ -452,7 +460,8 @@ export function rangeOf(
   if (compareBytes(key, end) >= 0) return undefined;
   const afterPrefix = prefixEnd(from, from.length);
   const isPrefix = afterPrefix !== undefined && compareBytes(afterPrefix, end) === 0;
-  if (isPrefix && from.length === key.length) return { namespace, kind: 'prefix', prefix: from };
+  const isKeyTruncated = from.length < key.length;
+  if (isPrefix && !isKeyTruncated) return { namespace, kind: 'prefix', prefix: from };
   return { namespace, kind: 'range', from, to: truncate(end) };
 }
 
