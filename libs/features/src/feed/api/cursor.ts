@@ -2,18 +2,21 @@
  * A position in the change feed, and its text form for clients. The text names the cluster, because
  * the same revision means different changes in another cluster.
  *
- * A snapshot sends a `reset` event and then all keys as of one revision. In a replay, a sink's
- * cursor was moved back, so that it sends earlier changes again.
+ * A revision may have several changes, which are numbered from 0. So there are these forms:
  *
- * The text forms are listed below. `n` numbers the changes of a revision, from 0. `run` is a random
- * id that keeps the event ids of a snapshot or replay distinct from earlier ones. `sent` counts the
- * snapshot's events so far, and `next` is the key at which the snapshot continues.
+ *   <revision>                  after a whole revision, in whichever cluster is asked
+ *   <cluster>:<revision>        after a whole revision
+ *   <cluster>:<revision>:<n>    after change n of the revision; also the event id of that change
  *
- *   <revision>                                after a revision, in whichever cluster is asked
- *   <cluster>:<revision>                      after a revision
- *   <cluster>:<revision>:<n>                  after change n of a revision: the id of that change
- *   <cluster>:<revision>:<n>-<run>            the same, as a sink sends it after a reset or in a replay
- *   <cluster>:<revision>:<run>.<sent>.<next>  within a snapshot
+ * The feed may also send a snapshot: a `reset` event, and then all keys as of one revision. Within
+ * a snapshot, the text ends with the fields of `Snapshot`:
+ *
+ *   <cluster>:<revision>:<run>.<sent>.<next>
+ *
+ * A sink may send a change again, after a `reset` or when its cursor was moved back (a replay). It
+ * then appends a random `run`, to make the event id new. That does not affect the position:
+ *
+ *   <cluster>:<revision>:<n>-<run>
  */
 import { randomBytes } from 'node:crypto';
 import { type Failure, failure } from '@kvstore/contract';
@@ -34,19 +37,23 @@ interface Snapshot {
   /** The number of this snapshot's events that have been sent. The first event is `reset`. */
   readonly sent: number;
   /**
-   * The next key to read: `<namespace>/<key>` in base64url. Empty at the start, and `SNAPSHOT_END` once all
-   * keys have been read.
+   * The next key to read: `<namespace>/<key>` in base64url. Empty at the start, and `SNAPSHOT_END`
+   * once all keys have been read.
    */
   readonly next: string;
 }
 
 export const SNAPSHOT_END = '~';
-/**
- * Captures the cluster and the revision, then either `n`, or `run`, `sent` and `next`. The `-<run>`
- * after `n` is ignored.
- */
-const CURSOR_PATTERN =
-  /^(?:([\da-f]{13}):)?(\d{1,16})(?::(\d{1,9})(?:-[\da-f]{8})?|:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~))?$/;
+
+const CLUSTER_PART = /([\da-f]{13}):/.source;
+const REVISION_PART = /(\d{1,16})/.source;
+/** `:<n>` or `:<n>-<run>`. Captures only `n`. */
+const CHANGE_PART = /:(\d{1,9})(?:-[\da-f]{8})?/.source;
+/** `:<run>.<sent>.<next>`. Captures all three. */
+const SNAPSHOT_PART = /:([\da-f]{8})[.](\d{1,15})[.]([\w-]{0,2048}|~)/.source;
+const CURSOR_PATTERN = new RegExp(
+  `^(?:${CLUSTER_PART})?${REVISION_PART}(?:${CHANGE_PART}|${SNAPSHOT_PART})?$`,
+);
 
 export function cursorAfter(revision: Revision): Cursor {
   return { revision, taken: 0 };
@@ -85,8 +92,8 @@ export function cursorText(cluster: string, { revision, taken, snapshot }: Curso
   if (snapshot !== undefined) {
     return `${cluster}:${revision}:${snapshot.run}.${snapshot.sent}.${snapshot.next}`;
   }
-  // Within a revision, the text names the last change read. For example, `{ revision: 7, taken: 2
-  // }` has read changes 0 and 1 of revision 8, and becomes `<cluster>:8:1`.
+  // Within a revision, the text names the last change read. `{ revision: 7, taken: 2 }` has read
+  // changes 0 and 1 of revision 8, so it becomes `<cluster>:8:1`.
   return taken === 0 ? `${cluster}:${revision}` : `${cluster}:${revision + 1}:${taken - 1}`;
 }
 
@@ -100,8 +107,8 @@ export function isCursor(text: string): boolean {
 }
 
 /**
- * Parses a client's cursor. `storeRevision` must have been read after the text was received, or a valid
- * cursor could seem to be in the future.
+ * Parses a client's cursor. `storeRevision` must have been read after the text was received, or a
+ * valid cursor could seem to be in the future.
  */
 export function parseCursor(
   text: string,
@@ -110,6 +117,7 @@ export function parseCursor(
 ): Cursor | Failure {
   const [, cursorCluster, revisionDigits, n, run, sent, next = ''] =
     CURSOR_PATTERN.exec(text) ?? [];
+  // If the text does not match, `revision` is NaN, which `isCount` rejects.
   const revision = Number(revisionDigits) as Revision;
   const namesChangeOrSnapshot = n !== undefined || run !== undefined;
   const lacksCluster = namesChangeOrSnapshot && cursorCluster === undefined;

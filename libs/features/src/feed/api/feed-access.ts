@@ -1,4 +1,8 @@
-/** Reading a feed needs the permissions to list and read its whole range. Keys are never filtered out silently. */
+/**
+ * Access checks for a feed, the stream of changes to the keys with a prefix. A reader needs the
+ * permissions to list and read the whole range: keys are never filtered out silently. A sink reads
+ * its feed in the background, without a request, so it is checked against a stored identity.
+ */
 import { type Caller, type GuardedClient, keysWithPrefix, type Stores } from '@kvstore/service';
 import type { ChangesQuery } from '@kvstore/state-machine';
 import type { FeedRange, AccessCheck } from './feed.ts';

@@ -7,13 +7,18 @@
  * Changes outside the range also advance the cursor, so the cursor of an idle range does not fall
  * behind.
  *
+ * The cursor `{ revision: 7, taken: 2 }` has passed all changes up to revision 7, and the first two
+ * of revision 8. A cursor may also lie in a snapshot, which sends all keys of the range as of one
+ * revision.
+ *
  * Invariants
  *   1. Successive pages have every change of the range once, in order. If one is missing from
  *      history, the read fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
- *   3. The feed ends where the store was demoted (stopped being the primary region). Keys still
- *      expire here afterwards, but may live on in the new primary, so those expiries are withheld.
- *      Expiries at revisions above `FeedDependencies.expiryLimit` are withheld too.
+ *   3. An expiry is withheld if the key may live on in another region. That is so in two cases:
+ *      - The key expired after this store was demoted (stopped being the primary region). The feed
+ *        therefore ends at the demotion.
+ *      - The revision of the expiry is above `FeedDependencies.expiryLimit`.
  */
 import { isUtf8 } from 'node:buffer';
 import type { Change as ShownChange, Draft } from '@kvstore/api';
@@ -83,6 +88,9 @@ const WAIT_MS = 500;
 const PAUSE_MS = 100;
 const TIMEOUT_MS = 5_000;
 const SNAPSHOT_PAGE = { keys: 1_000, bytes: 384 * 1024 } as const;
+/** An expiry limit below every revision. */
+const WITHHOLD_ALL_EXPIRIES = 0;
+const SNAPSHOT_START = '';
 const NOTHING = new Uint8Array(0);
 /** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
@@ -131,18 +139,16 @@ export class Feed {
    */
   async #readChanges(from: Cursor, eventsMax: number): Promise<Page> {
     const { client, clock, timers } = this.#dependencies;
-    // The cursor has passed every change up to `revision`, and the first `taken` changes of the
-    // next revision.
-    const at = { revision: (from.revision + 1) as Revision, taken: from.taken };
+    const at = { revision: revisionBeingRead(from), taken: from.taken };
     const askedMs = clock.monotonicMs();
-    const next = await client.nextChanges(at, WAIT_MS);
-    if (next.kind === 'changes') {
-      const page = await this.#pageBeforeWithheldExpiry(from, next.result, eventsMax);
+    const reply = await client.nextChanges(at, WAIT_MS);
+    if (reply.kind === 'changes') {
+      const page = await this.#pageBeforeWithheldExpiry(from, reply.result, eventsMax);
       // More changes are available if the page ends before the revision that the storage has
       // reached.
-      return { ...page, hasMore: page.isLast !== true && page.next.revision < next.revision };
+      return { ...page, hasMore: page.isLast !== true && page.next.revision < reply.revision };
     }
-    if (next.kind === 'unreadable') {
+    if (reply.kind === 'unreadable') {
       // Repeat the read as a query, because only its reply gives the reason for the failure.
       // `bytesMax: 0` asks for just one change.
       const allKeys = { namespace: '', from: NOTHING, to: undefined, bytesMax: 0 };
@@ -173,12 +179,10 @@ export class Feed {
     const { expiryLimit, timers } = this.#dependencies;
     const state = await this.#query({ kind: 'mirror' });
     const isDemoted = state.role === 'demoted';
-    const limitRevision = expiryLimit === undefined ? Infinity : await expiryLimit(state);
+    const givenLimit = expiryLimit === undefined ? Infinity : await expiryLimit(state);
     // `changedRevision` is the revision at which the store took its current role.
-    const lastExpiryRevision = Math.min(
-      limitRevision ?? 0,
-      isDemoted ? state.changedRevision : Infinity,
-    );
+    const demotionLimit = isDemoted ? state.changedRevision : Infinity;
+    const lastExpiryRevision = Math.min(givenLimit ?? WITHHOLD_ALL_EXPIRIES, demotionLimit);
     const withheld = page.events.find(
       (event) => event.type === 'expire' && revisionOf(event) > lastExpiryRevision,
     );
@@ -195,15 +199,12 @@ export class Feed {
 
   /**
    * Builds a page from the first `eventsMax` changes that are in the range. `taken` counts the
-   * changes already read of one revision, including those outside the range.
-   *
-   * In the loop and in the storage's `next`, `revision` is the revision being read. A cursor
-   * instead names the last revision that was read completely, hence the + 1 and - 1.
+   * changes already read of `revision`, including those outside the range.
    */
   #pageOf(from: Cursor, { changes, next }: ChangesResult, eventsMax: number): Page {
     const cluster = requireStoreId(this.#dependencies.client);
     const events: FeedEvent[] = [];
-    let revision = from.revision + 1;
+    let revision = revisionBeingRead(from);
     let { taken } = from;
     for (const change of changes) {
       const { modRevision } = change.record;
@@ -213,13 +214,13 @@ export class Feed {
       }
       if (this.#isInRange(change)) {
         if (events.length === eventsMax) {
-          return { events, next: { revision: (revision - 1) as Revision, taken } };
+          return { events, next: cursorWithin(revision, taken) };
         }
         events.push(this.#eventOf(change, `${cluster}:${revision}:${taken}${this.#idSuffix}`));
       }
       taken += 1;
     }
-    return { events, next: { revision: (next.revision - 1) as Revision, taken: next.taken } };
+    return { events, next: cursorWithin(next.revision, next.taken) };
   }
 
   #isInRange({ namespace, key }: Change): boolean {
@@ -237,8 +238,8 @@ export class Feed {
    */
   async #readSnapshotPage(from: Cursor, eventsMax: number): Promise<Page> {
     // The run id makes the event ids of this snapshot unique. `sent` counts the events read so far,
-    // and `encodedPlace` holds the next namespace and key. That place is empty at the start, and
-    // becomes `SNAPSHOT_END` once all keys have been read.
+    // and `encodedPlace` holds the next namespace and key. That place runs from `SNAPSHOT_START`
+    // to `SNAPSHOT_END`.
     const {
       run: runId,
       sent,
@@ -257,7 +258,7 @@ export class Feed {
     });
     if (sent === 0) {
       const range = { namespace: onlyNamespace, key: prefix, mod_revision: from.revision };
-      return page([{ id: idOf(0), type: 'reset', ...range }], '');
+      return page([{ id: idOf(0), type: 'reset', ...range }], SNAPSHOT_START);
     }
     // Read without a log time, so that expired keys are included. Their `expire` events follow the
     // snapshot.
@@ -265,10 +266,12 @@ export class Feed {
     let { namespace, key } = decodePlace(encodedPlace);
     // Comparing the length is enough, because no real key is that long.
     const hasFinishedNamespace = key.length === AFTER_ALL_KEYS.length;
-    if (onlyNamespace !== '') namespace = onlyNamespace;
-    else if (namespace === '' || hasFinishedNamespace) {
+    const isAtStart = encodedPlace === SNAPSHOT_START;
+    const isSingleNamespace = onlyNamespace !== '';
+    if (isSingleNamespace) namespace = onlyNamespace;
+    else if (isAtStart || hasFinishedNamespace) {
       // A snapshot of all namespaces reads them one after another. Look up the first or next one.
-      const resumeAt = namespace === '' ? undefined : { namespace, key };
+      const resumeAt = isAtStart ? undefined : { namespace, key };
       const found = await this.#query({ kind: 'namespaces', at, resumeAt });
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
       if (nextNamespace === undefined) return page([], SNAPSHOT_END);
@@ -292,7 +295,7 @@ export class Feed {
     const events = entries.map(({ key, record }, n) =>
       this.#eventOf({ namespace, key, record: record as Change['record'] }, idOf(sent + n)),
     );
-    const isSnapshotComplete = resumeAt === undefined && onlyNamespace !== '';
+    const isSnapshotComplete = resumeAt === undefined && isSingleNamespace;
     return page(
       events,
       isSnapshotComplete ? SNAPSHOT_END : encodePlace(namespace, resumeAt ?? AFTER_ALL_KEYS),
@@ -311,6 +314,15 @@ export class Feed {
     const answer = orThrow(await this.#dependencies.client.query(query, LINEARIZABLE, TIMEOUT_MS));
     return answer.result;
   }
+}
+
+function revisionBeingRead(cursor: Cursor): Revision {
+  return (cursor.revision + 1) as Revision;
+}
+
+/** The cursor after the first `taken` changes of `revision`. */
+function cursorWithin(revision: Revision, taken: number): Cursor {
+  return { revision: (revision - 1) as Revision, taken };
 }
 
 function revisionOf(event: FeedEvent): number {
@@ -332,7 +344,7 @@ function decodePlace(encodedPlace: string): {
   const bytes = Buffer.from(encodedPlace, 'base64url');
   const namespace = /^[a-z0-9][a-z0-9._-]{0,62}(?=\/)/.exec(bytes.toString('latin1'))?.[0];
   if (namespace !== undefined) return { namespace, key: bytes.subarray(namespace.length + 1) };
-  if (encodedPlace === '') return { namespace: '', key: NOTHING };
+  if (encodedPlace === SNAPSHOT_START) return { namespace: '', key: NOTHING };
   throw new FailureException(
     failure('CURSOR_INVALID', 'Pass the previous page’s `next` unchanged.'),
   );
