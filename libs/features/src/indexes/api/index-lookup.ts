@@ -1,9 +1,11 @@
 /**
  * `IndexQuery`: one page of the keys that an index finds, or their number. Most pages take one query to a storage.
  *
- * Invariant: a cursor never reveals a key that the caller may not read. A cursor holds an index row
- * (term and key) unencrypted. So a caller who may read only part of the index gets a cursor at the
- * next match, never at a row outside the requested prefix.
+ * Invariant: a cursor never reveals a key that the caller may not read.
+ *
+ * The risk is that a cursor holds an index row (term and key) unencrypted. Rows are ordered by
+ * term, so a query for the prefix `ann/` also passes rows of `bob/`, and a storage may stop at one
+ * of them. The storage then reports `resumesOutside`, and the search goes on to the next match.
  */
 import type { ReplyOf, RequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
@@ -85,6 +87,7 @@ async function readReplyPage(
   let lastResult: FoundResult;
   let needsMore: boolean;
   do {
+    // Once the reply is full, a limit of 0 only moves the cursor to the next match.
     const { limit, bytesMax } = room.isFull ? { limit: 0, bytesMax: 0 } : room;
     lastResult = await readIndexPage(
       run,
@@ -94,9 +97,6 @@ async function readReplyPage(
     storagePages.push(lastResult.page);
     ({ at: readPoint, resumeAt } = lastResult.page);
     for (const { key, record } of lastResult.page.entries) room.countEntry(key, record);
-    // `resumesOutside` means that the cursor may point at a key outside the prefix, which the
-    // caller may not be allowed to see. Then keep searching for the next match. Once the reply is
-    // full, the limit is 0, so that search only moves the cursor.
     needsMore = !room.isFull || lastResult.resumesOutside;
   } while (needsMore && resumeAt !== undefined && !run.isNearDeadline);
   // If the deadline ended the search, the cursor may still be outside the prefix. Only a caller who

@@ -1,4 +1,10 @@
-/** A page of an index query. Its public fields are the reply, and it can make a cursor for each of its entries. */
+/**
+ * A page of an index query. Its public fields are the reply.
+ *
+ * A cursor is a position among the index rows. A row is a term (the encoded indexed fields of a
+ * value) followed by the key. The storage returns only the position after the whole page, but
+ * GraphQL needs a cursor for each entry. So `cursorAfter` rebuilds an entry's row from its value.
+ */
 import type { Draft, Entry, RequestOf } from '@kvstore/api';
 import { ListPage } from '@kvstore/service';
 import type { IndexQuery, IndexSpec, RangeResult } from '@kvstore/state-machine';
@@ -12,6 +18,8 @@ interface Source {
   /** The storage's responses. There is at least one. */
   readonly parts: readonly RangeResult[];
 }
+
+const MISMATCH = 'an entry of an index page does not match its query';
 
 export class IndexPage {
   readonly entries: readonly Draft<Entry>[];
@@ -44,19 +52,20 @@ export class IndexPage {
     const { request, query, spec, parts } = this.#source;
     this.#storedEntries ??= parts.flatMap(({ entries }) => entries);
     this.#termReader ??= new TermReader(spec.fields);
-    const stored = this.#storedEntries[this.#unfiltered.findIndex((entry) => entry.key === key)];
+    const place = this.#unfiltered.findIndex((entry) => entry.key === key);
+    const stored = this.#storedEntries[place];
     const terms = stored?.record && this.#termReader.termsOf(stored.record);
     const range = this.#termReader.rangeOf(query);
+    // On failure, `termsOf` and `rangeOf` return a message instead.
+    if (!stored || !Array.isArray(terms) || typeof range === 'string') throw new Error(MISMATCH);
     // A key can have several terms, as in an index on array elements. Take the first term that the
-    // query reaches. If `terms` or `range` is a string, it is an error message.
-    const term =
-      Array.isArray(terms) && typeof range !== 'string'
-        ? firstTermWithin(terms, { ...range, reverse: query.reverse })
-        : undefined;
-    if (!stored || !term) throw new Error('an entry of an index page does not match its query');
-    // An index row is the term followed by the key. An ascending cursor is inclusive, so append a
-    // zero byte to start just after this row.
-    const position = Buffer.concat([term, stored.key, Buffer.alloc(query.reverse ? 0 : 1)]);
+    // query reaches.
+    const term = firstTermWithin(terms, { ...range, reverse: query.reverse });
+    if (!term) throw new Error(MISMATCH);
+    // A descending cursor excludes its position. An ascending one includes it, so append a zero
+    // byte to start just after this row.
+    const suffix = Buffer.alloc(query.reverse ? 0 : 1);
+    const position = Buffer.concat([term, stored.key, suffix]);
     return indexCursor(request, (parts[0] as RangeResult).at, position);
   }
 }

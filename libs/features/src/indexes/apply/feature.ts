@@ -42,10 +42,9 @@ export const indexes: ApplyFeature = {
       derivedWork: updateWork,
       derivedRemovalWork: removalWork,
       lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
-      // Here `at` is the loaded key. `indexStatesOf` returns what `lookUpDerived` found for it: its
-      // state in each index that covers it.
-      updateDerived: (at, revision, content) =>
-        table.updateRows(indexStatesOf(at), at.key, revision, content),
+      // `indexStatesOf` returns what `lookUpDerived` found: the key's state in each of its indexes.
+      updateDerived: (loadedKey, revision, content) =>
+        table.updateRows(indexStatesOf(loadedKey), loadedKey.key, revision, content),
     };
   },
 };

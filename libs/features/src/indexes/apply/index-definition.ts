@@ -1,4 +1,7 @@
-/** The definition of an index: its id, the syntax of its fields, and its limits. Its encoding is in the state machine's `formats/index-spec.ts`. */
+/**
+ * The definition of an index: its id, the syntax of its fields, and its limits. Its encoding is in
+ * the state machine's `formats/index-spec.ts`.
+ */
 import {
   decodeIndexSpec,
   type DefinitionId,

@@ -38,21 +38,23 @@ export function refusedByIndex(
     // key.
     for (const indexed of indexStatesOf(write.loadedKey)) {
       const { index } = indexed;
-      // The key's rows after the write. Undefined if the new value has no term. A string is the
-      // reason why the value cannot be indexed.
-      const row = indexed.rowsAfterWriteOrProblem(write.content);
-      if (typeof row === 'string') {
-        const detail = `${where}the index ${index.name} covers this key, and ${row}`;
+      const rowsOrProblem = indexed.rowsAfterWriteOrProblem(write.content);
+      if (typeof rowsOrProblem === 'string') {
+        const detail = `${where}the index ${index.name} covers this key, and ${rowsOrProblem}`;
         return rejected(RejectCode.notIndexable, keyspace.revision, detail);
       }
-      if (row === undefined || !index.spec.isUnique) continue;
+      // Undefined if the new value has no term.
+      const newRows = rowsOrProblem;
+      if (newRows === undefined || !index.spec.isUnique) continue;
 
-      // A duplicate can come from an earlier write of this command, or from a stored key that the
-      // command does not write. Stored keys are searched only for the terms that this key did not
-      // have before.
-      const newTerms = termsOnlyIn(row, indexed.currentRows);
-      const isTakenByEarlierWrite =
-        writes.length > 1 && !claimTerms(claimedTerms, index, row.terms);
+      const newTerms = termsOnlyIn(newRows, indexed.currentRows);
+      // A duplicate can come from an earlier write of this command.
+      let isTakenByEarlierWrite = false;
+      if (writes.length > 1) {
+        isTakenByEarlierWrite = !claimTerms(claimedTerms, index, newRows.terms);
+      }
+      // A duplicate can also come from a stored key that the command does not write. That search is
+      // needed only for the terms that this key did not have before.
       const isTakenByOtherKey = (term: Uint8Array) =>
         findOtherKeyWithTerm(keyspace, index, term, written) !== undefined;
       if (isTakenByEarlierWrite || newTerms.some(isTakenByOtherKey)) {
@@ -60,8 +62,7 @@ export function refusedByIndex(
         const detail = `${where}another key has the same value in the unique index ${index.name}`;
         return rejected(RejectCode.uniqueViolation, keyspace.revision, detail);
       }
-      // This index was ready in the former primary region, so users rely on its uniqueness. Here it
-      // is still being built, and a key that is not indexed yet may already have this term.
+      // A key that the build has not reached yet may already have one of the new terms.
       if (newTerms.length > 0 && isInheritedBuild(index)) {
         const detail = `${where}the unique index ${index.name} is still being built after the promotion of this region`;
         return rejected(RejectCode.indexBuilding, keyspace.revision, detail);
@@ -71,6 +72,10 @@ export function refusedByIndex(
   return undefined;
 }
 
+/**
+ * Whether this store became the primary region while it was still building the index. The index was
+ * ready in the former primary, so users already rely on its uniqueness.
+ */
 function isInheritedBuild({ state }: Index): boolean {
   return state.isInherited === true && state.phase === 'building';
 }

@@ -68,8 +68,8 @@ export function needsReverseRow(valueLength: number): boolean {
 }
 
 /**
- * The terms of `keyRows` that are not in `otherRows`. Both lists are sorted, so the search in `otherRows`
- * continues where the search for the previous term stopped.
+ * The terms of `keyRows` that are not in `otherRows`. Both lists are sorted, so the search in
+ * `otherRows` continues where the search for the previous term stopped.
  */
 export function termsOnlyIn(
   keyRows: KeyRows | undefined,
@@ -80,7 +80,9 @@ export function termsOnlyIn(
   return keyRows.terms.filter((term) => {
     for (; otherIndex < otherRows.terms.length; otherIndex++) {
       const order = compareBytes(otherRows.terms[otherIndex] as Uint8Array, term);
-      if (order >= 0) return order > 0;
+      if (order === 0) return false;
+      // The other list has passed the place where `term` would be.
+      if (order > 0) return true;
     }
     return true;
   });
@@ -126,28 +128,18 @@ export class IndexRows {
     this.#work.spend(rowsWork(rowNamespace, key, removed) + rowsWork(rowNamespace, key, added));
     for (const term of removed) this.remove(rowNamespace, this.#rowKeyOf(term, key), at);
     for (const term of added) {
-      // The row's value is the term's length as a u16, which shows where the key begins.
-      const { length } = term;
-      this.#put(
-        rowNamespace,
-        this.#rowKeyOf(term, key),
-        at,
-        Uint8Array.of(length >> 8, length & 0xff),
-      );
+      this.#put(rowNamespace, this.#rowKeyOf(term, key), at, rowValueOf(term));
     }
-    const hadReverse = before?.hasReverseRow === true;
-    if (hadReverse || after?.hasReverseRow === true)
-      this.#work.spend(reverseWork(rowNamespace, key, after?.terms));
+
+    const hadReverseRow = before?.hasReverseRow === true;
     if (after?.hasReverseRow === true) {
-      const isUpToDate = hadReverse && removed.length === 0 && added.length === 0;
-      if (!isUpToDate)
-        this.#put(
-          rowNamespace,
-          this.#rowKeyOf(REVERSE_ROW_MARKER, key),
-          at,
-          encodeTerms(after.terms),
-        );
-    } else if (hadReverse) {
+      this.#work.spend(reverseWork(rowNamespace, key, after.terms));
+      const isUpToDate = hadReverseRow && removed.length === 0 && added.length === 0;
+      if (isUpToDate) return;
+      const rowKey = this.#rowKeyOf(REVERSE_ROW_MARKER, key);
+      this.#put(rowNamespace, rowKey, at, encodeTerms(after.terms));
+    } else if (hadReverseRow) {
+      this.#work.spend(reverseWork(rowNamespace, key, after?.terms));
       this.remove(rowNamespace, this.#rowKeyOf(REVERSE_ROW_MARKER, key), at);
     }
   }
@@ -159,7 +151,9 @@ export class IndexRows {
     );
   }
 
-  /** Returns a copy of the terms in the key's reverse row, or undefined if it has no reverse row. */
+  /**
+   * Returns a copy of the terms in the key's reverse row, or undefined if it has no reverse row.
+   */
   readReverseRow(rowNamespace: string, key: Uint8Array): Uint8Array[] | undefined {
     const probe = newestVersionKey(
       rowNamespace,
@@ -252,11 +246,14 @@ export function keysEverIn(
   return keys;
 }
 
-/**
- * Strips the term from a row's key. The second argument is the row's value: the term's length as a
- * u16.
- */
-function keyOfRow(rowKey: Uint8Array, [high = 0, low = 0]: Uint8Array): Uint8Array {
+/** A row's value is its term's length as a u16, which shows where the user's key begins. */
+function rowValueOf({ length }: Uint8Array): Uint8Array {
+  return Uint8Array.of(length >> 8, length & 0xff);
+}
+
+/** Strips the term from a row's key, which leaves the user's key. */
+function keyOfRow(rowKey: Uint8Array, rowValue: Uint8Array): Uint8Array {
+  const [high = 0, low = 0] = rowValue;
   return rowKey.slice((high << 8) | low);
 }
 

@@ -5,6 +5,10 @@
  * A step runs in a log entry without commands, and the leader adds such entries at its own pace
  * while work is left. So no process has to drive a build, and a build resumes after any crash.
  *
+ * Leased keys need extra care. All keys of a lease are removed at once, so each lease tracks how
+ * much work that will be. New rows add to that work, and a build fails if it would exceed the
+ * limit.
+ *
  * Invariant: a step that writes rows takes a revision of its own. Replicas compare checksums of
  * their data up to a revision (`state-sum.ts`), so rows must never be added to a revision that
  * already exists.
@@ -43,7 +47,7 @@ const NO_KEY = new Uint8Array(0);
 type BuildFailure = Pick<IndexState, 'key' | 'otherKey' | 'problem'>;
 
 interface Page {
-  readonly rows: { readonly key: Uint8Array; readonly row: KeyRows }[];
+  readonly rows: { readonly key: Uint8Array; readonly keyRows: KeyRows }[];
   readonly expired: Uint8Array[];
   /**
    * The leased keys. `work` is the cost of removing the key when its lease ends, including the
@@ -122,8 +126,9 @@ function buildPage(keyspace: Keyspace, index: Index): void {
   if (buildFailure !== undefined)
     return indexes.update(index, { phase: 'failed', ...buildFailure });
   const revision = rows.length > 0 ? keyspace.allocateRevision() : keyspace.revision;
-  // `undefined` says that the key had no rows before.
-  for (const { key, row } of rows) indexes.replaceRows(index, key, revision, undefined, row);
+  for (const { key, keyRows } of rows) {
+    indexes.replaceRows(index, key, revision, /* previous rows */ undefined, keyRows);
+  }
   indexes.countLeftOut(index, leftOut);
   for (const { key, lease, work } of leased) {
     keyspace.leases.setWorkOfKey(lease, { namespace: index.namespace, key }, work);
@@ -151,8 +156,8 @@ function readPage(keyspace: Keyspace, index: Index): Page {
   const end = prefixEnd(prefix, prefix.length);
   for (const stored of keyspace.storedKeys(index.namespace, index.state.key, end)) {
     const { key } = stored;
-    if (keysLeft <= 0 || (page.leased.length > 0 && keyspace.work.mustDeferFurtherWork))
-      return { ...page, next: key };
+    const isOutOfWork = page.leased.length > 0 && keyspace.work.mustDeferFurtherWork;
+    if (keysLeft <= 0 || isOutOfWork) return { ...page, next: key };
     keysLeft -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
     const record = stored.record && decodeRecord(stored.record);
     if (record?.kind !== 'value') continue;
@@ -160,26 +165,39 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       page.expired.push(key);
       continue;
     }
-    // `rowsOfValue` returns the key's rows, undefined if the value has no term, or a string that says
-    // why the value cannot be indexed.
-    const row = rowsOfValue(index, record, keyspace.work);
-    if (typeof row === 'object') {
-      page.rows.push({ key, row });
-      keysLeft -= row.terms.length - 1;
-    } else {
-      page.leftOut += 1;
-      if (row !== undefined) page.firstUnindexable ??= { key, otherKey: NO_KEY, problem: row };
-    }
+    const keyRows = addToPage(page, key, rowsOfValue(index, record, keyspace.work));
+    // The key was counted above. Each further term counts as another key.
+    if (keyRows !== undefined) keysLeft -= keyRows.terms.length - 1;
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;
     // The cost of removing this key later: the deletion itself, finding its terms in this index,
     // and removing its rows.
     const work =
       leasedKeyRemovalWork(keyspace, keyspace.loadFromRecord(index.namespace, key, stored.record)) +
       lookupWork(record.value.length) +
-      (typeof row === 'object' ? replacementWork(index.rowNamespace, key, row) : 0);
+      (keyRows === undefined ? 0 : replacementWork(index.rowNamespace, key, keyRows));
     page.leased.push({ key, lease: record.lease, work });
   }
   return page;
+}
+
+/**
+ * Records a live key in the page, and returns its rows if it has any. `rowsOrProblem` is undefined
+ * if the value has no term, and a string if the value cannot be indexed.
+ */
+function addToPage(
+  page: Page,
+  key: Uint8Array,
+  rowsOrProblem: KeyRows | string | undefined,
+): KeyRows | undefined {
+  if (typeof rowsOrProblem === 'object') {
+    page.rows.push({ key, keyRows: rowsOrProblem });
+    return rowsOrProblem;
+  }
+  page.leftOut += 1;
+  if (typeof rowsOrProblem === 'string') {
+    page.firstUnindexable ??= { key, otherKey: NO_KEY, problem: rowsOrProblem };
+  }
+  return undefined;
 }
 
 /**
@@ -193,8 +211,8 @@ function firstDuplicate(
 ): BuildFailure | undefined {
   if (!index.spec.isUnique) return undefined;
   const keyByTermInPage = new Map<string, Uint8Array>();
-  for (const { key, row } of rows) {
-    for (const term of row.terms) {
+  for (const { key, keyRows } of rows) {
+    for (const term of keyRows.terms) {
       const text = bytesToMapKey(term);
       const otherKey = keyByTermInPage.get(text) ?? findOtherKeyWithTerm(keyspace, index, term);
       if (otherKey !== undefined) return { key, otherKey, problem: 'two keys have the same value' };

@@ -3,6 +3,9 @@
  * every key that it writes or removes, so no writer can miss an index. The table rejects nothing,
  * because `index-refusals.ts` has checked the write.
  *
+ * A term is the encoded value of an index's fields. A row is a stored pair of a term and a key that
+ * has this term. An index "maintains" a key if each write of the key updates its rows.
+ *
  * Fields of an `Index`:
  *   - `state.rows` counts the keys that have rows, and `state.leftOut` the keys that have none.
  *   - `state.key` is the cursor of a build, which indexes the existing keys in order.
@@ -10,7 +13,7 @@
  * Invariants
  *   1. A ready index maintains all keys with its prefix. A building index maintains only those
  *      below its cursor, and a failed index none. A maintained key has exactly one row for each
- *      term (the encoded field values) of its newest version.
+ *      term of its newest version.
  *   2. Rows are written at the revision of their key's change, or of a build step
  *      (`index-steps.ts`).
  *   3. An index id is never used again. So the rows of a dropped index can be removed while a new
@@ -41,6 +44,8 @@ export interface IndexSummary extends Readonly<Pick<IndexState, 'phase' | 'rows'
 }
 
 const NOTHING = new Uint8Array(0);
+/** The drop cursor while no row has been removed yet. */
+const FIRST_ROW = NOTHING;
 const NO_INDEXES: readonly Index[] = [];
 
 export class IndexTable {
@@ -155,8 +160,7 @@ export class IndexTable {
     this.#building.delete(index);
     this.#dirty.delete(index);
     this.#store.delete(indexStateKey(namespace, name));
-    // The rows are removed later, in steps. Recording an empty cursor starts that removal.
-    if (index.state.rows > 0) this.recordDropProgress(index.state.id, NOTHING);
+    if (index.state.rows > 0) this.#beginDroppingRows(index);
   }
 
   /**
@@ -175,13 +179,18 @@ export class IndexTable {
     if (state.phase !== 'building') this.#building.delete(index);
     if (state.phase === 'failed' && state.rows > 0) {
       state.rows = 0;
-      this.recordDropProgress(state.id, NOTHING);
+      this.#beginDroppingRows(index);
     }
+  }
+
+  /** Only schedules the removal. The rows are removed later, in steps. */
+  #beginDroppingRows({ state }: Index): void {
+    this.recordDropProgress(state.id, FIRST_ROW);
   }
 
   /**
    * Records the progress of removing a dropped index's rows: the rows before `cursor` are gone.
-   * `cursor` is empty if the removal is just beginning, and undefined if it is complete.
+   * `cursor` is undefined once the removal is complete.
    */
   recordDropProgress(id: number, cursor: Uint8Array | undefined): void {
     if (cursor === undefined) {
@@ -210,7 +219,8 @@ export class IndexTable {
     for (const index of indexes) {
       const { spec, state } = index;
       if (state.phase === 'failed' || !sharesPrefix(key, spec.prefix, spec.prefix.length)) continue;
-      const isMaintained = state.phase === 'ready' || compareBytes(key, state.key) < 0;
+      const { key: buildCursor } = state;
+      const isMaintained = state.phase === 'ready' || compareBytes(key, buildCursor) < 0;
       sharedLookup ??= {
         rows: this.rows,
         work: this.#workMeter,

@@ -23,10 +23,13 @@ export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined)
   let work = 0;
   for (const keyInIndex of indexStatesOf(loadedKey)) {
     const after = keyInIndex.rowsAfterWrite(content);
-    work += keyInIndex.isMaintained
-      ? lookupWork(loadedKey.live?.valueLength) +
-        replacementWork(keyInIndex.index.rowNamespace, loadedKey.key, keyInIndex.currentRows, after)
-      : termsWork(after?.terms);
+    if (keyInIndex.isMaintained) {
+      const { rowNamespace } = keyInIndex.index;
+      work += lookupWork(loadedKey.live?.valueLength);
+      work += replacementWork(rowNamespace, loadedKey.key, keyInIndex.currentRows, after);
+    } else {
+      work += termsWork(after?.terms);
+    }
   }
   return work;
 }
@@ -40,11 +43,9 @@ export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined
   for (const keyInIndex of indexStatesOf(loadedKey)) {
     if (!keyInIndex.isMaintained) continue;
     work += lookupWork(content ? content.value.length : loadedKey.live?.valueLength);
-    work += replacementWork(
-      keyInIndex.index.rowNamespace,
-      loadedKey.key,
-      content ? keyInIndex.rowsAfterWrite(content) : keyInIndex.currentRows,
-    );
+    const rows = content ? keyInIndex.rowsAfterWrite(content) : keyInIndex.currentRows;
+    // A removal replaces these rows with none.
+    work += replacementWork(keyInIndex.index.rowNamespace, loadedKey.key, rows);
   }
   return work;
 }
@@ -70,11 +71,9 @@ export function replacementWork(
   after?: KeyRows,
 ): number {
   const hasReverse = before?.hasReverseRow === true || after?.hasReverseRow === true;
-  return (
-    termsWork(before?.terms) +
-    termsWork(after?.terms) +
-    rowsWork(rowNamespace, key, termsOnlyIn(before, after)) +
-    rowsWork(rowNamespace, key, termsOnlyIn(after, before)) +
-    (hasReverse ? reverseWork(rowNamespace, key, after?.terms) : 0)
-  );
+  const findTerms = termsWork(before?.terms) + termsWork(after?.terms);
+  const removeRows = rowsWork(rowNamespace, key, termsOnlyIn(before, after));
+  const addRows = rowsWork(rowNamespace, key, termsOnlyIn(after, before));
+  const updateReverseRow = hasReverse ? reverseWork(rowNamespace, key, after?.terms) : 0;
+  return findTerms + removeRows + addRows + updateReverseRow;
 }

@@ -12,6 +12,9 @@ import type { Index } from './index-state.ts';
 import { termsWork } from './row-prices.ts';
 import type { Indexable } from './terms.ts';
 
+/** A value's rows, undefined if it has no term, or a string that says why it cannot be indexed. */
+type RowsOrProblem = KeyRows | string | undefined;
+
 /** The lookup result that all indexes of one key share. */
 export interface LookedUpKey {
   readonly rows: IndexRows;
@@ -38,8 +41,7 @@ export class IndexedKey {
    * The last new value whose terms were computed, with the result. Validating a write and
    * performing it both need those terms, and share this one computation.
    */
-  #next:
-    { readonly content: Indexable; readonly currentRows: KeyRows | string | undefined } | undefined;
+  #lastComputed: { readonly content: Indexable; readonly result: RowsOrProblem } | undefined;
 
   constructor(index: Index, isMaintained: boolean, lookup: LookedUpKey) {
     this.index = index;
@@ -61,15 +63,12 @@ export class IndexedKey {
     return this.isMaintained && this.#lookup.record !== undefined && this.currentRows === undefined;
   }
 
-  /**
-   * Returns the rows for a new value of the key, undefined if the value has no term, or a string
-   * that says why it cannot be indexed.
-   */
-  rowsAfterWriteOrProblem(content: Indexable): KeyRows | string | undefined {
-    if (this.#next?.content !== content) {
-      this.#next = { content, currentRows: rowsOfValue(this.index, content, this.#lookup.work) };
+  rowsAfterWriteOrProblem(content: Indexable): RowsOrProblem {
+    if (this.#lastComputed?.content !== content) {
+      const result = rowsOfValue(this.index, content, this.#lookup.work);
+      this.#lastComputed = { content, result };
     }
-    return this.#next.currentRows;
+    return this.#lastComputed.result;
   }
 
   /**
@@ -77,8 +76,8 @@ export class IndexedKey {
    * value that cannot be indexed has no row.
    */
   rowsAfterWrite(content: Indexable | undefined): KeyRows | undefined {
-    const row = content && this.rowsAfterWriteOrProblem(content);
-    return typeof row === 'string' ? undefined : row;
+    const rowsOrProblem = content && this.rowsAfterWriteOrProblem(content);
+    return typeof rowsOrProblem === 'string' ? undefined : rowsOrProblem;
   }
 
   #readCurrentRows(): KeyRows | undefined {
@@ -91,8 +90,8 @@ export class IndexedKey {
     }
     const value = decodeRecord(record);
     assert(value.kind === 'value', 'a live key must have a value');
-    const row = rowsOfValue(this.index, value, work);
-    return typeof row === 'string' ? undefined : row;
+    const rowsOrProblem = rowsOfValue(this.index, value, work);
+    return typeof rowsOrProblem === 'string' ? undefined : rowsOrProblem;
   }
 }
 
@@ -104,12 +103,7 @@ export function indexStatesOf({ derived }: LoadedKey): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }
 
-/** Returns the rows of a value, undefined if it has no term, or the reason why it cannot be indexed. */
-export function rowsOfValue(
-  index: Index,
-  content: Indexable,
-  work: WorkMeter,
-): KeyRows | string | undefined {
+export function rowsOfValue(index: Index, content: Indexable, work: WorkMeter): RowsOrProblem {
   const terms = index.termReader.termsOf(content);
   work.spend(scanWork(content.value.length));
   if (typeof terms === 'string') return terms;

@@ -4,10 +4,10 @@
  * have several rows, one for each element of an indexed array.
  *
  * Invariants
- *   1. Only live keys with the prefix of the query are visited. The values of other keys are not read.
- *   2. A key with several rows within the bounds is visited at the first of them, in the direction
- *      of the query. The key's value determines that row, so the key appears once however the
- *      result is paged.
+ *   1. Only live keys with the query's prefix are visited. The values of other keys are not read.
+ *   2. A key is visited once, however the result is paged: at the first of its rows that the query
+ *      reaches. For example, an ascending query from "b" visits a key with the terms "a", "c" and
+ *      "f" at "c". A later page that meets "f" sees from the key's value that "c" came first.
  */
 import {
   decodeRecord,
@@ -42,6 +42,11 @@ export interface Selection {
  * Each KiB of the record costs one more step.
  */
 const STEPS_PER_READ = 8;
+/**
+ * The first byte of an index's key-to-term mappings. They are stored after its rows, and a range
+ * without an upper bound ends just before them.
+ */
+const KEY_TO_TERM_PREFIX = 0xff;
 
 export class MatchWalk {
   /** The underlying row iterator, positioned at the row of the last match. The caller closes it. */
@@ -117,17 +122,14 @@ export function firstTermWithin(
     : terms.find((term) => compareBytes(term, from) >= 0);
 }
 
+/** The part of the query's bounds that earlier pages have not covered. */
 function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
   if (resumeAt === undefined) return bounds;
   const { from, to, reverse } = bounds;
   if (!reverse) return compareBytes(resumeAt, from) > 0 ? { ...bounds, from: resumeAt } : bounds;
-  // A descending query continues below `resumeAt`, which becomes the upper bound if that narrows
-  // the range.
-  //
-  // Row keys that begin with 0xff hold the index's key-to-term mappings ("reverse rows", unrelated
-  // to `reverse`), and must not be visited. A range without `to` ends just before them, so a
-  // `resumeAt` that begins with 0xff would not narrow it.
-  const narrowsRange = to === undefined ? resumeAt[0] !== 0xff : compareBytes(resumeAt, to) < 0;
+  // A descending query continues below `resumeAt`, which must not widen the range.
+  const narrowsRange =
+    to === undefined ? resumeAt[0] !== KEY_TO_TERM_PREFIX : compareBytes(resumeAt, to) < 0;
   return narrowsRange ? { ...bounds, to: resumeAt } : bounds;
 }
 

@@ -58,24 +58,28 @@ async function conflictWith(
     passes = Math.ceil(count / TERMS_PER_PASS);
   }
   for (let pass = 0; pass < passes; pass++) {
-    const terms = new Set<string>();
+    // Equal terms have equal hashes, so they always meet in the same pass.
+    const isInThisPass = (term: Uint8Array): boolean => xxh32(term, 0) % passes === pass;
+    const restoredTerms = new Set<string>();
+    // Reasons 1 and 2.
     for await (const key of restore.writtenKeys(prefix)) {
       const keyTerms = reader.termsOf(key.record);
       if (typeof keyTerms === 'string') return keyTerms;
       if (!isUnique) continue;
       for (const term of keyTerms) {
-        if (xxh32(term, 0) % passes !== pass) continue;
-        if (terms.has(bytesToMapKey(term))) return 'two keys have the same value';
-        terms.add(bytesToMapKey(term));
+        if (!isInThisPass(term)) continue;
+        if (restoredTerms.has(bytesToMapKey(term))) return 'two keys have the same value';
+        restoredTerms.add(bytesToMapKey(term));
       }
     }
-    if (terms.size === 0) continue;
+    // Reason 3. Only a unique index has collected terms.
+    if (restoredTerms.size === 0) continue;
     for await (const present of restore.presentKeys(indexPrefix)) {
       // Only a key that the restore leaves in place can conflict with the restored ones.
       if (!present.stays) continue;
       const existingTerms = reader.termsOf(present.record);
       if (typeof existingTerms === 'string') continue;
-      if (existingTerms.some((term) => terms.has(bytesToMapKey(term)))) {
+      if (existingTerms.some((term) => restoredTerms.has(bytesToMapKey(term)))) {
         return 'its value belongs to a key that stays, outside the restored range or with a lease';
       }
     }

@@ -51,8 +51,8 @@ export function runIndexQuery(
     isPartial,
   });
   const { resumeAt, prefix = NONE, equal } = query;
-  // A key has one row for each element of an array field, so the key can match several times,
-  // unless the query fixes that field's value. `equal` fixes the values of the leading fields.
+  // A key with `tags: ['a', 'b']` has a row for each tag, and so can match twice. That cannot
+  // happen if the array field is among the leading fields, whose values `equal` fixes.
   const mayRepeat = index.spec.fields.some(
     ({ isArray }, position) => isArray && position >= equal.length,
   );
@@ -60,14 +60,16 @@ export function runIndexQuery(
   try {
     writeReadPoint(writer, at);
     const nextMatch = writeMatches(walk, query, writer);
+    // The next page normally resumes at a match. If the work budget (`slice`) ran out before one
+    // was found, the page resumes at the next unread row.
     const nextRow = nextMatch ?? walk.rows.nextRowKey;
     writer.bytes16(resumePosition(nextRow, query.reverse));
-    // The next page normally resumes at a match. If the work budget (`slice`) ran out first, it
-    // resumes at the next unread row, whose key may be outside the query's prefix. A partial query
-    // flags that case: the resume position contains the key, which the caller may not be allowed to
-    // see.
-    const resumesOutside = nextRow !== nextMatch;
-    if (isPartial) writer.u8(resumesOutside ? 1 : 0);
+    if (isPartial) {
+      // An unread row may belong to a key outside the query's prefix. Flag that case, because the
+      // resume position contains the key, which the caller may not be allowed to see.
+      const resumesAtUnreadRow = nextRow !== nextMatch;
+      writer.u8(resumesAtUnreadRow ? 1 : 0);
+    }
   } finally {
     walk.rows.close();
   }

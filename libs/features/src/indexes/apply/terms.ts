@@ -1,7 +1,7 @@
 /**
- * The term of a value: its indexed fields, encoded so that byte order matches the order of the
- * field values. Field encodings are prefix-free, so terms can be selected by their leading fields
- * with a prefix scan.
+ * Computes the terms under which an index lists a key. The store sorts only bytes, so a term
+ * encodes the indexed fields such that byte order matches the order of their values. Field
+ * encodings are prefix-free, so a prefix scan selects terms by their leading fields.
  *
  * The encodings, with bytes in hex:
  *
@@ -14,7 +14,7 @@
  *
  * For its magnitude, a number is written as 0.d1d2… × 10^e, where neither the first nor the last
  * digit is 0: 120 is 0.12 × 10^3, and 0.05 is 0.5 × 10^-1. The magnitude is e + 0x808080 as a u24,
- * then the digits in ASCII, then 01.
+ * then the digits in ASCII, then 01. So 120 becomes 03 · 80 80 83 · 31 32 · 01.
  *
  * Numbers never become floating point: `1`, `1.0` and `10e-1` have one term, and 2^53 + 1 has its
  * own. A field with the option `nocase:` is case-folded first. A field with the option `each:` is
@@ -49,10 +49,12 @@ const FIELD_BYTES_MAX = 256;
 const EXPONENT_MAX = 999_999;
 const EXPONENT_BIAS = 0x80_8080;
 const END = 1;
+/** Lifts every byte of a string above `END`. UTF-8 has no byte that would overflow. */
+const STRING_BYTE_OFFSET = 2;
 /** No term begins with this byte. */
 const ABOVE_ALL_TERMS = Uint8Array.of(0xff);
 const NumberSign = { negative: 1, zero: 2, positive: 3 } as const;
-const [BACKSLASH, MINUS, DOT, ZERO] = [0x5c, 0x2d, 0x2e, 0x30];
+const [BACKSLASH, MINUS, DOT, ZERO, LOWER_E, UPPER_E] = [0x5c, 0x2d, 0x2e, 0x30, 0x65, 0x45];
 /** The type of a JSON value by its first byte. Any other byte begins a number. */
 const JSON_TYPES = new Map(
   Object.entries({
@@ -72,6 +74,12 @@ export interface Indexable {
   readonly contentEncoding?: string | undefined;
   readonly chunks?: Chunks | undefined;
 }
+
+/**
+ * The result of adding a field to a term: true if the field was added, false if it is missing or
+ * null, and the reason as a string if it is invalid.
+ */
+type AddedOrReason = boolean | string;
 
 interface ArrayField {
   readonly path: string;
@@ -176,6 +184,7 @@ export class TermReader {
     return contentEncoding === undefined ? this.#scanner.scan(value) : 'is compressed';
   }
 
+  /** Returns the JSON texts to index for the array field, or the reason why it is invalid. */
   #elementsOf(
     { path, elements, pointerIndex: position }: ArrayField,
     value: Uint8Array,
@@ -201,7 +210,7 @@ export class TermReader {
     // The field's position among the scanner's JSON pointers. Tags have no pointer.
     let position = 0;
     for (const field of this.#fields) {
-      let addedOrReason: boolean | string;
+      let addedOrReason: AddedOrReason;
       if (field.type === 'tag') {
         addedOrReason = addTag(term, field, tags);
       } else {
@@ -230,25 +239,36 @@ function jsonTypeAt(json: Uint8Array, at: number): string {
   return at < 0 ? 'null' : (JSON_TYPES.get(json[at] as number) ?? 'number');
 }
 
-/** Each `add` function returns whether the field is present, or the reason why it is invalid. */
+/** Adds the JSON value that lies between the offsets `from` and `to`. */
 function addJson(
   term: ByteWriter,
   field: IndexField,
   json: Uint8Array,
   from: number,
   to: number,
-): boolean | string {
+): AddedOrReason {
   const jsonType = jsonTypeAt(json, from);
   if (jsonType === 'null') return false;
   if (jsonType !== field.type) return `has the type ${jsonType}, not ${field.type}`;
   if (jsonType === 'number') return addNumber(term, json, from, to);
   // The length distinguishes `true` from `false`.
   if (jsonType === 'boolean') return addBoolean(term, to - from === 'true'.length);
+  return addJsonString(term, field, json, from + 1, to - 1);
+}
+
+/** Adds a JSON string. The offsets exclude its quotes. */
+function addJsonString(
+  term: ByteWriter,
+  field: IndexField,
+  json: Uint8Array,
+  from: number,
+  to: number,
+): true | string {
   let at = from;
   while (at < to && json[at] !== BACKSLASH) at += 1;
   const hasEscapes = at < to;
-  if (!hasEscapes && !field.ignoresCase) return addString(term, json, from + 1, to - 1);
-  const text = unescaped(json, from + 1, to - 1);
+  if (!hasEscapes && !field.ignoresCase) return addString(term, json, from, to);
+  const text = unescaped(json, from, to);
   // In UTF-8, a surrogate code point is ED followed by A0 or above.
   const hasSurrogate = text.some((byte, n) => byte === 0xed && (text[n + 1] as number) >= 0xa0);
   if (hasSurrogate) return 'has a lone surrogate';
@@ -257,7 +277,7 @@ function addJson(
     : addString(term, text, 0, text.length);
 }
 
-function addTag(term: ByteWriter, field: IndexField, tags: readonly Tag[]): boolean | string {
+function addTag(term: ByteWriter, field: IndexField, tags: readonly Tag[]): AddedOrReason {
   const tag = tags.find(({ name }) => name === field.path);
   return tag !== undefined && addText(term, field, tag.value);
 }
@@ -280,7 +300,7 @@ function addBoolean(term: ByteWriter, value: boolean): true {
 
 function addString(term: ByteWriter, bytes: Uint8Array, from: number, to: number): true | string {
   if (to - from > FIELD_BYTES_MAX) return `is longer than ${FIELD_BYTES_MAX} bytes`;
-  for (let at = from; at < to; at++) term.u8((bytes[at] as number) + 2);
+  for (let at = from; at < to; at++) term.u8((bytes[at] as number) + STRING_BYTE_OFFSET);
   term.u8(END);
   return true;
 }
@@ -295,8 +315,8 @@ function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number
   let at = isNegative ? from + 1 : from;
   // Collects the digits without leading zeros, and finds the exponent of the form 0.d1d2… × 10^e.
   // Each collected digit before the dot raises the exponent, and each leading zero after the dot
-  // lowers it. An `e` or `E` sorts above '9', and ends the loop.
-  for (; at < to && (bytes[at] as number) <= ZERO + 9; at++) {
+  // lowers it.
+  for (; at < to && bytes[at] !== LOWER_E && bytes[at] !== UPPER_E; at++) {
     const byte = bytes[at] as number;
     const isLeadingZero = byte === ZERO && digits.length === 0;
     if (byte === DOT) {
@@ -308,6 +328,7 @@ function addNumber(term: ByteWriter, bytes: Uint8Array, from: number, to: number
       if (!isFraction) exponent += 1;
     }
   }
+  // Add the written exponent, if there is one: the -3 of 1.5e-3.
   if (at < to) exponent += Number(String.fromCharCode(...bytes.subarray(at + 1, to)));
   while (digits.at(-1) === ZERO) digits.pop();
   if (digits.length === 0) {

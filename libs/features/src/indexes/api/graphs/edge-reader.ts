@@ -1,9 +1,13 @@
 /**
  * Reads the target nodes of a graph edge. An edge is a stored record, one field of which names its
  * targets. That field is parsed by the same rules as an indexed field, so the nodes match what an
- * index on that field would contain.
+ * index on that field would contain. For example, if the field is `/to`, the record
+ * `{"from": "ann", "to": "bob"}` has the target `bob`. An array field names several targets.
+ *
+ * A node's `id` is its name as written. Its `identity` comes from its index term, and is the same
+ * for all spellings, such as `1` and `1.0`.
  */
-import { decodeKey } from '@kvstore/service';
+import { decodeKey as textOf } from '@kvstore/service';
 import { type IndexField, JsonScanner, type ValueRecord } from '@kvstore/state-machine';
 import { ArrayElements } from '../../apply/array-elements.ts';
 import { TermReader } from '../../apply/terms.ts';
@@ -15,6 +19,7 @@ export class EdgeReader {
   readonly #field: IndexField;
   readonly #termReader: TermReader;
   readonly #scanner: JsonScanner;
+  /** Undefined unless the field is an array. */
   readonly #elements: ArrayElements | undefined;
 
   constructor(field: IndexField) {
@@ -49,15 +54,14 @@ export class EdgeReader {
    */
   #targetsInArray(elements: ArrayElements, edge: ValueRecord): readonly NodeName[] | string {
     const array = this.#fieldJsonOf(edge);
-    // In this file, `decodeKey` only turns bytes into text. The bytes are JSON, not a key.
-    const text = decodeKey(array);
+    const text = textOf(array);
     if (!text.startsWith('[')) return this.#missingFieldReason;
     const values = elements.valuesOf(array) as Uint8Array[];
     // The path may name a member within each element. If the array has elements but none has that
     // member, the field counts as missing.
     if (values.length === 0 && !EMPTY_ARRAY.test(text)) return this.#missingFieldReason;
     return values
-      .map((value) => decodeKey(value))
+      .map((value) => textOf(value))
       .filter((json) => json !== 'null')
       .map((json) => this.nodeNamed(idIn(json)) as NodeName);
   }
@@ -65,7 +69,7 @@ export class EdgeReader {
   #idOf(edge: ValueRecord): string {
     const { type, path } = this.#field;
     if (type === 'tag') return edge.tags.find(({ name }) => name === path)?.value as string;
-    return idIn(decodeKey(this.#fieldJsonOf(edge)));
+    return idIn(textOf(this.#fieldJsonOf(edge)));
   }
 
   /** Returns the field's JSON, or no bytes if the edge does not have the field. */
@@ -82,10 +86,6 @@ function idIn(json: string): string {
   return json.startsWith('"') ? (JSON.parse(json) as string) : json;
 }
 
-/**
- * Converts a term (an encoded field value) to a string that is equal for all spellings of a node,
- * such as `1` and `1.0`.
- */
 function identityOf(term: Uint8Array): string {
   return Buffer.from(term.buffer, term.byteOffset, term.length).toString('latin1');
 }

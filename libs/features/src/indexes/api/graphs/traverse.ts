@@ -1,8 +1,11 @@
 /**
  * `Traverse`: finds the reachable nodes of a graph in which each indexed key is an edge. The
  * index's first field is the edge's source node, and the request's `follow` names the field with
- * its target. For example, with an index on `/from` and `follow` set to `/to`, the value `{"from":
- * "a", "to": "b"}` is an edge from a to b.
+ * its target. For example, with an index on `/from` and `follow` set to `/to`, the value
+ * `{"from": "a", "to": "b"}` is an edge from a to b.
+ *
+ * A node's `id` is its name as text. Its `identity` decides whether two names mean the same node,
+ * as "Ann" and "ann" do if the index ignores case.
  *
  * The handler runs index queries on behalf of the caller, who needs the permissions for those
  * queries. All queries read at the revision of the first query.
@@ -40,6 +43,13 @@ const FILTERS_MAX = 2;
 const FIRST_PAGE = { limit: 1_000, bytesMax: 32 * 1024 } as const;
 const NEXT_PAGE = { limit: 1_000, bytesMax: 256 * 1024 } as const;
 
+interface EdgeTally {
+  read: number;
+  /** The edges that have no valid target. */
+  skipped: number;
+  skipWarning: string | undefined;
+}
+
 export const traverse: Handler<'Traverse'> = async (request, context) => {
   const { client, call, memory, timeoutMs } = context;
   const { depth, nodes: nodesMax } = limitsOf(request);
@@ -55,22 +65,15 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   const probe = await readIndexPage(queryRun, { ...query, equal: probeValues }, memory);
   const { at: readPoint } = probe.page;
   const reader = new EdgeReader(withCaseSensitivityOf(probe, follow));
-  let edgeCount = 0;
-  let skippedEdgeCount = 0;
-  let skipWarning: string | undefined;
+  const tally: EdgeTally = { read: 0, skipped: 0, skipWarning: undefined };
 
-  /**
-   * Yields the targets of a page's edges, and then frees the page. Also updates the counts and the
-   * warning above.
-   */
+  /** Yields the targets of a page's edges, and then frees the page. */
   function* edgesIn(found: FoundResult): EdgePage['edges'] {
     for (const { key, record } of found.page.entries) {
       const targetsOrReason = reader.targetsOf(record as ValueRecord);
-      edgeCount += 1;
-      // A string says why the edge has no valid target.
+      tally.read += 1;
       if (typeof targetsOrReason === 'string') {
-        skippedEdgeCount += 1;
-        skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${targetsOrReason}.`;
+        recordSkippedEdge(tally, key, targetsOrReason);
         continue;
       }
       for (const { identity, id } of targetsOrReason)
@@ -99,20 +102,25 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
     },
     (bytes) => memory.forceReserve(bytes),
   );
-  const warnings = [skipWarning, leftOutWarning(probe, request)].filter(
+  const warnings = [tally.skipWarning, leftOutWarning(probe, request)].filter(
     (each) => each !== undefined,
   );
   return {
     nodes,
     truncated: truncatedBy !== undefined,
     truncated_by: truncatedBy,
-    edges: edgeCount,
-    skipped_edges: skippedEdgeCount,
+    edges: tally.read,
+    skipped_edges: tally.skipped,
     left_out_keys: probe.leftOut,
     warning: warnings.join(' ') || undefined,
     revision: readPoint.revision,
   };
 };
+
+function recordSkippedEdge(tally: EdgeTally, key: Uint8Array, reason: string): void {
+  tally.skipped += 1;
+  tally.skipWarning ??= `Some edges have no valid target and were skipped. The first is ${JSON.stringify(decodeKey(key))}: ${reason}.`;
+}
 
 function startNodes({ start }: RequestOf<'Traverse'>, reader: EdgeReader): NodeName[] {
   return start.map((id) => {
