@@ -1,4 +1,8 @@
-/** How the store treats the definitions of quotas. */
+/**
+ * A quota limits the keys and bytes of a namespace, and is stored as a definition. The code that
+ * applies, restores, mirrors, authorizes and audits definitions is shared by all features. This
+ * object gives that code the rules for quotas. `DefinitionKind` documents each field.
+ */
 import { type DefinitionKind, DEFINITIONS_LEVEL, RejectCode } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
 import { setQuota } from './counting.ts';
