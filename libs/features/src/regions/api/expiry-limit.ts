@@ -1,32 +1,34 @@
 /**
  * The revision up to which a region may report key expiries. A demoted store (a former primary)
  * keeps expiring its keys, although the new primary may have extended their TTL. Reporting those
- * expiries would be wrong. A limit of `Infinity` allows all expiries, and a limit of `undefined` is
- * not known yet.
+ * expiries would be wrong.
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
 import type { ExpiryLimit } from '../../feed/api/index.ts';
 import type { RegionParts } from './region-worker.ts';
 
+const ALL_EXPIRIES = Infinity;
+const NOT_KNOWN_YET = undefined;
+
 /**
  * Returns a function that gives the limit for sinks. The limit depends on the store's role:
  *   - Demoted: the last revision that the other region has copied.
- *   - Primary: `Infinity` if the role is confirmed, and unknown otherwise.
- *   - Any other role, or no other region: `Infinity`.
+ *   - Primary: all expiries if the role is confirmed, and unknown otherwise.
+ *   - Any other role, or no other region: all expiries.
  */
 export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLimit {
   return async (state) => {
-    if (mirror === undefined) return Infinity;
+    if (mirror === undefined) return ALL_EXPIRIES;
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
-    if (state.role !== 'primary') return Infinity;
+    if (state.role !== 'primary') return ALL_EXPIRIES;
     // A primary may have been replaced without knowing it, so it needs a recent confirmation of its
     // role. With automatic failover, the role counts as confirmed while this gateway may serve
     // (there is no `refusal`). Otherwise the store must have asked the other region recently.
     const isRoleConfirmed = failover
       ? failover.refusal === undefined
       : mirror.follower.monitor.isRoleConfirmed(state);
-    return isRoleConfirmed ? Infinity : undefined;
+    return isRoleConfirmed ? ALL_EXPIRIES : NOT_KNOWN_YET;
   };
 }
 
@@ -47,9 +49,10 @@ export function expiryLimitOfWatches({
     return undefined;
   return () => {
     const { state, monitor } = mirror.follower;
-    if (state === undefined) return undefined;
+    if (state === undefined) return NOT_KNOWN_YET;
     if (state.role === 'demoted') return limitAfterDemotion(state);
-    return state.role !== 'primary' || monitor.isRoleConfirmed(state) ? Infinity : undefined;
+    if (state.role !== 'primary') return ALL_EXPIRIES;
+    return monitor.isRoleConfirmed(state) ? ALL_EXPIRIES : NOT_KNOWN_YET;
   };
 }
 

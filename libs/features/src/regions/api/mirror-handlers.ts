@@ -44,12 +44,12 @@ import { switchOver } from '../worker/switch/switch-over.ts';
 import { regionOf } from './region-worker.ts';
 
 export const status: Handler<'MirrorStatus'> = async (_request, context) => {
-  const read = () => readMirrorState(context.client, context.timeoutMs);
-  const state = orThrow(await read());
+  const readState = () => readMirrorState(context.client, context.timeoutMs);
+  const state = orThrow(await readState());
   // `checkBeforeStatus` may ask the peer, whose answer can demote this store. If the peer was
   // asked, read the state again.
   const hasAskedPeer = await regionOf(context).mirror?.follower.monitor.checkBeforeStatus(state);
-  return mirrorReply(hasAskedPeer === true ? await read() : state, context);
+  return mirrorReply(hasAskedPeer === true ? await readState() : state, context);
 };
 
 export const followPeer: Handler<'MirrorFollow'> = async (
@@ -125,10 +125,10 @@ export const demoteStore: Handler<'MirrorDemote'> = async (
 export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
+  // An edge reads within one namespace. A standby reads everything, and names no namespace.
+  const isEdge = range.namespace !== '';
   const checkPermissions = async (): Promise<Failure | undefined> => {
     const keysRefusal = await client.refusalOfQuery(currentRevisionQuery(range));
-    // An edge reads within one namespace. A standby reads everything, and names no namespace.
-    const isEdge = range.namespace !== '';
     if (keysRefusal !== undefined || isEdge) return keysRefusal;
     // A standby needs more permissions than an edge: it also reads users and definitions, and makes
     // this store retain history.
@@ -144,10 +144,11 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
   // With automatic failover, a primary serves only while it holds a lease. Without the lease, the
   // other region may have taken over, and this store's keys may be stale. So edges are refused,
   // because they would treat those keys as current.
-  const leaseRefusal = range.namespace === '' ? undefined : regionOf(context).failover?.refusal;
-  if (leaseRefusal && orThrow(await readMirrorState(gateway.client, timeoutMs)).role === 'primary')
-    return leaseRefusal;
-  // Reserves the gateway's memory for the page.
+  const leaseRefusal = isEdge ? regionOf(context).failover?.refusal : undefined;
+  if (leaseRefusal) {
+    const { role } = orThrow(await readMirrorState(gateway.client, timeoutMs));
+    if (role === 'primary') return leaseRefusal;
+  }
   const pageMemory = new PageReservation(context.memory, timeoutMs);
   const page = await readPage(gateway.client, request, range, ownerOf(client), pageMemory);
   orThrow(await checkPermissions());

@@ -1,6 +1,6 @@
 /**
- * Refuses the retry of a write that may have been applied in the former primary. Idempotency keys are not
- * mirrored, so this store would apply it a second time.
+ * Refuses the retry of a write that may have been applied in the former primary. Idempotency keys
+ * are not mirrored, so this store would apply it a second time.
  *
  * With a retry, the client sends the write's age: the milliseconds since its first attempt. A write
  * first sent after the promotion cannot be among the writes copied from the former primary, so its

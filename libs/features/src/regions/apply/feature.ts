@@ -1,4 +1,9 @@
-/** Regions in the state machine: the role of the store, and its active-active namespaces. */
+/**
+ * Plugs the two kinds of replication between regions into the state machine:
+ *   - `mirror`: one store copies another. The store's role, such as primary or standby, decides
+ *     which commands it accepts.
+ *   - `active` (active-active): two regions both write to a namespace, and exchange their writes.
+ */
 import { type ApplyFeature, opaqueKind, writeMirrorState } from '@kvstore/state-machine';
 import { applyActiveAction } from './active/active-active.ts';
 import { runActiveQuery } from './active/active-query.ts';
@@ -51,17 +56,27 @@ export const regions: ApplyFeature = {
       // namespace.
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.recordLocalWrite(namespace, key),
-      // Called when a restore or recovery has replaced the store's keys.
+      // Called when a restore or recovery has replaced the store's keys. Active-active replication
+      // must then stop. A new lineage tells mirrors that their copy is of another history.
       startedOver(cause) {
-        // A store that is restored from files becomes a primary. If `turn` is 0, its role has never
-        // changed, so it is a primary already. Every other cause starts a new lineage, which tells
-        // mirrors that this store's history no longer continues from their copy.
-        if (cause !== 'restore-from-files') mirror.startNewLineage();
-        else if (mirror.state.turn > 0) changeRole(keyspace, { role: 'primary' });
-        // Active-active replication must stop for every cause. The cause 'restore' needs no call
-        // here: it comes from a command in a log entry, so `active.endEntry` runs afterwards, sees
-        // the new lineage, and stops the replication.
-        if (cause !== 'restore') active.stopAll();
+        switch (cause) {
+          case 'restore':
+            // This restore is a command in a log entry. So `active.endEntry` runs afterwards, sees
+            // the new lineage, and stops the replication.
+            mirror.startNewLineage();
+            break;
+          case 'recovery':
+            mirror.startNewLineage();
+            active.stopAll();
+            break;
+          case 'restore-from-files': {
+            // The store becomes a primary. A store whose role has never changed is one already.
+            const hasChangedRole = mirror.state.turn > 0;
+            if (hasChangedRole) changeRole(keyspace, { role: 'primary' });
+            active.stopAll();
+            break;
+          }
+        }
       },
     };
   },

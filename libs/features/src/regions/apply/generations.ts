@@ -1,5 +1,6 @@
 /**
- * The gap that keeps a mirror's revisions above those of its source. A mirror's revisions begin at
- * the next multiple of this value, which is so large that the source never gets there.
+ * The size of a generation: a block of revisions, so large that a store never uses it up. A
+ * mirror's revisions must stay above those of its source, so they begin in a later generation. For
+ * example, the standby of a primary at revision 5,000 begins at 2^44.
  */
 export const REVISIONS_APART = 2 ** 44;

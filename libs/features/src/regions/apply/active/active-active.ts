@@ -1,14 +1,16 @@
 /**
- * Applies the `active-active` command. A gateway (the `holder`) fetches the peer region's writes in
- * batches called parts. Each part is merged by one numbered command, called a step.
+ * Applies the `active-active` command. In an active-active namespace, two regions both accept
+ * writes, and each merges those of the other (its peer). One gateway (the `holder`) fetches a page
+ * of the peer's writes at a time. A page consists of parts, and each part is merged by one numbered
+ * command, called a step.
  *
  * Invariant: a step is refused unless it carries the current step number. The gateway reads that
  * number before it fetches, and numbers the parts consecutively from there. So parts are applied
  * once, and in the peer's order.
  *
- * If a part exceeds the work budget, only its first writes are applied, and the step number rises
- * by 2 instead of 1. The gateway's next part carries the number that was skipped, and is refused.
- * The gateway then fetches again from the stored cursor, and so gets the writes that were left out.
+ * If the part of step 7 exceeds the work budget, only its first writes are applied, and the step
+ * number jumps to 9. The next part, step 8, is thus refused. The gateway then fetches again from
+ * the stored cursor, and so gets the writes that were left out.
  */
 import {
   type ActiveAction,
@@ -64,16 +66,15 @@ function executeAction(
 ): string | undefined {
   const activeTable = keyspace.featureTable(ActiveTable);
   const { namespace, step } = state;
-  // The action `offer` is applied before local writes are sent to the peer, and records the highest
-  // write timestamp so far (`clock`). So the peer never receives a timestamp above `offered`. If
-  // the peer later asks to continue after a higher timestamp, this store must have lost writes.
+  // An `offer` makes it possible to detect that this store has lost writes. Before local writes are
+  // sent to the peer, it records their highest timestamp (`clock`). A peer that later asks to
+  // continue from above `offered` must have received writes that this store no longer has.
   if (action.kind === 'offer') {
     activeTable.update(namespace, { offered: state.clock });
     return undefined;
   }
-  // One fetch from the peer returns a page of parts, and `isFirst` marks the first of them. The
-  // chunks of a large value all arrive within one page. So drop the chunks of an unfinished value,
-  // unless this action continues the same page.
+  // The chunks of a large value all arrive within one page. So a value that is unfinished when its
+  // page ends will never be completed, and its chunks are dropped.
   const continuesPage = action.kind === 'merge' && !action.isFirst;
   if (!continuesPage) discardUpload(keyspace, uploadSlotOf(keyspace, state));
   if (action.kind === 'remove') {
@@ -88,6 +89,17 @@ function executeAction(
     });
     return undefined;
   }
+  return mergePart(keyspace, state, action);
+}
+
+/** Merges one part, and advances the step number. Returns the reason if the part is refused. */
+function mergePart(
+  keyspace: Keyspace,
+  state: ActiveState,
+  action: Extract<ActiveAction, { kind: 'merge' }>,
+): string | undefined {
+  const activeTable = keyspace.featureTable(ActiveTable);
+  const { namespace, step } = state;
   const whyNotApplied = merge(keyspace, state, action.part);
   // The part has exceeded the work budget, so only its first writes were applied. Skip a step
   // number, so that the gateway fetches again.
@@ -103,10 +115,11 @@ function executeAction(
   if (whyNotApplied !== undefined) return whyNotApplied;
   // `action.syncedAt` is the time at which the peer had nothing newer to send, or 0 while it has
   // more writes.
+  const isBehind = action.syncedAt === 0;
   activeTable.update(namespace, {
     problem: '',
-    isBehind: action.syncedAt === 0,
-    syncedAt: action.syncedAt || state.syncedAt,
+    isBehind,
+    syncedAt: isBehind ? state.syncedAt : action.syncedAt,
     step: step + 1,
     holder: action.holder,
   });

@@ -37,6 +37,9 @@ interface ActiveSource extends Pick<QueryableState, 'store' | 'state' | 'uploads
 /** Size limits of a result, which must fit into one command. The first write is always included. */
 const RESULT_MAX = { writes: 500, bytes: 160 * 1024 } as const;
 const NOTHING = new Uint8Array(0);
+/** The stamp of the keys in the initial copy, which predate all stamped writes. */
+const COPY_STAMP = 0;
+const BACKLOG_START: ActivePosition = { stamp: COPY_STAMP, key: undefined };
 
 /**
  * Appends the namespace's state and a page of its writes to `writer`. An empty `namespace` selects
@@ -54,7 +57,7 @@ export function runActiveQuery(
   );
   writer.u8(states.length);
   for (const state of states) writeActiveState(writer, state);
-  const page = new Page(source, after ?? { stamp: 0, key: undefined });
+  const page = new Page(source, after ?? BACKLOG_START);
   const state = source.active.find(namespace);
   if (after !== undefined && state?.phase === 'running') {
     if (after.key === undefined) page.readBacklog(state);
@@ -67,7 +70,9 @@ export function runActiveQuery(
 
 class Page {
   readonly writes: StampedWrite<Uint8Array>[] = [];
+  /** Where the next page begins. */
   next: ActivePosition;
+  /** Whether further writes may follow at `next`. */
   more = false;
   readonly #source: ActiveSource;
   #bytesLeft: number = RESULT_MAX.bytes;
@@ -79,54 +84,52 @@ class Page {
 
   /**
    * Reads the backlog: the writes with stamps above `acknowledged`, up to `clock`, which is the
-   * highest stamp so far. Asks for one write more than a page holds, to find out whether `more`
-   * must be set.
+   * highest stamp so far.
    */
   readBacklog({ namespace, acknowledged, clock }: ActiveState): void {
     const { active, store } = this.#source;
     const after = Math.max(this.next.stamp, acknowledged);
-    for (const { key, stamp } of active.backlogEntries(
-      namespace,
-      after,
-      clock,
-      RESULT_MAX.writes + 1,
-    )) {
+    // One write more than a page holds reveals whether another page follows.
+    const entries = active.backlogEntries(namespace, after, clock, RESULT_MAX.writes + 1);
+    for (const { key, stamp } of entries) {
       // The backlog lists only keys, so look up the key's current record. An empty record is sent
       // if the store has none.
       const probe = newestVersionKey(namespace, key);
       const record = store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
-      this.more = !this.#tryAdd({ stamp, key, record });
-      if (this.more) return;
+      const wasAdded = this.#tryAdd({ stamp, key, record });
+      if (!wasAdded) {
+        this.more = true;
+        return;
+      }
       this.next = { stamp, key: undefined };
     }
   }
 
   /**
    * Reads the initial copy. `since` is the revision at which the namespace became active-active.
-   * Keys written later are skipped: they are in the backlog, or came from the peer. The copied keys
-   * have stamp 0, because they predate all stamped writes.
+   * Keys written later are skipped: they are in the backlog, or came from the peer.
    */
   readCopy({ namespace, isSeed, since }: ActiveState, from: Uint8Array, slice: Slice): void {
-    // `state` describes the whole store, not the namespace. The walk takes the current revision
-    // from it.
-    const { store, state } = this.#source;
-    // Unless keys remain to be copied, the next page begins at the start of the backlog.
-    this.next = { stamp: 0, key: undefined };
+    const { store, state: currentReadPoint } = this.#source;
     // Even after the last key of the initial copy, the backlog remains to be read.
     this.more = true;
     // Only the seed, the region whose namespace had keys when it became active-active, has a copy
     // to send.
-    if (!isSeed) return;
+    if (!isSeed) {
+      this.next = BACKLOG_START;
+      return;
+    }
     const bounds = { from: newestVersionKey(namespace, from), to: namespaceEnd(namespace) };
-    const walk = new KeyWalk(store, { ...bounds, reverse: false }, state, slice);
+    const walk = new KeyWalk(store, { ...bounds, reverse: false }, currentReadPoint, slice);
     const userKeyOffset = namespacePrefix(namespace).length;
     let resumeKey: Uint8Array | undefined;
     try {
       while (resumeKey === undefined && walk.nextLive()) {
         const { versionKey, record = NOTHING } = walk;
         if (readModRevision(record) > since) continue;
-        if (!this.#tryAdd({ stamp: 0, key: userKeyOf(versionKey, userKeyOffset), record }))
-          resumeKey = versionKey;
+        const key = userKeyOf(versionKey, userKeyOffset);
+        const wasAdded = this.#tryAdd({ stamp: COPY_STAMP, key, record });
+        if (!wasAdded) resumeKey = versionKey;
       }
       // The walk also stops when `slice`, the work limit of one page, is used up. `nextVersionKey`
       // is undefined only if no key remains.
@@ -134,7 +137,8 @@ class Page {
     } finally {
       walk.close();
     }
-    this.next = { stamp: 0, key: resumeKey && userKeyOf(resumeKey, userKeyOffset) };
+    if (resumeKey === undefined) this.next = BACKLOG_START;
+    else this.next = { stamp: COPY_STAMP, key: userKeyOf(resumeKey, userKeyOffset) };
   }
 
   /** Returns false if the page is full. */

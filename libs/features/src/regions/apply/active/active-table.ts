@@ -1,19 +1,22 @@
 /**
- * Active-active namespaces, and their backlogs. A backlog lists the keys whose last write was made
- * here and is not yet acknowledged by the peer region. Each backlog entry holds the stamp (hybrid
- * logical timestamp) of that write. A delete has a backlog entry too, which serves as its
- * tombstone. A backlog holds no values and needs no history. See "Active-active" in DESIGN.md.
+ * In an active-active namespace, two regions accept writes and send them to each other. This table
+ * remembers what the other region (the peer) has yet to acknowledge: the namespace's backlog.
+ *
+ * The backlog has an entry for each key whose last write was made here and is not acknowledged. The
+ * entry holds the stamp (hybrid logical timestamp) of that write. A delete has a backlog entry too,
+ * which serves as its tombstone. A backlog holds no values and needs no history. See
+ * "Active-active" in DESIGN.md.
  *
  * A backlog entry is stored as two pairs:
  *
- *   ActivePart.stamp    key → u64 stamp
- *   ActivePart.backlog  stamp → key
+ *   ActivePart.stamp    key → u64 stamp   to find the entry of a key
+ *   ActivePart.backlog  stamp → key       to read the entries in the order of their writes
  *
  * Invariants (the names are fields of `ActiveState`)
  *   1. A local write gets a stamp above `clock`, the highest stamp issued or received in its
  *      namespace.
  *   2. Backlog entries up to the stamp `acknowledged` count as gone, even before they are freed
- *      (deleted from the store).
+ *      (deleted from the store). Freeing follows in small steps, and has reached the stamp `freed`.
  *   3. `backlog` is the number of stored backlog entries. Above `backlogMax` the namespace stops
  *      replicating, and all of them are freed.
  *   4. No stamp above `offered` (`clock` at the last send) has left this store. A peer with such a
@@ -178,8 +181,8 @@ export class ActiveTable {
     if (after >= last) return entries;
     const bounds = { from: backlogKey(namespace, after + 1), to: backlogKey(namespace, last + 1) };
     for (const { key, value } of this.#store.scan(bounds)) {
-      const entry = { key: value.slice(), stamp: readU64(key, key.length - 8) };
-      entries.push(entry);
+      // The stored key ends with the stamp, and the stored value is the client's key.
+      entries.push({ key: value.slice(), stamp: readU64(key, key.length - 8) });
       if (entries.length === limit) break;
     }
     return entries;
@@ -216,15 +219,16 @@ export class ActiveTable {
     this.#dirty.clear();
   }
 
+  /** Deletes up to `limit` acknowledged backlog entries, and returns their number. */
   #freeAcknowledged(
     { namespace, freed: freedUpTo, acknowledged: acknowledgedUpTo }: ActiveState,
     limit: number,
   ): number {
     const entries = this.backlogEntries(namespace, freedUpTo, acknowledgedUpTo, limit);
     for (const entry of entries) this.removeBacklogEntry(namespace, entry);
-    // `freed` is the stamp up to which backlog entries are deleted. If fewer than `limit` were
-    // found, none is left up to `acknowledgedUpTo`.
-    this.update(namespace, { freed: entries[limit - 1]?.stamp ?? acknowledgedUpTo });
+    const isFinished = entries.length < limit;
+    const freed = isFinished ? acknowledgedUpTo : (entries.at(-1) as BacklogEntry).stamp;
+    this.update(namespace, { freed });
     return entries.length;
   }
 

@@ -1,6 +1,7 @@
 /**
- * Merges a part (a batch of writes) from the peer region. Each write has a stamp, its hybrid
- * logical timestamp.
+ * In an active-active namespace, two regions accept writes, and each fetches those of the other
+ * (its peer) in batches called parts. This file merges one part into the local keys. Each write has
+ * a stamp, its hybrid logical timestamp.
  *
  * The backlog lists the local writes that the peer has not acknowledged. A write of the peer is a
  * conflict only if its key is in the backlog. The higher stamp then wins. A tie goes to the region
@@ -24,6 +25,7 @@ import { ActiveTable, STAMP_MAX } from './active-table.ts';
 import { decodePart, type Part } from './parts.ts';
 
 const ROLLED_BACK = 'the other region has writes that this one has lost';
+const UNKNOWN_EPOCH = 0;
 
 /**
  * The part exceeded the work budget of one step (one merge command), so only its first writes were
@@ -32,14 +34,12 @@ const ROLLED_BACK = 'the other region has writes that this one has lost';
 export const PARTIALLY_APPLIED = Symbol('cut short');
 
 /**
- * Returns undefined if the whole part was merged, and `PARTIALLY_APPLIED` if only its first writes
- * were. If the part is refused, returns the reason, and no key has changed.
+ * Undefined means that the whole part was merged. A string is the reason why the part was refused,
+ * in which case no key has changed.
  */
-export function merge(
-  keyspace: Keyspace,
-  state: ActiveState,
-  bytes: Uint8Array,
-): string | typeof PARTIALLY_APPLIED | undefined {
+type MergeResult = string | typeof PARTIALLY_APPLIED | undefined;
+
+export function merge(keyspace: Keyspace, state: ActiveState, bytes: Uint8Array): MergeResult {
   const activeTable = keyspace.featureTable(ActiveTable);
   const { namespace } = state;
   const part = tryDecodePart(bytes);
@@ -58,7 +58,18 @@ export function merge(
   const [firstItem] = part.items;
   if (firstItem?.kind === 'chunk')
     return addChunk(keyspace, namespace, firstItem.bytes, uploadSlot);
+  return mergeWrites(keyspace, state, part, uploadSlot);
+}
 
+/** Resolves the conflicts, applies the peer's winning writes, and advances the cursor. */
+function mergeWrites(
+  keyspace: Keyspace,
+  state: ActiveState,
+  part: Part,
+  uploadSlot: UploadSlot,
+): MergeResult {
+  const activeTable = keyspace.featureTable(ActiveTable);
+  const { namespace } = state;
   const changeBatch = new ChangeBatch(keyspace, STEP_WORK_BUDGET);
   // `changeBatch` keeps the writes that fit into one step. The call returns the rest.
   const [firstOmitted] = changeBatch.acceptWhileFitting(part.items as readonly MirroredChange[]);
@@ -119,22 +130,22 @@ export function uploadSlotOf(keyspace: Keyspace, { namespace }: ActiveState): Up
 /**
  * Returns the reason to refuse the part, if there is one.
  *
- * Here an epoch is a random id that a region picks when it adds the namespace (0: not known yet).
- * `isSeed` means that the region already had keys in the namespace at that time. The fields of
- * `part` are from the sender's view, so `part.peerEpoch` should be this region's epoch.
+ * Here an epoch is a random id that a region picks when it adds the namespace. Each region records
+ * its own `epoch` and the other's as `peerEpoch`. `state` has this region's pair, and `part` the
+ * sender's. `isSeed` means that a region already had keys in the namespace when it added it.
  */
 function refusalOf(state: ActiveState, part: Part): string | undefined {
-  if (state.peerEpoch !== 0 && state.peerEpoch !== part.epoch) {
+  if (state.peerEpoch !== UNKNOWN_EPOCH && state.peerEpoch !== part.epoch) {
     return 'the namespace was removed and added again in the other region, but not here';
   }
-  if (part.peerEpoch !== 0 && part.peerEpoch !== state.epoch) {
+  if (part.peerEpoch !== UNKNOWN_EPOCH && part.peerEpoch !== state.epoch) {
     return 'the namespace was removed and added again here, but not in the other region';
   }
   if (part.isSeed && state.isSeed) return 'both regions had keys when the namespace was added';
-  // This region has lost writes if the peer acknowledges a stamp above `state.offered`, the highest
-  // that this region may have sent. Until `offered` is recorded, `state.clock` serves as the upper
-  // bound.
-  if (part.acknowledged > (state.offered ?? state.clock)) return ROLLED_BACK;
+  // `offered` is the highest stamp that this region may have sent. Until it is recorded, the clock
+  // is the bound. A peer that acknowledges more has writes that this region no longer knows of.
+  const sentStampMax = state.offered ?? state.clock;
+  if (part.acknowledged > sentStampMax) return ROLLED_BACK;
   // A peer that acknowledges less than it did before must have lost writes itself.
   if (part.acknowledged < state.acknowledged) return 'the other region has lost writes';
   return isWellFormed(state, part) ? undefined : 'its writes are invalid';

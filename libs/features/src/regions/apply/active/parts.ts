@@ -1,5 +1,6 @@
 /**
- * Encodes parts: the batches of writes that an active-active region sends to its peer. The peer's
+ * In an active-active namespace, two regions accept writes, and exchange them. This file encodes
+ * parts: the batches of writes that a region sends to the other one, its peer. The peer's
  * gateway puts each part into one command without decoding it, so this is both the log format and
  * the wire format between clusters.
  *
@@ -51,6 +52,7 @@ export function encodeActiveParts(
   chunks: readonly Uint8Array[],
 ): readonly Uint8Array[] {
   const { namespace, epoch, peerEpoch, isSeed, cursor } = result.states[0] as ActiveState;
+  // `cursor` is about the opposite direction: how far this region has read its peer's writes.
   const sender = { epoch, peerEpoch, isSeed, acknowledged: cursor.stamp };
   const items = result.writes.map(({ key, record }): MirrorItem => {
     if (record?.kind !== 'value') {

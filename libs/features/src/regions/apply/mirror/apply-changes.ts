@@ -1,6 +1,12 @@
 /**
  * Writes the changes of one revision of the source as one revision of the mirror. Conditions,
  * quotas and other checks of commands do not apply: the source has already accepted the changes.
+ *
+ * A small value is inline in its 'put' change. A large value arrives in steps:
+ *   1. Its chunks come first. `addChunk` collects them in an upload, which an `UploadSlot` names.
+ *   2. A 'put-chunks' change follows, which gives a key the value that is in the slot.
+ *   3. The slot holds only one upload. To free the slot before the change is applied,
+ *      `attachChunks` turns the change into a 'put-upload', which names its upload by id.
  */
 import {
   CHUNK_BYTES_MAX,
@@ -25,10 +31,7 @@ import { MirrorTable } from './mirror-table.ts';
  */
 const CACHED_LOOKUPS_MAX = 2_000;
 
-/**
- * Remembers the upload that receives the chunks of the next large value. A large value arrives as
- * chunks first, and then as a 'put-chunks' change that uses them.
- */
+/** Remembers the upload that receives the chunks of the next large value. */
 export interface UploadSlot {
   readonly state: Pick<MirrorState, 'upload'>;
   update(state: Pick<MirrorState, 'upload'>): void;
@@ -72,9 +75,9 @@ export function addChunk(
   if (!isNamespace(namespace) || bytes.length === 0 || bytes.length > CHUNK_BYTES_MAX) {
     return 'an invalid chunk';
   }
-  // The 0 is the size of the value being replaced, which a quota would credit. A chunk does not
-  // name its key, so that size is unknown.
-  const upload = uploadInSlot(keyspace, slot) ?? uploads.begin(namespace, 0);
+  // A quota would credit the size of the value being replaced, but a chunk does not name its key.
+  const replacedBytes = 0;
+  const upload = uploadInSlot(keyspace, slot) ?? uploads.begin(namespace, replacedBytes);
   if (upload.chunks === UPLOAD_CHUNKS_MAX) return 'a value with too many chunks';
   uploads.appendChunk(upload, bytes);
   slot.update({ upload: { namespace: upload.namespace, id: upload.id } });

@@ -1,6 +1,8 @@
 /**
- * Decides how many changes from another store are written in one revision. Changes beyond the work
- * limit are never refused, only left for a later revision.
+ * Decides how many changes from another store are written in one revision. The work limit bounds
+ * what applying one command may take, in bytes. A client's write above that limit is refused. These
+ * changes cannot be refused, because the other store has already committed them. So those that do
+ * not fit are left for a later revision.
  */
 import {
   changeWork,
@@ -24,7 +26,8 @@ export class ChangeBatch {
   /** Accepts the leading changes that fit, and returns the rest. */
   acceptWhileFitting(offered: readonly MirroredChange[]): readonly MirroredChange[] {
     for (const [index, change] of offered.entries()) {
-      if (!this.#chargeAndCheckFit(change)) return offered.slice(index);
+      const fits = this.#chargeAndCheckFit(change);
+      if (!fits) return offered.slice(index);
       this.changes.push(change);
     }
     return [];
@@ -57,6 +60,8 @@ export class ChangeBatch {
     // The old or the new value has expired. Count a removal plus a fresh write, because an expired
     // key loses all its index rows, even those that the new value adds back.
     const absentKey = keyspace.loadFromRecord(namespace, key, undefined);
-    return changeWork(keyspace, loadedKey, undefined) + changeWork(keyspace, absentKey, content);
+    const removalWork = changeWork(keyspace, loadedKey, undefined);
+    const freshWriteWork = changeWork(keyspace, absentKey, content);
+    return removalWork + freshWriteWork;
   }
 }

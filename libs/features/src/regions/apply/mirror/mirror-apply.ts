@@ -3,9 +3,14 @@
  * is one gateway's claim on the mirror. Each command of a turn is a "step", and has a sequence
  * number.
  *
- * Changes of keys are first "pending" in memory, until a 'commit' or 'copied' item writes them.
- * Changes that are still pending at the end of a step are "staged": stored as one "part", but not
- * visible yet. The cursor is the last revision of the source that has been copied.
+ * A revision of the source arrives as its changes, and then a 'commit' item: put a, delete b,
+ * commit 7. The commit writes both changes, and moves the cursor (the last copied revision) to 7.
+ * Until then, the changes are "pending" in memory. If the step ends before the commit, they are
+ * "staged": stored as one "part", but not visible yet.
+ *
+ * A full copy of the source's keys has four kinds of items. 'copy' begins it, 'copied' writes the
+ * changes received so far, 'sweep' deletes the keys that the copy has not written, and 'copy-end'
+ * finishes it.
  *
  * Invariants
  *   1. Exactly once: a command is refused unless it is the next step of the current turn, and the
@@ -162,6 +167,7 @@ class StepApplier {
     return stopReason === UNFINISHED ? this.#moveToBacklog([]) : stopReason;
   }
 
+  /** Returns undefined, because a step with a backlog is valid. */
   #moveToBacklog(items: readonly MirrorItem[]): undefined {
     this.#keyspace.featureTable(MirrorTable).setBacklog({ pending: this.#pending, items });
     return undefined;
@@ -190,20 +196,17 @@ class StepApplier {
         return 'items that cannot be decoded';
       case 'chunk':
         return addChunk(keyspace, item.namespace, item.bytes);
-      // 'commit' ends one revision of the source.
       case 'commit': {
         if (copy !== undefined || item.revision <= this.#cursor) return 'a revision out of order';
         const stopReason = this.#writeChanges();
         if (stopReason === undefined) this.#cursor = item.revision;
         return stopReason;
       }
-      // A full copy has four kinds of items. 'copy' begins it, 'copied' writes a batch of keys,
-      // 'sweep' deletes the keys that the copy has not written, and 'copy-end' finishes it.
-      // `copy.place` is an opaque position from which the source continues the copy.
       case 'copy':
         this.#pending = [];
         discardIncompleteRevision(keyspace);
         this.#cursor = item.revision;
+        // `place` is an opaque position from which the source continues the copy.
         mirror.update({ copy: { notAfter: keyspace.revision, place: '' } });
         return undefined;
       case 'copied': {
@@ -289,7 +292,10 @@ class StepApplier {
       // returns the others, which stay staged.
       const leftOver = changeBatch.acceptWhileFitting(mirror.stagedPart(part));
       mirror.replaceStaged(part, leftOver);
-      if (leftOver.length > 0) return applyChanges(keyspace, changeBatch.changes) ?? UNFINISHED;
+      if (leftOver.length > 0) {
+        const whyInvalid = applyChanges(keyspace, changeBatch.changes);
+        return whyInvalid ?? UNFINISHED;
+      }
     }
     mirror.clearStaged();
     this.#pending = [...changeBatch.acceptWhileFitting(this.#pending)];

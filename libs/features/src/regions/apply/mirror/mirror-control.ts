@@ -25,6 +25,9 @@ import { discardIncompleteRevision } from './apply-changes.ts';
 import { MIRROR_CLAIM_MS, MirrorTable, NO_MIRROR } from './mirror-table.ts';
 import { notPrimary } from './not-primary.ts';
 
+const NOT_DRAINED = 0;
+const UNKNOWN_REVISION = 0;
+
 export function applyMirrorControl(keyspace: Keyspace, { action }: MirrorControlCommand): Outcome {
   const mirror = keyspace.featureTable(MirrorTable);
   const { role } = mirror.state;
@@ -34,36 +37,21 @@ export function applyMirrorControl(keyspace: Keyspace, { action }: MirrorControl
   return rejected(RejectCode.conditionFailed, keyspace.revision, refusal);
 }
 
-/** Returns the reason if the action is refused. */
+/** Returns undefined on success, or else the reason for refusing. So does each action below. */
 function executeAction(keyspace: Keyspace, action: MirrorAction): string | undefined {
-  const { logTime } = keyspace;
-  const mirror = keyspace.featureTable(MirrorTable);
-  const { role, holder, claimExpiresAt, cursor } = mirror.state;
-  const isMirror = role === 'standby' || role === 'edge';
   switch (action.kind) {
     case 'follow':
       return follow(keyspace, action);
     case 'claim':
-      if (!isMirror) return 'this store is no mirror';
-      if (holder !== '' && holder !== action.holder && claimExpiresAt > logTime) {
-        return `the mirror is claimed by ${holder}`;
-      }
-      beginNextTurn(keyspace);
-      mirror.update({ holder: action.holder, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
-      return undefined;
+      return claim(keyspace, action.holder);
     case 'promote':
       return promote(keyspace, action.how);
     case 'demote':
-      if (isMirror) return `this store is ${role === 'edge' ? 'an edge' : 'a standby'}`;
-      // A demoted store's `cursor` is the last of its revisions that the successor has copied, or 0
-      // if that is unknown. A repeated demotion may fill it in.
-      if (role === 'primary') changeRole(keyspace, { role: 'demoted', cursor: action.copied });
-      else if (cursor === 0) mirror.update({ cursor: action.copied });
-      return undefined;
-    // A restore is about to remove all keys. The new lineage keeps mirrors from copying that
-    // removal.
+      return demote(keyspace, action.copied);
     case 'restore':
-      mirror.startNewLineage();
+      // A restore is about to remove all keys. The new lineage keeps mirrors from copying that
+      // removal.
+      keyspace.featureTable(MirrorTable).startNewLineage();
       return undefined;
     case 'advance':
       return advance(keyspace, action.base);
@@ -87,18 +75,43 @@ function follow(keyspace: Keyspace, action: FollowAction): string | undefined {
     return `revision ${base} is not above the present one, ${currentRevision}`;
   retention.jumpToRevision(base);
   leases.skipIdsTo(base);
-  // From this feature level on, an id is the store's id base plus an offset that grows with log
-  // time (`ids.ts`). The lease ids of both stores then already exceed `base`, so the call above
-  // does not keep them apart. This call raises the id base itself, which separates ids of all
-  // kinds.
+  // From `TIMED_IDS_LEVEL` on, ids start at the store's id base and grow with log time (`ids.ts`).
+  // Both stores' lease ids then exceed `base` anyway, so skipping only lease ids is not enough.
+  // Raising the id base keeps ids of all kinds apart.
   if (keyspace.featureLevel >= TIMED_IDS_LEVEL) keyspace.skipIdsTo(base);
   mirror.startNewLineage();
   const range = { namespace, prefix: action.prefix.slice() };
-  // Begin a full copy, which rewrites every key of the source at a revision above `notAfter`. Any
-  // key that is not above `notAfter` at the end thus does not exist at the source. The empty
-  // `place` makes the source start the copy at the beginning.
+  // The mirror begins by copying all keys of the source. Each gets a revision above `notAfter`, so
+  // a key that still has an older revision at the end is a leftover. `place` is where the copy
+  // continues, and is empty at the beginning.
   const fullCopy = { notAfter: base, place: '' };
   changeRole(keyspace, { role, source, sourceLineage, ...range, copy: fullCopy });
+  return undefined;
+}
+
+function claim(keyspace: Keyspace, gateway: string): string | undefined {
+  const { logTime } = keyspace;
+  const mirror = keyspace.featureTable(MirrorTable);
+  const { role, holder, claimExpiresAt } = mirror.state;
+  if (role !== 'standby' && role !== 'edge') return 'this store is no mirror';
+  const isClaimed = holder !== '' && claimExpiresAt > logTime;
+  if (isClaimed && holder !== gateway) return `the mirror is claimed by ${holder}`;
+  beginNextTurn(keyspace);
+  mirror.update({ holder: gateway, claimExpiresAt: after(logTime, MIRROR_CLAIM_MS) });
+  return undefined;
+}
+
+/**
+ * `copied` is the last revision of this store that its successor has copied, and is kept as
+ * `cursor`. If it was unknown at the first demotion, a repeated demotion fills it in.
+ */
+function demote(keyspace: Keyspace, copied: Revision): string | undefined {
+  const mirror = keyspace.featureTable(MirrorTable);
+  const { role, cursor } = mirror.state;
+  if (role === 'edge') return 'this store is an edge';
+  if (role === 'standby') return 'this store is a standby';
+  if (role === 'primary') changeRole(keyspace, { role: 'demoted', cursor: copied });
+  else if (cursor === UNKNOWN_REVISION) mirror.update({ cursor: copied });
   return undefined;
 }
 
@@ -117,9 +130,10 @@ function advance(keyspace: Keyspace, base: Revision): string | undefined {
 }
 
 /**
- * Makes a standby or a demoted store the primary, or returns the reason for refusing.
- * `promotion.kind` says how much data may be missing: none (`drained`), the source's latest writes
- * (`forced`), or even the rest of a full copy that is in progress (`incomplete`).
+ * Makes a standby or a demoted store the primary. `promotion.kind` says what may be missing:
+ *   drained      nothing (a planned promotion)
+ *   forced       the source's latest writes
+ *   incomplete   even the rest of a full copy that is in progress
  */
 function promote(keyspace: Keyspace, promotion: Promotion): string | undefined {
   const {
@@ -136,11 +150,11 @@ function promote(keyspace: Keyspace, promotion: Promotion): string | undefined {
   if (role === 'edge') return 'an edge has only a part of the keys';
   if (fullCopy !== undefined && promotion.kind !== 'incomplete')
     return 'its copy of the keys is incomplete';
-  // A planned promotion (kind 'drained') requires that all writes of the demoted source are copied.
-  // Once they are, `drainedTurn` changes from 0 to the turn in which the source was demoted. That
-  // turn must be the one that the caller expects.
-  if (promotion.kind === 'drained' && (drainedTurn === 0 || drainedTurn !== promotion.turn)) {
-    return 'it has not copied all writes of its source';
+  if (promotion.kind === 'drained') {
+    // Once all writes of a demoted source are copied, `drainedTurn` is the source's turn at that
+    // demotion. The caller names the turn, so that an earlier demotion does not count.
+    const isDrained = drainedTurn !== NOT_DRAINED && drainedTurn === promotion.turn;
+    if (!isDrained) return 'it has not copied all writes of its source';
   }
   if (role === 'demoted') {
     changeRole(keyspace, { role: 'primary' });

@@ -1,14 +1,15 @@
 /**
- * Stores the `MirrorState`: the role of this store, and how far it has copied its source. A store
- * without this record is a primary. In the record, `cursor` is the last copied revision of the
- * source, and `copy` is set during a full copy of the keys.
+ * Stores a mirror's progress in the replicated state, so that any gateway can continue the copying.
  *
  * One gateway (the `holder`) claims the job of copying, which begins a new `turn`. That gateway
- * sends the source's changes in numbered commands, called steps, each with a list of items. The
- * changes of one revision are staged (stored without taking effect) until the revision's `commit`
- * item arrives.
+ * writes what it reads from the source as numbered commands, called steps. A step is a list of
+ * items, such as the change of a key, or the `commit` that ends a revision of the source.
  *
- * If a step is too much work for one log entry, its remaining items are stored as the backlog.
+ * The table has three kinds of record:
+ *   - The `MirrorState` has the role of this store. Its `cursor` is the last copied revision of the
+ *     source, and its `copy` is set during a full copy. A store without the record is a primary.
+ *   - Staged parts hold changes that take effect only when their revision's `commit` arrives.
+ *   - The backlog holds the rest of a step that was too much work for one log entry.
  *
  * Invariants
  *   1. Unless there is a `copy` or a backlog, the keys of a standby are those of its source at

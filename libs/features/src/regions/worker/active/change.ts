@@ -6,8 +6,8 @@ import { type MirrorClient, ORIGIN, refuse, TIMEOUT_MS } from '../mirror/store.t
 
 /**
  * Resolves with the number that the namespace's next replication step must carry, which the outcome
- * calls `turn`. Throws CONDITION_FAILED only if the action itself is refused. Other rejections,
- * such as an outdated step number, get other codes.
+ * calls `turn`. Throws CONDITION_FAILED only if the action itself is refused. Any other rejection,
+ * such as of an outdated step number, becomes UNAVAILABLE or NOT_PRIMARY.
  */
 export async function change(
   client: MirrorClient,

@@ -37,7 +37,9 @@ export class ClockSkew {
    */
   measure(askedAt: number, peerTime: number): void {
     const wasInSync = this.warning === undefined;
-    this.recordSkew(Math.max(peerTime - Date.now(), 0) + Math.min(peerTime - askedAt, 0));
+    const aheadMs = Math.max(peerTime - Date.now(), 0);
+    const behindMs = Math.max(askedAt - peerTime, 0);
+    this.recordSkew(aheadMs - behindMs);
     const { warning } = this;
     if (wasInSync && warning !== undefined) this.#log.event('warn', warning);
   }

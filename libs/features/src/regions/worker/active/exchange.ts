@@ -53,6 +53,8 @@ const RETRY_MS = 500;
  * has a fixed overhead.
  */
 const BATCH_DELAY_MS = 25;
+/** The `syncedAt` of a step after which the peer has more to send. */
+const NOT_IN_SYNC = 0;
 const PROBLEM_LENGTH_MAX = 1_000;
 const EVENTUAL: QueryOptions = { consistency: { kind: 'eventual' }, minRevision: undefined };
 const ALL_NAMESPACES_QUERY = { kind: 'active', namespace: '', after: undefined } as const;
@@ -65,15 +67,16 @@ export class Exchange {
   readonly #runningPulls = new Map<string, Promise<void>>();
   #observed: readonly ObservedState[] = [];
 
-  constructor(parts: ExchangeDependencies, signal: AbortSignal) {
-    this.#dependencies = parts;
+  constructor(dependencies: ExchangeDependencies, signal: AbortSignal) {
+    this.#dependencies = dependencies;
+    const { metrics, log } = dependencies;
     this.#signal = signal;
-    this.skew = new ClockSkew(parts.metrics, parts.log);
-    this.#conflictCounter = parts.metrics.counter(
+    this.skew = new ClockSkew(metrics, log);
+    this.#conflictCounter = metrics.counter(
       'kvstore_gateway_active_conflicts_total',
       'Writes of the other region that conflicted with an unacknowledged write of the same key. Every gateway reports the full count.',
     );
-    parts.metrics.gauge(
+    metrics.gauge(
       'kvstore_gateway_active_backlog_keys',
       'Keys of active-active namespaces whose last write the other region has not acknowledged.',
       () => this.#observed.reduce((sum, { state }) => sum + state.backlog, 0),
@@ -223,22 +226,20 @@ export class Exchange {
       if (page.time !== undefined) this.skew.measure(askedWallMs, page.time);
       for (const [n, text] of page.parts.entries()) {
         // After the last part of the peer's last page, this region is in sync as of `askedAt`.
-        // Earlier parts pass 0.
-        const syncedAt = n === page.parts.length - 1 && !page.more ? askedAt : 0;
+        const isLastOfAll = n === page.parts.length - 1 && !page.more;
+        const syncedAt = isLastOfAll ? askedAt : NOT_IN_SYNC;
         const part = Buffer.from(text, 'base64');
         const action = { kind: 'merge', step, holder, isFirst: n === 0, syncedAt, part } as const;
-        // `next` is the number of the next step, or a failure. CONDITION_FAILED means that the part
-        // itself was refused. Other failures, such as another gateway making this step first, only
-        // end this pull.
-        const next = await change(client, namespace, action).catch(failureOf);
-        if (typeof next !== 'number') {
-          return next.code === 'CONDITION_FAILED'
-            ? storeProblem(`${next.detail} ${REJOIN_REMEDY}`)
-            : undefined;
+        const nextStepOrFailure = await change(client, namespace, action).catch(failureOf);
+        if (typeof nextStepOrFailure !== 'number') {
+          const { code, detail } = nextStepOrFailure;
+          const isPartRefused = code === 'CONDITION_FAILED';
+          // Other failures, such as another gateway making this step first, only end this pull.
+          return isPartRefused ? storeProblem(`${detail} ${REJOIN_REMEDY}`) : undefined;
         }
+        step += 1;
         // The state machine signals a partially applied part by skipping a step number.
-        if (next !== step + 1) return 'cut-short';
-        step = next;
+        if (nextStepOrFailure !== step) return 'cut-short';
         storedProblem = '';
       }
       position = page.next;

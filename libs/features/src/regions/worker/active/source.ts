@@ -75,14 +75,28 @@ export async function readActivePage(
       more: false,
       has_keys: await hasKeysForNewPeer(client, namespace, requester),
     };
+  const page = await collectPage(client, namespace, requester, position, room);
+  // `has_keys` has a meaning only in the answer above.
+  return { cluster, has_keys: false, ...page };
+}
+
+/**
+ * Adds one batch of writes after another to a page. The page ends when no writes are left, time is
+ * up, the page is full, or there is no memory for another batch. While there is nothing at all to
+ * send, the function polls until time is up.
+ */
+async function collectPage(
+  client: MirrorClient,
+  namespace: string,
+  requester: string,
+  position: string,
+  room: PageReservation,
+) {
   const endMs = performance.now() + PAGE_LIMITS.ms;
   const parts: string[] = [];
   const requestedPosition = parsePosition(position);
   let after = requestedPosition;
   let bytes = 0;
-  // Each pass reads one batch of writes and adds it to the page. While there is nothing to send,
-  // the loop polls until `endMs`. The page is returned when no writes are left, time is up, the
-  // page is full, or there is no memory for another batch.
   for (;;) {
     const result = await ask(client, { kind: 'active', namespace, after });
     const [state] = result.states;
@@ -107,26 +121,27 @@ export async function readActivePage(
     }
     after = next;
     const wantsAnotherBatch = more && !isTimeUp && bytes < PAGE_LIMITS.bytes;
-    if (wantsAnotherBatch && room.tryReserve(bytes + Limits.entryBytesMax)) continue;
+    if (wantsAnotherBatch) {
+      const hasRoom = room.tryReserve(bytes + Limits.entryBytesMax);
+      if (hasRoom) continue;
+    }
     room.finish(bytes);
-    // `state.offered` is the highest stamp that this store may have sent. If the peer came back
-    // with a higher stamp, `checkPairing` would conclude that this store has lost writes. So before
-    // a page with a higher stamp is sent, an `offer` command raises `offered` to the highest stamp
-    // so far. `offered` is undefined until the first `offer`, which needs `REGION_CHECKS_LEVEL`.
-    const { offered } = state;
-    const needsOffer =
-      offered === undefined ? client.featureLevel >= REGION_CHECKS_LEVEL : next.stamp > offered;
-    if (needsOffer) await change(client, namespace, { kind: 'offer' });
-    return {
-      cluster,
-      // `has_keys` has a meaning only in the answer to a request without a position.
-      has_keys: false,
-      parts,
-      next: positionText(next),
-      more,
-      time_ms: Date.now(),
-    };
+    if (needsOffer(client, state, next)) await change(client, namespace, { kind: 'offer' });
+    return { parts, next: positionText(next), more, time_ms: Date.now() };
   }
+}
+
+/**
+ * Whether an `offer` command must be committed before a page that ends at `next` is sent.
+ *
+ * `offered` is the highest stamp that this store may have sent. Suppose it is 10, and the page ends
+ * at 12. The peer would come back with 12, and `checkPairing` would conclude that this store has
+ * lost writes. An `offer` prevents that, by raising `offered` to the highest stamp so far.
+ */
+function needsOffer(client: MirrorClient, { offered }: ActiveState, next: ActivePosition): boolean {
+  // The first `offer` is made as soon as the feature level allows it.
+  if (offered === undefined) return client.featureLevel >= REGION_CHECKS_LEVEL;
+  return next.stamp > offered;
 }
 
 /**
@@ -152,7 +167,8 @@ export async function revisionIfEmpty(
     bytesMax: 1,
   } as const;
   // A range query may end early without having found a key, so continue to the end of the range.
-  for (let page: ResultOf<RangeQuery> | undefined; ;) {
+  let page: ResultOf<RangeQuery> | undefined;
+  for (;;) {
     page = await ask(client, {
       ...wholeNamespace,
       ...firstKeyOnly,
@@ -186,7 +202,9 @@ async function hasKeysForNewPeer(client: MirrorClient, namespace: string, reques
   const [state] = (await ask(client, { kind: 'active', namespace, after: undefined })).states;
   // An existing state is accepted only if it belongs to the pairing that is being set up now: it is
   // running, names the requester as its peer, and has received nothing yet (`peerEpoch` is 0).
-  if (state && (state.phase !== 'running' || state.peerEpoch !== 0 || state.peer !== requester)) {
+  const isNewPairing =
+    state?.phase === 'running' && state.peer === requester && state.peerEpoch === 0;
+  if (state !== undefined && !isNewPairing) {
     refuse(`The namespace is still active-active here, from an earlier pairing. ${REJOIN_REMEDY}`);
   }
   // `isSeed` means that the namespace had keys when it was made active-active. `backlog` counts the

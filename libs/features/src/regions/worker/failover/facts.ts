@@ -1,11 +1,12 @@
 /**
- * The data of the failover protocol: what the two regions and the witness (a third store that holds
- * the failover lock) store and exchange.
+ * The data that the parties of a failover store and exchange. Two regions form a pair: a primary,
+ * and a standby that takes over if the primary falls silent. They must never both serve as primary.
+ * A third store, the witness, holds a lock that decides between them.
  *
- * A primary serves only while it holds a lease, which its standby or the witness grants. This lease
- * is the glossary's "promise", not a lease of keys. A "generation" is a number that orders
- * successive primaries: the higher one is newer. A region "yields" when it gives way to a newer
- * one.
+ *   promise      A time-limited permission to serve, which the standby or the witness grants. A
+ *                primary serves only while it holds one.
+ *   generation   A number that orders successive primaries. The higher one is newer.
+ *   to yield     To give way to a newer primary.
  */
 
 /** The role of a region, from its mirror state. `copying` is a standby whose first copy is not complete. */
@@ -14,15 +15,16 @@ export type Role = 'primary' | 'standby' | 'copying' | 'demoted';
 /**
  * The failover phase of a generation. A generation never returns to a phase that is earlier in this
  * list.
- *   new          a standby, which grants leases; or a primary whose peer has not agreed yet
- *   taking-over  grants no more leases, and waits for those of the old primary to expire
+ *   new          a standby, which grants promises; or a primary whose peer has not agreed yet
+ *   taking-over  grants no more promises, and waits for those of the old primary to expire
  *   established  no older primary can serve any more
  *   yielded      a newer primary exists or may exist, so this generation never serves again
  */
 export type Phase = 'new' | 'taking-over' | 'established' | 'yielded';
 
-/** The regions' agreement on which lock at the witness they use. `lock` is that lock's `Lock.id`. */
+/** The regions' agreement on which lock at the witness they use. */
 export interface Binding {
+  /** The `Lock.id` of that lock. */
   readonly lock: string;
   /**
    * The sequence number of this binding. The regions may agree on the same lock again later, and
@@ -60,11 +62,9 @@ export const INITIAL_FAILOVER_STATE: FailoverState = { phase: 'new' };
 
 /** The role and failover state of a region, from a linearizable read. */
 export interface Region {
-  /**
-   * `cluster` is this region's cluster id. `source` is the id of the cluster that the region
-   * mirrors or has mirrored, or empty if there is none.
-   */
+  /** This region's cluster id. */
   readonly cluster: string;
+  /** The id of the cluster that the region mirrors or has mirrored. Empty if there is none. */
   readonly source: string;
   /** A standby has a higher generation than its source, and keeps it when it is promoted. */
   readonly generation: number;
@@ -102,7 +102,7 @@ export interface Answers {
 }
 
 export interface FailoverTimes {
-  /** How long a lease (a "promise") lasts, and how long a primary must be silent before it is replaced. */
+  /** How long a promise lasts, and how long a primary must be silent before it is replaced. */
   readonly promiseMs: number;
   /** How long a takeover waits. This exceeds `promiseMs` by more than the drift between two clocks. */
   readonly waitMs: number;

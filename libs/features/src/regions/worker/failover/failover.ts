@@ -1,8 +1,12 @@
 /**
- * Runs the failover protocol in a gateway, one round per second by default, and reports on it in
- * the log, the status and the metrics. A round reads the local region, and asks the other region
- * (`peer`) and a third store (`witness`). Their answers renew this gateway's lease (a "promise" in
- * the glossary), which lets it serve for `promiseMs`.
+ * Failover lets a standby region take over from a failed primary, without both serving at once. So
+ * a gateway of the primary serves only while it has a lease (a "promise" in the glossary), which
+ * lasts for `promiseMs`.
+ *
+ * The gateway renews its lease in rounds, one per second by default. A round reads the local
+ * region, and asks the other region (`peer`) and a third store (`witness`) whether a takeover has
+ * begun. `Protocol` makes the decisions. This class does the IO for it, and reports the result in
+ * the log, the status and the metrics.
  */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';
@@ -126,8 +130,10 @@ export class Failover {
 
   async #runRound(): Promise<void> {
     const { times, timers, log } = this.#parts;
+    // The round is a generator: it yields each IO request, and is resumed with the result.
     const steps = this.#protocol.round();
-    for (let step = steps.next(); step.done !== true && !this.#isStopped;) {
+    let step = steps.next();
+    while (step.done !== true && !this.#isStopped) {
       step = steps.next(await this.#executeStep(step.value));
     }
     if (this.#isStopped) return;
@@ -167,8 +173,8 @@ export class Failover {
       case 'promote':
       case 'demote':
         return this.#logRoleChange(request.kind, await localRegion[request.kind]());
-      // `advance` moves a primary to a later generation of revisions. The log calls that
-      // "reinstated".
+      // An operator has promoted this region after it was replaced. `advance` raises its generation
+      // (the number that orders primaries) above that of the region that replaced it.
       case 'advance':
         return this.#logRoleChange('reinstate', await localRegion.advance(...request.with));
     }
@@ -190,26 +196,27 @@ export class Failover {
     const { peer, witness, timeoutMs } = this.#parts;
     // A round reaches the step `ask` only after it has read the local region.
     const region = this.#protocol.region as NonNullable<Protocol['region']>;
-    const recordOutcome = async <Answer>(
-      name: 'peer' | 'witness',
-      pendingAnswer: Promise<Answer>,
-      problemOf: (answer: Answer) => string | undefined,
-    ): Promise<Answer | undefined> => {
-      try {
-        const answer = await pendingAnswer;
-        this.#problems[name] = problemOf(answer);
-        return answer;
-      } catch (error) {
-        this.#problems[name] = (error as Error).message;
-        return undefined;
-      }
-    };
+    const peerAnswer = ask(peer, '/admin/failover', timeoutMs).then(decodeReport);
     const [report, lock] = await Promise.all([
-      recordOutcome('peer', ask(peer, '/admin/failover', timeoutMs).then(decodeReport), (it) =>
-        peerProblem(region, it),
-      ),
-      recordOutcome('witness', witness.read(), (it) => witnessProblem(region, it)),
+      this.#awaitAnswer('peer', peerAnswer, (answer) => peerProblem(region, answer)),
+      this.#awaitAnswer('witness', witness.read(), (answer) => witnessProblem(region, answer)),
     ]);
     return { peer: report, lock };
+  }
+
+  /** Updates `#problems[name]` from the answer. Returns undefined if the request fails. */
+  async #awaitAnswer<Answer>(
+    name: 'peer' | 'witness',
+    pendingAnswer: Promise<Answer>,
+    problemOf: (answer: Answer) => string | undefined,
+  ): Promise<Answer | undefined> {
+    try {
+      const answer = await pendingAnswer;
+      this.#problems[name] = problemOf(answer);
+      return answer;
+    } catch (error) {
+      this.#problems[name] = (error as Error).message;
+      return undefined;
+    }
   }
 }

@@ -1,7 +1,8 @@
 /**
- * The cluster client for user requests while failover is enabled. A lease is the time-limited right
- * to serve as the primary, which each round of the failover protocol renews. A "fenced" request is
- * refused without one.
+ * The cluster client for user requests while failover is enabled. A region that is cut off may have
+ * been replaced as the primary without knowing it, and must then stop serving. So a gateway needs a
+ * lease: the time-limited right to serve as the primary, which each round of the failover protocol
+ * renews. A "fenced" request is refused without one.
  *
  * Invariant: writes and reads of the current state are sent and acknowledged only while the gateway
  * holds a lease. A watch is closed within one round after the lease expires. Requests about this
@@ -75,9 +76,9 @@ export class FencedClient implements KvClient {
     if (isFailure(result) || this.#refusal() === undefined) return result;
     // The lease was lost during the write. A rejected write changed nothing, so it can simply be
     // refused. An applied write may or may not have reached a new primary.
-    return result.outcome.kind === 'rejected'
-      ? (this.#refusal() ?? result)
-      : LEASE_LOST_DURING_WRITE;
+    if (result.outcome.kind !== 'rejected') return LEASE_LOST_DURING_WRITE;
+    // The rejection itself is returned only if the lease is valid again by now.
+    return this.#refusal() ?? result;
   };
 
   readonly get: KvClient['get'] = (request, timeoutMs) => {
@@ -94,32 +95,34 @@ export class FencedClient implements KvClient {
   };
 
   /**
-   * Opens a watch, which can finish in three ways. The caller may `close` it, without notice to the
-   * sink. The underlying client may end it. Or the local function `end` closes it and notifies the
-   * sink, because the gateway has no lease. Each way removes the watch from `#endWatchCallbacks`.
+   * Opens a watch, which stays in `#endWatchCallbacks` until it finishes in one of three ways:
+   *   - The caller closes it. The sink is not notified.
+   *   - The underlying client ends it.
+   *   - The gateway has no lease: `endWithoutLease` closes the watch, and notifies the sink.
    */
   watch(request: WatchRequest, sink: WatchSink): Watch {
     const refusal = this.#refusal();
     let watch: Watch | undefined;
     const close = (): void => {
-      this.#endWatchCallbacks.delete(end);
+      this.#endWatchCallbacks.delete(endWithoutLease);
       watch?.close();
     };
-    const end = (why: Failure): void => {
-      if (!this.#endWatchCallbacks.has(end)) return;
+    const endWithoutLease = (why: Failure): void => {
+      const isOpen = this.#endWatchCallbacks.has(endWithoutLease);
+      if (!isOpen) return;
       const delivered = watch?.delivered;
       close();
       sink.end(why, delivered);
     };
-    this.#endWatchCallbacks.add(end);
+    this.#endWatchCallbacks.add(endWithoutLease);
     // Deferred, so that the caller receives the watch before being notified of its end.
-    if (refusal !== undefined) queueMicrotask(() => end(refusal));
+    if (refusal !== undefined) queueMicrotask(() => endWithoutLease(refusal));
     else {
       watch = this.#client.watch(request, {
         open: (revision) => sink.open(revision),
         deliver: (revision) => sink.deliver(revision),
         end: (why, delivered) => {
-          this.#endWatchCallbacks.delete(end);
+          this.#endWatchCallbacks.delete(endWithoutLease);
           sink.end(why, delivered);
         },
       });

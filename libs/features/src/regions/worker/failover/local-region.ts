@@ -15,6 +15,9 @@ import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 import { advanceGeneration, demote, generationOf, isIncomplete, promote } from '../mirror/roles.ts';
 import { INITIAL_FAILOVER_STATE, type FailoverState, type Region } from './facts.ts';
 
+/** The version of a definition that does not exist. */
+const NOT_STORED = 0;
+
 export class LocalRegion {
   readonly #client: DefinitionsClient;
   readonly #definitions: Definitions;
@@ -38,9 +41,10 @@ export class LocalRegion {
    * Reads the failover state before the role. The order matters.
    *
    * To give way to its peer, a region first stores the phase 'yielded', and is then demoted. When
-   * the peer sees both 'yielded' and 'demoted', it concludes that writes here have stopped. A role
-   * that was read first could show an earlier demotion, although the region has since accepted
-   * writes again.
+   * the peer sees both, it concludes that writes here have stopped. In the opposite order:
+   *   1. The role is read as 'demoted', from an earlier demotion.
+   *   2. The region becomes the primary again, and later stores 'yielded'.
+   *   3. The phase is read. The peer sees both, although the region is still the primary.
    */
   async read(): Promise<Region | Failure> {
     const storedStates = await this.#definitions.list(FAILOVER_KIND, this.#timeoutMs);
@@ -67,7 +71,7 @@ export class LocalRegion {
         found === undefined
           ? INITIAL_FAILOVER_STATE
           : (JSON.parse(decodeUtf8(found.body)) as FailoverState),
-      version: found?.version ?? 0,
+      version: found?.version ?? NOT_STORED,
     };
   }
 
@@ -101,7 +105,7 @@ export class LocalRegion {
   /**
    * Moves the region to `generation`. The failover state holds the id that pairs the region with
    * its peer, and must never be missing. So the state for the new generation is stored before the
-   * move. That write expects version 0, so CONDITION_FAILED means that the state is stored already.
+   * move. CONDITION_FAILED from that write only means that the state is stored already.
    */
   async advance(
     region: Region,
@@ -110,7 +114,7 @@ export class LocalRegion {
   ): Promise<Failure | undefined> {
     const id = this.#idOf({ cluster: region.cluster, generation });
     const body = encodeUtf8(JSON.stringify(state));
-    const stored = await this.#definitions.set(id, body, 0, this.#timeoutMs);
+    const stored = await this.#definitions.set(id, body, NOT_STORED, this.#timeoutMs);
     if (isFailure(stored) && stored.code !== 'CONDITION_FAILED') return stored;
     const result = await advanceGeneration(this.#client, generation, this.#timeoutMs);
     return isFailure(result) ? result : undefined;

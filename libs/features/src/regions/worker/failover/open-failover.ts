@@ -1,4 +1,8 @@
-/** Creates a gateway's `Failover` from the configuration. */
+/**
+ * Creates a gateway's `Failover` from the configuration. A standby region must be able to take over
+ * without the old primary serving on. So a primary's gateway serves only under a lease, which it
+ * renews by asking the other region (the peer) or a third store (the witness).
+ */
 import type { KvClient } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { requireStoreId } from '@kvstore/service';
@@ -24,14 +28,9 @@ export function openFailover(
   { link, metrics, ...parts }: GatewayParts,
 ): Failover {
   const { client } = parts;
-  const { failoverWitness: urls = [], failoverLock: key } = config;
+  const { failoverWitness: urls = [], failoverLock: lockKey } = config;
   const times = { promiseMs: config.failoverPromise, waitMs: config.failoverWait };
-  // The request timeout is a tenth of the primary's lease (`promiseMs`), but at least one second,
-  // which is enough for a connection to another continent. However, the timeout never exceeds a
-  // third of the lease. Leases of 30 s, 6 s and 1.5 s give timeouts of 3 s, 1 s and 0.5 s.
-  const timeoutMs = Math.floor(
-    Math.max(times.promiseMs / 10, Math.min(times.promiseMs / 3, 1_000)),
-  );
+  const timeoutMs = requestTimeoutMs(times.promiseMs);
   const login = {
     section: 'failover',
     tokenFile: config.failoverTokenFile,
@@ -45,9 +44,19 @@ export function openFailover(
     times,
     timeoutMs,
     peer: link.peer,
-    localRegion: new LocalRegion(client, () => requireStoreId(client), key, timeoutMs),
-    witness: new Witness(witness, key, timeoutMs),
+    localRegion: new LocalRegion(client, () => requireStoreId(client), lockKey, timeoutMs),
+    witness: new Witness(witness, lockKey, timeoutMs),
   });
   observeFailover(metrics, () => failover.health);
   return failover;
+}
+
+/**
+ * A tenth of the lease, but at least one second, which is enough for a connection to another
+ * continent. However, the timeout never exceeds a third of the lease. Leases of 30 s, 6 s and 1.5 s
+ * give timeouts of 3 s, 1 s and 0.5 s.
+ */
+function requestTimeoutMs(leaseMs: number): number {
+  const wantedMs = Math.max(leaseMs / 10, 1_000);
+  return Math.floor(Math.min(wantedMs, leaseMs / 3));
 }

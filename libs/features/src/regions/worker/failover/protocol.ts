@@ -14,7 +14,9 @@
  *   yielded      The phase of a region that has given way to a newer generation, its successor.
  *   turn         A counter that rises with each change of a region's role.
  *   pair         A random id that the two regions and their lock share.
- *   binding      Names the lock that both regions have agreed to use.
+ *   binding      Names the lock that both regions have agreed to use. If the witness loses the
+ *                lock, the primary creates one with a new id, and the regions must agree again.
+ *                The binding is "confirmed" once the primary knows that they agree.
  *
  * A region has both a role and a phase. The role, such as 'primary', 'standby' or 'demoted',
  * belongs to the store, and an operator can change it too. The phase is the region's progress in
@@ -60,7 +62,7 @@ export interface Requests {
   swap(from: Lock | 'missing', to: Lock): boolean;
   promote(region: Region): boolean;
   demote(region: Region): boolean;
-  /** Moves a primary to `generation`. Stores `state` for that generation unless it already has a state. */
+  /** Moves a primary to `generation`. Stores `state` unless that generation already has one. */
   advance(region: Region, generation: number, state: FailoverState): boolean;
 }
 
@@ -127,9 +129,8 @@ export class Protocol {
     this.region = region;
     if (region === undefined) return;
     if (region.role !== 'primary' || region.state.phase !== 'established') this.#lease = undefined;
-    // Start this gateway's wait as soon as it sees the takeover, which another gateway may have
-    // recorded. The elapsed time is needed only later, in `#takeOver`.
-    if (region.state.phase === 'taking-over') this.#startOrMeasureWait(region);
+    // Another gateway may have recorded the takeover. This one starts its wait when it sees that.
+    if (region.state.phase === 'taking-over') this.#ensureWaitStarted(region);
     else this.#takeoverWait = undefined;
     const answers = yield* request('ask');
     this.#observe(region, answers);
@@ -140,8 +141,9 @@ export class Protocol {
       case 'taking-over':
         return yield* this.#takeOver(region, answers);
       case 'established':
-        if (region.role === 'primary') yield* this.#renewLeaseAndLock(region, answers, roundStart);
-        return;
+        if (region.role !== 'primary') return;
+        this.#renewLease(region, answers, roundStart);
+        return yield* this.#maintainLock(region, answers);
       case 'yielded':
         return;
     }
@@ -175,10 +177,13 @@ export class Protocol {
   *#giveWay(region: Region, answers: Answers): Steps {
     this.#lease = undefined;
     const { state, role, turn } = region;
-    const { pair, times, yieldedTurn = turn } = state;
+    const { pair, times } = state;
+    // A region that has not yielded before does so now, in its current turn.
+    const { yieldedTurn = turn } = state;
     const { peer } = answers;
     const successor = successorGeneration(region, answers);
     const isPeerNewer = isPairedWith(region, peer) && peer.generation > region.generation;
+    // Keep up with the newer region's choice of lock, which a later takeover will need.
     const { binding } = isPeerNewer ? peer.state : state;
     // If the role has changed since this region yielded, and is now 'primary', an operator has
     // promoted the region (invariant 5).
@@ -190,9 +195,9 @@ export class Protocol {
       return;
     }
     const next: FailoverState = { ...state, phase: 'yielded', yieldedTurn, successor, binding };
-    if (successor !== state.successor || !isSameBinding(next, state)) {
-      yield* request('store', region, next);
-    }
+    // Only a region that has yielded has a stored successor, so the phase needs no comparison.
+    const isStored = successor === state.successor && isSameBinding(next, state);
+    if (!isStored) yield* request('store', region, next);
     if (role === 'primary') yield* request('demote', region);
   }
 
@@ -221,7 +226,7 @@ export class Protocol {
       if (!holdsLock) return;
     }
     const version = yield* request('store', region, { ...state, phase: 'taking-over' });
-    if (version !== undefined) this.#startOrMeasureWait(region);
+    if (version !== undefined) this.#ensureWaitStarted(region);
   }
 
   /**
@@ -241,11 +246,8 @@ export class Protocol {
     return lock.generation === generation;
   }
 
-  /**
-   * Returns how many milliseconds the takeover has waited. The first call for a generation starts
-   * the wait.
-   */
-  #startOrMeasureWait({ generation }: Region): number {
+  /** Starts the takeover's wait, once per generation. Returns the milliseconds since its start. */
+  #ensureWaitStarted({ generation }: Region): number {
     const nowMs = this.#clock.monotonicMs();
     if (this.#takeoverWait?.generation !== generation)
       this.#takeoverWait = { generation, sinceMs: nowMs };
@@ -274,7 +276,8 @@ export class Protocol {
     // Gateways may be configured differently. So each waits at least as long as the pair's stored
     // `times` say, and each limits its leases to the stored length.
     const waitMs = Math.max(this.#configuredTimes.waitMs, region.state.times?.waitMs ?? 0);
-    if (this.#startOrMeasureWait(region) < waitMs && !maySkipWait) return;
+    const waitedMs = this.#ensureWaitStarted(region);
+    if (waitedMs < waitMs && !maySkipWait) return;
     if (region.role === 'standby') {
       const isPromoted = yield* request('promote', region);
       if (!isPromoted) return;
@@ -284,37 +287,38 @@ export class Protocol {
     yield* request('store', region, { ...region.state, phase: 'established', isConfirmed: true });
   }
 
-  /**
-   * Renews the lease. If this gateway is then serving, takes one step for the lock:
-   *   - The lock is missing: creates it.
-   *   - The lock is not the bound one: binds it, but only while the peer grants the lease.
-   *   - The binding is unconfirmed: confirms it once the peer has the same binding, or has yielded.
-   *   - Otherwise: writes a heartbeat, if one is due or the lock still has an older generation.
-   */
-  *#renewLeaseAndLock(region: Region, { peer, lock }: Answers, roundStart: Moment): Steps {
+  /** Renews the lease if the peer or the witness shows that no takeover has begun. */
+  #renewLease(region: Region, { peer, lock }: Answers, roundStart: Moment): void {
+    const { generation, state } = region;
+    const holdsLock =
+      typeof lock === 'object' && isBoundToLock(state, lock) && lock.generation === generation;
+    // Until the binding is confirmed, a standby could take over through another lock (invariant 3).
+    const isGrantedByWitness = holdsLock && state.isConfirmed === true;
+    const lastsMs = Math.min(this.#configuredTimes.promiseMs, state.times?.promiseMs ?? 0);
+    if (grantsLease(region, peer) || isGrantedByWitness) this.#lease = { ...roundStart, lastsMs };
+  }
+
+  /** Takes at most one step per round in the life of the lock, while this gateway is serving. */
+  *#maintainLock(region: Region, { peer, lock }: Answers): Steps {
+    if (lock === undefined || !this.isServing) return;
     const { generation, state } = region;
     const { pair = '', binding, isConfirmed = false } = state;
     const isGrantedByPeer = grantsLease(region, peer);
-    // `isConfirmed` means that no standby can take over through another lock (invariant 3).
-    const isGrantedByWitness =
-      isConfirmed &&
-      typeof lock === 'object' &&
-      isBoundToLock(state, lock) &&
-      lock.generation === generation;
-    const lastsMs = Math.min(this.#configuredTimes.promiseMs, state.times?.promiseMs ?? 0);
-    if (isGrantedByPeer || isGrantedByWitness) this.#lease = { ...roundStart, lastsMs };
-    if (lock === undefined || !this.isServing) return;
     if (lock === 'missing') {
+      // 1. Create the lock.
       yield* request('swap', lock, { pair, id: this.#randomId(), generation, beat: 0 });
     } else if (!isBoundToLock(state, lock)) {
+      // 2. Bind the lock. The standby then copies the binding (`stateFromSource`).
       if (!isGrantedByPeer || lock.pair !== pair) return;
-      const next = { lock: lock.id, serial: (binding?.serial ?? 0) + 1 };
-      yield* request('store', region, { ...state, binding: next, isConfirmed: false });
+      const newBinding = { lock: lock.id, serial: (binding?.serial ?? 0) + 1 };
+      yield* request('store', region, { ...state, binding: newBinding, isConfirmed: false });
     } else if (!isConfirmed && isGrantedByPeer) {
+      // 3. Confirm the binding.
       const isBindingAgreed =
         hasPeerYielded(region, peer) || (peer !== undefined && isSameBinding(peer.state, state));
       if (isBindingAgreed) yield* request('store', region, { ...state, isConfirmed: true });
     } else if (lock.generation < generation || this.#isHeartbeatDue()) {
+      // 4. Write a heartbeat. This also claims a lock that still names the previous primary.
       yield* request('swap', lock, { ...lock, generation, beat: lock.beat + 1 });
     }
   }

@@ -1,6 +1,7 @@
 /**
- * Converts a `Report`, a region's failover state, to and from the reply of `FailoverStatus`, which
- * operators read too.
+ * For automatic failover, each region needs to know the state of the other (its `Report`). A region
+ * asks for it with the API operation `FailoverStatus`, which operators use too. This file converts
+ * a report to and from that operation's reply.
  */
 import type { ReplyOf } from '@kvstore/api';
 import type { Phase, Report, Role } from './facts.ts';

@@ -1,6 +1,7 @@
 /**
- * The failover lock: one key with a JSON value, in the `default` namespace of a third store called
- * the witness.
+ * Two regions that cannot reach each other need a third party to decide which may be the primary.
+ * That is the witness, a third store. This class reads and replaces the failover lock there: one
+ * key with a JSON value, in the `default` namespace. `facts.ts` describes the fields.
  */
 import type { Peer } from '../mirror/peer.ts';
 import { ask } from './ask.ts';
@@ -22,7 +23,10 @@ export class Witness {
     this.#key = key;
   }
 
-  /** Reads the lock linearizably. Rejects if the witness does not answer, or the key holds something else. */
+  /**
+   * Reads the lock linearizably. Rejects if the witness does not answer, or the key holds something
+   * else.
+   */
   async read(): Promise<Lock | 'missing'> {
     const key = this.#key;
     // Read in a transaction, in case the witness's address points at a mirror (a standby or an

@@ -5,8 +5,8 @@
  * is 100, and the source falls back to revision 90. The source then reuses 91 to 100 for new
  * writes, which the standby does not have. This module records 90.
  *
- * The record is a local definition in JSON, and survives a promotion. Both functions throw
- * `FailureException`.
+ * The record is a definition in JSON that mirrors do not copy. The standby keeps it when it is
+ * promoted to primary. The exported functions throw `FailureException`.
  */
 import { Definitions } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
@@ -31,19 +31,24 @@ const ID = { kind: REGION_PEER, namespace: '', name: 'divergence' } as const;
 export async function commonRevisionOf(client: MirrorClient, state: MirrorState): Promise<number> {
   const found = orThrow(await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS));
   const stored = found && (JSON.parse(decodeUtf8(found.body)) as Stored);
-  // Without a record of the current generation, no divergence is known. `changedRevision`, this
-  // store's revision when it took its current role, lies in the current generation.
-  if (stored?.generation !== generationOf(state.changedRevision)) return state.cursor;
+  // Without a record of the current generation, no divergence is known.
+  if (stored?.generation !== currentGeneration(state)) return state.cursor;
   return Math.min(stored.commonRevision, state.cursor);
 }
 
+/** `changedRevision` is the revision at which this store took its current role. */
+function currentGeneration({ changedRevision }: MirrorState): number {
+  return generationOf(changedRevision);
+}
+
+/** Lowers the common revision. Does nothing if the known one is already as low. */
 export async function rememberDivergence(
   client: MirrorClient,
   state: MirrorState,
   commonRevision: number,
 ): Promise<void> {
   if (commonRevision >= (await commonRevisionOf(client, state))) return;
-  const stored: Stored = { generation: generationOf(state.changedRevision), commonRevision };
+  const stored: Stored = { generation: currentGeneration(state), commonRevision };
   const body = encodeUtf8(JSON.stringify(stored));
   orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
 }

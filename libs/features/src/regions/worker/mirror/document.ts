@@ -1,6 +1,10 @@
 /**
- * The role of a store as the API shows it. It is derived from what is stored, so every gateway
- * gives the same answer.
+ * Describes a store's role in mirroring for the API. The description is derived from stored state,
+ * so every gateway gives the same answer. The content depends on the role:
+ *   - A standby or an edge copies another store, its source, and reports its progress.
+ *   - A primary accepts writes. If it was promoted by force, before it had copied everything, it
+ *     reports which writes may be lost.
+ *   - A demoted store is a former primary, and reports which of its writes may not be copied.
  */
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
@@ -77,13 +81,11 @@ function primaryFields(
   commonRevision: number = cursor,
 ): Status {
   if (!isForced) return { detail: problem || undefined };
-  // If the two histories differ even before `cursor`, `syncedAt` does not limit the loss, and is
-  // left out of the message.
+  // Normally all writes from before `syncedAt` were copied. That does not hold if the two stores'
+  // histories already differ before `cursor`.
   const hasDiverged = commonRevision < cursor;
-  const timeBound =
-    syncedAt === 0 || hasDiverged
-      ? ''
-      : `, but none from before ${new Date(syncedAt).toISOString()}`;
+  const isBounded = syncedAt !== 0 && !hasDiverged;
+  const timeBound = isBounded ? `, but none from before ${new Date(syncedAt).toISOString()}` : '';
   const detail = `This store was promoted by force. Writes of the cluster ${source} from revision ${commonRevision + 1} on may be lost${timeBound}.`;
   return { lost_from: commonRevision + 1, detail: `${problem} ${detail}`.trim() };
 }
@@ -94,16 +96,22 @@ function primaryFields(
  * copied this store.
  */
 function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
-  // A store always begins at a multiple of `REVISIONS_APART` (2^44): an original primary at 0, and
-  // a standby at the next multiple above its source's revisions.
-  const startingRevision = changedRevision - (changedRevision % REVISIONS_APART);
   // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if
   // unknown. If both are unknown, assume that nothing was copied.
-  const copied = cursor || commonRevision || startingRevision;
+  const copied = cursor || commonRevision || startingRevisionOf(changedRevision);
   if (copied >= changedRevision)
     return { detail: 'This store does not accept writes. All its writes were copied.' };
   const detail = `This store does not accept writes. Writes from revision ${copied + 1} on may not be copied: \`kvstore mirror export\` prints them.`;
   return { lost_from: copied + 1, detail };
+}
+
+/**
+ * The revision at which a store began, given a later revision of it. A store always begins at a
+ * multiple of `REVISIONS_APART` (2^44): an original primary at 0, and a standby at the next
+ * multiple above its source's revisions.
+ */
+function startingRevisionOf(revision: number): number {
+  return revision - (revision % REVISIONS_APART);
 }
 
 function mirrorFields(state: MirrorState, logTimeMs: number): Status {

@@ -6,8 +6,10 @@
  * grants that job to one gateway at a time, and only a node's main thread copies. In a primary or a
  * demoted store, the gateway watches the other region with the `PeerMonitor`.
  *
- * A "turn" lasts from one claim or role change to the next, and a `CopyTurn` object does the copying
- * for one turn. A "step" is one write of the copying gateway within its turn.
+ * A "turn" lasts from one claim or role change to the next, and a `CopyTurn` object does the
+ * copying for one turn. A "step" is one write of the copying gateway within its turn.
+ *
+ * An active-active namespace accepts writes in both regions, which are then both primaries.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
@@ -49,6 +51,8 @@ interface CopyReport {
   readonly skewMs: number;
 }
 
+const MAIN_THREAD = 0;
+const NO_PROBLEM = '';
 const POLL_MS = 500;
 /**
  * The claim's holder writes every two seconds. Another gateway tries to take over an unexpired
@@ -74,11 +78,8 @@ export class Follower {
   #copyTurn: CopyTurn | undefined;
   #roleWork: Promise<void> | undefined;
   #pollLoopDone: Promise<void> | undefined;
-  /**
-   * The reason why this gateway cannot copy, if that reason cannot be stored in the cluster. Empty
-   * if there is no such reason.
-   */
-  #localProblem = '';
+  /** Why this gateway cannot copy, if the reason cannot be stored as `MirrorState.problem`. */
+  #localProblem: string = NO_PROBLEM;
   #hasPolled = false;
   /**
    * After a forced promotion: the last revision that this store shares with its former source. Read
@@ -97,13 +98,13 @@ export class Follower {
       () => this.activeExchange.documents.length > 0,
     );
     const { thread } = parts;
-    // Every thread opens the channel. The main thread (index 0) answers on it with this callback,
-    // and the other threads ask.
+    // Every thread opens the channel. The main thread answers on it with this callback, and the
+    // other threads ask.
     const reportChannel = thread?.channel<undefined, CopyReport>('mirror', () => ({
       problem: this.#localProblem,
       skewMs: this.activeExchange.skew.currentMs,
     }));
-    this.#channelToMainThread = thread?.index === 0 ? undefined : reportChannel;
+    this.#channelToMainThread = thread?.index === MAIN_THREAD ? undefined : reportChannel;
     this.#registerMetrics(parts.metrics);
   }
 
@@ -146,7 +147,7 @@ export class Follower {
       },
     );
     addMirrorGauge('failing', '1 while the mirror cannot copy its source.', ({ problem }) =>
-      Number(problem !== ''),
+      Number(problem !== NO_PROBLEM),
     );
   }
 
@@ -282,7 +283,7 @@ export class Follower {
   /** Returns `state`, but replaces its `problem` if this gateway has an alarm or a local problem. */
   withProblem(state: MirrorState): MirrorState {
     const problem = this.monitor.currentAlarm(state) ?? this.#localProblem;
-    return problem === '' ? state : { ...state, problem };
+    return problem === NO_PROBLEM ? state : { ...state, problem };
   }
 
   /**
@@ -294,7 +295,7 @@ export class Follower {
     // client's timers do not keep it alive.
     const keepAlive = setInterval(() => undefined, TIMEOUT_MS);
     const refusal = await this.#becomeEdge().finally(() => clearInterval(keepAlive));
-    // A failed request does not prevent the start, because `#runRole` tries again.
+    // A failed request does not prevent the start, because `#runEdge` tries again.
     if (refusal === undefined || isFailure(refusal)) return;
     throw new StartError('CONFIGURATION', refusal.cause, 'Give the edge a data_dir of its own.');
   }
@@ -327,9 +328,8 @@ export class Follower {
           .finally(() => (this.#roleWork = undefined));
         // Every thread reads the state of the active-active namespaces, but only the main thread of
         // a primary pulls the peer's writes.
-        await this.activeExchange.poll(
-          state.role === 'primary' && this.#channelToMainThread === undefined,
-        );
+        const isMainThread = this.#channelToMainThread === undefined;
+        await this.activeExchange.poll(state.role === 'primary' && isMainThread);
         this.#hasPolled = true;
       }
       await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -338,7 +338,9 @@ export class Follower {
 
   #startRoleWork(state: MirrorState): Promise<void> {
     const channel = this.#channelToMainThread;
-    return channel === undefined ? this.#runRole(state) : this.#syncFromMainThread(state, channel);
+    if (channel !== undefined) return this.#syncFromMainThread(state, channel);
+    const isConfiguredAsEdge = this.#parts.link.edge !== undefined;
+    return isConfiguredAsEdge ? this.#runEdge(state) : this.#runRegion(state);
   }
 
   #updateState(state: MirrorState): void {
@@ -352,49 +354,44 @@ export class Follower {
       this.#parts.log.event('info', `the role of this store is ${state.role}`);
   }
 
-  /**
-   * Does the main thread's work for the store's role.
-   *
-   * If this gateway is configured for an edge, it makes the store an edge, connects it to its
-   * source, and then copies. Otherwise the role decides:
-   *   - standby: copies the source.
-   *   - primary or demoted: watches the peer.
-   *   - edge: reports that the configuration is wrong.
-   */
-  async #runRole(state: MirrorState): Promise<void> {
+  /** The main thread's work in an edge: becomes an edge, contacts the source, and then copies. */
+  async #runEdge(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
-    if (link.edge !== undefined) {
-      const refusal = await this.#becomeEdge();
-      if (refusal !== undefined)
-        // A failed request is not reported as a problem, because the next poll tries again.
-        return this.#setLocalProblem(isFailure(refusal) ? '' : refusal.cause);
-      // `source` is empty until the edge has first reached the store that it copies.
-      if (state.source !== '') return this.#claimAndCopy(state);
-      // `discards: false` protects any local writes that the source does not have. `isProtected` is
-      // checked only for standbys, so its value does not matter here.
-      const followResult = await follow(client, link, {
-        discards: false,
-        isProtected: true,
-        timeoutMs: TIMEOUT_MS,
-      });
-      return this.#setLocalProblem(isFailure(followResult) ? followResult.detail : '');
+    const refusal = await this.#becomeEdge();
+    if (refusal !== undefined) {
+      // A failed request is not reported as a problem, because the next poll tries again.
+      return this.#setLocalProblem(isFailure(refusal) ? NO_PROBLEM : refusal.cause);
     }
+    const hasReachedSource = state.source !== '';
+    if (hasReachedSource) return this.#claimAndCopy(state);
+    const followResult = await follow(client, link, {
+      // Protect any local writes that the source does not have.
+      discards: false,
+      // This field is checked only for standbys.
+      isProtected: true,
+      timeoutMs: TIMEOUT_MS,
+    });
+    return this.#setLocalProblem(isFailure(followResult) ? followResult.detail : NO_PROBLEM);
+  }
+
+  /** The main thread's work elsewhere: a standby copies, and the other roles watch the peer. */
+  async #runRegion(state: MirrorState): Promise<void> {
     if (state.role === 'standby') return this.#claimAndCopy(state);
     if (state.role === 'edge')
       return this.#setLocalProblem('This store is an edge: start it with follow, not mirror.peer.');
-    this.#setLocalProblem('');
+    this.#setLocalProblem(NO_PROBLEM);
     await this.#checkPeer(state);
   }
 
   /**
-   * Replaces `#runRole` in the other threads. Fetches the status of copying from the main thread
-   * (thread 0). Each thread still watches the peer by itself.
+   * The work of the other threads: fetches the status of copying from the main thread.
+   * Each thread still watches the peer by itself.
    */
   async #syncFromMainThread(
     state: MirrorState,
     channelToMainThread: ThreadChannel<undefined, CopyReport>,
   ): Promise<void> {
-    const { problem, skewMs } = await channelToMainThread.ask(0, undefined);
+    const { problem, skewMs } = await channelToMainThread.ask(MAIN_THREAD, undefined);
     this.#localProblem = problem;
     this.activeExchange.skew.recordSkew(skewMs);
     if (this.#parts.link.edge === undefined && !isMirror(state)) await this.#checkPeer(state);
@@ -426,7 +423,7 @@ export class Follower {
     const isClaimedByOther =
       holder !== '' && holder !== gateway && claimExpiresAt > client.logTimeMs;
     if (isClaimedByOther && performance.now() - this.#lastProgressMs < CLAIM_IDLE_MS)
-      return this.#setLocalProblem('');
+      return this.#setLocalProblem(NO_PROBLEM);
     const state = await writeMirrorAction(client, { kind: 'claim', holder: gateway }, TIMEOUT_MS);
     if (isFailure(state) || state.holder !== gateway || this.#stopController.signal.aborted) return;
     // When an edge's source fails, this function looks for the region that has replaced the source.
@@ -438,7 +435,7 @@ export class Follower {
         client,
         peer: link.peer,
         log,
-        onApplied: () => this.#setLocalProblem(''),
+        onApplied: () => this.#setLocalProblem(NO_PROBLEM),
         trySwitchSource: followReplacementSource,
       },
       state,
@@ -460,7 +457,7 @@ export class Follower {
     let state: MirrorState | Failure = found.result;
     if (state.role === 'primary') {
       // The edge's own revisions continue above `base`, which must exceed the current revision. The
-      // source is left empty until `#runRole` has contacted the other store.
+      // source is left empty until `#runEdge` has contacted the other store.
       const range = { namespace, prefix: encodeUtf8(prefix), base: revision(found.revision + 1) };
       const unknownSource = { source: '', sourceLineage: 0, discards: false };
       state = await writeMirrorAction(
@@ -486,7 +483,7 @@ export class Follower {
   }
 
   #setLocalProblem(problem: string): void {
-    if (problem !== '' && this.#localProblem === '')
+    if (problem !== NO_PROBLEM && this.#localProblem === NO_PROBLEM)
       this.#parts.log.event('warn', `the mirror is not copying: ${problem}`);
     this.#localProblem = problem;
   }

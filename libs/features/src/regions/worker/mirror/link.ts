@@ -37,10 +37,14 @@ export interface Login {
   readonly keyFile: string | undefined;
 }
 
-/** Requires `follow` or `mirror.peer` in the configuration. Opens no connection. Throws `StartError`. */
+/**
+ * Requires `follow` or `mirror.peer` in the configuration. Opens no connection. Throws
+ * `StartError`.
+ */
 export function openLink(config: FeatureConfig, log: ReloadLog): MirrorLink {
   const { follow, mirrorPeer, followNamespace = 'default', prefix = '' } = config;
-  const [option, urls = []] = follow ? ['follow', follow] : ['mirror.peer', mirrorPeer];
+  const option = follow ? 'follow' : 'mirror.peer';
+  const urls = follow ?? mirrorPeer ?? [];
   const login = {
     section: 'mirror',
     tokenFile: config.mirrorTokenFile,
@@ -65,24 +69,24 @@ export function openPeer(
   log: ReloadLog,
 ): Peer {
   for (const url of urls) {
-    // The argument `true` allows unencrypted connections to other machines.
+    // `mayBePlain` allows unencrypted connections to other machines.
     const refusal = refusedAddress(url, ['https', 'http'], /* mayBePlain */ true);
     if (refusal !== undefined)
       refuse(`${option}: ${url} ${refusal}`, 'Specify gateways of the other store.');
   }
-  const credentials = reloadingTlsFiles(
+  const currentCredentials = reloadingTlsFiles(
     (readFile) => credentialsOf(login, readFile),
     login.section,
     log,
   );
-  const { cert, ca } = credentials();
+  const { cert, ca } = currentCredentials();
   if ((cert ?? ca) !== undefined && !urls.every((url) => url.startsWith('https:'))) {
     refuse(
       `the certificates under ${login.section} have no effect, because ${option} has no TLS`,
       'Use https://.',
     );
   }
-  return new Peer(urls, credentials, login.section);
+  return new Peer(urls, currentCredentials, login.section);
 }
 
 function credentialsOf(login: Login, readFile: ReadFile): Credentials {

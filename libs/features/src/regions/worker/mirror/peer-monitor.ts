@@ -1,7 +1,10 @@
 /**
- * Polls the role of the other region, the "peer". Demotes this store in two cases: it is a primary
- * and the other region was promoted in its place, or it is an empty store that was set up in place
- * of a lost region. Raises an alarm while neither region follows the other.
+ * Only one of two paired regions should accept writes, but a store can be a primary by mistake:
+ *   - The other region (the "peer") was promoted in its place, for example during an outage.
+ *   - The store is new, and was set up in place of a lost region. Every store begins as a primary.
+ *
+ * So this monitor polls the peer's role, and demotes this store in both cases. It also raises an
+ * alarm while neither region follows the other.
  *
  * `turn` is a counter that increases with every role change of a store. A "new store" has no keys,
  * and its `turn` is 0.
@@ -27,7 +30,7 @@ interface Parts {
   readonly client: MirrorClient;
   readonly link: MirrorLink;
   readonly log: EventLog;
-  /** Whether automatic failover is configured. The witness is the third store that decides a failover. */
+  /** Whether failover is automatic. A third store, the witness, then decides it. */
   readonly hasWitness?: boolean;
 }
 
@@ -53,7 +56,7 @@ const ASK_PEER_MS = 2_000;
  * of the next.
  */
 const CONFIRMATION_VALID_MS = 3 * ASK_PEER_MS;
-/** How long `checkBeforeStatus` may delay a reply. Shorter than the timeout of the peer's status request. */
+/** How long `checkBeforeStatus` may delay a reply. The peer waits longer than this for it. */
 const STATUS_WAIT_MS = 1_500;
 
 export class PeerMonitor {
@@ -124,11 +127,13 @@ export class PeerMonitor {
    * Returns whether the peer was asked. Throws `FailureException`.
    */
   async checkBeforeStatus(state: MirrorState): Promise<boolean> {
-    // A promoted standby is a primary with a `source`: the cluster that it used to follow.
-    if (state.role !== 'primary' || state.source === '' || this.#isPeerUpgraded) return false;
-    // The risk exists only if this store's record of the peer has an empty fingerprint, as it does
-    // for a peer on an earlier release.
-    if ((await readKnownPeer(this.#parts.client, state))?.fingerprint !== '') return false;
+    // `source` is the cluster that this store used to follow.
+    const isPromotedStandby = state.role === 'primary' && state.source !== '';
+    if (!isPromotedStandby || this.#isPeerUpgraded) return false;
+    // A peer on an earlier release is recorded with an empty fingerprint.
+    const knownPeer = await readKnownPeer(this.#parts.client, state);
+    const mayRunEarlierRelease = knownPeer?.fingerprint === '';
+    if (!mayRunEarlierRelease) return false;
     await Promise.race([
       this.#startOrJoinCheck(state),
       delay(STATUS_WAIT_MS, undefined, { ref: false }),
@@ -173,33 +178,31 @@ export class PeerMonitor {
     const peerReply = await peerStatus(link.peer, ASK_PEER_MS, this.#signal);
     if (isFailure(peerReply)) {
       this.#unansweredCount += 1;
-      // The peer counts as unreachable only after all of its addresses have failed.
-      if (this.#unansweredCount < link.peer.addressCount) return;
-    } else {
-      this.#unansweredCount = 0;
-      this.#isPeerUpgraded = !runsEarlierRelease(peerReply);
-      // If the peer is this store's former source, runs an earlier release and is now demoted,
-      // record its turn.
-      await rememberDemotion(client, state, peerReply);
-      const recreated = await this.#recreatedRegion(peerReply, state);
-      if (recreated === 'own') {
-        const wasDemoted = await this.#demoteIfNew(state);
-        if (wasDemoted) return;
-      }
-      const isPeerRivalPrimary = isRivalPrimary(peerReply, state, requireStoreId(client));
-      // Yielding demotes this store, and records the peer's promotion. A primary may always yield.
-      //
-      // A store that is already demoted must not yield if either region was recreated, because the
-      // peer is then an unrelated store. If this store were later promoted by force, the record
-      // would make that peer step down.
-      const mayYield = isPeerRivalPrimary && (recreated === undefined || state.role === 'primary');
-      if (mayYield && (await this.#isSucceededBy(peerReply, state)))
-        return this.#yieldTo(peerReply, state);
-      // If the sinks could not be read, leave the alarm as it is. Two primaries can be detected
-      // without the sinks.
-      if (recreated !== 'unknown' || isPeerRivalPrimary)
-        this.#setAlarm(this.#alarmFor(peerReply, state, recreated), state);
+      const isUnreachable = this.#unansweredCount >= link.peer.addressCount;
+      if (isUnreachable) this.#lastConfirmation = { turn: state.turn, askedMs };
+      return;
     }
+    this.#unansweredCount = 0;
+    this.#isPeerUpgraded = !runsEarlierRelease(peerReply);
+    // This has an effect only if the peer is this store's former source, runs an earlier release,
+    // and is now demoted. The peer's turn is then recorded.
+    await rememberDemotion(client, state, peerReply);
+
+    const recreated = await this.#recreatedRegion(peerReply, state);
+    if (recreated === 'own') {
+      const wasDemoted = await this.#demoteIfNew(state);
+      if (wasDemoted) return;
+    }
+
+    const isPeerRivalPrimary = isRivalPrimary(peerReply, state, requireStoreId(client));
+    if (isPeerRivalPrimary && mayYield(state, recreated)) {
+      const isSucceeded = await this.#isSucceededBy(peerReply, state);
+      if (isSucceeded) return this.#yieldTo(peerReply, state);
+    }
+
+    // If the sinks could not be read, only the alarm about two primaries can be decided.
+    const canDecideAlarm = recreated !== 'unknown' || isPeerRivalPrimary;
+    if (canDecideAlarm) this.#setAlarm(this.#alarmFor(peerReply, state, recreated), state);
     this.#lastConfirmation = { turn: state.turn, askedMs };
   }
 
@@ -292,18 +295,17 @@ export class PeerMonitor {
     const { cluster = '', lineage = 0, turn = 0 } = peerReply;
     const isPrimary = state.role === 'primary';
     this.#lastConfirmation = undefined;
-    // Find the last revision of this store that the other region has. `inheritedRevision` is the
-    // fallback: if this store was that region's standby, everything up to its promotion came from
-    // there.
-    const inheritedRevision =
-      state.source === cluster && state.sourceLineage === lineage ? state.changedRevision : 0;
+    // Find the last revision of this store that the peer has. If this store was once the peer's
+    // standby, the peer has at least everything up to this store's promotion.
+    const wasStandbyOfPeer = state.source === cluster && state.sourceLineage === lineage;
+    const inheritedRevision = wasStandbyOfPeer ? state.changedRevision : 0;
     const copiedRevision = (await lastRevisionCopiedBy(client, peerReply)) ?? inheritedRevision;
     // Check again: the role may have changed while the peer was asked.
     if ((await ask(client, { kind: 'mirror' })).turn !== state.turn) return;
-    // A store that is already demoted is demoted again only to record `copiedRevision` as its
-    // `cursor`, if that was unknown (0).
-    if (isPrimary || (state.cursor === 0 && copiedRevision > 0))
-      orThrow(await demote(client, TIMEOUT_MS, copiedRevision));
+    // A demotion stores `copiedRevision` as the `cursor`. An earlier demotion may have left that
+    // unknown (0), and is then repeated.
+    const fillsInCursor = state.cursor === 0 && copiedRevision > 0;
+    if (isPrimary || fillsInCursor) orThrow(await demote(client, TIMEOUT_MS, copiedRevision));
     if (isPrimary) {
       const remedy = `run kvstore mirror status, and see ${manualPage('operate/regions')}`;
       log.event('error', 'this store is demoted, because the other region was promoted', {
@@ -312,6 +314,15 @@ export class PeerMonitor {
     }
     await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
   }
+}
+
+/**
+ * A primary may always yield. For a demoted store, yielding mainly records the peer's promotion. If
+ * this store is later promoted by force, that record makes the peer step down. That must not happen
+ * to an unrelated store, so a demoted store yields only if it knows that no region was recreated.
+ */
+function mayYield({ role }: MirrorState, recreated: RecreatedRegion): boolean {
+  return role === 'primary' || recreated === undefined;
 }
 
 /**

@@ -4,21 +4,31 @@
  * serve the next page. The position is sent as text:
  *
  *   <revision>.<taken>.<chunk>.<place>
+ *
+ * For example, in the order in which a mirror passes them:
+ *
+ *   (empty text)        start a full copy
+ *   70.0.0.default/Yg   copy the keys as of revision 70, from the key `b` of `default` on
+ *   70.0.0.~            all keys of the full copy have been read
+ *   70.2.0.             read changes, after the first two of revision 71
  */
 import { failure, FailureException } from '@kvstore/contract';
 import type { MirrorState } from '@kvstore/state-machine';
 import { isCount, type Revision } from '@kvstore/std';
 
 export interface Position {
-  /** The changes up to this revision have been read. Within a full copy: the revision whose keys are copied. */
+  /**
+   * During a full copy, the revision whose keys are copied. Afterwards, the last revision whose
+   * changes have all been read.
+   */
   readonly revision: Revision;
   /** The number of changes of the next revision that have been read. */
   readonly taken: number;
-  /** The number of chunks of the next value that have been read. */
+  /** A large value may span pages. This counts the chunks of the next value read so far. */
   readonly chunk: number;
   /**
-   * The progress of a full copy: `<namespace>/<next key in base64url>`, or `COPY_END_PLACE`. Empty outside a
-   * full copy.
+   * The progress of a full copy: `<namespace>/<next key in base64url>`, or `COPY_END_PLACE`. Empty
+   * outside a full copy.
    */
   readonly place: string;
 }
@@ -51,8 +61,8 @@ export function parsePosition(text: string): Position {
 
 /** The position at which a gateway resumes copying after it has claimed the mirror. */
 export function storedPosition({ cursor: revision, copy }: MirrorState): string {
-  // `copy` is set during a full copy, and its `place` is empty until that copy has made progress.
-  // In a `Position`, an empty `place` would mean "no full copy", so use `NEW_COPY_POSITION` instead.
-  if (copy?.place === '') return NEW_COPY_POSITION;
+  // `copy` is set only during a full copy. One that has stored no progress yet starts again.
+  const isCopyWithoutProgress = copy?.place === '';
+  if (isCopyWithoutProgress) return NEW_COPY_POSITION;
   return positionText({ revision, taken: 0, chunk: 0, place: copy?.place ?? '' });
 }

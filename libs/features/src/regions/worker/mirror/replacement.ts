@@ -1,9 +1,13 @@
 /**
  * Detects that one of two paired regions was recreated as a new store. The recreated store starts
- * as a primary, like every new store. The surviving region still remembers the old store as its
- * partner, in one of two ways: as its `source` (the cluster that it follows or followed, '' if
- * none), or through a hold (the sink that retains history for a standby). All functions throw
- * `FailureException`.
+ * as a primary, like every new store. For example, A and B are partners. B is lost, and C is set up
+ * at its address. A's peer is now C, but A still remembers B, which shows that C is a replacement.
+ *
+ * A store remembers its partner in one of two ways:
+ *   - as its `source`: the cluster that it follows or followed, '' if none
+ *   - through a hold: the sink that retains history for a standby
+ *
+ * All functions throw `FailureException`.
  */
 import type { ReplyOf } from '@kvstore/api';
 import { type Failure, orThrow } from '@kvstore/contract';
@@ -25,23 +29,25 @@ export async function findRecreatedRegion(
   other: Status,
   sinksOfPeer: () => Promise<ReplyOf<'SinkList'> | Failure>,
 ): Promise<'own' | 'peer' | undefined> {
-  const { cluster: peer = '', source: peerSource = '' } = other;
-  const own = requireStoreId(client);
-  // Nothing was replaced if the peer is only an edge or is this very cluster, or if either store
-  // has the other as its source.
-  if (other.role === 'edge' || peer === own || peerSource === own || state.source === peer)
-    return undefined;
+  const { cluster: peerId = '', source: peerSource = '' } = other;
+  const ownId = requireStoreId(client);
+  if (other.role === 'edge' || peerId === ownId) return undefined;
+
+  // Nothing was replaced if one store remembers the other as its partner.
+  if (peerSource === ownId || state.source === peerId) return undefined;
   const holds = await holdsByName(client);
-  if (holds.has(holdName(peer))) return undefined;
-  // This store remembers a partner other than the peer. So the peer counts as the replacement,
-  // unless it is already a standby.
-  if (state.source !== '' || holds.size > 0) return other.role === 'standby' ? undefined : 'peer';
-  // This store remembers no partner. It is the replacement if the peer remembers a different one,
-  // as its source or through a hold.
+  if (holds.has(holdName(peerId))) return undefined;
+
+  // The peer has taken the place of this store's partner, unless the peer is already a standby.
+  const remembersOtherPartner = state.source !== '' || holds.size > 0;
+  if (remembersOtherPartner) return other.role === 'standby' ? undefined : 'peer';
+
+  // This store remembers no partner. So it is the replacement if the peer remembers another store.
   if (peerSource !== '') return 'own';
   const { sinks } = orThrow(await sinksOfPeer());
   const peerHolds = (sinks ?? []).map(({ name }) => name ?? '').filter(isHoldName);
-  return peerHolds.length > 0 && !peerHolds.includes(holdName(own)) ? 'own' : undefined;
+  const peerHoldsOnlyForOthers = peerHolds.length > 0 && !peerHolds.includes(holdName(ownId));
+  return peerHoldsOnlyForOthers ? 'own' : undefined;
 }
 
 /** Whether the store has never changed its role, and has no keys. */

@@ -3,6 +3,9 @@
  * standby or an edge is a mirror: it follows another store, which is its source. The peer is the
  * other store that this one is configured to contact.
  *
+ * Revisions are divided into generations of `REVISIONS_APART` (2^44) each. A standby has a higher
+ * generation than its source, so that the two stores never use the same revision.
+ *
  * Each function is safe to retry, and returns failures as values.
  */
 import { randomInt } from 'node:crypto';
@@ -60,10 +63,6 @@ export function isIncomplete({ role, copy, syncedAt }: MirrorState): boolean {
   return copy !== undefined || (role === 'standby' && syncedAt === 0);
 }
 
-/**
- * Returns the generation of a revision. Revisions are divided into generations of `REVISIONS_APART`
- * (2^44) each. A standby has a higher generation than its source.
- */
 export function generationOf(revisionNumber: number): number {
   return Math.floor(revisionNumber / REVISIONS_APART);
 }
@@ -104,12 +103,10 @@ export function advanceGeneration(
   generation: number,
   timeoutMs: number,
 ): StateResult {
-  // When two regions have diverged, an export lists the changes since their last common revision.
-  // If that is unknown, the export starts at the generation's first revision, and so would silently
-  // miss the keys written in earlier generations.
-  //
-  // `base` becomes the oldest readable revision. The + 1 makes the generation's first revision
-  // unreadable, so that such an export fails instead.
+  // `base` becomes the oldest readable revision, so the + 1 makes the generation's first revision
+  // unreadable. That protects the export of the writes that the other region lacks. If the last
+  // common revision is unknown, the export starts at the generation's first revision. The export
+  // must then fail, because it would silently miss the keys written in earlier generations.
   const base = revision(generation * REVISIONS_APART + 1);
   return writeMirrorAction(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -127,10 +124,10 @@ export function follow(
   const { peer, edge } = link;
   const { timeoutMs } = options;
   return catchFailure(async () => {
-    const cluster = requireStoreId(client);
+    const ownId = requireStoreId(client);
     // Ask the peer who it is. Without the field `source`, a page request returns no keys, and only
     // identifies the peer.
-    const fields = { mirror: cluster, only_namespace: edge?.namespace, prefix: edge?.prefix };
+    const fields = { mirror: ownId, only_namespace: edge?.namespace, prefix: edge?.prefix };
     const sourceInfo = orThrow(
       await peer.call<Partial<MirrorReadResponse>>(
         'GET',
@@ -141,17 +138,7 @@ export function follow(
       ),
     );
     const { source = '', lineage: sourceLineage = 0 } = sourceInfo;
-    // In the answer, `source` is the peer's id. A store identifies itself by the first 13 hex
-    // digits of its cluster id.
-    if (!/^[\da-f]{13}$/.test(source)) refuse('The peer does not appear to be a KVStore.');
-    if (options.ifReplaces !== undefined && options.ifReplaces !== sourceInfo.predecessor) {
-      refuse('The peer has not replaced the source.');
-    }
-    if (edge === undefined && sourceInfo.needs_protection === true && !options.isProtected) {
-      refuse(
-        'The source requires credentials that are not replicated, so this store would serve its keys to anyone. Set auth_token_file or tls.client_auth here, too.',
-      );
-    }
+    expectFollowable(sourceInfo, link, options);
     const { result: state, revision: ownRevision } = orThrow(
       await client.query({ kind: 'mirror' }, LINEARIZABLE, timeoutMs),
     );
@@ -180,6 +167,25 @@ export function follow(
     if (!isFailure(reply) || !reply.detail.includes('not empty')) return reply;
     return { ...reply, detail: `${reply.detail} ${notEmptyRemedyOf(state)}` };
   });
+}
+
+/** Throws if the peer's description of itself rules it out as a source. */
+function expectFollowable(
+  sourceInfo: Partial<MirrorReadResponse>,
+  { edge }: MirrorLink,
+  options: FollowOptions,
+): void {
+  // A store identifies itself by the first 13 hex digits of its cluster id.
+  const { source: peerId = '' } = sourceInfo;
+  if (!/^[\da-f]{13}$/.test(peerId)) refuse('The peer does not appear to be a KVStore.');
+  if (options.ifReplaces !== undefined && options.ifReplaces !== sourceInfo.predecessor) {
+    refuse('The peer has not replaced the source.');
+  }
+  if (edge === undefined && sourceInfo.needs_protection === true && !options.isProtected) {
+    refuse(
+      'The source requires credentials that are not replicated, so this store would serve its keys to anyone. Set auth_token_file or tls.client_auth here, too.',
+    );
+  }
 }
 
 /**

@@ -1,6 +1,9 @@
 /**
- * Decides which of two primaries must yield (step down). Both regions decide from the same two
- * status documents. The main fields of a region's status are:
+ * Decides which of two primaries must yield (step down), as when a primary comes back from an
+ * outage during which its standby was promoted. The later promotion wins. The order is derived from
+ * what each region knew of the other, not from clocks.
+ *
+ * Both regions decide from the same two status documents. The main fields of a region's status are:
  *   - `turn`: a counter that increases with each change of the region's role.
  *   - `known_peer`: the other region's turn, as this region last saw it.
  *   - `source`: the cluster that this region has followed as a standby.
@@ -29,40 +32,42 @@ export function isSuccessor(region: Status, other: Status): boolean {
   return region.role === 'primary' && refersToOther;
 }
 
-/**
- * Whether `region` was promoted in the knowledge that `other` had become the primary. There are
- * three kinds of evidence, tested in this order:
- *   1. `region` has seen the current turn of `other`.
- *   2. `region` was a standby of `other`, and `other` has not been reinstated (demoted and promoted
- *      again).
- *   3. `region` had handed the primary role over to `other`.
- */
+/** Whether `region` was promoted in the knowledge that `other` had become the primary. */
 function knewOfPromotion(region: Status, other: Status): boolean {
-  // Case 1.
   const seenTurn = knownTurn(region, other);
-  if (seenTurn !== undefined && seenTurn >= (other.turn ?? 0)) return true;
-  // Case 2.
-  if (isSuccessor(region, other)) {
-    if (!isReinstated(other)) return true;
-    // `other` was reinstated, possibly after `region` stopped following it. If `region` runs an
-    // earlier release, use its replication position (`cursor`) as evidence. `other` was promoted
-    // again at `changed_revision`, so `region` knew of that promotion if it has copied past that
-    // revision.
-    return runsEarlierRelease(region) && (region.cursor ?? 0) > (other.changed_revision ?? 0);
-  }
-  // Case 3: if `region` handed over in a planned switch, it knew that `other` would be promoted.
-  // That is the case if:
-  //   - `other` is the successor of `region`.
-  //   - `region` was demoted for the switch. A forced promotion would have set `other.lost_from`.
-  //   - `region` has changed its role since: its turn is above the one that `other` recorded.
-  //
-  // If `region` runs an earlier release, `lost_from` is not checked. `other` records the turn of
-  // such a region only on seeing it demoted, so a recorded turn already proves the demotion.
-  const wasDemoted = other.lost_from === undefined || runsEarlierRelease(region);
-  const hasHandedOver = isSuccessor(other, region) && wasDemoted;
-  const recordedTurn = knownTurn(other, region);
-  const hasChangedRoleSince = recordedTurn !== undefined && (region.turn ?? 0) > recordedTurn;
-  return hasHandedOver && hasChangedRoleSince;
+  const hasSeenCurrentTurn = seenTurn !== undefined && seenTurn >= (other.turn ?? 0);
+  if (hasSeenCurrentTurn) return true;
+  if (isSuccessor(region, other)) return knewByFollowing(region, other);
+  if (isSuccessor(other, region)) return knewByHandingOver(region, other);
+  return false;
+}
+
+/**
+ * A standby knows that its source is the primary. But a reinstated source has a newer promotion,
+ * which may have come after the standby stopped following it.
+ */
+function knewByFollowing(formerStandby: Status, source: Status): boolean {
+  if (!isReinstated(source)) return true;
+  // The newer promotion was at `changed_revision`. For a standby on an earlier release, having
+  // copied past that revision counts as knowing of it.
+  const hasCopiedPastPromotion = (formerStandby.cursor ?? 0) > (source.changed_revision ?? 0);
+  return runsEarlierRelease(formerStandby) && hasCopiedPastPromotion;
+}
+
+/**
+ * In a planned switch, the source is demoted so that its standby can be promoted. If the source has
+ * become a primary again since, it knew of that promotion.
+ */
+function knewByHandingOver(source: Status, formerStandby: Status): boolean {
+  const recordedTurn = knownTurn(formerStandby, source);
+  if (recordedTurn === undefined) return false;
+  // Only a forced promotion sets `lost_from`.
+  const wasPlannedSwitch = formerStandby.lost_from === undefined;
+  // The turn of a source on an earlier release is recorded only when it is seen demoted. So for
+  // such a source, `recordedTurn` itself proves the demotion.
+  const wasDemoted = wasPlannedSwitch || runsEarlierRelease(source);
+  const hasChangedRoleSince = (source.turn ?? 0) > recordedTurn;
+  return wasDemoted && hasChangedRoleSince;
 }
 
 /**
@@ -77,8 +82,7 @@ function knownTurn({ known_peer: known }: Status, other: Status): number | undef
 
 /**
  * Whether a primary was demoted and then promoted again. Such a primary was never a standby (no
- * `source`), yet its role has changed (`turn` > 0). Its standby may have stopped following it
- * earlier, and so may not know of that promotion.
+ * `source`), yet its role has changed (`turn` > 0).
  */
 function isReinstated({ source, turn = 0 }: Status): boolean {
   return source === undefined && turn > 0;

@@ -3,6 +3,10 @@
  * fetches pages of changes from the source, and applies them in steps. A step is one `mirror-apply`
  * command. The next page is fetched while the previous page is applied.
  *
+ * A position is a text that tells the source where to continue. `NEW_COPY_POSITION` asks for a full
+ * copy, which has three phases: the source sends all its keys, the mirror deletes its own keys that
+ * were not among them (`#endFullCopy`), and the source goes on with its later changes.
+ *
  * A "turn" lasts from the gateway's claim until a step fails. The only recovery is a new turn,
  * which begins at the stored cursor.
  *
@@ -143,11 +147,7 @@ export class CopyTurn {
     this.#abortController.abort();
   }
 
-  /**
-   * Fetches and applies pages. A position is a text that tells the source where to continue. The
-   * position `NEW_COPY_POSITION` asks for a full copy: all of the source's keys, followed by its later changes.
-   * A position that ends with `COPY_END_PLACE` means that a full copy has read all keys.
-   */
+  /** Fetches and applies pages, until `stop` is called or the store switches its source. */
   async #followSource(): Promise<void> {
     const { signal } = this.#abortController;
     let position = storedPosition(this.#stateAtClaim);
@@ -155,18 +155,18 @@ export class CopyTurn {
     this.#knownSource = await readKnownPeer(this.#dependencies.client, this.#stateAtClaim);
     this.#fingerprint = this.#knownSource?.fingerprint ?? '';
     while (!signal.aborted) {
-      if (position.endsWith(COPY_END_PLACE)) position = await this.#endFullCopy(position);
-      const page = await (prefetched ?? this.#fetch(position, 0));
+      if (isAtEndOfFullCopy(position)) position = await this.#endFullCopy(position);
+      const page = await (prefetched ?? this.#fetch(position, /* pauseMs */ 0));
       if (signal.aborted) return;
       // A failed fetch is retried within this turn, unless the store switches to another source. If
       // the source no longer has the next changes, start over with a full copy.
       if (isFailure(page)) {
-        const isGap = page.code === 'REVISION_COMPACTED';
-        if (isGap) position = NEW_COPY_POSITION;
+        const needsFullCopy = page.code === 'REVISION_COMPACTED';
+        if (needsFullCopy) position = NEW_COPY_POSITION;
         prefetched = this.#fetch(position, RETRY_MS);
         await this.#rememberDivergence(page);
         await this.#storeProgress({
-          problem: isGap
+          problem: needsFullCopy
             ? 'The source has compacted changes that were not copied. All keys will be copied again.'
             : page.detail,
         });
@@ -179,7 +179,7 @@ export class CopyTurn {
       this.#fingerprint = page.fingerprint ?? this.#fingerprint;
       // Prefetch the next page, except at the end of a full copy, where `#endFullCopy` must first
       // supply the next position.
-      prefetched = position.endsWith(COPY_END_PLACE)
+      prefetched = isAtEndOfFullCopy(position)
         ? undefined
         : this.#fetch(position, page.more ? 0 : BATCH_DELAY_MS);
       await this.#storeSourceInfo(page.turn);
@@ -309,18 +309,19 @@ export class CopyTurn {
    * written. Returns the position of the changes that follow the full copy.
    */
   async #endFullCopy(position: string): Promise<string> {
-    let page: Partial<NamespacesResult> = {};
+    let slice: Partial<NamespacesResult> = {};
     const names = new Set<string>();
     do {
-      page = await ask(this.#dependencies.client, {
+      slice = await ask(this.#dependencies.client, {
         kind: 'namespaces',
-        at: page.at,
-        resumeAt: page.resumeAt,
+        at: slice.at,
+        resumeAt: slice.resumeAt,
       });
-      for (const { name } of page.namespaces ?? []) names.add(name);
-    } while (page.resumeAt !== undefined);
+      for (const { name } of slice.namespaces ?? []) names.add(name);
+    } while (slice.resumeAt !== undefined);
     for (const namespace of names) {
-      for (let from: Uint8Array | undefined = NOTHING; from !== undefined;) {
+      let from: Uint8Array | undefined = NOTHING;
+      while (from !== undefined) {
         // One sweep deletes a limited number of keys, and its outcome says where to continue.
         const [encodedStep = NOTHING] = partsOf([{ kind: 'sweep', namespace, from }]);
         const outcome = await this.#writeStep(encodedStep);
@@ -387,6 +388,11 @@ export class CopyTurn {
       failure(isInvalid ? 'INVALID_ARGUMENT' : 'UNAVAILABLE', outcome.detail),
     );
   }
+}
+
+/** Whether a full copy has read all of the source's keys. */
+function isAtEndOfFullCopy(position: string): boolean {
+  return position.endsWith(COPY_END_PLACE);
 }
 
 function bytesOf(base64: string): Uint8Array {

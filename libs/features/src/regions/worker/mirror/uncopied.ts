@@ -1,6 +1,7 @@
 /**
- * Finds the writes and settings of a former primary that are missing from the other region. All
- * functions throw `FailureException`.
+ * A standby copies its primary with a delay. After a failover, the former primary (this store) may
+ * therefore have writes and settings that never reached the other region. These functions find
+ * them, and throw `FailureException`.
  */
 import type { MirrorReadResponse } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
@@ -26,19 +27,18 @@ export async function lastRevisionCopiedBy(
   const { result, revision } = orThrow(
     await client.query({ kind: 'mirror' }, LINEARIZABLE, TIMEOUT_MS),
   );
-  // `cursor` is the revision up to which the other region has copied its source, and `known_peer`
-  // is what it last learned about this store.
-  //
-  // `isSuccessor` checks that the cursor counts this store's revisions: the other region must have
-  // followed this store until its own promotion, and this store must not have started over since.
-  const { cursor = 0, known_peer: known } = other;
-  if (!isSuccessor(other, { cluster: requireStoreId(client), lineage: result.lineage }))
-    return undefined;
-  // This store has lost writes if the cursor is beyond its revision, or if the fingerprint of the
-  // copied history does not match this store's history. The store may then have reused revisions,
-  // so the cursor proves nothing.
-  const hasLostWrites =
-    cursor > revision || (await isForeignFingerprint(client, known?.fingerprint ?? '', revision));
+  // The other region has copied its source up to revision `cursor`. That is a revision of this
+  // store only if the other region is its successor: it followed this store until its own
+  // promotion, and this store has not started over since.
+  const { cursor = 0 } = other;
+  const thisStore = { cluster: requireStoreId(client), lineage: result.lineage };
+  if (!isSuccessor(other, thisStore)) return undefined;
+  // If this store has lost writes, it may have reused their revisions, and the cursor proves
+  // nothing. There are two signs of a loss: the copy is ahead of this store, or the fingerprint of
+  // the copied history does not match this store's history.
+  if (cursor > revision) return undefined;
+  const copiedFingerprint = other.known_peer?.fingerprint ?? '';
+  const hasLostWrites = await isForeignFingerprint(client, copiedFingerprint, revision);
   return hasLostWrites ? undefined : cursor;
 }
 

@@ -1,5 +1,7 @@
 /**
- * Detects that a mirror's history has diverged from this store's.
+ * Detects that a mirror's history has diverged from this store's. That happens when this store
+ * loses writes that the mirror has already copied. So the mirror keeps a fingerprint of the
+ * revision that it has reached, and this store checks it against its own history.
  *
  * The fingerprint of revision R is `<R>.<C>.<log time of C>`, where C is the last revision up to R
  * that changed a key. C can be below R, because an index build takes revisions without changing
@@ -36,7 +38,8 @@ export async function fingerprintAt(
 }
 
 /**
- * Whether the fingerprint is known to belong to a history other than this store's. Throws
+ * Whether the fingerprint is known to belong to a history other than this store's. Returns false if
+ * that cannot be decided: there is no fingerprint (''), or its revisions are compacted away. Throws
  * `FailureException`.
  */
 export async function isForeignFingerprint(
@@ -77,8 +80,8 @@ async function lastChange(client: MirrorClient, upTo: Revision): Promise<StoredR
 }
 
 /**
- * Returns the first change in the revisions `from` to `to`, inclusive. An answer without a change
- * is followed by another query, as long as the position advances.
+ * Returns the first change in the revisions `from` to `to`, inclusive. A query may return no
+ * change and only advance its position. The search then continues from there.
  */
 async function firstChange(
   client: MirrorClient,

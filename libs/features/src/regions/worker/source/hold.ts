@@ -1,7 +1,8 @@
 /**
- * A source retains history for each standby through a "hold": a sink whose cursor the standby moves
- * as it pulls changes. Because a hold is a sink, the metrics and alerts of sinks also cover the
- * standby's lag. All functions throw `FailureException`.
+ * A standby copies the changes of another store, its source. The source must not drop history that
+ * the standby has yet to copy. So it keeps a "hold" for each standby: a sink whose cursor the
+ * standby moves as it pulls changes. Because a hold is a sink, the metrics and alerts of sinks also
+ * cover the standby's lag. All functions throw `FailureException`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { Definitions } from '@kvstore/cluster-client';
@@ -46,8 +47,8 @@ export async function holdHistoryAfter(
   revision: Revision,
 ): Promise<void> {
   const existingHold = await findHold(client, standby);
-  const isHeld = existingHold?.mode === 'active' && existingHold.cursor.revision >= revision;
-  if (isHeld && isDeepStrictEqual(existingHold.contact, standby.contact)) {
+  const keepsCursor = existingHold?.mode === 'active' && existingHold.cursor.revision >= revision;
+  if (keepsCursor && isDeepStrictEqual(existingHold.contact, standby.contact)) {
     // Neither the cursor nor the standby's state has changed, so this write only refreshes the time
     // of the last contact. Its failure, as on a full disk, must not stop the copy.
     if (isContactDue(existingHold, client.logTimeMs))
@@ -56,7 +57,7 @@ export async function holdHistoryAfter(
   }
   await storeHold(client, standby, {
     mode: 'active',
-    cursor: isHeld ? existingHold.cursor : cursorAfter(revision),
+    cursor: keepsCursor ? existingHold.cursor : cursorAfter(revision),
   });
 }
 

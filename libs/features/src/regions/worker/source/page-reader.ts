@@ -8,7 +8,11 @@
  *   revision  the last revision that was read completely, or the revision of the full copy
  *   taken     how many changes of the following revision were read
  *   chunk     the next chunk of a large value
- *   place     where a full copy continues: `COPY_END_PLACE` once all keys are read, empty when reading changes
+ *   place     where a full copy continues: `COPY_END_PLACE` once all keys are read, and
+ *             `NOT_COPYING` when reading changes
+ *
+ * For example, revision 7, taken 2 and chunk 5 continues with chunk 5 of the third change of
+ * revision 8.
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
  * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
@@ -48,6 +52,8 @@ const KEY_READ_LIMITS = { limit: 1_000, bytesMax: 192 * 1024 } as const;
  */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
+const NOT_COPYING = '';
+
 export class PageReader {
   /** The encoded items of the page. */
   readonly parts = new Parts();
@@ -59,8 +65,8 @@ export class PageReader {
   /** The last revision that a 'commit' item has reported to the mirror as complete. */
   #lastReportedRevision = 0;
   /**
-   * Whether changes may have been sent since `#lastReportedRevision`. Starts as true, because the previous
-   * page may have ended with such changes.
+   * Whether changes may have been sent since `#lastReportedRevision`. Starts as true, because the
+   * previous page may have ended with such changes.
    */
   #needsCommitItem = true;
 
@@ -78,23 +84,32 @@ export class PageReader {
   }
 
   /**
-   * Reads until the page is full, the copy ends, or the changes reach `currentRevision`, the store's
-   * current revision. Returns where the next page begins.
+   * Reads until the page is full, the copy ends, or the changes reach `currentRevision`, the
+   * store's current revision. Returns where the next page begins.
    */
   async read(from: Position, currentRevision: Revision): Promise<Position> {
     let position = from;
     this.#lastReportedRevision = from.revision;
-    const isCopy = from.place !== '';
+    const isCopy = from.place !== NOT_COPYING;
     const isDone = (): boolean =>
       isCopy ? position.place === COPY_END_PLACE : position.revision >= currentRevision;
     if (position.place === COPY_END_PLACE) return position;
     // Reserve memory for the page only if there is something to read. A mirror that has caught up
     // merely waits for a change, and should hold no memory meanwhile.
     if (!isDone()) await this.#reservation.reserve(2 * READ_BYTES_MAX);
-    do position = await (isCopy ? this.#readKeys(position) : this.#readChanges(position));
-    while (!isDone() && this.#tryReserveNextRead() && performance.now() < this.#endMs);
+    for (;;) {
+      position = await (isCopy ? this.#readKeys(position) : this.#readChanges(position));
+      if (isDone()) break;
+      const hasRoom = this.#tryReserveNextRead();
+      if (!hasRoom || performance.now() >= this.#endMs) break;
+    }
     this.#reservation.finish(this.parts.bytes);
     return position;
+  }
+
+  /** True for a standby, and false for an edge. */
+  get #coversAllNamespaces(): boolean {
+    return this.#namespace === '';
   }
 
   /**
@@ -103,8 +118,7 @@ export class PageReader {
    */
   #tryReserveNextRead(): boolean {
     const { bytes } = this.parts;
-    // Only a standby copies all namespaces.
-    const bytesMax = this.#namespace === '' ? PAGE_BYTES.standby : PAGE_BYTES.edge;
+    const bytesMax = this.#coversAllNamespaces ? PAGE_BYTES.standby : PAGE_BYTES.edge;
     return bytes < bytesMax && this.#reservation.tryReserve(bytes + READ_BYTES_MAX);
   }
 
@@ -130,16 +144,20 @@ export class PageReader {
         taken = 0;
       }
       const lastComplete = (revision - 1) as Revision;
-      // The first change of a revision shows that all earlier revisions are complete. Add a
-      // 'commit' item for them before sending this change. Even if this change is outside the
-      // range, add the item now if earlier changes still need one: the page may end in the middle
-      // of this revision, and then gets no final 'commit' item.
-      if (taken === 0 && (this.#needsCommitItem || this.#isInRange(change)))
+      // The first change of a revision shows that all earlier revisions are complete.
+      const beginsRevision = taken === 0;
+      if (this.#isInRange(change)) {
+        if (beginsRevision) this.#addCommitItem(lastComplete);
+        const nextChunk = await this.#addChange(change, chunk);
+        if (nextChunk !== undefined) {
+          // The page has filled up within a large value.
+          return { revision: lastComplete, taken, chunk: nextChunk, place: NOT_COPYING };
+        }
+      } else if (beginsRevision && this.#needsCommitItem) {
+        // This change is skipped, but those sent earlier need their 'commit' item now. The page may
+        // end in the middle of this revision, and then gets no final one.
         this.#addCommitItem(lastComplete);
-      const nextChunk = this.#isInRange(change) ? await this.#addChange(change, chunk) : undefined;
-      // The page has filled up within a large value, and `nextChunk` is the chunk to continue at.
-      if (nextChunk !== undefined)
-        return { revision: lastComplete, taken, chunk: nextChunk, place: '' };
+      }
       taken += 1;
       chunk = 0;
     }
@@ -150,7 +168,7 @@ export class PageReader {
       revision: (next.revision - 1) as Revision,
       taken: next.taken,
       chunk,
-      place: '',
+      place: NOT_COPYING,
     };
     if (position.taken === 0) this.#addCommitItem(position.revision);
     return position;
@@ -176,12 +194,8 @@ export class PageReader {
   }
 
   #isInRange({ namespace, key }: Change): boolean {
-    const wantedNamespace = this.#namespace;
-    const prefix = this.#prefix;
-    return (
-      wantedNamespace === '' ||
-      (namespace === wantedNamespace && sharesPrefix(key, prefix, prefix.length))
-    );
+    if (this.#coversAllNamespaces) return true;
+    return namespace === this.#namespace && sharesPrefix(key, this.#prefix, this.#prefix.length);
   }
 
   /**
@@ -195,25 +209,25 @@ export class PageReader {
       this.parts.add({ kind: 'copied', place });
       return { ...from, place, chunk };
     };
-    let { namespace, key } = parsePlace(from.place);
-    if (this.#namespace !== '') namespace = this.#namespace;
-    else if (namespace === '' || key.length === AFTER_ALL_KEYS.length) {
-      // A copy of all namespaces has just begun, or has finished a namespace. Find the next
-      // namespace.
-      const resumeAt = namespace === '' ? undefined : { namespace, key };
+    let { namespace, key: startKey } = parsePlace(from.place);
+    const isBeforeFirstNamespace = namespace === '';
+    const isNamespaceFinished = startKey.length === AFTER_ALL_KEYS.length;
+    if (!this.#coversAllNamespaces) namespace = this.#namespace;
+    else if (isBeforeFirstNamespace || isNamespaceFinished) {
+      const resumeAt = isBeforeFirstNamespace ? undefined : { namespace, key: startKey };
       const found = await ask(this.#client, { kind: 'namespaces', at: readPoint, resumeAt });
       // The query may stop before it has found a namespace with keys. Then continue where it
       // stopped.
       const nextNamespace = found.namespaces[0]?.name ?? found.resumeAt?.namespace;
       if (nextNamespace === undefined) return recordProgress(COPY_END_PLACE);
       namespace = nextNamespace;
-      key = NOTHING;
+      startKey = NOTHING;
     }
     const { entries, resumeAt } = await ask(this.#client, {
       kind: 'range',
       namespace,
       prefix: this.#prefix,
-      from: key,
+      from: startKey,
       to: undefined,
       at: readPoint,
       give: 'entries',
@@ -235,7 +249,7 @@ export class PageReader {
     }
     // Without `resumeAt`, this namespace is finished. That ends the copy of a single namespace. A
     // copy of all namespaces looks for the next one in the next call.
-    const isCopyComplete = resumeAt === undefined && this.#namespace !== '';
+    const isCopyComplete = resumeAt === undefined && !this.#coversAllNamespaces;
     return recordProgress(
       isCopyComplete ? COPY_END_PLACE : placeOf(namespace, resumeAt ?? AFTER_ALL_KEYS),
     );

@@ -104,7 +104,7 @@ export async function readPage(
   // An edge cannot get up to date from a demoted store, because newer writes are in the other
   // region. The edge may read up to the demotion, and is then refused.
   const isEdgeOfDemoted = isDemoted && !isStandby;
-  if (isEdgeOfDemoted && from.place === '' && from.revision >= state.changedRevision)
+  if (isEdgeOfDemoted && !isInFullCopy(from) && from.revision >= state.changedRevision)
     refuse(DEMOTED_MESSAGE);
   // History after this revision is retained for a standby. A standby acknowledges its progress only
   // periodically, so the revision is undefined for the requests in between.
@@ -116,7 +116,7 @@ export async function readPage(
   const next = await reader.read(from, currentRevision);
   // An edge of a demoted store always gets `more`, so that it never considers itself up to date
   // (invariant 3).
-  const more = isEdgeOfDemoted || next.place !== '' || next.revision < currentRevision;
+  const more = isEdgeOfDemoted || isInFullCopy(next) || next.revision < currentRevision;
   // Once the standby has caught up, check the settings (the retention rule and the definitions) for
   // changes. A primary checks only when it updates the hold. A demoted store checks on every
   // request, because `drained` below depends on it.
@@ -127,20 +127,17 @@ export async function readPage(
   const readyDefinitions = definitions.filter((each) => phaseOf(each) === 'ready');
   const isBuilding = definitions.some((each) => phaseOf(each) === 'building');
   const settings = checksSettings && (await settingsIfChanged(client, request, readyDefinitions));
-  // A fingerprint identifies this store's history up to a revision, and begins with that revision.
-  // The mirror sends the fingerprint back in later requests, and a mismatch then reveals that this
-  // store was rolled back. Gateways of earlier releases would refuse a request with a fingerprint,
-  // so none is issued below `REGION_CHECKS_LEVEL`.
-  const needsFingerprint =
-    client.featureLevel >= REGION_CHECKS_LEVEL &&
-    !request.fingerprint.startsWith(`${next.revision}.`);
-  const fingerprint = needsFingerprint ? await fingerprintAt(client, next.revision) : undefined;
+  const fingerprint = needsFingerprint(client, request, next.revision)
+    ? await fingerprintAt(client, next.revision)
+    : undefined;
   const stateAfterRead = await ask(client, { kind: 'mirror' });
   checkIsExpectedSource(requireStoreId(client), stateAfterRead, request);
   // `access` is the revision of the access rules. Send the rules only if the standby has another
   // revision.
   const accessRules =
     isStandby && stateAfterRead.access !== request.access && (await accessRulesOf(client));
+  // The standby now has every write up to the demotion, and every definition.
+  const isDrained = isDemoted && checksSettings && !isBuilding;
   return {
     ...sourceFields,
     ...settings,
@@ -149,10 +146,24 @@ export async function readPage(
     more,
     fingerprint,
     parts: reader.parts.finish().map(base64),
-    // A non-zero `drained` tells the standby that it has every write up to the demotion. Its value,
-    // the `turn`, says which demotion.
-    drained: isDemoted && checksSettings && !isBuilding ? state.turn : 0,
+    // The `turn` tells the standby which demotion is meant.
+    drained: isDrained ? state.turn : 0,
   };
+}
+
+/**
+ * A fingerprint identifies this store's history up to a revision, and begins with that revision.
+ * The mirror sends the fingerprint back in later requests, and a mismatch then reveals that this
+ * store was rolled back.
+ */
+function needsFingerprint(client: MirrorClient, request: Request, revision: number): boolean {
+  // Gateways of earlier releases would refuse a request with a fingerprint.
+  const isSupported = client.featureLevel >= REGION_CHECKS_LEVEL;
+  return isSupported && !request.fingerprint.startsWith(`${revision}.`);
+}
+
+function isInFullCopy({ place }: { readonly place: string }): boolean {
+  return place !== '';
 }
 
 /**

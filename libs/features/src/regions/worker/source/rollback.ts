@@ -46,14 +46,15 @@ export async function recordRollback(
     await pauseSinks(client);
     const contact = { ...standby.contact, provedRollback: true } as const;
     // There is no hold if this store was rolled back to a time before the standby existed. In that
-    // case, create one in the paused mode `restored`. That mode tells the check below that the
+    // case, create one in the paused mode `restored`. From that mode, later calls know that the
     // standby never acknowledged the hold's cursor.
     const position = hold ?? ({ mode: 'restored', cursor: cursorAfter(currentRevision) } as const);
     await storeHold(client, { ...standby, contact }, position);
   }
   // The hold's cursor is the last revision that the standby acknowledged. It survived the rollback,
   // so it dates from before the histories diverged.
-  if (hold !== undefined && hold.mode !== 'restored') return hold.cursor.revision;
+  const isCursorAcknowledged = hold !== undefined && hold.mode !== 'restored';
+  if (isCursorAcknowledged) return hold.cursor.revision;
   // No acknowledgement is known. Revisions are numbered in blocks (generations) of
   // `REVISIONS_APART`, so fall back to the start of this store's current block.
   return generationOf(currentRevision) * REVISIONS_APART;

@@ -1,4 +1,7 @@
-/** Warnings from a source about standbys that cannot copy it. */
+/**
+ * Warns on a primary about standbys that cannot copy it. What the primary knows about one standby
+ * is called a contact.
+ */
 import { contactsOf, levelWarning, type NamedContact } from '../../../feed/api/index.ts';
 import { type MirrorClient, sharedDefinitions } from '../mirror/store.ts';
 
@@ -7,8 +10,8 @@ export async function standbyWarnings(client: MirrorClient, lineage: number): Pr
   const contacts = await contactsOf(client, lineage);
   const hasOlderStandby = contacts.some(({ level }) => level < client.featureLevel);
   const definitions = hasOlderStandby ? await sharedDefinitions(client) : [];
-  // A contact describes one standby. Its `silenceWarning` is a warning that the standby has stopped asking
-  // for changes.
+  // A standby gets only the first warning that applies: it has writes that this store has lost, its
+  // feature level is too low, or it has stopped asking for changes.
   return contacts.flatMap(
     (contact) =>
       rollbackWarning(contact) ??

@@ -28,13 +28,13 @@ export async function continueSinks(
   // The old primary delivered all changes up to its demotion, but not the key expiries after it. So
   // the sinks resume just before the first such expiry, or at the promotion if no key expired in
   // between.
-  const cursor = cursorAfter(
-    await revisionBeforeFirstExpiry(
-      client,
-      await revisionAtLogTime(client, demotedAt, promotionRevision),
-      promotionRevision,
-    ),
+  const demotionRevision = await revisionAtLogTime(client, demotedAt, promotionRevision);
+  const lastDelivered = await revisionBeforeFirstExpiry(
+    client,
+    demotionRevision,
+    promotionRevision,
   );
+  const cursor = cursorAfter(lastDelivered);
   for (const { name, state } of sinks) {
     const answer = await definitions.get(sinkId(name), TIMEOUT_MS);
     if (answer === undefined) continue;

@@ -110,8 +110,9 @@ async function waitForBuildsAndSinks(
     () => describeUnfinishedIndexes(client, peer),
     endMs,
   );
-  if (unfinishedBuilds !== '') {
-    const detail = `Nothing was changed. ${unfinishedBuilds} The switch is possible when the build is done.`;
+  if (unfinishedBuilds.length > 0) {
+    const remedy = 'The switch is possible when the build is done.';
+    const detail = `Nothing was changed. ${unfinishedBuilds.join(' ')} ${remedy}`;
     return failure('CONDITION_FAILED', detail, { extra: { reason: 'index-building' } });
   }
   if (skipsSinks) return undefined;
@@ -123,24 +124,24 @@ async function waitForBuildsAndSinks(
     targetRevision ??= revisionAtListing(sinks);
     return describeBacklogs(sinks, targetRevision);
   }, endMs);
-  if (sinkBacklogs === '') return undefined;
-  return failure('CONDITION_FAILED', `Nothing was changed. ${sinkBacklogs} ${SINK_REMEDY}`);
+  if (sinkBacklogs.length === 0) return undefined;
+  const why = `Nothing was changed. ${sinkBacklogs.join(' ')} ${SINK_REMEDY}`;
+  return failure('CONDITION_FAILED', why);
 }
 
 /**
- * Demotes the primary, waits until invariant 2 holds, and promotes this store. `source` is the
- * primary's cluster id. In the result, `delivered` lists the sinks that have delivered all writes
- * of the old primary.
+ * Demotes the primary, waits until invariant 2 holds, and promotes this store. In the result,
+ * `delivered` lists the sinks that have delivered all writes of the old primary.
  */
 async function takeOver(
   client: MirrorClient,
   peer: Peer,
-  source: string,
+  sourceId: string,
   skipsSinks: boolean,
   endMs: number,
 ) {
   const demotedStatus = orThrow(
-    await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: source }, TIMEOUT_MS),
+    await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: sourceId }, TIMEOUT_MS),
   );
   // `turn` counts the role changes of the source, so its value identifies this demotion. This store
   // sets `drained` in its mirror state to the same value once it has copied all of the source's
@@ -161,7 +162,7 @@ async function takeOver(
     const sinkBacklogs = skipsSinks ? [] : describeBacklogs(sinks, lastRevision);
     return sinkBacklogs.length === 0 ? [] : [...sinkBacklogs, SINK_REMEDY];
   }, endMs);
-  if (remaining !== '') refuse(remaining);
+  if (remaining.length > 0) refuse(remaining.join(' '));
   const promoted = orThrow(
     await promote(client, { kind: 'drained', turn: demotionTurn }, TIMEOUT_MS),
   );
@@ -177,19 +178,19 @@ async function takeOver(
 }
 
 /**
- * Polls until there are no obstacles. Returns those that are left at `endMs` as one text, or '' if
- * there are none.
+ * Polls until there are no obstacles, or until shortly before `endMs`. An obstacle is a sentence
+ * for the operator that says what prevents the switch.
  */
 async function obstaclesLeftAfterWaiting(
   obstacles: () => Promise<readonly string[]>,
   endMs: number,
-): Promise<string> {
+): Promise<readonly string[]> {
   let remaining = await obstacles();
   while (remaining.length > 0 && performance.now() + 2 * POLL_MS < endMs) {
     await sleep(POLL_MS);
     remaining = await obstacles();
   }
-  return remaining.join(' ');
+  return remaining;
 }
 
 function requireUpToDateStandby(
@@ -203,7 +204,8 @@ function requireUpToDateStandby(
     );
   }
   if (copy !== undefined) refuse('Nothing was changed: the copy of the keys is not complete yet.');
-  if (problem === '' && logTimeMs - syncedAt <= STANDBY_LAG_MS_MAX) return;
+  const isInSync = problem === '' && logTimeMs - syncedAt <= STANDBY_LAG_MS_MAX;
+  if (isInSync) return;
   refuse(
     `Nothing was changed: the standby is behind. ${problem} If the primary is lost, promote with --force.`,
   );
