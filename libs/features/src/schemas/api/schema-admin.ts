@@ -38,6 +38,9 @@ const OLD_STANDBY_WARNING =
  * Reads the stored versions, checks the new schema against the newest one, and stores it. Only a
  * changed text gets a new version number. A change of the compatibility rule alone replaces the
  * newest version. If neither the text nor the rule has changed, nothing is written.
+ *
+ * One definition holds all kept versions of a schema, newest first. If another request changes that
+ * definition between the read and the write, all steps are repeated.
  */
 export const set: Handler<'SchemaSet'> = async (request, context) => {
   const timeLeft = new TimeLeft(context.timeoutMs);
@@ -74,8 +77,9 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
     const previous = newest && { ...newest, compatibility: ruleForThisChange };
     const accepted = await validateSchema({ schema: request.schema, previous }, context, timeLeft);
     const { schema, dialect } = accepted;
+    const isSameText = schema === newest?.schema;
     const next = {
-      version: schema === newest?.schema ? version : version + 1,
+      version: isSameText ? version : version + 1,
       compatibility,
       schema,
       dialect,
@@ -85,13 +89,12 @@ export const set: Handler<'SchemaSet'> = async (request, context) => {
       return { schema: { ...documentOf(id, newest, versions), warnings } };
     }
     const body = encodeVersions([next, ...versions.filter((each) => each.version < next.version)]);
-    // One definition holds all kept versions of the schema, newest first. Write it only if it is
-    // unchanged since the read above, and otherwise retry. The condition is on the definition's own
-    // version, not on the schema's.
+    // This is the definition's own version, not the schema's. 0 means that it must not exist.
+    const expectedDefinitionVersion = definition?.version ?? 0;
     const writeResult = await definitionsOf(context).set(
       id,
       body,
-      definition?.version ?? 0,
+      expectedDefinitionVersion,
       Math.max(timeLeft.ms, 1),
     );
     if (!isFailure(writeResult)) {
@@ -194,11 +197,11 @@ async function warningsOfChange(
   const hadRule = before !== undefined && before.compatibility !== 'none';
   if (hadRule && next.compatibility === 'none') warnings.push(RULE_NONE_PERSISTS_WARNING);
   // Release 0.2.0 enforces only dialect 1 of the schema language. So warn about a newer dialect if
-  // a standby follows this store, because the standby may run that release. `lowestStandbyCursor` returns
-  // undefined if there is no standby.
+  // a standby follows this store, because the standby may run that release.
   const raisesDialect = next.dialect > 1 && (before?.dialect ?? 1) === 1;
-  if (raisesDialect && (await lowestStandbyCursor(gateway.client)) !== undefined) {
-    warnings.push(OLD_STANDBY_WARNING);
+  if (raisesDialect) {
+    const hasStandby = (await lowestStandbyCursor(gateway.client)) !== undefined;
+    if (hasStandby) warnings.push(OLD_STANDBY_WARNING);
   }
   return warnings;
 }

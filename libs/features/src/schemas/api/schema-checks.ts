@@ -1,4 +1,4 @@
-/** Validates without writing: the stored values of a prefix, or one value that a user is about to write. */
+/** Validates without writing: the stored values of a prefix, or one value before its write. */
 import { LINEARIZABLE } from '@kvstore/cluster-client';
 import { isFailure, Limits } from '@kvstore/contract';
 import {
@@ -32,9 +32,9 @@ const VIOLATIONS_MAX = 1_000;
 const CHECKING_SHARE = 0.5;
 
 /**
- * Validates a page of the stored values against the proposed schema, or the stored one if none is
- * proposed. A page ends after `VIOLATIONS_MAX` violations, or when its time is up. Each page reads
- * the latest revision.
+ * Validates stored values against the proposed schema, or the stored one if none is proposed. After
+ * `VIOLATIONS_MAX` violations, or when its time is up, the reply ends with a cursor for the next
+ * request. Each request reads the latest revision.
  */
 export const check: Handler<'SchemaCheck'> = async (request, context) => {
   const { client, timeoutMs } = context;
@@ -93,8 +93,8 @@ export const check: Handler<'SchemaCheck'> = async (request, context) => {
     );
     for (const [position, { key }] of page.entries.entries()) {
       const verdict = verdicts[position];
-      // A failure means that the value was not validated, for example for lack of time. The next
-      // page starts at its key.
+      // A verdict is undefined for a valid value. A failure means that the value was not validated,
+      // for example for lack of time. The next request then starts at its key.
       const isUnchecked = isFailure(verdict);
       // Fail if not even the first value was validated, because a cursor would make no progress.
       if (isUnchecked && checked === 0) return verdict;

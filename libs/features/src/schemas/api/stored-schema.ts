@@ -2,18 +2,9 @@
  * The stored form of a schema: a definition whose name is the key prefix. The body is a JSON list
  * of up to ten versions of the schema, newest first.
  *
- * Each version has a dialect, which selects the validation rules (`Dialect` in `task.ts`). The
- * newest version stores its dialect in these JSON properties:
- *   - Dialect 1: none.
- *   - Dialect 2: `"dialect":2`.
- *   - Dialect 3: `"dialect":2` and `"exact":true`. Release 0.3.0 ignores `exact`, and compares
- *     rounded numbers.
- *
- * `dialect` must be the first property, because the state machine looks only at the first bytes of
- * the body (`levelOfSchema`).
- *
- * Older versions are only displayed, so their dialect is not stored. With a `dialect` property, a
- * standby running release 0.2.0 could not display them.
+ * Each version has a dialect, which selects the validation rules (`Dialect` in `task.ts`). Only the
+ * newest version stores its dialect. Older versions are merely displayed, and a standby running
+ * release 0.2.0 could not display them if they had a `dialect` property.
  */
 import {
   DEFINITION_BYTES_MAX,
@@ -26,6 +17,16 @@ import type { Compatibility, SchemaSource } from '../worker/task.ts';
 
 export const SCHEMA_BYTES_MAX = 60 * 1024;
 const VERSIONS_MAX = 10;
+/**
+ * The JSON properties that store each dialect. `dialect` must come first in the body, because the
+ * state machine looks only at the body's first bytes (`levelOfSchema`).
+ */
+const DIALECT_PROPERTIES = {
+  1: {},
+  2: { dialect: 2 },
+  // Release 0.3.0 ignores `exact`, so it reads this as dialect 2 and compares rounded numbers.
+  3: { dialect: 2, exact: true },
+} as const;
 
 export interface SchemaVersion extends SchemaSource {
   readonly version: number;
@@ -52,8 +53,7 @@ export function encodeVersions(versions: readonly SchemaVersion[]): Uint8Array {
   const stored = versions
     .slice(0, VERSIONS_MAX)
     .map(({ dialect, version, compatibility, schema }, age) => ({
-      dialect: age === 0 && dialect > 1 ? 2 : undefined,
-      exact: age === 0 && dialect === 3 ? true : undefined,
+      ...(age === 0 && DIALECT_PROPERTIES[dialect]),
       version,
       compatibility,
       schema: parseExactJson(schema),

@@ -12,8 +12,11 @@
  *
  * The client gets the violation only if the reported digest equals the cached one.
  *
- * A validation returns a `NowOrLater`. If the validation is quick, the result is in `now`. Otherwise
- * `later` has a promise of the result, and writes of other keys may overtake this write.
+ * A validation returns a `NowOrLater`. A quick one has its result in `now`. A slow one has a
+ * promise in `later`, and writes of other keys may overtake its write.
+ *
+ * A patch does not contain the value that it will store. So the gateway waits for the earlier
+ * writes (`deferPatch`), reads the key, and validates the merged value (`#tryPatch`).
  *
  * Invariant: a write carries a digest only if its values are valid under the schemas that the
  * digest identifies.
@@ -71,7 +74,7 @@ type Finding = Violation | Failure | undefined;
 interface ValidationResult {
   readonly digest: number;
   readonly finding: Finding;
-  /** Set for a patch whose validation is deferred: the schemas to validate it against (see `deferPatch`). */
+  /** Set by `deferPatch`: the schemas against which the patch has yet to be validated. */
   readonly deferredSchemas?: NamespaceSchemas;
 }
 
@@ -107,29 +110,23 @@ export class ValidatedWrites {
 
   /**
    * Makes one attempt, with the cached schemas. `allowedBy` is the revision of the access rules
-   * that authorized the write. There are three cases:
-   *   1. The write is sent unchanged if its kind needs no digest, or if no schemas are cached and
-   *      no earlier write of its sender is waiting.
-   *   2. The write is sent at once with the digest if the schemas are loaded, none covers its keys,
-   *      no earlier write is waiting, and it is not a patch.
-   *   3. Any other write is validated, and sent in order.
+   * that authorized the write. If no schemas are cached, the write goes without a digest. A
+   * namespace that does have schemas refuses it, and `retry` then loads them.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy: number): Promise<WriteResult> {
     const namespaceSchemas = this.#cachedSchemas.get(request.namespace);
     const hasEarlierWrite =
       this.#queuesBySender.size > 0 && this.#queuesBySender.has(senderKeyOf(request));
-    const hasSchemasOrEarlierWrite = namespaceSchemas !== undefined || hasEarlierWrite;
-    if (!needsSchemaDigest(request.kind) || !hasSchemasOrEarlierWrite) {
+    const hasNothingToAwait = namespaceSchemas === undefined && !hasEarlierWrite;
+    if (hasNothingToAwait || !needsSchemaDigest(request.kind)) {
       return this.#client.write(request, timeoutMs, allowedBy);
     }
-    const needsQueue = hasEarlierWrite || request.kind === 'patch';
-    if (isLoaded(namespaceSchemas) && !needsQueue) {
-      if (writeSchemaPairs(namespaceSchemas, valueWritesOf(request)).length === 0) {
-        return this.#client.write(
-          { ...request, schemas: namespaceSchemas.digest },
-          timeoutMs,
-          allowedBy,
-        );
+    const maySkipQueue = !hasEarlierWrite && request.kind !== 'patch';
+    if (maySkipQueue && isLoaded(namespaceSchemas)) {
+      // If no schema covers the write's keys, the write needs only the digest.
+      if (pairsToValidate(namespaceSchemas, valueWritesOf(request)).length === 0) {
+        const requestWithDigest = { ...request, schemas: namespaceSchemas.digest };
+        return this.#client.write(requestWithDigest, timeoutMs, allowedBy);
       }
     }
     return this.#validateAndWrite(request, performance.now() + timeoutMs, allowedBy);
@@ -170,9 +167,9 @@ export class ValidatedWrites {
     const deadlineMs = performance.now() + timeoutMs;
     const namespaceSchemas = await this.#readSchemas(put.namespace, timeoutMs);
     if (isFailure(namespaceSchemas)) return namespaceSchemas;
-    if (writeSchemaPairs(namespaceSchemas, [put]).length === 0) return undefined;
-    const stage = await this.#validateValues(put, [put], namespaceSchemas, deadlineMs);
-    const { finding } = 'now' in stage ? stage.now : await stage.later;
+    if (pairsToValidate(namespaceSchemas, [put]).length === 0) return undefined;
+    const check = await this.#validateValues(put, [put], namespaceSchemas, deadlineMs);
+    const { finding } = 'now' in check ? check.now : await check.later;
     return isFailure(finding) ? finding : { violation: finding };
   }
 
@@ -257,8 +254,8 @@ export class ValidatedWrites {
     // the same reason.
     const patchedValues: ValueWrite[] =
       merged?.kind === 'merged' ? [{ kind: 'put', key, value: merged.value }] : [];
-    const stage = await this.#validateValues(request, patchedValues, namespaceSchemas, deadlineMs);
-    const validationResult = 'now' in stage ? stage.now : await stage.later;
+    const check = await this.#validateValues(request, patchedValues, namespaceSchemas, deadlineMs);
+    const validationResult = 'now' in check ? check.now : await check.later;
     // The state machine rejects the patch if the key no longer has this revision. 0 means that the
     // key did not exist.
     const validatedFor = entry?.modRevision ?? 0;
@@ -281,40 +278,35 @@ export class ValidatedWrites {
       : await withDeadline(deadlineMs, schemasOrPromise);
     if (isFailure(namespaceSchemas))
       return { now: { digest: NO_SCHEMAS, finding: namespaceSchemas } };
-    const pairs = writeSchemaPairs(namespaceSchemas, values);
-    const validationResult = (verdicts: readonly Verdict[]): ValidationResult => {
-      const firstProblemIndex = verdicts.findIndex((verdict) => verdict !== undefined);
-      const verdict = verdicts[firstProblemIndex];
-      const writeAndSchema = pairs[firstProblemIndex];
-      if (verdict === undefined || writeAndSchema === undefined)
-        return { ...namespaceSchemas, finding: undefined };
-      const [{ key }, schema] = writeAndSchema;
-      const finding = isFailure(verdict) ? verdict : violationOf(key, schema, verdict);
-      return { ...namespaceSchemas, finding };
-    };
-    const stages = await Promise.all(
-      pairs.map(async ([toStore, schema]): Promise<NowOrLater<Verdict>> => {
-        // Increments, large uploads and compressed values cannot be validated. Each gets a fixed
-        // violation.
-        if (toStore.kind !== 'put') return { now: toStore.kind === 'add' ? ADDITION : TOO_LARGE };
-        if (toStore.contentEncoding !== undefined) return { now: COMPRESSED };
-        const { value } = toStore;
-        return this.validator.validate({
-          schema,
-          value,
-          deadlineMs,
-          flow: senderKeyOf(request),
-        });
-      }),
+    const pairs = pairsToValidate(namespaceSchemas, values);
+    const toResult = (verdicts: readonly Verdict[]): ValidationResult => ({
+      ...namespaceSchemas,
+      finding: firstFinding(pairs, verdicts),
+    });
+    const checks = await Promise.all(
+      pairs.map(([write, schema]) => this.#validateValue(request, write, schema, deadlineMs)),
     );
-    if (stages.every((stage) => 'now' in stage))
-      return { now: validationResult(stages.map(({ now }) => now)) };
-    const verdicts = stages.map(async (stage) => ('now' in stage ? stage.now : stage.later));
-    return {
-      later: withDeadline(deadlineMs, Promise.all(verdicts)).then((all) =>
-        validationResult(isFailure(all) ? [all] : all),
-      ),
-    };
+    if (checks.every((check) => 'now' in check))
+      return { now: toResult(checks.map(({ now }) => now)) };
+    const verdicts = checks.map(async (check) => ('now' in check ? check.now : check.later));
+    const later = withDeadline(deadlineMs, Promise.all(verdicts)).then((verdictsOrTimeout) =>
+      toResult(isFailure(verdictsOrTimeout) ? [verdictsOrTimeout] : verdictsOrTimeout),
+    );
+    return { later };
+  }
+
+  async #validateValue(
+    request: WriteRequest,
+    write: ValueWrite,
+    schema: CurrentSchema,
+    deadlineMs: number,
+  ): Promise<NowOrLater<Verdict>> {
+    // Increments, large uploads and compressed values cannot be validated. Each gets a fixed
+    // violation.
+    if (write.kind !== 'put') return { now: write.kind === 'add' ? ADDITION : TOO_LARGE };
+    if (write.contentEncoding !== undefined) return { now: COMPRESSED };
+    const { value } = write;
+    return this.validator.validate({ schema, value, deadlineMs, flow: senderKeyOf(request) });
   }
 
   async #send(
@@ -438,7 +430,7 @@ function isSmall(bytes: number): boolean {
   return bytes <= Limits.inlineBytesMax;
 }
 
-function writeSchemaPairs(
+function pairsToValidate(
   { schemas }: NamespaceSchemas,
   toStore: readonly ValueWrite[],
 ): readonly (readonly [ValueWrite, CurrentSchema])[] {
@@ -447,4 +439,17 @@ function writeSchemaPairs(
     for (const schema of schemas) if (coversKey(schema, each.key)) pairs.push([each, schema]);
   }
   return pairs;
+}
+
+/** `verdicts[i]` is the verdict on `pairs[i]`. */
+function firstFinding(
+  pairs: readonly (readonly [ValueWrite, CurrentSchema])[],
+  verdicts: readonly Verdict[],
+): Finding {
+  const index = verdicts.findIndex((each) => each !== undefined);
+  const verdict = verdicts[index];
+  const pair = pairs[index];
+  if (verdict === undefined || pair === undefined) return undefined;
+  const [{ key }, schema] = pair;
+  return isFailure(verdict) ? verdict : violationOf(key, schema, verdict);
 }

@@ -25,7 +25,7 @@ import type {
 import type { NowOrLater } from './write-order.ts';
 
 export interface Job {
-  /** If several jobs of a batch have the same schema object, the schema is sent to the thread only once. */
+  /** A schema object that several jobs of a batch share is sent to the thread only once. */
   readonly schema: SchemaSource;
   readonly value: Uint8Array;
   /** The request's deadline, on the `performance.now()` clock. */
@@ -63,15 +63,10 @@ export class Validator {
    * thread's verdict.
    */
   readonly #overrunsByFlow = new Map<string, number>();
-  /**
-   * The first callback decides whether the quick thread tries a value (invariant 2). The second is
-   * called when a value overruns.
-   */
-  readonly #quickThread = new ValidationThread(
-    QUICK_MS,
-    ({ flow }) => (this.#overrunsByFlow.get(flow) ?? 0) < OVERRUNS_PER_FLOW_MAX,
-    ({ flow }) => this.#addOverruns(flow, 1),
-  );
+  readonly #quickThread = new ValidationThread(QUICK_MS, {
+    admits: ({ flow }) => (this.#overrunsByFlow.get(flow) ?? 0) < OVERRUNS_PER_FLOW_MAX,
+    onOverrun: ({ flow }) => this.#addOverruns(flow, 1),
+  });
   readonly #slowThread = new ValidationThread(SLOW_MS);
 
   /**
@@ -83,17 +78,15 @@ export class Validator {
     // A value that the quick thread has not finished, or not tried, moves to the slow thread.
     if (verdict !== 'overrun' && verdict !== 'declined') return { now: verdict };
     const later = this.validateOnSlowThread(job);
-    return {
-      // An overrun stays counted in `#overrunsByFlow` until the slow thread's verdict. A declined value
-      // was never counted.
-      later: verdict === 'declined' ? later : later.finally(() => this.#addOverruns(job.flow, -1)),
-    };
+    if (verdict === 'declined') return { later };
+    // `onOverrun` has counted this value. The slow thread's verdict takes it off the count.
+    return { later: later.finally(() => this.#addOverruns(job.flow, -1)) };
   }
 
   /** Validates on the slow thread, for work that must not delay writes. */
   async validateOnSlowThread(job: Job): Promise<Verdict> {
     const verdict = await this.#slowThread.validate(job);
-    return typeof verdict === 'string' ? TOO_SLOW : verdict;
+    return verdict === 'overrun' || verdict === 'declined' ? TOO_SLOW : verdict;
   }
 
   /** Checks on the slow thread whether a schema may be used, and may replace the previous one. */
@@ -139,6 +132,15 @@ export async function withDeadline<Result>(
  */
 type ThreadVerdict = Verdict | 'overrun' | 'declined';
 
+/** The hooks through which `Validator` enforces invariant 2. */
+interface OverrunPolicy {
+  /** Whether the thread tries the job. Otherwise the verdict is `declined`. */
+  readonly admits: (job: Job) => boolean;
+  readonly onOverrun: (job: Job) => void;
+}
+
+const ADMIT_ALL: OverrunPolicy = { admits: () => true, onOverrun: () => undefined };
+
 interface QueuedJob extends Job {
   readonly settle: (verdict: ThreadVerdict) => void;
   readonly fail: (error: unknown) => void;
@@ -150,22 +152,16 @@ interface QueuedJob extends Job {
  */
 class ValidationThread {
   readonly #limitMs: number;
-  readonly #admits: (job: Job) => boolean;
-  readonly #onOverrun: (job: Job) => void;
+  readonly #policy: OverrunPolicy;
   #queue: QueuedJob[] = [];
   #isDraining = false;
   #isClosed = false;
   #worker: Worker | undefined;
   #lastTask: Promise<unknown> = Promise.resolve();
 
-  constructor(
-    limitMs: number,
-    admits = (_job: Job) => true,
-    onOverrun = (_job: Job): void => undefined,
-  ) {
+  constructor(limitMs: number, policy = ADMIT_ALL) {
     this.#limitMs = limitMs;
-    this.#admits = admits;
-    this.#onOverrun = onOverrun;
+    this.#policy = policy;
   }
 
   validate(job: Job): Promise<ThreadVerdict> {
@@ -203,7 +199,6 @@ class ValidationThread {
   }
 
   async #drain(): Promise<void> {
-    /** After the thread ran out of memory, this many values are validated one at a time, to find the cause. */
     let singleValueBatchesLeft = 0;
     while (this.#queue.length > 0) {
       const batch = this.#takeBatch(singleValueBatchesLeft > 0 ? 1 : BATCH.values);
@@ -212,25 +207,31 @@ class ValidationThread {
       try {
         // Without a deadline, `run` never returns a `Failure`.
         const reply = (await this.run(taskOf(batch, this.#limitMs))) as ValidateReply | undefined;
-        if (reply === undefined && batch.length > 1) singleValueBatchesLeft = batch.length;
-        // No reply means that the thread ran out of memory. If the batch had one value, that value
-        // is the cause, and counts as an overrun. In a larger batch the cause is unknown, so no job
-        // gets a verdict.
-        //
-        // A reply may also lack verdicts, because the thread stops at the first overrun. Jobs
-        // without a verdict are queued again.
-        const verdicts = reply ?? (batch.length > 1 ? [] : (['overrun'] as const));
-        for (const [at, verdict] of verdicts.entries()) {
-          const job = batch[at] as QueuedJob;
-          if (verdict === 'overrun') this.#onOverrun(job);
-          job.settle(verdict);
+        if (reply !== undefined) {
+          this.#settleOrRequeue(batch, reply);
+        } else if (batch.length === 1) {
+          // The thread ran out of memory, and this value is the cause.
+          this.#settleOrRequeue(batch, ['overrun']);
+        } else {
+          // The thread ran out of memory. Retry the values one at a time, to find the cause.
+          singleValueBatchesLeft = batch.length;
+          this.#queue.unshift(...batch);
         }
-        if (verdicts.length < batch.length) this.#queue.unshift(...batch.slice(verdicts.length));
       } catch (error) {
         for (const { fail } of batch) fail(error);
       }
     }
     this.#isDraining = false;
+  }
+
+  /** The thread stops at the first overrun, so later jobs have no verdict and are queued again. */
+  #settleOrRequeue(batch: readonly QueuedJob[], verdicts: readonly ThreadVerdict[]): void {
+    for (const [at, verdict] of verdicts.entries()) {
+      const job = batch[at] as QueuedJob;
+      if (verdict === 'overrun') this.#policy.onOverrun(job);
+      job.settle(verdict);
+    }
+    if (verdicts.length < batch.length) this.#queue.unshift(...batch.slice(verdicts.length));
   }
 
   /**
@@ -245,7 +246,7 @@ class ValidationThread {
       if (batch.length === valuesMax || bytes >= BATCH.bytes) break;
       taken += 1;
       if (job.deadlineMs <= nowMs || this.#isClosed) job.settle(VALIDATION_TIMED_OUT);
-      else if (!this.#admits(job)) job.settle('declined');
+      else if (!this.#policy.admits(job)) job.settle('declined');
       else {
         batch.push(job);
         bytes += job.value.length;

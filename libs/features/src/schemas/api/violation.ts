@@ -11,6 +11,7 @@ export interface Violation extends Mismatch {
   readonly version: number;
 }
 
+// Reasons to reject a write without parsing it. The empty JSON pointer means the whole value.
 export const TOO_LARGE: Mismatch = {
   pointer: '',
   detail: `the value is larger than ${Limits.inlineBytesMax / 1024} KiB, the limit under a schema`,
@@ -19,6 +20,7 @@ export const COMPRESSED: Mismatch = {
   pointer: '',
   detail: 'a compressed value cannot be validated: send it without a content encoding',
 };
+/** For the command `add`: the gateway validates values, but only the storage knows the sum. */
 export const ADDITION: Mismatch = {
   pointer: '',
   detail:

@@ -1,6 +1,7 @@
 /**
- * Keeps the order of one principal's writes in one namespace while their values are validated, as pipelined
- * requests and the items of a batch expect.
+ * Pipelined requests and the items of a batch expect their writes to keep their order. But schema
+ * validations are asynchronous, and may end in any order. A `WriteOrder` restores the order for the
+ * writes of one principal in one namespace.
  *
  * Invariants
  *   1. Writes are sent in arrival order, except that a write with a slow validation is set aside,
@@ -27,7 +28,10 @@ export class WriteOrder {
   #pendingCount = 0;
   /** Resolves when the last write has been sent or set aside. */
   #lastTurn: Promise<void> | undefined;
-  /** One promise per key, which resolves when `send` has finished for the key's last set-aside write. */
+  /**
+   * One promise per key, which resolves when `send` has finished for the key's last set-aside
+   * write.
+   */
   readonly #setAsideByKey = new Map<string, Promise<void>>();
 
   get isEmpty(): boolean {
@@ -54,15 +58,13 @@ export class WriteOrder {
     try {
       const stage = await validation;
       await previousTurn;
+      // A shortcut that avoids decoding the keys: with no write set aside, none can conflict.
       if ('now' in stage && this.#setAsideByKey.size === 0) {
         void send(stage.now)?.catch(crash);
         return;
       }
       const keys = keysOf(request);
-      // The set-aside writes that conflict with this write, and so must be sent before it.
-      const conflicting = keys.includes(ANY_KEY)
-        ? [...this.#setAsideByKey.values()]
-        : [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);
+      const conflicting = this.#setAsideWritesConflictingWith(keys);
       if ('now' in stage && conflicting.length === 0) {
         void send(stage.now)?.catch(crash);
         return;
@@ -71,6 +73,7 @@ export class WriteOrder {
       // already set aside.
       const sent = createLatch();
       for (const key of keys) this.#setAsideByKey.set(key, sent.passed);
+      // Let the next write proceed.
       turn.pass();
       try {
         const [result] = await Promise.all([
@@ -79,6 +82,7 @@ export class WriteOrder {
         ]);
         await send(result);
       } finally {
+        // A later write of the same key may have replaced the entry, which must then stay.
         for (const key of keys)
           if (this.#setAsideByKey.get(key) === sent.passed) this.#setAsideByKey.delete(key);
         sent.pass();
@@ -87,6 +91,11 @@ export class WriteOrder {
       this.#pendingCount -= 1;
       turn.pass();
     }
+  }
+
+  #setAsideWritesConflictingWith(keys: readonly string[]): Promise<void>[] {
+    if (keys.includes(ANY_KEY)) return [...this.#setAsideByKey.values()];
+    return [...keys, ANY_KEY].flatMap((key) => this.#setAsideByKey.get(key) ?? []);
   }
 }
 

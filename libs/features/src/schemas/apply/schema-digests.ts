@@ -80,11 +80,11 @@ export class SchemaDigests {
     revision: Revision,
   ): Rejected | undefined {
     const { kind, namespace, schemas = NO_SCHEMAS } = command;
-    // The rejection carries the current digest in the field that normally holds a key's version.
     const currentDigest = this.#digests.get(namespace) ?? NO_SCHEMAS;
     if (schemas === currentDigest || schemas === EXEMPT || !needsSchemaDigest(kind))
       return undefined;
     const detail = `the schemas of the namespace ${namespace} have changed`;
+    // The rejection carries the current digest in the field that normally holds a key's version.
     const actual = { modRevision: 0 as Revision, version: currentDigest };
     return rejected(RejectCode.schemasChanged, revision, detail, actual);
   }
@@ -93,7 +93,10 @@ export class SchemaDigests {
 /** Builds a 52-bit hash from two 32-bit ones, so that the sum of two hashes is a safe integer. */
 function hashOf({ id, body }: Digested): number {
   const name = encodeUtf8(id.name);
-  return (xxh32(body, xxh32(name, 1)) & 0xf_ffff) * 2 ** 32 + xxh32(body, xxh32(name, 2));
+  // The second argument of `xxh32` is its seed.
+  const high20Bits = xxh32(body, xxh32(name, 1)) & 0xf_ffff;
+  const low32Bits = xxh32(body, xxh32(name, 2));
+  return high20Bits * 2 ** 32 + low32Bits;
 }
 
 /**

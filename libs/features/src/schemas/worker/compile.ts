@@ -3,6 +3,10 @@
  * definitions (its normal form). `keywords/` has our own implementations of the keywords that ajv
  * gets wrong. A `Dialect` is the version of this store's rules for interpreting a schema, not a
  * JSON Schema draft.
+ *
+ * A JavaScript number cannot hold every integer from 2^53 on. One that would lose digits is an
+ * `ExactNumber` object. ajv gets a copy of the value in which those are rounded, while our own
+ * keywords can see the exact number.
  */
 import { isExactNumber } from '@kvstore/std';
 import type { Options, ValidateFunction } from 'ajv';
@@ -77,14 +81,11 @@ export function compileStored({ schema, dialect }: SchemaSource): Compiled {
 /** Throws if the schema is malformed. */
 export function compile({ root, definitions }: NormalForm, dialect: Dialect): Validate {
   const validatorsByName = new Map<string, ValidateFunction>();
-  // The callback runs only during validation, after `validatorsByName` has been filled below. Only dialect
-  // 3 compares large integers exactly.
-  const ajv = createAjv(
-    new Unevaluated(definitions, (name, value) =>
-      faultOf(validatorsByName.get(name) as ValidateFunction, value),
-    ),
-    dialect === 3,
+  // The callback runs only during validation, after `validatorsByName` has been filled below.
+  const unevaluated = new Unevaluated(definitions, (name, value) =>
+    faultOf(validatorsByName.get(name) as ValidateFunction, value),
   );
+  const ajv = createAjv(unevaluated, /* comparesExactly */ dialect === 3);
   for (const [name, schema] of definitions) ajv.addSchema(schema, name);
   // Compile everything up front, so that the time limit for validating a value never interrupts a
   // compilation.
@@ -139,10 +140,10 @@ function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 
       // The value is then rounded too.
       const mayBeRounded =
         !comparesExactly && toComparableNumber(multipleOf) > Number.MAX_SAFE_INTEGER;
-      return (value) =>
-        isMultiple((mayBeRounded ? roundLargeIntegers(value) : value) as JsonNumber, multipleOf)
-          ? undefined
-          : fault;
+      return (value) => {
+        const dividend = (mayBeRounded ? roundLargeIntegers(value) : value) as JsonNumber;
+        return isMultiple(dividend, multipleOf) ? undefined : fault;
+      };
     },
   );
   replaceKeyword(
@@ -163,14 +164,14 @@ function createAjv(unevaluated: Unevaluated, comparesExactly: boolean): Ajv2020 
  * were tried.
  */
 function faultOf(validate: ValidateFunction, value: Json): Fault | undefined {
-  // ajv validates a copy in which large integers are rounded. Our keywords recover the exact number
-  // from its parent object or array, so a top-level number is given an artificial parent.
+  // Our keywords look up an exact number through its parent object or array. A top-level number has
+  // no parent, so it gets an artificial one.
   const artificialParent: Partial<Place> | undefined = isExactNumber(value)
     ? { parentData: [value], parentDataProperty: 0 }
     : undefined;
-  return validate(roundLargeIntegers(value), artificialParent as Place | undefined)
-    ? undefined
-    : (validate.errors?.at(-1) ?? {});
+  const isValid = validate(roundLargeIntegers(value), artificialParent as Place | undefined);
+  if (isValid) return undefined;
+  return validate.errors?.at(-1) ?? {};
 }
 
 function mismatchOf({ instancePath = '', params = {}, message = 'is not valid' }: Fault): Mismatch {

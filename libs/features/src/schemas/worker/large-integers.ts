@@ -11,8 +11,9 @@ import { type ExactNumber, isExactNumber, parseExactJson } from '@kvstore/std';
 import { decimalOf } from './keywords/multiple-of.ts';
 
 /** Detects integers of 16 or more digits. It may also match inside a string. */
-const LONG_INTEGER = /(?:^|[:,[])\s*-?\d{16}/;
-const INTEGER = /^(-?\d{16,})(?:\.0+)?$/;
+const CONTAINS_LONG_INTEGER = /(?:^|[:,[])\s*-?\d{16}/;
+/** Matches the whole text of one such integer, and captures it without a trailing `.0`. */
+const LONG_INTEGER = /^(-?\d{16,})(?:\.0+)?$/;
 
 /** Maps objects and arrays to their rounded twins, and back. */
 const roundedTwins = new WeakMap<object, unknown>();
@@ -23,7 +24,7 @@ const exactTwins = new WeakMap<object, unknown>();
  * `parseJsonText(text)`, and must have finite numbers and a limited depth.
  */
 export function withLargeIntegers<Value>(parsed: Value, text: string): Value {
-  return LONG_INTEGER.test(text)
+  return CONTAINS_LONG_INTEGER.test(text)
     ? (restoreLargeIntegers(parsed, parseExactJson(text)) as Value)
     : parsed;
 }
@@ -60,35 +61,43 @@ export function toComparableNumber(number: number | ExactNumber): number | bigin
 
 /** Whether the document has an integer of at least 2^53 that JSON writes without an exponent. */
 export function hasLargeInteger(json: unknown): boolean {
-  if (typeof json === 'number') return !Number.isSafeInteger(json) && INTEGER.test(String(json));
+  if (typeof json === 'number')
+    return !Number.isSafeInteger(json) && LONG_INTEGER.test(String(json));
   if (typeof json !== 'object' || json === null) return false;
   return isExactNumber(json) || Object.values(json).some(hasLargeInteger);
 }
 
 /**
- * `parsed` and `written` are the same JSON value: `parsed` has rounded numbers, and `written` has
- * them as in the text. Returns `parsed` with its large integers made exact, and records the twins
- * of each container that changed.
+ * `parsed` and `asWritten` are the same JSON value: `parsed` has rounded numbers, and `asWritten`
+ * has them as in the text. Returns a copy of `parsed` with its large integers made exact, or
+ * `parsed` itself if none was rounded. Records the twins of each container that is copied.
  */
-function restoreLargeIntegers(parsed: unknown, written: unknown): unknown {
-  if (isExactNumber(written)) {
-    const [, digits] = INTEGER.exec(written.rawJSON) ?? [];
-    // Keep the plain number if the text is not a long integer, or if the double prints as that same
-    // integer.
-    if (digits === undefined || BigInt(digits) === BigInt(toComparableNumber(parsed as number)))
-      return parsed;
-    // Drop a trailing `.0`, so that the integer has only one representation.
-    return digits === written.rawJSON ? written : parseExactJson(digits);
-  }
+function restoreLargeIntegers(parsed: unknown, asWritten: unknown): unknown {
+  if (isExactNumber(asWritten)) return restoreNumber(parsed as number, asWritten);
   if (typeof parsed !== 'object' || parsed === null) return parsed;
-  const before = Object.entries(parsed);
-  const after = before.map(
-    ([name, each]) =>
-      [name, restoreLargeIntegers(each, Reflect.get(written as object, name))] as const,
-  );
-  if (after.every(([, each], i) => each === before[i]?.[1])) return parsed;
-  const exact = Array.isArray(parsed) ? after.map(([, each]) => each) : Object.fromEntries(after);
+  const members: [string, unknown][] = Object.entries(parsed);
+  let hasChanged = false;
+  for (const member of members) {
+    const [name, rounded] = member;
+    const restored = restoreLargeIntegers(rounded, Reflect.get(asWritten as object, name));
+    if (restored !== rounded) hasChanged = true;
+    member[1] = restored;
+  }
+  if (!hasChanged) return parsed;
+  const exact = Array.isArray(parsed)
+    ? members.map(([, value]) => value)
+    : Object.fromEntries(members);
   roundedTwins.set(exact, parsed);
   exactTwins.set(parsed, exact);
   return exact;
+}
+
+/** Chooses the one representation of a number (see the invariant). */
+function restoreNumber(double: number, asWritten: ExactNumber): unknown {
+  const digits = LONG_INTEGER.exec(asWritten.rawJSON)?.[1];
+  if (digits === undefined) return double;
+  const doubleKeepsDigits = BigInt(digits) === BigInt(toComparableNumber(double));
+  if (doubleKeepsDigits) return double;
+  const hasTrailingPointZero = digits !== asWritten.rawJSON;
+  return hasTrailingPointZero ? parseExactJson(digits) : asWritten;
 }

@@ -15,7 +15,7 @@ import { vet } from './vet.ts';
 
 /**
  * Each `node:vm` call with a timeout starts a thread, which is costly. So one call validates
- * several values: it keeps taking the next value until this much time has passed.
+ * several values: it keeps taking the next value until this much time, a slice, has passed.
  */
 const SLICE_MS = 5;
 /** The time limit for checking a new schema (`vetWithTimeout`). */
@@ -43,24 +43,24 @@ parentPort?.on('message', (task: Task) => {
 function validate({ limitMs, schemas, values, items }: ValidateTask): ValidateReply {
   const validators = schemas.map(compiledFor);
   const verdicts: ValidateReply[number][] = [];
-  /**
-   * The value whose validation was most recently interrupted: its index in `items` (-1 for none),
-   * the attempts made, and their total CPU time.
-   */
-  let interrupted = { itemIndex: -1, attempts: 0, cpuMs: 0 };
+  const validateForOneSlice = (): void => {
+    const endMs = performance.now() + SLICE_MS;
+    do {
+      const { schema, start, end } = items[verdicts.length] as ValidateTask['items'][number];
+      const read = readJson(values.subarray(start, end), 'the value');
+      // If the value cannot be parsed, `read` describes why, and is itself the verdict.
+      verdicts.push('json' in read ? (validators[schema] as Validate)(read.json) : read);
+    } while (verdicts.length < items.length && performance.now() < endMs);
+  };
+  /** The item that was interrupted last, with the number of its attempts and their CPU time. */
+  let interrupted: { itemIndex: number; attempts: number; cpuMs: number } | undefined;
   while (verdicts.length < items.length) {
     const before = process.threadCpuUsage();
-    const wasUninterrupted = runWithTimeout(limitMs + SLICE_MS, () => {
-      const endMs = performance.now() + SLICE_MS;
-      do {
-        const { schema, start, end } = items[verdicts.length] as ValidateTask['items'][number];
-        const read = readJson(values.subarray(start, end), 'the value');
-        // If the value cannot be parsed, `read` describes why, and is itself the verdict.
-        verdicts.push('json' in read ? (validators[schema] as Validate)(read.json) : read);
-      } while (verdicts.length < items.length && performance.now() < endMs);
-    });
-    if (wasUninterrupted || verdicts.length === items.length) continue;
-    if (interrupted.itemIndex !== verdicts.length)
+    // An item that begins at the very end of the slice still gets its full `limitMs`.
+    const isSliceComplete = runWithTimeout(limitMs + SLICE_MS, validateForOneSlice);
+    // The timeout may also fire just after the last verdict.
+    if (isSliceComplete || verdicts.length === items.length) continue;
+    if (interrupted?.itemIndex !== verdicts.length)
       interrupted = { itemIndex: verdicts.length, attempts: 0, cpuMs: 0 };
     interrupted.attempts += 1;
     const { user, system } = process.threadCpuUsage(before);

@@ -3,18 +3,20 @@
  * its author.
  *
  * A dialect is a version of the rules for interpreting a schema. Dialect 2 has the standard rules,
- * and dialect 3 adds exact integers of 2^53 and above. `roundLargeIntegers` returns a schema with such
- * integers rounded to doubles.
+ * and dialect 3 adds exact integers of 2^53 and above. Lower dialects round them to doubles, as
+ * `roundLargeIntegers` does.
  */
 import { checkCompatibility } from './compatibility/compatibility.ts';
 import { compile, messageOf } from './compile.ts';
 import { lowestDialect } from './dialect.ts';
-import { parseStoredSchema, readJson, shortPointer } from './json.ts';
+import { type Json, parseStoredSchema, readJson, shortPointer } from './json.ts';
 import { roundLargeIntegers } from './large-integers.ts';
 import { checkSyntax } from './normalize/drafts.ts';
 import { normalize, type Normalized } from './normalize/normalize.ts';
 import type { VetReply, VetTask } from './task.ts';
 
+const STANDARD_DIALECT = 2;
+const EXACT_INTEGERS_DIALECT = 3;
 const WARNINGS_MAX = 50;
 const PLACES_SHOWN_MAX = 3;
 
@@ -35,20 +37,13 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): VetReply
       };
     }
     checkSyntax(roundLargeIntegers(read.json));
-    // A new schema is read as dialect 2, and stored with the lowest dialect that can represent it.
-    const next = normalize(read.json, 2);
+    // A new schema is read by the standard rules, and stored with the lowest dialect that fits it.
+    const next = normalize(read.json, STANDARD_DIALECT);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
     const dialect = lowestDialect(read.json, next);
     // Called only as a check: it throws if the schema cannot be compiled.
     compile(next, dialect);
-    // Only dialect 3 stores integers of 2^53 and above exactly. In a previous schema of a lower
-    // dialect, a bound such as `minimum` may have been stored rounded. Round the new schema too for
-    // the comparison, so that an unchanged bound does not count as stricter.
-    const compared =
-      dialect === 3 && previous?.dialect !== 3 ? normalize(roundLargeIntegers(read.json), 2) : next;
-    // `loss` says why the schemas are incompatible, if they are. The comparison may assume that
-    // values lack certain optional properties, and `assumed` has a warning for each such
-    // assumption.
+    const compared = schemaToCompare(read.json, next, dialect, previous);
     const { loss, assumed } = compareWith(previous, compared);
     if (loss !== undefined) return { kind: 'incompatible', why: loss };
     return { kind: 'accepted', schema, dialect, warnings: warningsOf(next, assumed) };
@@ -57,6 +52,26 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): VetReply
   }
 }
 
+/**
+ * Returns `next`, with its large integers rounded if those of the previous schema were. For
+ * example, dialect 2 stores a `minimum` of 2^53 + 1 as 2^53. Without rounding, the same `minimum`
+ * in the new schema would count as stricter.
+ */
+function schemaToCompare(
+  json: Json,
+  next: Normalized,
+  dialect: number,
+  previous: VetTask['previous'],
+): Normalized {
+  const becomesExact =
+    dialect === EXACT_INTEGERS_DIALECT && previous?.dialect !== EXACT_INTEGERS_DIALECT;
+  return becomesExact ? normalize(roundLargeIntegers(json), STANDARD_DIALECT) : next;
+}
+
+/**
+ * In the result, `loss` says why the schemas are incompatible, if they are. The comparison may
+ * assume that values lack certain optional properties. `assumed` has a warning for each assumption.
+ */
 function compareWith(
   previous: VetTask['previous'],
   next: Normalized,

@@ -1,8 +1,11 @@
 /**
- * Decides whether one schema accepts all values of another. A value is written under one schema
- * (the "writer"), and read under the other (the "reader"). Each constraint of the reader has to
- * follow from those of the writer, for each branch of the writer's unions. A constraint that cannot
- * be proved counts as a loss: the reader may refuse a value.
+ * Decides whether a schema change is safe, by proving that one schema accepts all values of
+ * another. A value is written under one schema (the "writer"), and read under the other (the
+ * "reader"). Each constraint of the reader has to follow from those of the writer.
+ *
+ * For example, a writer's `minimum: 5` proves a reader's `minimum: 0`, but not `minimum: 10`. A
+ * constraint that cannot be proved counts as a loss: the reader may refuse a value. If the writer
+ * has a union, the proof must succeed for each branch.
  *
  * A subschema is flattened into a list of constraints, all of which a value must meet. A constraint
  * is one keyword, or a group of keywords that act together. A missing subschema defaults to `true`,
@@ -122,7 +125,8 @@ class Comparison {
    * A constraint that both sides have needs no proof.
    */
   #compareConstraints(writer: Constraints, reader: Constraints, pointer: string): Loss {
-    if (++this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
+    this.#steps += 1;
+    if (this.#steps > STEPS_MAX) return 'the schemas have too many alternatives to be compared';
     const readerOnlyConstraints = reader.filter(
       (ofReader) => !writer.some((ofWriter) => this.#isSameConstraint(ofWriter, ofReader)),
     );
@@ -190,6 +194,7 @@ class Comparison {
    * separately. For `oneOf`, a value must also match no second branch.
    */
   #compareUnion(writer: Constraints, union: Constraint, pointer: string): Loss {
+    // The branches that a value of the writer may match.
     const candidates = (branchesOf(union) ?? [])
       .map((branch, index) => ({
         reader: this.#readerConstraints(branch),
@@ -208,6 +213,8 @@ class Comparison {
         loss ??= branchLoss;
       }
     }
+    // No single branch will do. But if the writer allows strings and numbers, say, one branch may
+    // accept the strings, and another the numbers.
     const cases = splitIntoCases(writer);
     if (cases.length > 1)
       return firstLoss(cases, (each) => this.#compareConstraints(each, [union], pointer));
@@ -241,19 +248,8 @@ class Comparison {
     const names = new Set(
       [reader, ...samePatternGroups].flatMap((each) => Object.keys(each.properties ?? {})),
     );
-    const compareProperty = (name: string): Loss => {
-      const childPointer = appendToPointer(appendToPointer(pointer, 'properties'), name);
-      const ofReader = declaredSchema(reader, name) ?? reader.additionalProperties ?? true;
-      const ofWriter = propertySchemas(writer, name);
-      const isUnconstrainedByWriter =
-        !required.includes(name) && groups.every((each) => allowsAnyValueFor(each, name));
-      const loss = this.#tryWithRollback(() => this.findLoss(ofWriter, ofReader, childPointer));
-      if (loss === undefined || !isUnconstrainedByWriter) return loss;
-      // The exception to the invariant: the writer says nothing about this property, so assume that
-      // no value has it.
-      this.assumedAbsentPointers.push(childPointer);
-      return undefined;
-    };
+    const isUnconstrainedByWriter = (name: string): boolean =>
+      !required.includes(name) && groups.every((each) => allowsAnyValueFor(each, name));
     // `selectSchema` selects a group's schema for one pattern, or its `additionalProperties`.
     const compareUnnamedProperties = (
       selectSchema: (group: Keywords) => Subschema | undefined,
@@ -265,7 +261,9 @@ class Comparison {
         childPointer,
       );
     return (
-      firstLoss(names, compareProperty) ??
+      firstLoss(names, (name) =>
+        this.#compareNamedProperty(writer, reader, name, isUnconstrainedByWriter(name), pointer),
+      ) ??
       firstLoss(patterns, (pattern) =>
         compareUnnamedProperties(
           (each) => each.patternProperties?.[pattern],
@@ -277,6 +275,26 @@ class Comparison {
         appendToPointer(pointer, 'additionalProperties'),
       )
     );
+  }
+
+  #compareNamedProperty(
+    writer: Constraints,
+    reader: Keywords,
+    name: string,
+    isUnconstrainedByWriter: boolean,
+    pointer: string,
+  ): Loss {
+    const childPointer = appendToPointer(appendToPointer(pointer, 'properties'), name);
+    const ofReader = declaredSchema(reader, name) ?? reader.additionalProperties ?? true;
+    const ofWriter = propertySchemas(writer, name);
+    const loss = this.#tryWithRollback(() => this.findLoss(ofWriter, ofReader, childPointer));
+    if (loss === undefined) return undefined;
+    if (isUnconstrainedByWriter) {
+      // The exception to the invariant: assume that no value has this property.
+      this.assumedAbsentPointers.push(childPointer);
+      return undefined;
+    }
+    return loss;
   }
 
   #compareItems(writer: Constraints, reader: Keywords, pointer: string): Loss {
@@ -310,7 +328,8 @@ class Comparison {
     const isDisjointFromWriter = (branch: Subschema): boolean =>
       this.#areDisjoint(writer, this.#readerConstraints(branch), depth);
     if (reader.some((each) => branchesOf(each)?.every(isDisjointFromWriter))) return true;
-    if (depth === 0 || types.join() !== 'object') return false;
+    const allowsOnlyObjects = types.join() === 'object';
+    if (depth === 0 || !allowsOnlyObjects) return false;
     return [...new Set(requiredOf(both))].some((name) =>
       this.#areDisjoint(
         this.#writerConstraints({ allOf: propertySchemas(writer, name) }),
@@ -321,8 +340,8 @@ class Comparison {
   }
 
   /**
-   * Runs a tentative comparison. If it finds a loss, its additions to `#visitedPairs` and `assumed` are
-   * rolled back.
+   * Runs a comparison whose loss need not end the whole check. After a loss, the pairs that it has
+   * visited must not count as passed, so they are forgotten, along with its assumptions.
    */
   #tryWithRollback(comparison: () => Loss): Loss {
     const visitedCountBefore = this.#visitOrder.length;

@@ -1,6 +1,8 @@
 /**
- * A JSON Schema as a list of constraints that must all hold, with `$ref` and `allOf` resolved. A
- * constraint is one keyword, or a group of keywords that depend on each other.
+ * The compatibility check compares two JSON Schemas part by part. For that, this file flattens a
+ * schema into a list of constraints that must all hold, with `$ref` and `allOf` resolved. A
+ * constraint is one keyword, such as `minimum`, or a group of keywords that depend on each other,
+ * such as `if`, `then` and `else`.
  */
 import { isExactNumber } from '@kvstore/std';
 import type { Json } from '../json.ts';
@@ -82,8 +84,10 @@ export function choicesOf(constraints: Constraints): readonly Json[] | undefined
   const lists = keywordsOfKind(constraints, 'enum').map((each) => each.enum ?? []);
   if (types.every((type) => type === 'null' || type === 'boolean')) lists.push([null, true, false]);
   const [first, ...others] = lists;
+  if (first === undefined) return undefined;
+  // Intersect the lists. `canonical` makes equal JSON values comparable in a set.
   const allowed = others.map((list) => new Set(list.map(canonical)));
-  return first?.filter(
+  return first.filter(
     (value) => types.includes(typeOf(value)) && allowed.every((each) => each.has(canonical(value))),
   );
 }
@@ -92,19 +96,21 @@ export function requiredOf(constraints: Constraints): readonly string[] {
   return keywordsOfKind(constraints, 'required').flatMap(({ required = [] }) => required);
 }
 
-/** Splits the constraints into one case per enum choice, or else one per type. */
+/**
+ * Splits the constraints into alternatives: one per choice, or else one per type. For example,
+ * `type: [string, null]` gives a case for strings and one for null. Both keep all other keywords.
+ */
 export function splitIntoCases(constraints: Constraints): readonly Constraints[] {
   const replacing = (kind: string, only: Json): Constraints => [
     ...constraints.filter((each) => each.kind !== kind),
     { kind, keywords: { [kind]: [only] } },
   ];
-  const types = typesOf(constraints);
+  const choices = choicesOf(constraints);
+  if (choices !== undefined) return choices.map((choice) => replacing('enum', choice));
+  const types = declaredTypes(constraints);
   // A case with `type: number` also covers integers, so they need no case of their own.
-  const widest = types.filter((type) => type !== 'integer' || !types.includes('number'));
-  return (
-    choicesOf(constraints)?.map((each) => replacing('enum', each)) ??
-    widest.map((each) => replacing('type', each))
-  );
+  const caseTypes = types.includes('number') ? types.filter((type) => type !== 'integer') : types;
+  return caseTypes.map((type) => replacing('type', type));
 }
 
 /**
@@ -124,6 +130,7 @@ function foldLiterals(constraint: Constraint, definitions: Definitions): Constra
   return { kind: 'enum', keywords: { enum: literals } };
 }
 
+/** The types that every `type` keyword allows, whatever an `enum` says. */
 function declaredTypes(constraints: Constraints): readonly string[] {
   const lists = keywordsOfKind(constraints, 'type').map(({ type = [] }) => type);
   return TYPES.filter((type) =>

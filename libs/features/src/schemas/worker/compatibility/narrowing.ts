@@ -111,8 +111,7 @@ export function numbersOf(constraints: Constraints, kind: string): readonly Json
 }
 
 /**
- * Whether every number that `writer` allows is known to be a multiple of `divisor`. With the
- * divisor 1, this tests whether `writer` allows only integers.
+ * Whether every number that `writer` allows is known to be a multiple of `divisor`.
  */
 function impliesMultiple(writer: Constraints, divisor: JsonNumber): boolean {
   // Without the type `number`, the writer's numbers are integers. If 1 is a multiple of `divisor`,
@@ -136,15 +135,18 @@ function impliesBound(writer: Constraints, kind: string, bound: Size): boolean {
     return (isLower && bound === 0) || boundsOf(kind).some(meetsReaderBound);
   const writerInclusive = boundsOf(isLower ? 'minimum' : 'maximum');
   const writerExclusive = boundsOf(isLower ? 'exclusiveMinimum' : 'exclusiveMaximum');
-  // If the writer allows fractions, compare the bounds themselves. An exclusive bound of the writer
-  // may equal the reader's bound, because no value reaches it.
-  if (!impliesMultiple(writer, 1))
+  const allowsOnlyIntegers = impliesMultiple(writer, 1);
+  // With fractions, compare the bounds themselves. An exclusive bound of the writer may equal the
+  // reader's bound, because no value reaches it: `> 5` implies both `> 5` and `>= 5`.
+  if (!allowsOnlyIntegers)
     return writerInclusive.some(meetsReaderBound) || writerExclusive.some(meetsInclusive);
   // The writer allows only integers, so test the first integer within each of its bounds. For
   // example, that integer is 1 for `> 0`, `>= 0.5` and `>= 1` alike.
+  const firstIntegerFrom = (size: Size): bigint => (isLower ? ceil(size) : floor(size));
+  const firstIntegerPast = (size: Size): bigint => (isLower ? floor(size) + 1n : ceil(size) - 1n);
   return (
-    writerInclusive.some((each) => meetsReaderBound(isLower ? ceil(each) : floor(each))) ||
-    writerExclusive.some((each) => meetsReaderBound(isLower ? floor(each) + 1n : ceil(each) - 1n))
+    writerInclusive.some((each) => meetsReaderBound(firstIntegerFrom(each))) ||
+    writerExclusive.some((each) => meetsReaderBound(firstIntegerPast(each)))
   );
 }
 

@@ -52,10 +52,11 @@ function compileTranslated(source: string): RegExp {
 
 function translate(token: string): string {
   if (!token.startsWith('[')) return SPELLINGS.get(token) ?? translateEscape(token);
+  // A character class: for example, `[\w-.\_]` becomes `[\w\-.\u{5f}]`.
   return token.replaceAll(CLASS_TOKENS, (inner) => translateEscape(inner).replaceAll('-', '\\-'));
 }
 
-/** Rewrites escaped punctuation, such as `\_`, as a code point escape, which Unicode mode always accepts. */
+/** Rewrites escaped punctuation, such as `\_`, as `\u{5f}`, which Unicode mode always accepts. */
 function translateEscape(token: string): string {
   return /^\\[^a-zA-Z0-9]$/u.test(token) ? `\\u{${token.codePointAt(1)?.toString(16)}}` : token;
 }

@@ -52,9 +52,12 @@ export function checkSyntax(schema: Json): void {
  * `$schema`.
  */
 function allowTuples(ajv: Ajv): void {
+  // The applicator is the part of the meta-schema that defines the keywords which hold subschemas.
   const applicator = ajv.schemas[APPLICATOR_URI]?.schema as { readonly properties: JsonObject };
+  // This reference to the whole meta-schema means "any valid schema".
   const subschema = { $dynamicRef: '#meta' };
-  // Accept either one schema (`else`), or an array whose elements are schemas (the inner `items`).
+  // The new rule for the keyword `items`: a value that is not an array must be a schema (`else`).
+  // In an array, each element must be a schema (the inner `items`).
   const items = { if: { type: 'array' }, else: subschema, items: subschema };
   const properties = { ...applicator.properties, items, additionalItems: subschema };
   ajv.removeSchema(APPLICATOR_URI).addMetaSchema({ ...applicator, properties });

@@ -142,36 +142,45 @@ class Normalizer implements Normalized {
     const entries = this.#enforcedKeywords(located, schema).map(
       (keyword) => [keyword, this.#translateKeyword(keyword, located, scope)] as const,
     );
-    // `entries` has the subschemas in normal form. `canonicalizeKeywords` now converts this object's own
-    // keywords, such as `nullable` and `dependencies`, to those of the normal form.
+    // `entries` has the subschemas in normal form. `canonicalizeKeywords` now converts this
+    // object's own keywords, such as `nullable` and `dependencies`, to normal form.
     return canonicalizeKeywords(Object.fromEntries(entries), (part) => this.#addDefinition(part));
   }
 
-  /**
-   * Returns the normal form of one keyword's value. A reference becomes a `$ref` to a definition. A
-   * value without subschemas is kept. Any other value is a subschema, or a list or map of them, and
-   * each subschema is translated.
-   */
+  /** Returns the normal form of one keyword's value. */
   #translateKeyword(keyword: string, parent: LocatedSchema, scope: DynamicScope): Json {
     const located = this.#references.child(parent, keyword);
-    const value = located.schema;
-    if (keyword === '$ref' || keyword === '$dynamicRef') {
-      if (typeof value !== 'string')
-        throw new UnusableSchema(`${shortPointer(located.pointer)} must be string`);
-      const isDynamic = keyword === '$dynamicRef';
-      // Dialect 1 supports only a `$ref` that is a JSON pointer (`#` or `#/…`) and lies in the root
-      // resource. A subschema with its own `$id` is a separate resource.
-      const isInRoot = parent.resource === this.#references.root.resource;
-      this.hasNewReferences ||= isDynamic || !isInRoot || !/^#(\/|$)/.test(value);
-      return this.#referenceTo(
-        this.#references.resolve(value, parent, isDynamic ? scope : undefined),
-        scope,
-      );
-    }
+    if (keyword === '$ref' || keyword === '$dynamicRef')
+      return this.#translateReference(keyword, located, parent, scope);
+    if (KEYWORDS_WITH_SUBSCHEMAS.has(keyword))
+      return this.#translateSubschemas(keyword, located, scope);
     // A very large integer is parsed into an object that keeps all its digits. For a count,
     // `roundLargeIntegers` converts that object to a plain number.
-    if (!KEYWORDS_WITH_SUBSCHEMAS.has(keyword))
-      return COUNT_KEYWORD.test(keyword) ? roundLargeIntegers(value) : value;
+    return COUNT_KEYWORD.test(keyword) ? roundLargeIntegers(located.schema) : located.schema;
+  }
+
+  /** Resolves a reference, and returns a `$ref` to the definition of its target. */
+  #translateReference(
+    keyword: '$ref' | '$dynamicRef',
+    { schema: uri, pointer }: LocatedSchema,
+    parent: LocatedSchema,
+    scope: DynamicScope,
+  ): Json {
+    if (typeof uri !== 'string')
+      throw new UnusableSchema(`${shortPointer(pointer)} must be string`);
+    const isDynamic = keyword === '$dynamicRef';
+    // A subschema with its own `$id` is a separate resource.
+    const isInRootResource = parent.resource === this.#references.root.resource;
+    const isJsonPointer = uri === '#' || uri.startsWith('#/');
+    const isSupportedByDialect1 = !isDynamic && isInRootResource && isJsonPointer;
+    if (!isSupportedByDialect1) this.hasNewReferences = true;
+    const target = this.#references.resolve(uri, parent, isDynamic ? scope : undefined);
+    return this.#referenceTo(target, scope);
+  }
+
+  /** Translates a keyword's value that is a subschema, or a list or map of them. */
+  #translateSubschemas(keyword: string, located: LocatedSchema, scope: DynamicScope): Json {
+    const value = located.schema;
     const translateChild = (child: LocatedSchema): Json => {
       // In `dependencies` and `dependentRequired`, a list of names means that they are required.
       const isDependencyKeyword = keyword.startsWith('dependen');

@@ -2,6 +2,10 @@
  * Finds what a reference points to: by JSON pointer, `$id`, `$anchor` or `$dynamicAnchor` (JSON
  * Schema Core 2020-12, section 8.2). References can point only into the schema itself or the
  * standard meta-schemas. Nothing is ever fetched.
+ *
+ * A reference is `address#fragment`. The address selects a resource: the root, or a subschema with
+ * an `$id`. An empty address means the resource that contains the reference. The fragment selects a
+ * subschema there, by a pointer (`#/$defs/name`) or by the name of an anchor (`#name`).
  */
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -29,7 +33,10 @@ interface Resource {
   readonly dynamicAnchors: Map<string, LocatedSchema>;
 }
 
-/** Maps each dynamic anchor name to its outermost occurrence on the evaluation path. */
+/**
+ * The dynamic anchors of the resources that were entered on the way to a reference, by name. The
+ * first resource to declare a name wins, so a schema can override an anchor of one that it uses.
+ */
 export type DynamicScope = ReadonlyMap<string, LocatedSchema>;
 
 const DEFAULT_BASE = 'kvstore://schema/';
@@ -92,8 +99,8 @@ export class References {
   }
 
   /**
-   * If several subschemas share the URI, the one in the reference's own resource wins. Otherwise
-   * they must be equal.
+   * Returns the subschema with this URI. Among several, those in the resource of `from` are
+   * preferred. Throws if the remaining candidates differ.
    */
   #find(uri: string, from: LocatedSchema): LocatedSchema | undefined {
     const all = this.#byUri.get(uri) ?? [];

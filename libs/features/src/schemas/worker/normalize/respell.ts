@@ -5,6 +5,9 @@
 import { isObject, type Json, type JsonObject } from '../json.ts';
 import type { Keywords, Subschema } from './normal-form.ts';
 
+/** In JSON Schema, `true` is the schema that every value satisfies. */
+const ACCEPT_ALL = true;
+
 /**
  * Rewrites the keywords of one schema object, whose subschemas are already normalized. In `given`,
  * the values of `$ref` and `$dynamicRef` are objects `{ $ref: name }`, and every dependency is a
@@ -40,8 +43,11 @@ export function canonicalizeKeywords(
   };
 
   for (const reference of [$ref, $dynamicRef]) if (isObject(reference)) add(reference);
-  if (type !== undefined)
-    add({ type: [...new Set([type, nullable === true ? 'null' : []].flat())] });
+  if (type !== undefined) {
+    // `{ type: 'string', nullable: true }` becomes `{ type: ['string', 'null'] }`.
+    const nullType = nullable === true ? ['null'] : [];
+    add({ type: [...new Set([type, nullType].flat())] });
+  }
   if (constValue !== undefined) add({ enum: [constValue] });
   // The dependencies are already subschemas (see above), so both keywords become
   // `dependentSchemas`.
@@ -60,18 +66,17 @@ export function canonicalizeKeywords(
   if (contains !== undefined)
     addToAllOf(define(withoutUndefined({ contains, minContains, maxContains })));
   // ajv skips a member named `__proto__` in `properties` and `patternProperties`. So repeat its
-  // subschema in `patternProperties`, under an equivalent pattern with another spelling.
-  for (const [byName, pattern] of [
-    [properties, '^(?:__proto__)$'],
-    [patternProperties, '(?:__proto__)'],
-  ] as const) {
-    if (!isObject(byName) || !Object.hasOwn(byName, '__proto__')) continue;
+  // subschema in `patternProperties`, under a pattern that matches the same names.
+  const repeatProtoMember = (members: Json | undefined, pattern: string): void => {
+    if (!isObject(members) || !Object.hasOwn(members, '__proto__')) return;
     const patterns = (schema['patternProperties'] ?? {}) as JsonObject;
-    // Keep any subschema that this pattern already has. The schema `true` accepts everything.
-    const allOf = [define(byName['__proto__'] as Subschema), patterns[pattern] ?? true];
+    // Keep any subschema that this pattern already has.
+    const allOf = [define(members['__proto__'] as Subschema), patterns[pattern] ?? ACCEPT_ALL];
     schema['patternProperties'] = { ...patterns, [pattern]: { allOf } };
-  }
-  return Object.keys(schema).length === 0 ? true : schema;
+  };
+  repeatProtoMember(properties, '^(?:__proto__)$');
+  repeatProtoMember(patternProperties, '(?:__proto__)');
+  return Object.keys(schema).length === 0 ? ACCEPT_ALL : schema;
 }
 
 function withoutUndefined(schema: JsonObject): JsonObject {
