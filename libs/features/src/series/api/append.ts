@@ -2,6 +2,13 @@
  * `SeriesAppend`: writes samples in one transaction, with one block (an encoded batch of samples)
  * per hour. Blocks are ordinary keys, so roles, quotas, idempotency keys and expiry apply as for
  * any write. Each block is stamped, so that reads can tell which append came later.
+ *
+ * A block's key contains a hash of its samples and of a number, the salt. So the salt decides what
+ * happens when the same samples are appended twice:
+ *   - Ordinary samples replace stored ones of the same time. Their salt is the retention, so an
+ *     identical append has the same keys, and overwrites the earlier blocks.
+ *   - Samples with `keep_others` are stored in addition. Their salt is unique, so that nothing is
+ *     overwritten. The salt comes from a range of numbers that marks the block as `keep_others`.
  */
 import { randomUUID } from 'node:crypto';
 import { isFailure, Limits, refuse } from '@kvstore/contract';
@@ -26,24 +33,15 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
     const limit = `the limit is ${Limits.seriesHoursMax}: send them in several appends`;
     refuse(`The samples span ${hours.size} different hours, ${limit}.`);
   }
-  // A sample replaces stored samples of the same time, unless it has `keep_others`.
   const replacing = samples.filter((sample) => !sample.keep_others);
   const keeping = samples.filter((sample) => sample.keep_others);
-  // A block's key contains a hash of its samples and of a number, the salt. Here the retention
-  // serves as the salt. So repeating an append with the same samples and retention gives the same
-  // keys, and overwrites the earlier blocks.
   const repeatableSalt = retention;
   const puts = groupByHour(replacing).map((hour) => putOf(prefix, hour, retention, repeatableSalt));
   if (keeping.length > 0) {
     checkDistinct(keeping);
-    // Samples with `keep_others` are stored in addition to earlier ones of the same time. So their
-    // block must not overwrite an equal block, and needs a unique salt. Deriving the salt from the
-    // idempotency key makes a retry produce the same command. The argument `true` picks the salt
-    // from the range that marks a block as `keep_others`.
-    const salt = uniqueSalt(
-      `${principal} ${request.idempotency_key || randomUUID()}`,
-      /* keepsOthers */ true,
-    );
+    // Deriving the salt from the idempotency key makes a retry produce the same command.
+    const seed = `${principal} ${request.idempotency_key || randomUUID()}`;
+    const salt = uniqueSalt(seed, /* keepsOthers */ true);
     puts.push(...groupByHour(keeping).map((hour) => putOf(prefix, hour, retention, salt)));
   }
   const outcome = await kv.write(
@@ -91,7 +89,8 @@ function groupByHour(samples: readonly Sample[]): readonly (readonly Sample[])[]
   let hourEnd = 0;
   for (const [i, sample] of sorted.entries()) {
     const { time_ms: time } = sample;
-    if (sorted[i + 1]?.time_ms === time) continue;
+    const isReplacedByNext = sorted[i + 1]?.time_ms === time;
+    if (isReplacedByNext) continue;
     if (time >= hourEnd) hours.push([]);
     hourEnd = time - (time % HOUR_MS) + HOUR_MS;
     hours.at(-1)?.push(sample);

@@ -2,7 +2,8 @@
  * Reads the blocks (encoded batches of samples) of a time series from the store. A block's key
  * names its period: the second, minute or hour that holds all its samples.
  *
- * Each query returns one slice of the blocks. All queries of a scan read at the same revision.
+ * A time range may have more blocks than one query returns, so they are read in pages, called
+ * slices. All slices are read at the revision and log time of the first one: the read point.
  */
 import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
@@ -25,8 +26,12 @@ export interface StoredBlock extends Block {
 
 interface BlockSlice {
   readonly blocks: Iterable<StoredBlock>;
+  /** More slices follow, but the request's time is nearly up, so the caller should end early. */
   readonly isUnfinishedNearDeadline: boolean;
 }
+
+/** What `keyRanges` returns for an open start or end. */
+const UNBOUNDED = '';
 
 export class BlockScan {
   readonly #scan: Scan;
@@ -53,13 +58,17 @@ export class BlockScan {
     return this.#scan.isNearDeadline;
   }
 
-  /** Reports how many bytes the caller still holds, for memory accounting. Call it after each slice. */
+  /**
+   * Reports how many bytes the caller still holds, for memory accounting. Call it after each slice.
+   */
   reportHeldBytes(bytes: number): void {
     this.#scan.setHeldBytes(bytes);
   }
 
   /** The blocks that may have samples in the range, ordered by the start of their period. */
   async *slices({ from, to }: TimeRange): AsyncGenerator<BlockSlice, void> {
+    // One time range needs several key ranges. Samples from 12:34:56 on may also be in the blocks
+    // of the hour 12 and of the minute 12:34, whose keys sort earlier.
     for (const [start, end] of keyRanges(this.#prefix, from, to)) {
       yield* this.#slicesOfKeyRange(start, end, this.#query);
     }
@@ -71,15 +80,12 @@ export class BlockScan {
    * fewer than `limit`.
    */
   async startOfLastBlocks(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
-    // One query spans all key ranges, from the first bound to the last. An empty bound means
-    // unbounded.
+    // One query spans all key ranges, from the first bound to the last.
     const bounds = keyRanges(this.#prefix, from, to).flat();
+    const start = bounds[0] ?? UNBOUNDED;
+    const end = bounds.at(-1) ?? UNBOUNDED;
     const query = { ...this.#query, reverse: true, limit };
-    for await (const { blocks } of this.#slicesOfKeyRange(
-      bounds[0] ?? '',
-      bounds.at(-1) ?? '',
-      query,
-    )) {
+    for await (const { blocks } of this.#slicesOfKeyRange(start, end, query)) {
       const earliest = [...blocks].at(-1);
       if (earliest !== undefined) return periodStart(earliest.samples);
     }
@@ -91,10 +97,11 @@ export class BlockScan {
     end: string,
     query: RangeQuery,
   ): AsyncGenerator<BlockSlice, void> {
-    const [from, to] = [bytesOf(start), end === '' ? undefined : bytesOf(end)];
+    const fromKey = bytesOf(start);
+    const toKey = end === UNBOUNDED ? undefined : bytesOf(end);
     let resumeAt: Uint8Array | undefined;
     do {
-      const next = { ...query, from, to, at: this.#readPoint, resumeAt };
+      const next = { ...query, from: fromKey, to: toKey, at: this.#readPoint, resumeAt };
       const slice: RangeResult = await this.#scan.readSlice(next, footprintOf);
       this.#readPoint = slice.at;
       ({ resumeAt } = slice);
@@ -133,7 +140,8 @@ function blockOf(prefix: string, item: RangeItemCursor): StoredBlock {
   try {
     const samples = new BlockReader(value);
     const isOfOneHour = Math.floor(samples.first / HOUR_MS) === Math.floor(samples.last / HOUR_MS);
-    if (isOfOneHour && samples.last < TIME_END_MS && blockKey(prefix, samples, value) === key) {
+    const hasValidTimes = isOfOneHour && samples.last < TIME_END_MS;
+    if (hasValidTimes && blockKey(prefix, samples, value) === key) {
       const { modRevision, expiresAt } = record;
       return { key, stamp: stampOf(record), bytes: value.length, samples, modRevision, expiresAt };
     }

@@ -15,14 +15,16 @@
  *   value  if digits is 0–9: (value − previous value) × 10^digits (signed).
  *          If digits is 255: the 8 bytes of a float, big-endian.
  *
- * So a regular measurement with a few decimals takes two or three bytes. Every value is read back
- * bit for bit.
+ * For example, samples at 1000, 1010 and 1020 ms have the times (omitted), 10 and 0. Their values
+ * 2.5, 2.6 and 2.4 have one digit, and become 25, 1 and -2. So a regular measurement with a few
+ * decimals takes two or three bytes. Every value is read back bit for bit.
  *
- * A block's key contains a hash of these bytes, so blocks with equal samples share a key unless
- * their salts differ. The salt has three ranges:
- *   below 2^48   the retention in seconds, so a repeated append writes the same key
- *   from 2^48    a hash (`uniqueSalt`), which gives the block a key of its own
- *   from 2^49    also a hash, and the block's samples do not replace earlier ones with the same time
+ * A block's key contains a hash of these bytes. The salt therefore decides whether two appends of
+ * equal samples write the same key, or two keys. Its size also serves as a flag:
+ *   below 2^48     The salt is the retention in seconds. A repeated append writes the same key.
+ *   2^48 to 2^49   The salt is a hash (`uniqueSalt`), so the block gets a key of its own.
+ *   from 2^49      As before, and the block has the flag `keepsOthers`: its samples do not replace
+ *                  earlier ones with the same time.
  */
 import { hash } from 'node:crypto';
 import { ByteReader, ByteWriter, DecodeError } from '@kvstore/std';
@@ -37,6 +39,7 @@ export const BLOCK_CONTENT_TYPE = 'application/vnd.kvstore.samples';
 const FORMAT = 1;
 const UNIQUE_SALT_MIN = 2 ** 48;
 const KEEP_OTHERS_SALT_MIN = 2 ** 49;
+/** The factor that turns a value into an integer, indexed by `digits`. */
 const SCALES = [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 const FLOAT_ENCODING = 255;
 /**
@@ -45,6 +48,7 @@ const FLOAT_ENCODING = 255;
  */
 const SCALED_MAX = 2 ** 50;
 const VARINT_BYTES_MAX = 8;
+const BEFORE_FIRST_SAMPLE = -1;
 const FLOAT_VIEW = new DataView(new ArrayBuffer(8));
 
 /**
@@ -71,8 +75,9 @@ export function encodeBlock(samples: readonly Sample[], salt: number): Uint8Arra
   let previousGap = 0;
   let previousScaled = 0;
   for (const { time_ms: time, value } of samples) {
-    if (time !== firstTime) writeSigned(writer, time - previousTime - previousGap);
-    previousGap = time - previousTime;
+    const gap = time - previousTime;
+    if (time !== firstTime) writeSigned(writer, gap - previousGap);
+    previousGap = gap;
     previousTime = time;
     if (scale === undefined) {
       FLOAT_VIEW.setFloat64(0, value);
@@ -102,8 +107,8 @@ export class BlockReader {
    * samples.
    */
   readonly keepsOthers: boolean;
-  /** The time and value of the current sample. `next` sets them. Before its first call, `time` is -1. */
-  time = -1;
+  /** The time and value of the current sample. `next` sets them. */
+  time = BEFORE_FIRST_SAMPLE;
   value = 0;
   readonly #reader: ByteReader;
   /** Undefined if the values are stored as floats. */
@@ -116,7 +121,8 @@ export class BlockReader {
     const reader = new ByteReader(bytes);
     this.#reader = reader;
     if (reader.u8() !== FORMAT) throw new DecodeError('an unknown format');
-    this.keepsOthers = readVarint(reader) >= KEEP_OTHERS_SALT_MIN;
+    const salt = readVarint(reader);
+    this.keepsOthers = salt >= KEEP_OTHERS_SALT_MIN;
     this.#remainingSamples = readVarint(reader);
     this.first = readVarint(reader);
     this.last = this.first + readVarint(reader);
@@ -135,7 +141,7 @@ export class BlockReader {
       return false;
     }
     this.#remainingSamples -= 1;
-    if (this.time < 0) this.time = this.first;
+    if (this.time === BEFORE_FIRST_SAMPLE) this.time = this.first;
     else {
       this.#gapMs += readSigned(reader);
       this.time += this.#gapMs;
@@ -154,6 +160,7 @@ export class BlockReader {
   }
 }
 
+/** Zigzag encoding maps 0, -1, 1, -2, 2 to 0, 1, 2, 3, 4, so small negative numbers stay short. */
 function writeSigned(writer: ByteWriter, value: number): void {
   writeVarint(writer, value < 0 ? -2 * value - 1 : 2 * value);
 }

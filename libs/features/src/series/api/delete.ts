@@ -1,7 +1,7 @@
 /**
  * `SeriesDelete`: deletes the samples within a range of time. Samples are stored in blocks. A block
- * is a key that holds samples of one append. A block within the range is deleted. A block that lies
- * only partly in the range is replaced by its remainder: a block of its other samples.
+ * is a key that holds samples of one append, all from the same hour. A block within the range is
+ * deleted. One that lies only partly in it is replaced by its remainder: a block of the rest.
  *
  * A block's stamp (the log time and revision of its append) orders the appends: of two samples with
  * the same time, the one with the later stamp hides the other.
@@ -124,12 +124,7 @@ class Deletion {
    */
   async run(): Promise<void> {
     const [namespace, prefix] = [this.#namespace, this.#prefix];
-    // This transaction changes no key, because its delete is in the failure branch, which never
-    // runs without comparisons. The transaction has two purposes:
-    //   - It refuses a caller without write access, because access is checked for both branches.
-    //   - It brings an idle store's log time up to date, which `#changeOf` needs to compute a
-    //     block's remaining TTL.
-    await this.#transact([], [], [{ kind: 'delete', key: bytesOf(prefix) }]);
+    await this.#checkAccessAndAdvanceLogTime();
     for (let pass = 0; pass < PASSES_MAX; pass++) {
       const scan = new Scan(LINEARIZABLE, this.#context, 'raise it, or delete a shorter range');
       this.#passHadConflict = false;
@@ -145,16 +140,25 @@ class Deletion {
   }
 
   /**
-   * Scans the range once. Collects a change for each affected block in `uncommitted`, and commits those
-   * changes in groups.
+   * Sends a transaction that changes no key: its only operation is in the failure branch, which
+   * never runs without comparisons. The transaction still has two effects:
+   *   - It refuses a caller without write access, because access is checked for both branches.
+   *   - It brings an idle store's log time up to date, which a remainder's TTL is computed from.
    */
+  #checkAccessAndAdvanceLogTime(): Promise<unknown> {
+    return this.#transact([], [], [{ kind: 'delete', key: bytesOf(this.#prefix) }]);
+  }
+
+  /** Scans the range once. Collects a change for each affected block, and commits in groups. */
   async #runPass(scan: BlockScan): Promise<void> {
     const uncommittedBytesMax = Math.min(
       HELD_BYTES_MAX,
       this.#context.memory.budget.answerBytesMax / 2,
     );
     const uncommitted: Change[] = [];
-    let [uncommittedBytes, bytesSinceYield, lastHour] = [0, 0, 0];
+    let uncommittedBytes = 0;
+    let bytesSinceYield = 0;
+    let lastHour = 0;
     for await (const { blocks } of scan.slices(this.#range)) {
       for (const block of blocks) {
         bytesSinceYield += block.bytes;
@@ -167,8 +171,10 @@ class Deletion {
         const hour = Math.floor(block.samples.first / HOUR_MS);
         // Commit only between hours, unless memory runs short, so that the changes of one hour are
         // sorted together (invariant 3).
-        const isCommitDue = hour > lastHour && uncommitted.length >= TRANSACTION_CHANGES_MAX;
-        if (isCommitDue || uncommittedBytes > uncommittedBytesMax) {
+        const beginsNewHour = hour > lastHour;
+        const fillsTransaction = uncommitted.length >= TRANSACTION_CHANGES_MAX;
+        const isMemoryShort = uncommittedBytes > uncommittedBytesMax;
+        if ((beginsNewHour && fillsTransaction) || isMemoryShort) {
           await this.#commitInStampOrder(uncommitted.splice(0));
           uncommittedBytes = 0;
         }
@@ -205,12 +211,7 @@ class Deletion {
     // A fixed overhead, plus a key each for the comparison, the delete and the put.
     let bytes = BLOCK_BYTES + 3 * key.length;
     if (keptSamples.length > 0) {
-      // A block's key contains a hash of its bytes. So the remainder would overwrite any other
-      // block with exactly the same samples, and that block's stamp would be lost. A unique salt in
-      // the bytes prevents this. The salt also encodes `keepsOthers`, which is true if the block's
-      // samples do not hide others with the same time.
-      const seed = `${block.key} ${stamp.logTime} ${stamp.revision}`;
-      const value = encodeBlock(keptSamples, uniqueSalt(seed, samples.keepsOthers));
+      const value = encodeRemainder(block, keptSamples);
       operations.push({
         kind: 'put',
         key: bytesOf(blockKey(this.#prefix, spanOf(keptSamples), value)),
@@ -289,4 +290,16 @@ class Deletion {
     this.revision = outcome.revision;
     return outcome;
   }
+}
+
+/**
+ * A block's key contains a hash of its bytes. So a remainder would overwrite any other block with
+ * exactly the same samples, and that block's stamp would be lost. A unique salt in the bytes
+ * prevents this.
+ */
+function encodeRemainder(original: StoredBlock, keptSamples: readonly Sample[]): Uint8Array {
+  const { key, stamp, samples } = original;
+  const seed = `${key} ${stamp.logTime} ${stamp.revision}`;
+  // A block with `keepsOthers` hides no samples. The remainder inherits this flag through its salt.
+  return encodeBlock(keptSamples, uniqueSalt(seed, samples.keepsOthers));
 }

@@ -35,7 +35,7 @@ export class SampleMerger {
    * The values at the current `time` that `next` has yet to return. The oldest append is on top of
    * this stack.
    */
-  readonly #ties: number[] = [];
+  readonly #unreadValues: number[] = [];
   #heldBytes = 0;
 
   get heldBytes(): number {
@@ -51,8 +51,46 @@ export class SampleMerger {
     } while (block.samples.time < from);
     this.#heldBytes += block.bytes + BLOCK_BYTES;
     if (this.#heldBytes > HELD_BYTES_MAX) throw tooManyBlocks(block.key);
+    this.#siftUp(block);
+  }
+
+  /** Moves to the next sample before `end`. False if there is none. Throws `FailureException`. */
+  next(end: number): boolean {
+    if (this.#unreadValues.length === 0) {
+      const time = this.#heap[0]?.samples.time;
+      if (time === undefined || time >= end) return false;
+      this.#takeAllAt(time);
+    }
+    this.value = this.#unreadValues.pop() as number;
+    return true;
+  }
+
+  /**
+   * Consumes all samples at `time`, newest append first, and pushes them onto `#unreadValues`. A
+   * sample without `keepsOthers` replaces all older ones, so their values are skipped.
+   */
+  #takeAllAt(time: number): void {
     const heap = this.#heap;
-    // Insert the block at the end of the heap, and sift it up.
+    let areOlderReplaced = false;
+    this.time = time;
+    for (let block = heap[0]; block?.samples.time === time; block = heap[0]) {
+      if (!areOlderReplaced) this.#unreadValues.push(block.samples.value);
+      areOlderReplaced ||= !block.samples.keepsOthers;
+      const hasSample = this.#advance(block);
+      if (hasSample) this.#siftDown(block);
+      else this.#removeRoot(block);
+    }
+  }
+
+  #removeRoot(root: Block): void {
+    this.#heldBytes -= root.bytes + BLOCK_BYTES;
+    const last = this.#heap.pop() as Block;
+    if (last !== root) this.#siftDown(last);
+  }
+
+  /** Inserts the block at the end of the heap, and sifts it up. */
+  #siftUp(block: Block): void {
+    const heap = this.#heap;
     let at = heap.length;
     while (at > 0) {
       const parent = (at - 1) >> 1;
@@ -61,38 +99,6 @@ export class SampleMerger {
       at = parent;
     }
     heap[at] = block;
-  }
-
-  /** Moves to the next sample before `end`. False if there is none. Throws `FailureException`. */
-  next(end: number): boolean {
-    if (this.#ties.length === 0) {
-      const time = this.#heap[0]?.samples.time;
-      if (time === undefined || time >= end) return false;
-      this.#takeAllAt(time);
-    }
-    this.value = this.#ties.pop() as number;
-    return true;
-  }
-
-  /**
-   * Consumes all samples at `time`, newest append first, and pushes their values onto `#ties`. A
-   * sample without `keepsOthers` replaces all older ones, so their values are skipped. Exhausted
-   * blocks leave the heap.
-   */
-  #takeAllAt(time: number): void {
-    const heap = this.#heap;
-    let areOlderReplaced = false;
-    this.time = time;
-    for (let block = heap[0]; block?.samples.time === time; block = heap[0]) {
-      if (!areOlderReplaced) this.#ties.push(block.samples.value);
-      areOlderReplaced ||= !block.samples.keepsOthers;
-      if (this.#advance(block)) this.#siftDown(block);
-      else {
-        this.#heldBytes -= block.bytes + BLOCK_BYTES;
-        const last = heap.pop() as Block;
-        if (last !== block) this.#siftDown(last);
-      }
-    }
   }
 
   /** Replaces the root of the heap with the block, and sifts it down. */

@@ -43,16 +43,12 @@ export async function ascendingPage(
   limit: number,
 ): Promise<Page> {
   const buckets = new Buckets(bucketing, limit);
-  // Near the deadline, the page may end early. The next page then begins at the start of the bucket
-  // being filled. If that were this page's start, the client would request the same page again. So
-  // the callback allows an early end only once a bucket is complete, and the bucket being filled
-  // starts later than this page.
-  const hasReadWholeRange = await fillBuckets(
-    buckets,
-    scan,
-    range,
-    () => buckets.completed.length > 0 && buckets.openBucketStart > range.from,
-  );
+  // Near the deadline, the page may end early, and the next page then begins at the open bucket
+  // (the one being filled). That bucket must start later than this page, or the client would
+  // request the same page again.
+  const hasMadeProgress = (): boolean =>
+    buckets.completed.length > 0 && buckets.openBucketStart > range.from;
+  const hasReadWholeRange = await fillBuckets(buckets, scan, range, hasMadeProgress);
   return {
     samples: buckets.completed,
     next: hasReadWholeRange ? undefined : buckets.openBucketStart,
@@ -71,13 +67,13 @@ export async function descendingPage(
   // The exclusive end of the next window. If the page ends early, the next page therefore begins at
   // `to - 1`.
   let { to } = range;
-  let blocks = WINDOW_BLOCKS_MIN;
+  let windowBlocks = WINDOW_BLOCKS_MIN;
   while (to > range.from) {
     if (scan.isNearDeadline && hasMadeProgress()) return { samples: pageBuckets, next: to - 1 };
-    // The window ends at `to`, and `blocks` is its length in blocks. The window is extended back to
-    // the start of a bucket, so that no bucket is split between two windows.
-    const start = await scan.startOfLastBlocks(blocks, { from: range.from, to });
-    if (start === undefined) break;
+    const start = await scan.startOfLastBlocks(windowBlocks, { from: range.from, to });
+    const hasBlocksLeft = start !== undefined;
+    if (!hasBlocksLeft) break;
+    // Extend the window back to the start of a bucket, so that no bucket spans two windows.
     const from = Math.max(bucketStart(start, stepMs), range.from);
     // Only the window's latest buckets are needed. One more than `limit` shows whether there is a
     // next page.
@@ -95,7 +91,7 @@ export async function descendingPage(
       };
     }
     to = from;
-    blocks = Math.min(2 * blocks, WINDOW_BLOCKS_MAX);
+    windowBlocks = Math.min(2 * windowBlocks, WINDOW_BLOCKS_MAX);
   }
   return { samples: pageBuckets, next: undefined };
 }
@@ -116,29 +112,33 @@ async function fillBuckets(
   for await (const { blocks, isUnfinishedNearDeadline } of scan.slices(range)) {
     for (const block of blocks) {
       // All samples before this block's period have arrived, so move them into buckets.
-      while (!tryMoveIntoBuckets(mergedSamples, buckets, periodStart(block.samples)))
-        await nextTurn();
+      const end = periodStart(block.samples);
+      while (moveIntoBuckets(mergedSamples, buckets, end) === 'must-yield') await nextTurn();
       if (buckets.isFull) return false;
       if (block.samples.last >= from && block.samples.first < to) mergedSamples.add(block, from);
     }
     scan.reportHeldBytes(mergedSamples.heldBytes + buckets.completed.length * DECODED_SAMPLE_BYTES);
     if (isUnfinishedNearDeadline && hasMadeProgress()) return false;
   }
-  while (!tryMoveIntoBuckets(mergedSamples, buckets, to)) await nextTurn();
+  while (moveIntoBuckets(mergedSamples, buckets, to) === 'must-yield') await nextTurn();
   if (buckets.isFull) return false;
   buckets.close();
   return true;
 }
 
 /**
- * Moves the samples before `end` into buckets. Returns false if it must be called again after
- * yielding to the event loop.
+ * Moves the samples before `end` into buckets. After 'must-yield', the caller yields to the event
+ * loop, and calls again.
  */
-function tryMoveIntoBuckets(mergedSamples: SampleMerger, buckets: Buckets, end: number): boolean {
+function moveIntoBuckets(
+  mergedSamples: SampleMerger,
+  buckets: Buckets,
+  end: number,
+): 'done' | 'must-yield' {
   while (mergedSamples.decodedCount < SAMPLES_PER_TURN) {
-    if (buckets.isFull || !mergedSamples.next(end)) return true;
+    if (buckets.isFull || !mergedSamples.next(end)) return 'done';
     buckets.add(mergedSamples.time, mergedSamples.value);
   }
   mergedSamples.decodedCount = 0;
-  return false;
+  return 'must-yield';
 }
