@@ -1,9 +1,12 @@
 /**
- * `Changes`: one page of the change feed. A request may name a pull sink, which stores a reader's
- * cursor in the cluster. The request's cursor (`after`) then acknowledges all earlier changes.
+ * `Changes`: returns one page of the change feed, and a cursor that the reader passes as `after` in
+ * its next request. There are two ways to read:
+ *   - Without a sink, the reader names a range of keys, and keeps its cursor itself.
+ *   - With a pull sink, the cluster stores the range and the cursor. Sending `after` acknowledges
+ *     all changes up to it, so a restarted reader can omit it and continue from there.
  *
- * A sink may first send a snapshot of the current keys. Each snapshot, and each replay of earlier
- * changes, gets a new identifier, `run`, which is appended to the ids of its events.
+ * A sink may first send a snapshot of the current keys, and may replay earlier changes. Each
+ * snapshot or replay adds a new identifier, `run`, to its event ids, so that they are not reused.
  *
  * Invariant: for a request without `wait`, an empty page with `more: false` means that the reader
  * has caught up. Its cursor is then past every write that completed before the request.
@@ -82,8 +85,6 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     sink === undefined
       ? { from: requestedCursor ?? cursorAfter(currentRevision), run: undefined }
       : await acknowledge(name, requestedCursor, sinkRequest);
-  // In a two-region setup, keys still expire in a former primary, although they may live on in the
-  // new primary. `expiryLimit` prevents a sink from reporting those expiries.
   const region = regionOf(context);
   const { client } = context.gateway;
   const feedParts = {
@@ -91,6 +92,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
     show: eventOf,
     clock: systemClock,
     timers: systemTimers,
+    // Keys still expire in a former primary region, although they may live on in the new primary.
+    // This limit keeps a sink from reporting those expiries.
     expiryLimit: sink && expiryLimitOfSinks(region),
   };
   const limit = request.limit || LIMIT_MAX;
@@ -167,9 +170,11 @@ async function readPage(
     if (page.events.length > 0) break;
     // Stop at the end of a snapshot, even with an empty page. The reader needs exactly this cursor
     // to acknowledge the snapshot.
-    if (wasInSnapshot && !isInSnapshot(page.next)) break;
+    const hasFinishedSnapshot = wasInSnapshot && !isInSnapshot(page.next);
+    if (hasFinishedSnapshot) break;
     if (call.hasDisconnected() || gateway.stopping.aborted) break;
-    isCatchingUp = hasMore(page, currentRevision) && sinkRequest.leftMs >= timeoutMs / 2;
+    const hasTimeToSkip = sinkRequest.leftMs >= timeoutMs / 2;
+    isCatchingUp = hasMore(page, currentRevision) && hasTimeToSkip;
   }
   return page;
 }
@@ -184,8 +189,8 @@ function hasMore({ next, isLast = false }: Page, currentRevision: Revision): boo
 }
 
 /**
- * Adds the event's value, if the feed has omitted it. This also works for keys that are not UTF-8,
- * which no other request can name. The feed has checked the permissions.
+ * Adds the event's value, if the feed has omitted it. A reader cannot always fetch it with a get,
+ * because no other request can name a key that is not UTF-8. The feed has checked the permissions.
  */
 async function withValue(event: FeedEvent, context: OperationContext): Promise<FeedEvent> {
   const { gateway, timeoutMs } = context;
@@ -232,8 +237,8 @@ async function authorizedPullSink(
 
 /**
  * Moves the cursor of the sink forward, never back. Returns where the page begins, and the sink's
- * `run`. The write goes through `sinkRequest.unguardedDefinitions`, which skips access checks, because the caller
- * is already authorized.
+ * `run`. The caller is already authorized, so the write skips the access checks
+ * (`unguardedDefinitions`).
  */
 async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
   const { oldest, revision } = await sinkRequest.readRetention();
@@ -246,8 +251,7 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
     const advancesCursor = after !== undefined && isAhead(after, storedSink.cursor);
     const sink = advancesCursor ? { ...storedSink, cursor: after } : storedSink;
     // A gap means that changes after the cursor have been dropped from history. With the setting
-    // 'resync', the sink then starts a new snapshot. Otherwise `throwCompacted` throws
-    // REVISION_COMPACTED.
+    // 'resync', the sink then starts a new snapshot.
     if (!hasGap(sink, oldest)) return sink;
     if (sink.settings.onGap === 'resync') return resynced(sink, revision, Date.now());
     return throwCompacted(`The sink ${name} is lost. ${gapText(name, sink, oldest)}`, oldest);

@@ -141,9 +141,9 @@ export const resume: Handler<'SinkResume'> = async ({ name, resync, after }, con
       if (!resync && isPausedByRollback(storedSink))
         throw new FailureException(failure('CONDITION_FAILED', rollbackText(name)));
       const { oldest } = await sinkRequest.readRetention();
-      if (!resync && !hasGap(sink, oldest)) return sink;
-      if (resync || sink.settings.onGap === 'resync')
-        return resynced(sink, currentRevision, Date.now());
+      if (resync) return resynced(sink, currentRevision, Date.now());
+      if (!hasGap(sink, oldest)) return sink;
+      if (sink.settings.onGap === 'resync') return resynced(sink, currentRevision, Date.now());
       return throwCompacted(gapText(name, sink, oldest), oldest);
     },
   );

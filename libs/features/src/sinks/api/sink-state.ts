@@ -1,6 +1,9 @@
 /**
  * A sink as the API shows it. Its state is derived from what is stored, so every gateway gives the
- * same answer.
+ * same answer. The first of these that applies is shown:
+ *   1. Stopped: the sink is paused, or the changes that it needs next are gone from history.
+ *   2. Denied: the sink's owner may no longer read the sink's keys.
+ *   3. Active: see `activeState`.
  */
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
@@ -31,7 +34,6 @@ export async function sinkDocument(
   const { settings, cursor } = sink;
   // The gateway that delivers the sink's changes, if one holds an unexpired claim on the sink.
   const gateway = claim !== undefined && claim.expiresAt > logTimeMs ? claim.holder : undefined;
-  // The check returns a failure if the sink's owner may no longer read the sink's keys.
   const checkOwnerAccess = ownerAccessCheck(stores, sink);
   const denied = await checkOwnerAccess();
   const stopped = stoppedState(id.name, sink, history);
@@ -65,20 +67,19 @@ export function rollbackText(name: string): string {
   return `A standby has writes that this store has lost, for example after a start from an older copy of its disk. Event ids were reused, so the receiver may have ignored changes. Clear its copy and the ids that it remembers, then run \`kvstore sink resume ${name} --resync\`.`;
 }
 
-/**
- * Returns the state of a sink that is paused or has lost changes, or undefined for any other sink.
- * The mode `restored` means that the store itself has paused the sink, for example after a restore.
- * `isHoldName` recognises a sink that retains history until a standby has copied it.
- */
+/** Returns the state of a sink that is paused or has lost changes, or else undefined. */
 function stoppedState(name: string, sink: Sink, { oldest }: RetentionStatus): State | undefined {
   const { mode, settings } = sink;
-  if (mode === 'restored' && isHoldName(name)) {
+  // The store pauses sinks by itself, for example after a restore.
+  const isPausedByStore = mode === 'restored';
+  const retainsHistoryForStandby = isHoldName(name);
+  if (isPausedByStore && retainsHistoryForStandby) {
     const detail =
       'This sink held history for a standby. It resumes by itself if that standby follows this store again, and may be removed.';
     return { state: 'paused', detail };
   }
   if (isPausedByRollback(sink)) return { state: 'paused', detail: rollbackText(name) };
-  if (mode === 'restored') {
+  if (isPausedByStore) {
     const detail = `The store was restored or recovered, or copied this sink as a standby. If its receiver is meant to follow this store, run \`kvstore sink resume ${name} --resync\`. A standby has to be promoted first, and a planned switch resumes the sink by itself.`;
     return { state: 'paused', detail };
   }

@@ -14,8 +14,9 @@
  *      cursor is stored past the `reset` before any key is sent. Otherwise a new turn could repeat
  *      both, and the receiver might clear its copy again but drop the keys as duplicates.
  *   4. At most `READ_AHEAD_MAX` plus one page wait to be sent, however long the receiver is down.
- *   5. Queued pages have reserved memory. Failing sinks share a smaller memory pool. If a sink's
- *      pages do not fit there, it drops them, and ends its turn after a pause.
+ *   5. Queued pages have reserved memory. Failing sinks share a smaller memory pool, so that
+ *      receivers that are down cannot take the memory of healthy sinks. If a failing sink's pages
+ *      do not fit there, it drops them, and ends its turn after a pause.
  */
 import type { Definitions } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -63,7 +64,10 @@ const READ_AHEAD_MAX = { events: 4_000, pages: 8 } as const;
 export class Delivery {
   readonly #dependencies: DeliveryParts;
   readonly #stopController = new AbortController();
-  /** Aborted when the delivery stops, or earlier if the pages are dropped. */
+  /**
+   * Ends reading and sending, whereas `#stopController` ends the whole turn. `stop` aborts both.
+   * Invariant 5 aborts only this one, so that the claim is still renewed during the final pause.
+   */
   readonly #pagesDroppedController = new AbortController();
   readonly #memory: PageMemory;
   readonly #queuedPages: Page[] = [];
@@ -100,11 +104,9 @@ export class Delivery {
     const sendAndCheckpointLoops = [this.#sendLoop(), this.#checkpointLoop()].map((loop) =>
       loop.finally(() => this.stop()),
     );
-    // The read loop is not awaited, because a read may wait for half a second, and has no effect
-    // after the stop.
     const reading = this.#readLoop().finally(() => this.stop());
-    // Wait for the send and checkpoint loops. The second branch of the race exists only so that a
-    // rejection of the read loop rejects `run` too.
+    // Wait only for the send and checkpoint loops: a read may take half a second more, and has no
+    // effect after the stop. The race's second branch passes on a rejection of the read loop.
     await Promise.race([
       Promise.all(sendAndCheckpointLoops),
       reading.then(() => Promise.all(sendAndCheckpointLoops)),
@@ -128,7 +130,8 @@ export class Delivery {
 
   async #readLoop(): Promise<void> {
     const { signal } = this.#stopController;
-    for (let cursor = this.#acknowledgedCursor; !signal.aborted;) {
+    let cursor = this.#acknowledgedCursor;
+    while (!signal.aborted) {
       if (!this.#mayReadAhead) {
         await this.#queueChanged.promise;
         continue;
@@ -169,8 +172,8 @@ export class Delivery {
       if (pageOrFailure.code === 'REVISION_COMPACTED') return undefined;
       if (pageOrFailure.code === 'PERMISSION_DENIED')
         this.#setProblem({ state: 'denied', detail: pageOrFailure.detail });
-      // An earlier read of this page may have left a pending memory reservation (see below). Cancel
-      // it, and retry after a pause.
+      // If an earlier read of this page got no memory, its reservation is still pending. Cancel
+      // that reservation, and retry after a pause.
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
@@ -202,8 +205,9 @@ export class Delivery {
         counts.failures += 1;
         this.#setProblem(problem);
         lastPauseMs = pauseMs;
-        // Drop the pages if they do not fit into the pool of the failing sinks (invariant 5).
-        if (!this.#memory.moveToFailingPool()) this.#dropPages();
+        // Invariant 5.
+        const doPagesFit = this.#memory.moveToFailingPool();
+        if (!doPagesFit) this.#dropPages();
       },
     });
     while (!signal.aborted) await this.#sendPages(sender);
@@ -277,8 +281,12 @@ export class Delivery {
       if (this.#storedVersion === undefined) return;
       const outcome = await change(this.#storedVersion);
       if (outcome === undefined) return;
-      this.#storedVersion = isFailure(outcome) ? undefined : outcome.version;
-      if (isFailure(outcome)) this.stop();
+      if (isFailure(outcome)) {
+        this.#storedVersion = undefined;
+        this.stop();
+      } else {
+        this.#storedVersion = outcome.version;
+      }
     });
     return this.#lastSinkWrite;
   }

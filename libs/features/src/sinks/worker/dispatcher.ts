@@ -43,10 +43,12 @@ interface TrackedSink {
   readonly counts: DeliveryParts['counts'];
   version: number;
   /** When `version` was first seen. */
-  sinceMs: number;
+  versionSeenAtMs: number;
   /** The delivery that runs while this gateway holds the claim. */
   running?: { readonly delivery: Delivery; readonly ended: Promise<void> } | undefined;
-  /** Whether undelivered changes were compacted away. Remembered so that the error is logged once. */
+  /**
+   * Whether undelivered changes were compacted away. Remembered so that the error is logged once.
+   */
   isLost?: boolean;
 }
 
@@ -142,9 +144,13 @@ export class Dispatcher {
     const isLost = sink.mode !== 'restored' && hasGap(sink, retention.oldest);
     if (isLost && tracked.isLost !== true) this.#logLost(id.name, sink);
     tracked.isLost = isLost;
-    if (isLost || sink.mode !== 'active') {
+    if (sink.mode !== 'active') {
       tracked.running?.delivery.stop();
-      if (sink.mode !== 'active' || sink.settings.onGap === 'stop') return;
+      return;
+    }
+    if (isLost) {
+      tracked.running?.delivery.stop();
+      if (sink.settings.onGap === 'stop') return;
       // The sink is lost, and is configured to resync from the current keys. A later poll starts
       // the delivery, or repeats this write if it has failed.
       const body = encodeSink(resynced(sink, retention.revision, clock.wallMs()));
@@ -153,7 +159,7 @@ export class Dispatcher {
     }
     const isHeldByOther = claim !== undefined && claim.holder !== gateway;
     const isOtherClaimValid = isHeldByOther && claim.expiresAt > clock.wallMs();
-    const isHolderSilent = clock.monotonicMs() - tracked.sinceMs >= HOLDER_SILENT_MS;
+    const isHolderSilent = clock.monotonicMs() - tracked.versionSeenAtMs >= HOLDER_SILENT_MS;
     if (isOtherClaimValid && !isHolderSilent) return;
     if (tracked.running !== undefined || this.#stopController.signal.aborted) return;
     const claimed = await this.#definitions.claim(
@@ -164,6 +170,16 @@ export class Dispatcher {
       version,
     );
     if (isFailure(claimed) || this.#stopController.signal.aborted) return;
+    this.#startDelivery(id.name, sink, destination, tracked, claimed.version);
+  }
+
+  #startDelivery(
+    name: string,
+    sink: Sink,
+    destination: Destination,
+    tracked: TrackedSink,
+    claimedVersion: number,
+  ): void {
     const feed = new Feed(
       this.#parts,
       sink.settings,
@@ -173,7 +189,7 @@ export class Dispatcher {
     const delivery = new Delivery(
       {
         ...this.#parts,
-        name: id.name,
+        name,
         definitions: this.#definitions,
         destination,
         feed,
@@ -181,7 +197,7 @@ export class Dispatcher {
         counts: tracked.counts,
       },
       sink,
-      claimed.version,
+      claimedVersion,
     );
     const ended = delivery
       .run()
@@ -200,13 +216,13 @@ export class Dispatcher {
   }
 
   #track({ id, version }: FoundDefinition): TrackedSink {
-    const sinceMs = this.#parts.clock.monotonicMs();
+    const versionSeenAtMs = this.#parts.clock.monotonicMs();
     const tracked = this.#trackedSinks.get(id.name) ?? {
       counts: { events: 0, failures: 0 },
       version,
-      sinceMs,
+      versionSeenAtMs,
     };
-    if (tracked.version !== version) Object.assign(tracked, { version, sinceMs });
+    if (tracked.version !== version) Object.assign(tracked, { version, versionSeenAtMs });
     this.#trackedSinks.set(id.name, tracked);
     return tracked;
   }

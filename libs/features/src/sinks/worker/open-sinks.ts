@@ -22,23 +22,22 @@ export async function openSinks(
   );
   // Only the main thread of a node delivers.
   const delivers = (thread?.index ?? 0) === 0;
-  const worker = new SinkWorker([...destinations.keys()], (host) =>
-    !delivers
-      ? undefined
-      : new Dispatcher({
-          ...parts,
-          gateway,
-          cluster,
-          clock,
-          timers,
-          log,
-          destinations,
-          answers: host.answers,
-          show: eventOf,
-          ownerAccessCheckOf: (sink) => ownerAccessCheck(host.stores, sink),
-          expiryLimit: expiryLimitOfSinks(regionOf(host)),
-        }),
-  );
+  const worker = new SinkWorker([...destinations.keys()], (host) => {
+    if (!delivers) return undefined;
+    return new Dispatcher({
+      ...parts,
+      gateway,
+      cluster,
+      clock,
+      timers,
+      log,
+      destinations,
+      answers: host.answers,
+      show: eventOf,
+      ownerAccessCheckOf: (sink) => ownerAccessCheck(host.stores, sink),
+      expiryLimit: expiryLimitOfSinks(regionOf(host)),
+    });
+  });
   const plainTraffic = [...destinations.values()]
     .filter(({ isUnencrypted }) => isUnencrypted)
     .map(({ displayAddress }) => ({

@@ -1,7 +1,10 @@
 /**
  * Reserves memory for the pages (batches of events) that one sink pushes to its receiver. A
  * reservation lasts from reading the page until the receiver acknowledges it. Failing sinks use a
- * separate pool, so that they do not hold up the others.
+ * separate pool, so that they do not delay the others.
+ *
+ * A page's size is known only once it has been read. If it does not fit, the sink drops the page,
+ * waits until its reservation (a `Hold` of the pool) is granted, and reads the page again.
  */
 import { type AnswerBudget, type Hold, jsonLengthOf, MemoryPool } from '@kvstore/service';
 import type { Page } from '../../feed/api/index.ts';
@@ -28,10 +31,7 @@ export function sinkPoolsOf(budget: AnswerBudget): SinkPools {
 export class PageMemory {
   readonly #pools: SinkPools;
   readonly #held = new Map<Page, { readonly hold: Hold; readonly bytes: number }>();
-  /**
-   * A reservation that is waiting for memory. `tryReserve` requested it for a page that did not fit, and
-   * uses it when that page is read again.
-   */
+  /** The reservation for a page that did not fit. The next `tryReserve` uses it, once granted. */
   #pendingHold: Hold | undefined;
 
   constructor(pools: SinkPools) {

@@ -15,8 +15,9 @@
  * Rejected alternative: chaining them by `Nats-Expected-Last-Msg-Id`, which fails as soon as two
  * sinks share a stream.
  *
- * Messages are written to the socket as one string, and share one subscription. The library is
- * bypassed because it allocates headers, buffers, a promise and a timer for each message.
+ * Messages are written to the socket as one string, and one subscription receives all
+ * acknowledgements. The library is bypassed because it allocates headers, buffers, a promise and a
+ * timer for each message.
  */
 import { hash } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -87,8 +88,8 @@ export class StreamPublisher implements Connection {
   readonly #inbox = createInbox();
   readonly #unsent: Message[] = [];
   /**
-   * Maps the position of a message in the current `#publish` call to its `Duplicate.seq`, if the
-   * server dropped it as a duplicate.
+   * The messages of the current `#publish` call that the server has dropped as duplicates. The key
+   * is a message's position in the call, and the value is its `Duplicate.seq`.
    */
   readonly #duplicateSeqByPosition = new Map<number, number>();
   /** Whether the NATS user may read the stream. Undefined before the first attempt. */
@@ -189,18 +190,17 @@ export class StreamPublisher implements Connection {
     return `${this.#parts.stream.subject}.${namespace.replaceAll('.', '%2E')}`;
   }
 
-  /**
-   * Publishes the unsent messages, and resolves when all are in the stream. With `messageId:
-   * 'event'`, they are first published under their plain ids. Any that may have been wrongly
-   * dropped as duplicates are then published again, with a digest in the id.
-   */
+  /** Publishes the unsent messages, and resolves when all are in the stream. */
   async #flush(): Promise<void> {
-    let messages: readonly Message[] = this.#unsent.splice(0);
-    if (this.#parts.stream.messageId === 'event') {
-      const duplicates = await this.#publish(messages);
-      messages = await this.#unconfirmedMessages(duplicates);
+    const messages = this.#unsent.splice(0);
+    if (this.#parts.stream.messageId === 'digest') {
+      await this.#publish(messages.map(withDigest));
+      return;
     }
-    await this.#publish(messages.map(withDigest));
+    const duplicates = await this.#publish(messages);
+    // These may have been dropped only because a different message has the same id.
+    const unconfirmed = await this.#unconfirmedMessages(duplicates);
+    await this.#publish(unconfirmed.map(withDigest));
   }
 
   /** Returns the reported duplicates that cannot be confirmed to be in the stream. */
