@@ -28,8 +28,10 @@ export class JoinedBus implements Bus {
 
   publish(subject: string, payload: Payload): boolean {
     if (!this.#local.hasSubscriber(subject)) return this.#remote.publish(subject, payload);
-    const isSent = this.#local.publish(subject, payload);
-    return this.#isShared(subject) ? this.#remote.publish(subject, payload) || isSent : isSent;
+    const isSentLocally = this.#local.publish(subject, payload);
+    if (!this.#isShared(subject)) return isSentLocally;
+    const isSentRemotely = this.#remote.publish(subject, payload);
+    return isSentLocally || isSentRemotely;
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Payload> {

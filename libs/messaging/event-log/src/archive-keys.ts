@@ -1,12 +1,14 @@
 /**
- * Tracks which master key each JetStream stream of the log archive needs. Deletes the stale
+ * A master key can be retired only when no data needs it, including the log's archive in JetStream.
+ * This module tracks which master key each stream of the archive needs. It also deletes the stale
  * streams: those in plain text, or under a master key that is not the current one. Only the leader
  * reports and deletes streams.
  *
- * Only the first message of a stream is checked. All its messages name the same master key, because
- * the archiver starts a new stream (an epoch) whenever that name changes. If a master key is
- * replaced under the same name, a stream may use both the old key and the new one. The first
- * message then uses the old key, so the stream is still recognized as stale.
+ * Checking a stream's first message is enough:
+ *   - If the new master key has another name, the archiver starts a new stream (an epoch). So no
+ *     stream mixes the two keys.
+ *   - If the new key has the same name, a stream may mix them. Its first message then uses the old
+ *     key, so the stream is still recognized as stale.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
@@ -46,7 +48,10 @@ export class ArchiveKeys {
     this.#streams = new LogStreams({ ...options, callTimeoutMs });
   }
 
-  /** The archive's bytes in plain text and under each master key, as of the last `refresh` that succeeded. */
+  /**
+   * The archive's bytes in plain text and under each master key, as of the last `refresh` that
+   * succeeded.
+   */
   get usage(): Omit<SealedUsage, 'plainLeftovers'> {
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
@@ -101,9 +106,9 @@ export class ArchiveKeys {
       if (key !== undefined && keyring.isUnderCurrentMaster(key)) continue;
       if (reasonToKeep !== undefined) return reasonToKeep;
       const name = this.#streams.nameOf(epoch);
-      // The archiver may still write to this stream. Normally it starts a new stream by itself, and
-      // a later call deletes this one. If it will not, deleting the stream now forces it to.
-      const mustWaitForArchiver = epoch >= state.epoch && (await this.#willArchiverMoveOn(key));
+      // Spare the stream in use if the archiver is about to leave it. A later call deletes it.
+      const isInUse = epoch >= state.epoch;
+      const mustWaitForArchiver = isInUse && (await this.#willArchiverMoveOn(key));
       if (mustWaitForArchiver) return `the archive has not moved on from the stream ${name}`;
       const deleted = await this.#streams.delete(epoch);
       if (deleted.kind === 'unavailable') return `${name} cannot be deleted (${deleted.detail})`;
@@ -133,19 +138,19 @@ export class ArchiveKeys {
   }
 
   /**
-   * Whether the archiver will switch from this stale stream to a new epoch by itself. There are two
-   * cases in which it will not. If it cannot open the stream's key, it keeps waiting. If the master
-   * key was replaced under the same name, it does not notice. In both cases, deleting the stream
-   * forces a new epoch.
+   * Whether the archiver will switch from this stale stream to a new epoch by itself. Otherwise
+   * only deleting the stream forces a new epoch.
    */
   async #willArchiverMoveOn(key: WrappedKey | undefined): Promise<boolean> {
     const { keyring } = this.#options;
     if (key === undefined) return true;
+    // The archiver does not notice a master key that was replaced under the same name.
     if (key.masterKey === keyring.current().wrapped.masterKey) return false;
     try {
       await keyring.open(key);
       return true;
     } catch (error) {
+      // The archiver keeps waiting for a key that it cannot open.
       if (error instanceof KeyUnavailableError) return false;
       throw error;
     }

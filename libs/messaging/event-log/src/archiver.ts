@@ -1,6 +1,7 @@
 /**
- * Appends the committed log to JetStream while this node is the leader. An epoch is one generation
- * of the archive, and has its own stream.
+ * Appends the committed log to JetStream while this node is the leader, so that a storage can catch
+ * up from there. An epoch is one generation of the archive, and has its own stream. The archiver
+ * only requests an epoch: the leader proposes it, and a later step sees that it has begun.
  *
  * There is one loop, with one message in flight. Nothing waits for the archiver: if JetStream is
  * slow, full, off or unreachable, the archive lags and reports that. From the leader it needs only
@@ -85,14 +86,18 @@ export interface ArchiverOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Returned by a step that found nothing to do. The next step waits for new entries. */
-const WAIT_FOR_ENTRIES = -1;
+/** What a step of the loop returns: the milliseconds until the next step, or `WAIT_FOR_ENTRIES`. */
+type Pause = number | typeof WAIT_FOR_ENTRIES;
+const WAIT_FOR_ENTRIES = 'wait-for-entries';
+const NO_PAUSE = 0;
 
-/** The bytes that the server stores for a message besides its frame: subject, headers, its own record. */
+/**
+ * The bytes that the server stores for a message besides its frame: subject, headers, its own
+ * record.
+ */
 const MESSAGE_OVERHEAD_BYTES = 512;
 
 const STOP_MS_MAX = 1_000;
-const NO_PAUSE = 0;
 
 export class Archiver {
   readonly counters: ArchiverCounters = {
@@ -117,6 +122,7 @@ export class Archiver {
    *   - `requestedEpoch`: the epoch that this leader has requested.
    *   - `requestedStartIndex`: the first log index of that epoch.
    *   - `cleanedUpEpoch`: the last epoch in which the former streams were deleted, or 0.
+   *   - `suspectedAtMs`: when the stream was first found missing or damaged.
    *   - `stream.sequence`: the number of the stream's last message, or 0 if the stream is empty.
    *   - `stream.next`: the first log index that the stream lacks.
    */
@@ -162,7 +168,10 @@ export class Archiver {
     timer?.cancel();
   }
 
-  /** Interrupts the current pause, so that a change of the master key is noticed without new entries. */
+  /**
+   * Interrupts the current pause, so that a change of the master key is noticed without new
+   * entries.
+   */
   wake(): void {
     this.#endPause?.();
   }
@@ -183,9 +192,9 @@ export class Archiver {
   async #run(): Promise<void> {
     while (!this.#stopped) {
       const seenCommitIndex = this.#options.source.state?.commitIndex;
-      const pauseMs = await this.#step();
-      if (pauseMs === WAIT_FOR_ENTRIES) await this.#waitForEntries(seenCommitIndex);
-      else if (pauseMs > NO_PAUSE) await this.#pause(pauseMs);
+      const pause = await this.#step();
+      if (pause === WAIT_FOR_ENTRIES) await this.#waitForEntries(seenCommitIndex);
+      else if (pause > NO_PAUSE) await this.#pause(pause);
     }
   }
 
@@ -195,11 +204,8 @@ export class Archiver {
    *   2. Requests an epoch, if the requested one has not begun or there is none yet.
    *   3. Inspects the epoch's stream, if its end must be found or checked.
    *   4. Appends one message.
-   *
-   * Returns the pause in milliseconds before the next step, or `WAIT_FOR_ENTRIES`. The methods that
-   * carry out a step return the same.
    */
-  async #step(): Promise<number> {
+  async #step(): Promise<Pause> {
     const { state } = this.#options.source;
     if (state === undefined) {
       this.#tenure = undefined;
@@ -215,7 +221,7 @@ export class Archiver {
       this.#options.source.beginEpoch();
       return this.#config.lingerMs;
     }
-    if (state.epoch === 0) return this.#beginFirstEpoch(tenure);
+    if (state.epoch === 0) return this.#requestFirstEpoch(tenure);
     const knownStream = currentStream(tenure, state);
     const isEndKnown = knownStream !== undefined && this.#nowMs() < knownStream.inspectAtMs;
     // Append only if the stream's end is known, no inspection is due, and the log still has the
@@ -235,32 +241,32 @@ export class Archiver {
 
   // --- epochs and their streams -------------------------------------------------------------------
 
-  /** Starts the first epoch (the one after epoch 0), once JetStream is available. */
-  async #beginFirstEpoch(tenure: Tenure): Promise<number> {
+  /** Requests epoch 1, once JetStream is available. */
+  async #requestFirstEpoch(tenure: Tenure): Promise<Pause> {
     const waitMs = this.#epochBudget.nextAtMs - this.#nowMs();
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     const probed = await this.#streams.probe();
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     return probed.kind === 'unavailable'
       ? this.#backOff(probed)
-      : this.#beginNextEpochFromTail(tenure, 0);
+      : this.#requestNextEpochFromTail(tenure, 0);
   }
 
   /**
-   * Starts the epoch after `epoch`. The new stream holds as much of the log's tail as fits into one
-   * stream.
+   * Requests the epoch after `epoch`. The new stream starts as far back in the log as the size of
+   * one stream allows.
    */
-  #beginNextEpochFromTail(tenure: Tenure, epoch: number): number {
+  #requestNextEpochFromTail(tenure: Tenure, epoch: number): Pause {
     this.#epochBudget.recordNewEpoch(this.#nowMs());
     const startIndex = this.#options.source.startIndexOfLastBytes(this.#config.streamBytesMax);
-    return this.#beginNextEpochAt(tenure, epoch, startIndex);
+    return this.#requestNextEpochAt(tenure, epoch, startIndex);
   }
 
   /**
    * Requests the epoch after `epoch`, whose stream will start at `startIndex`. A later step creates
    * that stream, once the epoch has begun.
    */
-  #beginNextEpochAt(tenure: Tenure, epoch: number, startIndex: LogIndex): number {
+  #requestNextEpochAt(tenure: Tenure, epoch: number, startIndex: LogIndex): Pause {
     this.#markAvailable(ArchiverPhase.opening);
     this.counters.epochsBegun += 1;
     tenure.requestedEpoch = epoch + 1;
@@ -279,7 +285,7 @@ export class Archiver {
     tenure: Tenure,
     knownStream: OpenStream | undefined,
     state: ArchiveState,
-  ): Promise<number> {
+  ): Promise<Pause> {
     if (tenure.cleanedUpEpoch < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
     // The stream may be created, or created again, if this leader began its epoch and no append has
     // been acknowledged. No reader relies on such a stream.
@@ -287,6 +293,7 @@ export class Archiver {
     const isUnwritten = knownStream === undefined || knownStream.sequence === 0;
     const mayCreate = hasBegunEpoch && isUnwritten;
     this.counters.inspections += 1;
+    // Any other stream must still have all that this leader has seen in it.
     const acknowledgedEnd = mayCreate ? undefined : knownStream;
     // The verdict is `whole` if the stream is intact, `new` if it has never had a message, `lost`
     // if it is missing or damaged, and `undecided` if it cannot be checked against our log at the
@@ -318,7 +325,7 @@ export class Archiver {
   }
 
   /** Deletes former streams first, because the new one may need their space. */
-  async #deleteFormerStreams(tenure: Tenure, epoch: number): Promise<number> {
+  async #deleteFormerStreams(tenure: Tenure, epoch: number): Promise<Pause> {
     const deletion = await this.#formerStreams.deleteBefore(epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (deletion !== 'done') return this.#backOff(deletion);
@@ -326,7 +333,7 @@ export class Archiver {
     return NO_PAUSE;
   }
 
-  async #createStream(tenure: Tenure, state: ArchiveState): Promise<number> {
+  async #createStream(tenure: Tenure, state: ArchiveState): Promise<Pause> {
     const creation = await this.#streams.create(state.epoch);
     if (!this.#isStillLeader(tenure)) return NO_PAUSE;
     if (creation.kind === 'unavailable') return this.#backOff(creation);
@@ -342,7 +349,7 @@ export class Archiver {
    * Records the inspected end of the stream, where the next append continues. A takeover means that
    * the stream already has messages when this leader first sees it.
    */
-  #adoptStream(tenure: Tenure, state: ArchiveState, end: StreamEnd): number {
+  #adoptStream(tenure: Tenure, state: ArchiveState, end: StreamEnd): Pause {
     const { epoch } = state;
     const isTakeover = tenure.stream?.epoch !== epoch && end.sequence > 0;
     tenure.suspectedAtMs = undefined;
@@ -360,7 +367,7 @@ export class Archiver {
    * the stream is inspected again. The next epoch begins once the loss has lasted for
    * `confirmLossMs`, and the budget allows it (invariant 4).
    */
-  #handleLoss(tenure: Tenure, state: ArchiveState, loss: Loss): number {
+  #handleLoss(tenure: Tenure, state: ArchiveState, loss: Loss): Pause {
     this.#markAvailable(ArchiverPhase.lost);
     const nowMs = this.#nowMs();
     tenure.suspectedAtMs ??= nowMs;
@@ -369,21 +376,21 @@ export class Archiver {
     if (waitMs > 0) return Math.min(waitMs, this.#config.retryMsMax);
     this.counters.losses += 1;
     this.#emit({ kind: 'stream-lost', epoch: state.epoch, loss });
-    return this.#beginNextEpochFromTail(tenure, state.epoch);
+    return this.#requestNextEpochFromTail(tenure, state.epoch);
   }
 
   // --- entries ------------------------------------------------------------------------------------
 
-  async #append(tenure: Tenure, stream: OpenStream, state: ArchiveState): Promise<number> {
+  async #append(tenure: Tenure, stream: OpenStream, state: ArchiveState): Promise<Pause> {
     const { source, frames, keyring, encrypts } = this.#options;
     // A stream that is encrypted stays encrypted, whatever `encrypts` returns.
     const isEncrypted = stream.masterKey !== undefined || encrypts?.() === true;
     const dataKey = isEncrypted ? keyring?.current() : undefined;
     const masterKey = dataKey?.wrapped.masterKey;
-    // The master key has changed, or encryption was turned on, so a new stream is needed (invariant
-    // 6).
-    if (stream.sequence > 0 && stream.masterKey !== masterKey) {
-      return this.#beginNextEpochAt(tenure, stream.epoch, stream.next);
+    const hasMessages = stream.sequence > 0;
+    // The master key has changed, or encryption was turned on (invariant 6).
+    if (hasMessages && stream.masterKey !== masterKey) {
+      return this.#requestNextEpochAt(tenure, stream.epoch, stream.next);
     }
     const { messageBytesMax, streamBytesMax, lingerMs } = this.#config;
     const beganAtMs = this.#nowMs();
@@ -398,8 +405,8 @@ export class Archiver {
       return WAIT_FOR_ENTRIES;
     }
     // The stream is full (invariant 5).
-    if (stream.sequence > 0 && stream.bytes + messageBytesMax > streamBytesMax) {
-      return this.#beginNextEpochAt(tenure, stream.epoch, stream.next);
+    if (hasMessages && stream.bytes + messageBytesMax > streamBytesMax) {
+      return this.#requestNextEpochAt(tenure, stream.epoch, stream.next);
     }
     const frame = sealMessage(frames, tenure.term, entries, dataKey);
     const { epoch, sequence } = stream;
@@ -427,7 +434,7 @@ export class Archiver {
     tenure: Tenure,
     stream: OpenStream,
     appendResult: Exclude<AppendResult, { kind: 'appended' }>,
-  ): number {
+  ): Pause {
     // Make an inspection due at once (invariant 2).
     tenure.stream = { ...stream, inspectAtMs: 0 };
     if (appendResult.kind === 'unavailable') return this.#backOff(appendResult);
@@ -457,7 +464,7 @@ export class Archiver {
     this.#consecutiveFailures = 0;
   }
 
-  #backOff({ error, detail }: Unavailable): number {
+  #backOff({ error, detail }: Unavailable): Pause {
     const { errors } = this.counters;
     errors.set(error, (errors.get(error) ?? 0) + 1);
     if (this.#stopped) return NO_PAUSE;
@@ -494,8 +501,8 @@ export class Archiver {
   }
 
   /**
-   * Waits until the commit index passes `seenCommitIndex` or an inspection is due, then pauses briefly to
-   * batch further entries.
+   * Waits until the commit index passes `seenCommitIndex` or an inspection is due, then pauses
+   * briefly to batch further entries.
    */
   async #waitForEntries(seenCommitIndex: LogIndex | undefined): Promise<void> {
     const { source } = this.#options;

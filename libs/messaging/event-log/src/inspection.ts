@@ -83,10 +83,10 @@ export async function inspectStream(
   const { entries, masterKey } = decoded;
   const lastEntry = entries?.at(-1);
   if (lastEntry === undefined) return lost(Loss.foreignMessage);
+  const nextIndex = lastEntry.index + 1;
   // A valid signature does not prove that the message belongs here: an older message may have been
   // copied to the end.
-  if (knownEnd !== undefined && lastEntry.index + 1 < knownEnd.next)
-    return lost(Loss.foreignMessage);
+  if (knownEnd !== undefined && nextIndex < knownEnd.next) return lost(Loss.foreignMessage);
   // Each message carries the creation time of the stream that the archiver meant to append to.
   if (message.streamCreated !== created) return lost(Loss.recreated);
   // Read our log's state again: during the requests above, more entries may have been committed,
@@ -94,11 +94,11 @@ export async function inspectStream(
   // be ahead.
   const currentState = source.state ?? state;
   if (lastEntry.index > currentState.commitIndex) return lost(Loss.ahead);
-  if (lastEntry.index + 1 < currentState.firstIndex) return lost(Loss.overtaken);
+  if (nextIndex < currentState.firstIndex) return lost(Loss.overtaken);
   const inOurLog = await isInLog(source, currentState, lastEntry);
   if (inOurLog === undefined) return { kind: 'undecided' };
   if (!inOurLog) return lost(Loss.otherChain);
-  const next = logIndex(lastEntry.index + 1);
+  const next = logIndex(nextIndex);
   return { kind: 'whole', end: { created, sequence: lastSequence, next, bytes, masterKey } };
 }
 
@@ -127,15 +127,12 @@ async function isInLog(
 ): Promise<boolean | undefined> {
   const isCompacted = entry.index < state.firstIndex;
   // The 1 is a limit in bytes, but `read` returns the first entry whatever its size.
-  const [inOurLog] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
-  if (inOurLog === undefined) return undefined;
-  if (!isCompacted) return inOurLog.index === entry.index && inOurLog.chain === entry.chain;
+  const [ours] = await source.read(isCompacted ? state.firstIndex : entry.index, 1);
+  if (ours === undefined) return undefined;
+  if (!isCompacted) return ours.index === entry.index && ours.chain === entry.chain;
   // The entry itself is compacted away, so its successor was read. Check that the successor
   // continues the entry's chain.
-  return (
-    inOurLog.chain ===
-    nextChain(entry.chain, inOurLog.index, inOurLog.term, inOurLog.kind, inOurLog.body)
-  );
+  return ours.chain === nextChain(entry.chain, ours.index, ours.term, ours.kind, ours.body);
 }
 
 function lost(loss: Loss): Verdict {

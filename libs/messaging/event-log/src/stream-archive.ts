@@ -1,6 +1,8 @@
 /**
- * Reads committed entries from the stream of an epoch, and earlier ones from the stream of the
- * epoch before. A storage uses this when no consensus process has the entries that it needs.
+ * Reads committed entries from the log's archive in JetStream. A storage uses this when no
+ * consensus process has the entries that it needs. Each epoch has a stream, and each message of a
+ * stream holds consecutive entries. Entries older than the current stream are read from the stream
+ * of the epoch before.
  *
  * Entries are found by their index, never by a stream's sequence. Continuing the last read takes
  * one request per message. Any other position is found by a binary search over the messages.
@@ -122,9 +124,10 @@ export class StreamArchive implements EntryArchive {
   ): Promise<Message | undefined> {
     if (!this.#isBeforeStreamStart(epoch, fromIndex)) {
       const message = await this.#locateInEpoch(epoch, fromIndex, deadlineMs);
-      // Check again, because the search may have just set `#streamStart`. The previous epoch is
-      // tried only if `fromIndex` lies before this stream.
-      if (message !== undefined || !this.#isBeforeStreamStart(epoch, fromIndex)) return message;
+      if (message !== undefined) return message;
+      // A search for an entry that is too old ends at the stream's first message, and so sets
+      // `#streamStart`. If the search failed for another reason, the previous epoch cannot help.
+      if (!this.#isBeforeStreamStart(epoch, fromIndex)) return undefined;
     }
     const continues = await this.#continuesPreviousEpoch(
       this.#streamStart as StreamStart,
@@ -145,7 +148,7 @@ export class StreamArchive implements EntryArchive {
     if (streamStart.continuesPreviousEpoch === true) return true;
     const { index, term, kind, body, chain } = streamStart.entry;
     const previousIndex = logIndex(index - 1);
-    const message = await this.#search(streamStart.epoch - 1, previousIndex, deadlineMs, undefined);
+    const message = await this.#search(streamStart.epoch - 1, previousIndex, deadlineMs);
     const entry = message?.entries[previousIndex - message.firstIndex];
     if (entry === undefined) return false;
     streamStart.continuesPreviousEpoch = nextChain(entry.chain, index, term, kind, body) === chain;
@@ -167,7 +170,7 @@ export class StreamArchive implements EntryArchive {
       fromIndex < lastRead.firstIndex ||
       fromIndex > lastRead.lastIndex + 1
     ) {
-      return this.#search(epoch, fromIndex, deadlineMs, undefined);
+      return this.#search(epoch, fromIndex, deadlineMs);
     }
     if (fromIndex <= lastRead.lastIndex) return lastRead;
     const following = await this.#fetchNext(lastRead, deadlineMs);
@@ -181,15 +184,14 @@ export class StreamArchive implements EntryArchive {
   }
 
   /**
-   * Binary-searches for the message that holds `fromIndex`. `lastReadSequence` is passed only if the last
-   * message read ends before `fromIndex`. If that message is still the stream's last, there is nothing
-   * to find, and the search is skipped.
+   * Binary-searches one stream for the message that holds `fromIndex`. The caller may know that the
+   * entry comes after the message `lastReadSequence`. If the stream ends there, no search is made.
    */
   async #search(
     epoch: number,
     fromIndex: LogIndex,
     deadlineMs: number,
-    lastReadSequence: number | undefined,
+    lastReadSequence?: number,
   ): Promise<Message | undefined> {
     if (performance.now() > deadlineMs) return undefined;
     const metadata = await this.#streams.readMetadata(epoch);

@@ -17,10 +17,7 @@ export interface Tenure {
    */
   requestedStartIndex: LogIndex;
   stream: OpenStream | undefined;
-  /**
-   * An epoch: the streams of all earlier epochs have been deleted. 0 if that deletion is still to
-   * be done.
-   */
+  /** The streams of all epochs before this one have been deleted. 0: deletion is still due. */
   cleanedUpEpoch: number;
   /**
    * When the stream was first seen to be damaged. The stream is treated as lost only if the damage
@@ -59,9 +56,10 @@ export function currentStream(
 
 /** The last archived entry. 0: none, or not known. */
 export function archivedIndexOf(tenure: Tenure | undefined, state: ArchiveState): LogIndex {
-  // The requested epoch's stream may not be open yet. The entries before `requestedStartIndex` then count as
-  // archived: when a stream is full, the next stream begins right after the last archived entry.
-  const begins = tenure?.requestedEpoch === state.epoch ? tenure.requestedStartIndex : 0;
-  const next = currentStream(tenure, state)?.next ?? begins;
+  // The requested epoch's stream may not be open yet. The entries before `requestedStartIndex` then
+  // count as archived, because a full stream's successor begins right after its last entry.
+  const isRequestedEpoch = tenure?.requestedEpoch === state.epoch;
+  const nextIfNotOpen = isRequestedEpoch ? tenure.requestedStartIndex : 0;
+  const next = currentStream(tenure, state)?.next ?? nextIfNotOpen;
   return logIndex(Math.max(0, next - 1));
 }

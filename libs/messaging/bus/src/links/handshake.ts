@@ -1,15 +1,21 @@
 /**
- * The handshake of a link (a direct connection between two processes). Each side sends a nonce, and
- * then a proof that it knows the cluster secret. A proof is a MAC over the transcript: both nonces,
- * the cluster, the group, the lane (traffic class), both names, and the TLS channel binding, if
- * any. So nothing can be replayed, reflected or relayed by a third process.
+ * The handshake of a link (a direct connection between two processes). Both sides prove that they
+ * know the cluster secret, without sending it. There are four messages:
  *
- * A side offers features by starting its nonce with a fixed prefix. A feature is used if both sides
- * offer it:
- *   - Encryption of a link without certificates, by TLS with a pre-shared key
- *     (`link-encryption.ts`). Version 0.1 takes the prefix for random bytes, and offers nothing.
- *   - A link tag: a secret value for this connection, which frames carry in place of a MAC
- *     (`link-frames.ts`). Version 0.2 does not offer it.
+ *   dialer → listener   greeting: a nonce, the cluster, the group, the lane and both names
+ *   dialer ← listener   a nonce
+ *   dialer → listener   proof
+ *   dialer ← listener   proof
+ *
+ * A proof is a MAC over the first two messages and the TLS channel binding, if any. So nothing can
+ * be replayed, reflected or relayed by a third process.
+ *
+ * The sides also negotiate two features. A side offers them by starting its nonce with a fixed
+ * prefix, which an older version takes for random bytes. A feature is used if both sides offer it:
+ *   - Encryption without certificates, which version 0.1 lacks. After the proofs, the sides start
+ *     TLS with a pre-shared key, derived from the secret (`link-encryption.ts`).
+ *   - A link tag, which versions up to 0.2 lack. Computing a MAC for every frame is costly. Within
+ *     TLS, frames can carry this fixed secret value of the connection instead (`link-frames.ts`).
  *
  * Invariants
  *   1. The listener sends no MAC before the dialer has authenticated: an attacker gets nothing to
@@ -55,14 +61,14 @@ export interface LinkIdentity {
   /** With two secrets, the first one signs and both are accepted. */
   readonly secret: FrameSecret;
   /**
-   * The secret value that stands in for the MAC of frames within this process (see
-   * `FrameIdentity`). Required if such frames are sent over the links. Only a process with a local
-   * tag offers a link tag.
+   * Within one process, frames may carry this secret value instead of a MAC (`FrameIdentity`). It
+   * must be set if such frames are sent, because the link has to replace it with a MAC or the link
+   * tag. Only a process with a local tag offers a link tag.
    */
   readonly localTag?: Uint8Array | undefined;
   /** If set, both sides need a certificate. */
   readonly tls: ReadTls | undefined;
-  /** Whether a peer that cannot encrypt is refused: true once every member runs a version that can. */
+  /** Whether to refuse a peer that cannot encrypt. True once every member's version can. */
   readonly refusesPlain: () => boolean;
   /**
    * Returns true while this process belongs to no store yet. A wrong proof then gets no answer (an
@@ -110,13 +116,13 @@ export function initiateHandshake(
     const proofs = new Proofs(secret, [greeting, listenerNonce, bindingOf(socket)]);
     const ownProof = proofs.createProof('dials');
     channel.send(ownProof.proof);
-    const key = proofs.findMatchingKey('was dialled', await channel.receive());
-    if (key === undefined) throw new LinkError('secret');
+    const listenerKey = proofs.findMatchingKey('was dialled', await channel.receive());
+    if (listenerKey === undefined) throw new LinkError('secret');
     const linkSocket = needsTlsUpgrade(socket, identity, listenerNonce)
       ? await encryptDialled(socket, proofs.sessionKey(ownProof.key), channel.closed)
       : socket;
     const linkTag = agreesOnLinkTag(linkSocket, [nonce, listenerNonce])
-      ? proofs.linkTag(key)
+      ? proofs.linkTag(listenerKey)
       : undefined;
     return { socket: linkSocket, frames: linkFrames(identity, linkTag) };
   });
@@ -138,8 +144,8 @@ export function acceptHandshake(
     const listenerNonce = newNonce(identity);
     channel.send(listenerNonce);
     const proofs = new Proofs(secret, [bytes, listenerNonce, bindingOf(socket)]);
-    const key = proofs.findMatchingKey('dials', await channel.receive());
-    if (key === undefined) {
+    const dialerKey = proofs.findMatchingKey('dials', await channel.receive());
+    if (dialerKey === undefined) {
       if (identity.hasNoStore?.() !== true) channel.send(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
@@ -152,10 +158,10 @@ export function acceptHandshake(
     const upgradesToTls = needsTlsUpgrade(socket, identity, greeting.nonce);
     channel.send(proofs.createProof('was dialled').proof);
     const linkSocket = upgradesToTls
-      ? await encryptAccepted(socket, proofs.sessionKey(key), channel.closed)
+      ? await encryptAccepted(socket, proofs.sessionKey(dialerKey), channel.closed)
       : socket;
     const linkTag = agreesOnLinkTag(linkSocket, [greeting.nonce, listenerNonce])
-      ? proofs.linkTag(key)
+      ? proofs.linkTag(dialerKey)
       : undefined;
     return { ...greeting, socket: linkSocket, frames: linkFrames(identity, linkTag) };
   });
@@ -191,7 +197,9 @@ function needsTlsUpgrade(socket: Socket, identity: LinkIdentity, nonce: Uint8Arr
 
 type Side = 'dials' | 'was dialled';
 
+/** Derives the proofs, the TLS key and the link tag of one handshake from the cluster secret. */
 class Proofs {
+  /** The cluster secrets: two during a rotation, of which the first signs. */
   readonly #keys: readonly KeyObject[];
   /**
    * The parts that each MAC covers. They can be concatenated without ambiguity: every part has a
@@ -218,12 +226,9 @@ class Proofs {
     });
   }
 
-  /**
-   * Derives the pre-shared key for TLS. `key` is the secret that the dialer used for its proof,
-   * which both sides have.
-   */
-  sessionKey(key: KeyObject): Uint8Array {
-    return this.#mac(key, 'the key of TLS');
+  /** Derives the pre-shared key for TLS. Both sides use the secret of the dialer's proof. */
+  sessionKey(dialerKey: KeyObject): Uint8Array {
+    return this.#mac(dialerKey, 'the key of TLS');
   }
 
   /**

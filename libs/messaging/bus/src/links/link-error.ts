@@ -1,7 +1,4 @@
-/**
- * Why a link could not be opened, or was lost. `secret` means that the peer does not know the
- * cluster secret, and `certificate` that no trusted CA has signed its certificate.
- */
+/** Why a link could not be opened, or was lost. */
 export type LinkFault =
   /** Nothing answered at the address in time. */
   | 'unreachable'
@@ -13,7 +10,9 @@ export type LinkFault =
   | 'cluster'
   /** The process that answered has a different name from the one that was dialled. */
   | 'name'
+  /** The peer does not know the cluster secret. */
   | 'secret'
+  /** No trusted CA has signed the peer's certificate. */
   | 'certificate'
   /** A certificate or CA certificate on either side has expired or is not valid yet. */
   | 'expired'

@@ -1,13 +1,16 @@
 /**
  * Authenticates the frames on one link (ADR 35).
  *
- * A tag is a secret value that takes the place of the MAC at the end of a frame. A process may have
- * a "local tag", which it appends to the frames that it creates. Without a local tag, its frames
- * already carry a MAC, and pass unchanged.
+ * A frame normally ends with a MAC, which proves that its sender has the cluster secret. Computing
+ * one for every frame is costly. Where outsiders cannot see the bytes, a fixed secret value (a
+ * "tag") takes the MAC's place:
+ *   - The local tag is valid inside one process, which ends the frames that it creates with it.
+ *   - The link tag is valid on one TLS link, if both ends agree on it in their handshake.
  *
- * The two ends of a TLS link may also agree on a "link tag" in their handshake. The sender then
- * replaces its local tag with the link tag, and the receiver replaces the link tag with its own
- * local tag. On a link without a link tag, the sender replaces its local tag with a real MAC.
+ *   tags available   on sending             on receiving
+ *   no local tag     unchanged (has a MAC)  unchanged
+ *   local tag only   local tag → MAC        unchanged
+ *   both             local tag → link tag   link tag → local tag
  *
  * Invariants
  *   1. The local tag never leaves the process, and the link tag never leaves its TLS session.

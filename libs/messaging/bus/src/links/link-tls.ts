@@ -3,8 +3,8 @@
  *
  * These are client certificates: they have no host name, and are not marked for server
  * authentication. OpenSSL would reject such a certificate from the listening side, so the dialer
- * verifies it in `verifyListenerCertificate` instead. No host name is needed, because the link's own handshake,
- * which follows that of TLS, proves which process the peer is.
+ * verifies it in `verifyListenerCertificate` instead. No host name is needed, because the link's
+ * own handshake, which follows that of TLS, proves which process the peer is.
  */
 import { constants, X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
@@ -58,11 +58,13 @@ function isTrusted(
   isValid: (certificate: X509Certificate) => boolean,
 ): boolean {
   let certificate = first;
-  for (let i = 0; i < CHAIN_MAX && certificate !== undefined && isValid(certificate); i++) {
+  for (let depth = 0; depth < CHAIN_MAX; depth++) {
+    if (certificate === undefined || !isValid(certificate)) return false;
     const presented = certificate;
     if (authorities.some((each) => isValid(each) && hasSigned(each, presented))) return true;
-    const next: X509Certificate | undefined = certificate.issuerCertificate;
-    certificate = next !== undefined && hasSigned(next, certificate) ? next : undefined;
+    const issuer: X509Certificate | undefined = certificate.issuerCertificate;
+    if (issuer === undefined || !hasSigned(issuer, certificate)) return false;
+    certificate = issuer;
   }
   return false;
 }

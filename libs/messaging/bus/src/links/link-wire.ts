@@ -164,11 +164,14 @@ export class PieceReader {
     while (bytes.length - pieceStart >= LENGTH_BYTES) {
       const length = reader.u32();
       if (length > this.#pieceBytesMax) throw new DecodeError('a piece that is too long');
-      this.#neededBytes = LENGTH_BYTES + length;
-      if (bytes.length - pieceStart < this.#neededBytes) break;
+      const pieceBytes = LENGTH_BYTES + length;
+      const isIncomplete = bytes.length - pieceStart < pieceBytes;
+      if (isIncomplete) {
+        this.#neededBytes = pieceBytes;
+        break;
+      }
       pieces.push(reader.raw(length));
-      pieceStart += this.#neededBytes;
-      this.#neededBytes = LENGTH_BYTES;
+      pieceStart += pieceBytes;
     }
     this.#bufferedChunks = pieceStart === bytes.length ? [] : [bytes.subarray(pieceStart)];
     this.#bufferedBytes = bytes.length - pieceStart;

@@ -184,12 +184,15 @@ export class LinkedBus implements Bus {
     const isIdle = this.#options.hasBeats === true && nowMs - peer.usedAtMs > IDLE_MS;
     peer.usedAtMs = nowMs;
     const link = peer.currentLink;
-    // If the link is full, the send fails. The fallback bus is not tried, because the message would
-    // overtake those still queued on the link.
-    if (link?.isResponsive === true && !isIdle)
-      return this.#countIfSentDirectly(link.send(message));
-    if (link === undefined && !isIdle) peer.dial(nowMs);
-    if (this.#sendViaFallback(message)) return true;
+    if (!isIdle) {
+      // If the link is full, the send fails. The fallback bus is not tried, because the message
+      // would overtake those still queued on the link.
+      if (link?.isResponsive === true) return this.#countIfSentDirectly(link.send(message));
+      // Open a link for later messages.
+      if (link === undefined) peer.dial(nowMs);
+    }
+    const isSent = this.#sendViaFallback(message);
+    if (isSent) return true;
     // The fallback bus has refused the message, so try even an idle or suspect link.
     return link !== undefined && this.#countIfSentDirectly(link.send(message));
   }

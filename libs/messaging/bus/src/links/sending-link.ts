@@ -4,9 +4,9 @@
  *
  * Invariants
  *   1. At most `WINDOW_BYTES` are unacknowledged. Beyond that `send` returns false.
- *   2. After waiting `ackTimeoutMs` for a receipt, the link is suspect (`isResponsive` is false) until
- *      one arrives. After waiting `DEAD_AFTER_MS`, the link is closed. In both cases, up to `KEPT_BYTES_MAX`
- *      of the unacknowledged messages go to `onPossiblyLost`.
+ *   2. After `ackTimeoutMs` without an awaited receipt, the link is suspect: `isResponsive` is
+ *      false until a receipt arrives. After `DEAD_AFTER_MS`, the link is closed. In both cases, up
+ *      to `KEPT_BYTES_MAX` of the unacknowledged messages go to `onPossiblyLost`.
  *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
  */
 import type { Socket } from 'node:net';
@@ -65,7 +65,7 @@ export class SendingLink {
   #isSuspect = false;
   /** Buffers queued in this turn of the event loop, which are sent in one write. */
   #unwritten: Uint8Array[] = [];
-  #isFinished = false;
+  #isClosedGracefully = false;
   #closeReason: LinkFault = 'hung-up';
 
   constructor({ socket, frames }: AuthenticatedLink, options: SendingOptions) {
@@ -104,9 +104,9 @@ export class SendingLink {
     this.#socket.destroy();
   }
 
-  /** Flushes and closes the connection, without passing unacknowledged messages to `onPossiblyLost`. */
+  /** Flushes and closes, without passing unacknowledged messages to `onPossiblyLost`. */
   flushAndClose(): void {
-    this.#isFinished = true;
+    this.#isClosedGracefully = true;
     this.#flush();
     this.#socket.end();
     const drainTimer = setTimeout(() => this.#socket.destroy(), DRAIN_MS);
@@ -169,15 +169,15 @@ export class SendingLink {
       this.#isSuspect = true;
       this.#reportPossiblyLost();
     }
-    // A suspect link is checked every `ackTimeoutMs`, not only at `DEAD_AFTER_MS`: a receipt may clear the
-    // suspicion meanwhile, and the next stall must be noticed in time too.
+    // A suspect link is checked every `ackTimeoutMs`, not only at `DEAD_AFTER_MS`: a receipt may
+    // clear the suspicion meanwhile, and the next stall must be noticed in time too.
     const limitMs = this.#isSuspect ? DEAD_AFTER_MS : ackTimeoutMs;
     this.#scheduleCheck(Math.min(limitMs - waitedMs, ackTimeoutMs));
   }
 
   #onClose(): void {
     clearTimeout(this.#timer);
-    if (!this.#isFinished) this.#reportPossiblyLost();
+    if (!this.#isClosedGracefully) this.#reportPossiblyLost();
     this.#options.onClosed(this.#closeReason);
   }
 

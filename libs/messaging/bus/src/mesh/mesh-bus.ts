@@ -9,7 +9,8 @@
  *   1. A process does not receive its own messages.
  *   2. A request goes to one process, once. NO_RESPONDERS means that none has seen it.
  *   3. If two processes have the same name, the first keeps it as long as it acknowledges messages.
- *   4. `status` is 'connected' while more than half of the members are reachable, this process included.
+ *   4. `status` is 'connected' while more than half of the members are reachable, this process
+ *      included.
  */
 import {
   type Bus,
@@ -64,9 +65,9 @@ const ACK_TIMEOUT_MS = 1_000;
 const RECEIPT_DELAY_MS = 250;
 const REDIAL_MS = 250;
 /**
- * Maximum redial interval for a member that is down. A member that has lost its disk learns from
- * these dials that a cluster exists. The interval is short, so that a dial arrives before that
- * member starts serving an empty store.
+ * Maximum redial interval for a member that is down. A member that restarts with an empty disk
+ * would soon serve an empty store, unless a dial shows it that a cluster exists. The interval is
+ * short, so that the dial comes first.
  */
 const REDIAL_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
 
@@ -105,8 +106,10 @@ export class MeshBus implements Bus {
   get status(): BusStatus {
     if (this.#isClosed) return 'closed';
     const { otherMembers } = this.#options.peers;
-    const reached = otherMembers.filter((name) => this.canReach(name)).length;
-    return 2 * (reached + 1) > otherMembers.length + 1 ? 'connected' : 'disconnected';
+    // Both counts include this process.
+    const memberCount = 1 + otherMembers.length;
+    const reachableCount = 1 + otherMembers.filter((name) => this.canReach(name)).length;
+    return reachableCount > memberCount / 2 ? 'connected' : 'disconnected';
   }
 
   /** The number of processes that this process can send to. */
@@ -124,15 +127,16 @@ export class MeshBus implements Bus {
     if (this.#isClosed) return false;
     // The request id is 0, because this is not a request.
     const header = encodeMeshHeader(MeshKind.publish, 0, subject);
-    let hasFailedSend = false;
+    let hasSubscribers = false;
     let hasSent = false;
     for (const [peer, subjects] of this.#interests) {
       if (!subjects.has(subject)) continue;
-      if (this.#send(peer, header, payload)) hasSent = true;
-      else hasFailedSend = true;
+      hasSubscribers = true;
+      const isSent = this.#send(peer, header, payload);
+      hasSent ||= isSent;
     }
     // Fail only if there are subscribers and none of them could be reached.
-    return hasSent || !hasFailedSend;
+    return hasSent || !hasSubscribers;
   }
 
   request(subject: string, outgoing: Payload, timeoutMs: number): Promise<Uint8Array> {
@@ -160,7 +164,8 @@ export class MeshBus implements Bus {
     this.#announceInterest();
     return {
       unsubscribe: () => {
-        if (!handlers.delete(subscription) || handlers.size > 0) return;
+        const wasSubscribed = handlers.delete(subscription);
+        if (!wasSubscribed || handlers.size > 0) return;
         if (this.#handlers.get(subject) === handlers) this.#handlers.delete(subject);
         this.#announceInterest();
       },
@@ -193,9 +198,10 @@ export class MeshBus implements Bus {
     return undefined;
   }
 
-  #send(peer: string, subject: string, payload: Uint8Array): boolean {
+  /** `header`, an encoded `MeshHeader`, travels in the subject field of the link's message. */
+  #send(peer: string, header: string, payload: Uint8Array): boolean {
     const link = this.#links.get(peer)?.currentLink;
-    return link !== undefined && link.send({ subject, payload });
+    return link !== undefined && link.send({ subject: header, payload });
   }
 
   // --- links ------------------------------------------------------------------------------------
@@ -352,8 +358,8 @@ export class MeshBus implements Bus {
         this.#send(from, encodeMeshHeader(MeshKind.answer, id), answer);
       isUnanswered = false;
     };
-    if (this.#deliver(subject, payload, respond)) return;
-    this.#send(from, encodeMeshHeader(MeshKind.none, id), EMPTY);
+    const hasSubscribers = this.#deliver(subject, payload, respond);
+    if (!hasSubscribers) this.#send(from, encodeMeshHeader(MeshKind.none, id), EMPTY);
   }
 
   /**

@@ -1,6 +1,10 @@
 /**
- * The processes of a mesh and their link addresses. Both lanes (traffic classes) of a process share
- * one list.
+ * The address book of a mesh, in which processes connect directly to each other, without NATS. Both
+ * lanes of a process share it. A process may move, and its address is learned in three ways:
+ *   - `recordReached`: we have connected to the process. This replaces the known address.
+ *   - `recordVisit`: the process has connected to us. This replaces the known address too.
+ *   - `recordReported`: a third process has named the address. The report may be outdated, so it
+ *     never replaces a known address.
  *
  * Invariant: a process that has departed (was removed from the cluster) is not dialled, even if
  * others still report its address. The exception is a "visit": if the departed process connects to
@@ -44,7 +48,6 @@ export class MeshPeers {
     return this.#endpoints;
   }
 
-  /** Records an address at which the process was reached. */
   recordReached(name: string, endpoint: LinkEndpoint): void {
     if (!this.#departed.has(name)) this.#record(name, endpoint);
   }
@@ -79,7 +82,7 @@ export class MeshPeers {
     else if (!isSame(known, endpoint)) this.#alternativeEndpoints.set(name, endpoint);
   }
 
-  /** The address to dial next. Takes turns between the known address and the alternative, if there is one. */
+  /** The address to dial next: the alternative, if there is one, and the known address in turns. */
   nextEndpoint(name: string): LinkEndpoint | undefined {
     const reported = this.#alternativeEndpoints.get(name);
     if (reported === undefined) return this.#endpoints.get(name);

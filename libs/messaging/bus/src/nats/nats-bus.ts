@@ -11,6 +11,9 @@
  *      handled.
  *   4. A handler that throws has a bug, and ends the process.
  *
+ * A connection can die without closing. `Liveness` checks for that: often while the connection has
+ * activity, and rarely while it is idle.
+ *
  * The bus logs nothing. Events for an operator go to `onEvent`, once per occurrence.
  */
 import type { Socket } from 'node:net';
@@ -75,9 +78,8 @@ export type BusEvent =
 
 export interface NatsBusOptions extends NatsConnectOptions {
   /**
-   * Set if this connection carries heartbeats even while the process is idle. Normally every send
-   * counts as activity, which makes liveness checks more frequent. With this option, sends do not
-   * count, so the connection can still become idle.
+   * Set if this connection carries heartbeats even while the process is idle. Its sends then do not
+   * count as activity, or the connection would never become idle.
    */
   readonly hasBeats?: boolean;
   readonly onEvent?: (event: BusEvent) => void;
@@ -102,6 +104,8 @@ interface SubscriptionEntry {
   natsSubscription: Subscription | undefined;
 }
 
+/** The reply subject of a message that expects no answer. */
+const NO_REPLY = '';
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const CLOSE_FLUSH_MS_MAX = 500;
 const RECONNECTING_EVENT_MS = 10_000;
@@ -188,7 +192,7 @@ export class NatsBus implements Bus {
   }
 
   publish(subject: string, payload: Payload): boolean {
-    return this.#send(subject, '', payload);
+    return this.#send(subject, NO_REPLY, payload);
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
@@ -243,10 +247,7 @@ export class NatsBus implements Bus {
     return this.#closing;
   }
 
-  /**
-   * Returns false if the message is dropped. `replySubject` is the subject for the answer, or '' if no
-   * answer is expected.
-   */
+  /** Returns false if the message is dropped. */
   #send(subject: string, replySubject: string, outgoing: Payload): boolean {
     const payload = payloadBytes(outgoing);
     assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
@@ -293,10 +294,10 @@ export class NatsBus implements Bus {
   #deliver(subject: string, message: Msg, handler: Handler): void {
     if (this.#closing !== undefined) return;
     this.#counters.delivered += 1;
-    const replySubject = message.reply ?? '';
-    const isRequest = replySubject !== '';
+    const replySubject = message.reply ?? NO_REPLY;
+    const isRequest = replySubject !== NO_REPLY;
     const respond = isRequest
-      ? (answer: Payload): void => void this.#send(replySubject, '', answer)
+      ? (answer: Payload): void => void this.#send(replySubject, NO_REPLY, answer)
       : ignore;
     try {
       handler({ subject, payload: message.data, isRequest, respond });

@@ -171,6 +171,7 @@ export async function findTlsFault({
  */
 async function dialUntil(options: NatsConnectOptions, deadline: number): Promise<Connected> {
   let cause: unknown;
+  // Set if the previous dial was refused.
   let refusal: BusConnectError | undefined;
   for (;;) {
     const attempt = dialOnce(options);
@@ -180,13 +181,14 @@ async function dialUntil(options: NatsConnectOptions, deadline: number): Promise
     try {
       return await withTimeout(attempt, leftMs);
     } catch (error) {
-      const wasPreviousDialRefused = refusal !== undefined;
       cause = error;
-      // A dial cut short by the deadline proves nothing, so the previous refusal is kept.
-      const keptRefusal: BusConnectError | undefined =
-        error instanceof DialTimeout ? refusal : undefined;
-      refusal = (await refusalOf(error, options)) ?? keptRefusal;
-      if (refusal !== undefined && wasPreviousDialRefused) break;
+      const newRefusal = await refusalOf(error, options);
+      if (refusal !== undefined) {
+        if (newRefusal !== undefined) throw newRefusal;
+        // A dial cut short by the deadline proves nothing, so the previous refusal stands.
+        if (error instanceof DialTimeout) throw refusal;
+      }
+      refusal = newRefusal;
     }
     const waitMs = randomReconnectWaitMs();
     if (performance.now() + waitMs >= deadline) break;

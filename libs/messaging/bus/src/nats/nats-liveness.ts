@@ -1,7 +1,7 @@
 /**
  * Detects a dead connection to a nats-server, by monitoring incoming bytes. A check (a tick) runs
- * every 500 ms. If hardly anything arrives and the connection is not used, checks run only every 5
- * s, so that an idle process can sleep.
+ * every 500 ms. If hardly anything arrives and the connection is not used, checks run only every
+ * 5 s, so that an idle process can sleep.
  *
  * A ping is sent if nothing arrived since the last check, and every 2 s in any case. The connection
  * counts as dead in two cases:
@@ -32,12 +32,14 @@ export class Liveness {
   readonly #onDead: () => void;
   #socket: Socket | undefined;
   #bytesSeen = 0;
+  /** Consecutive checks that have found no new byte. */
   #silentTicks = 0;
   #ticksSincePing = 0;
-  /** Number of pings without an answer, and the number of checks since the last answer. */
   #unansweredPings = 0;
+  /** Checks that have found a ping unanswered since the last pong. */
   #unansweredTicks = 0;
   #timer: NodeJS.Timeout | undefined;
+  /** True while checks run only every `IDLE_TICK_MS`. */
   #isIdle = false;
   /** Whether the connection was used since the newest ping. */
   #wasUsedSincePing = false;
@@ -77,14 +79,10 @@ export class Liveness {
     this.#scheduleCheck(this.#socket);
   }
 
-  /**
-   * One check. Reports a dead connection, or else sends a ping if one is due and schedules the next
-   * check.
-   */
   #tick(socket: Socket): void {
     const newBytes = socket.bytesRead - this.#bytesSeen;
-    this.#silentTicks = newBytes === 0 ? this.#silentTicks + 1 : 0;
     this.#bytesSeen = socket.bytesRead;
+    this.#silentTicks = newBytes === 0 ? this.#silentTicks + 1 : 0;
     this.#unansweredTicks = this.#unansweredPings === 0 ? 0 : this.#unansweredTicks + 1;
     if (this.#silentTicks >= SILENT_TICKS_MAX || this.#unansweredTicks >= UNANSWERED_TICKS_MAX) {
       this.#onDead();
@@ -94,12 +92,16 @@ export class Liveness {
     const elapsedTicks = this.#isIdle ? IDLE_TICK_MS / TICK_MS : 1;
     this.#ticksSincePing += elapsedTicks;
     const isQuiet = newBytes < IDLE_BYTES_PER_TICK * elapsedTicks;
-    // Also ping if the connection was used but little has arrived. The pending ping keeps the
-    // connection from counting as idle, so the frequent checks continue.
-    const isPingDue = this.#ticksSincePing >= PING_TICKS || (isQuiet && this.#wasUsedSincePing);
-    if (this.#silentTicks > 0 || isPingDue) this.#ping(socket);
+    if (this.#needsPing(isQuiet)) this.#ping(socket);
+    // The checks stay frequent until every ping is answered.
     this.#isIdle = isQuiet && this.#unansweredPings === 0;
     this.#scheduleCheck(socket);
+  }
+
+  #needsPing(isQuiet: boolean): boolean {
+    if (this.#silentTicks > 0 || this.#ticksSincePing >= PING_TICKS) return true;
+    // A connection that was used must answer a ping before it may become idle.
+    return isQuiet && this.#wasUsedSincePing;
   }
 
   #scheduleCheck(socket: Socket): void {

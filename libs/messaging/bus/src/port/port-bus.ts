@@ -20,6 +20,8 @@ import { PendingRequests } from '../pending-requests.ts';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
 
+/** Fills a numeric field that an operation does not use. */
+const UNUSED = 0;
 const EMPTY = new Uint8Array(0);
 const FAILURE_MESSAGES: Readonly<Record<BusErrorCode, string>> = {
   NO_RESPONDERS: 'no subscribers',
@@ -49,9 +51,9 @@ export class PortBus implements Bus {
     return this.#isClosed ? 'closed' : this.#channel.status;
   }
 
-  /** Returns true even if the other thread's bus is disconnected, because it may have local subscribers. */
+  /** Returns true even if the real bus is disconnected, because it may have local subscribers. */
   publish(subject: string, payload: Payload): boolean {
-    return this.#send(PortOperation.publish, 0, 0, subject, payloadBytes(payload));
+    return this.#send(PortOperation.publish, UNUSED, UNUSED, subject, payloadBytes(payload));
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
@@ -90,23 +92,19 @@ export class PortBus implements Bus {
     this.#channel.close();
   }
 
-  #sendControl(kind: PortOperation, id = 0, subject = ''): void {
-    this.#channel.send(kind, id, 0, subject, EMPTY);
+  #sendControl(kind: PortOperation, id: number = UNUSED, subject = ''): void {
+    this.#channel.send(kind, id, UNUSED, subject, EMPTY);
   }
 
-  /**
-   * Sends an operation with a payload. `id` identifies the request that is made or answered, and
-   * `detail` is the timeout of a request. Each is 0 for operations that do not use it.
-   */
   #send(
     kind: PortOperation,
-    id: number,
-    detail: number,
+    requestId: number,
+    timeoutMs: number,
     subject: string,
     payload: Uint8Array,
   ): boolean {
-    assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
-    return !this.#isClosed && this.#channel.send(kind, id, detail, subject, payload);
+    assertFitsFrame(payload);
+    return !this.#isClosed && this.#channel.send(kind, requestId, timeoutMs, subject, payload);
   }
 
   /**
@@ -123,19 +121,22 @@ export class PortBus implements Bus {
     } else this.#deliver(id, detail, payload);
   }
 
-  /** `token` identifies the request to the other side, or is 0 if no answer is expected. */
+  /** `token` identifies the request to the other side, if an answer is expected. */
   #deliver(subscription: number, token: number, payload: Uint8Array): void {
     const subscribed = this.#subscriptions.get(subscription);
     if (subscribed === undefined) return;
     const { subject, handler } = subscribed;
+    const isRequest = token !== UNUSED;
     const respond = (sent: Payload): void => {
       const answer = payloadBytes(sent);
-      // An answer to a message that is not a request is dropped, but gets the same size check as in
-      // `#send`.
-      if (token === 0)
-        assert(answer.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
-      else this.#send(PortOperation.respond, token, 0, '', answer);
+      if (isRequest) this.#send(PortOperation.respond, token, UNUSED, '', answer);
+      // An answer to a published message is dropped, but its size is still checked.
+      else assertFitsFrame(answer);
     };
-    handler({ subject, payload, isRequest: token !== 0, respond });
+    handler({ subject, payload, isRequest, respond });
   }
+}
+
+function assertFitsFrame(payload: Uint8Array): void {
+  assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }

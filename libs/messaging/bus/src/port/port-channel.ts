@@ -84,7 +84,10 @@ export class PortChannel {
    * difference correct when the counters wrap around.
    */
   get waitingBytes(): number {
-    return ((this.#sentBytes - Atomics.load(this.#shared, 1 - this.#side)) | 0) + this.#queueBytes;
+    const otherSide = 1 - this.#side;
+    const consumedBytes = Atomics.load(this.#shared, otherSide);
+    const inTransitBytes = (this.#sentBytes - consumedBytes) | 0;
+    return inTransitBytes + this.#queueBytes;
   }
 
   /** The payload must not change afterwards. Returns false if the channel is closed or full. */
