@@ -19,6 +19,9 @@ const BATCH_FORMAT = 1;
 const ENTRY_FORMAT = 2;
 const ENTRY_FORMAT_WITHOUT_EPOCH = 1;
 const ENTRY_FORMAT_CONFIGURATION = 3;
+/** The `u32` length in front of each command and each batch. */
+const LENGTH_BYTES = 4;
+const ENTRY_HEADER_BYTES = 1 + 8 + 4 + 2;
 const BATCH_HEADER_BYTES = 1 + 8 + 8 + 8 + 2;
 const COMMAND_COUNT_OFFSET = BATCH_HEADER_BYTES - 2;
 
@@ -46,7 +49,7 @@ export function appendCommand(writer: ByteWriter, encode: (writer: ByteWriter) =
   const lengthOffset = writer.length;
   writer.u32(0);
   encode(writer);
-  writer.patchU32(lengthOffset, writer.length - lengthOffset - 4);
+  writer.patchU32(lengthOffset, writer.length - lengthOffset - LENGTH_BYTES);
 }
 
 /**
@@ -55,10 +58,10 @@ export function appendCommand(writer: ByteWriter, encode: (writer: ByteWriter) =
  */
 export function isProposableBatch(batch: Uint8Array): boolean {
   // The batch and its 4-byte length must fit an otherwise empty entry.
-  if (batch.length > Limits.entryBytesMax - ENTRY_HEADER_BYTES - 4) return false;
+  if (batch.length > Limits.entryBytesMax - ENTRY_HEADER_BYTES - LENGTH_BYTES) return false;
   const reader = new ByteReader(batch);
   try {
-    const { commands } = header(reader);
+    const { commands } = readBatchHeader(reader);
     if (commands === 0 || commands > Limits.batchCommandsMax) return false;
     for (let i = 0; i < commands; i++) reader.bytes32();
     return reader.remaining === 0;
@@ -70,14 +73,14 @@ export function isProposableBatch(batch: Uint8Array): boolean {
 
 export function decodeBatch(batch: Uint8Array): Batch {
   const reader = new ByteReader(batch);
-  const { session, batchNo, doneBelow, commands: count } = header(reader);
+  const { session, batchNo, doneBelow, commands: count } = readBatchHeader(reader);
   const commands: Command[] = [];
   for (let i = 0; i < count; i++) commands.push(decodeCommand(reader.bytes32()));
   reader.end();
   return { session, batchNo, doneBelow, commands };
 }
 
-function header(reader: ByteReader): BatchHeader {
+function readBatchHeader(reader: ByteReader): BatchHeader {
   if (reader.u8() !== BATCH_FORMAT) throw new DecodeError('unknown batch format');
   return {
     session: reader.u64(),
@@ -94,8 +97,6 @@ function commandCountOf(batch: Uint8Array): number {
   );
 }
 
-const ENTRY_HEADER_BYTES = 1 + 8 + 4 + 2;
-
 export interface EntryHeader {
   readonly stamp: LogTimeMs;
   /** The epoch of the stream that archives the log from this entry on. Never decreases along the log. */
@@ -111,7 +112,7 @@ export function encodeEntryBody(
   batches: readonly Uint8Array[],
 ): Uint8Array {
   let bytes = ENTRY_HEADER_BYTES;
-  for (const batch of batches) bytes += 4 + batch.length;
+  for (const batch of batches) bytes += LENGTH_BYTES + batch.length;
   const writer = new ByteWriter(bytes).u8(ENTRY_FORMAT).u64(stamp).u32(epoch).u16(batches.length);
   for (const batch of batches) writer.bytes32(batch);
   return writer.finish();
@@ -173,7 +174,7 @@ export function countBatchesThatFit(batches: readonly Uint8Array[]): number {
   let commands = 0;
   let batchCount = 0;
   for (const batch of batches) {
-    bytes += 4 + batch.length;
+    bytes += LENGTH_BYTES + batch.length;
     commands += commandCountOf(batch);
     const exceedsLimit = bytes > Limits.entryBytesMax || commands > Limits.entryCommandsMax;
     if (batchCount > 0 && exceedsLimit) break;

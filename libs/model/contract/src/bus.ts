@@ -38,15 +38,16 @@ export interface Bus {
    */
   publish: (subject: string, payload: Payload) => boolean;
   /**
-   * Publishes and waits for the first answer. Rejects with `BusError`. NO_RESPONDERS (no subscriber) and NOT_SENT (the bytes
-   * were not handed over) mean that no process has seen the request. TIMEOUT means that no answer came; the request may have
-   * been carried out.
+   * Publishes and waits for the first answer. Rejects with `BusError`:
+   *   - NO_RESPONDERS (no subscriber) or NOT_SENT (the bytes were not handed over): no process has
+   *     seen the request.
+   *   - TIMEOUT: no answer came. The request may have been carried out.
    */
   request: (subject: string, payload: Payload, timeoutMs: number) => Promise<Payload>;
   /** Messages from one sender on one subject arrive in the order in which they were published. */
   subscribe(subject: string, handler: (message: BusMessage) => void): BusSubscription;
   /**
-   * Closes the connection and opens a new one, for a caller that knows it to be dead although it looks alive. Subscriptions are
+   * Replaces a connection that looks alive, but that the caller knows to be dead. Subscriptions are
    * restored. Requests in progress end as TIMEOUT. No effect on a bus without a connection.
    */
   reconnect(): void;

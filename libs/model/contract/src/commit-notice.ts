@@ -1,6 +1,6 @@
 /**
- * A leader's notice to a follower that entries are committed. The follower passes them from its own log to the storage of
- * its process, so they do not cross the network a second time (ADR 34).
+ * A leader's notice to a follower that entries are committed. The follower passes them from its own
+ * log to the storage of its process, so they do not cross the network a second time (ADR 34).
  *
  *   u64 cluster tag · u64 first index · u64 last index · u64 last term · u16 routes × route
  */

@@ -4,11 +4,15 @@
  * revision. If the sums differ, it tells them to check their own data. Sent only when the feature
  * level of the state is 5 or higher.
  *
- *   request: u8 1 · u64 cluster tag · u64 index · u64 revision · u64 oldest revision · u32 pairs · u32 bytes · u16+from     sum
- *            u8 2 · u64 cluster tag · u64 revision · u16+from                        look (check your data): no reply
- *   reply:   u8 1 · u32 pairs · u32 hash                                             the sum
- *            u8 2                                                                  unavailable
- *            u8 3 · u64 ms since                                                   no majority
+ * Requests
+ *   sum          u8 1 · u64 cluster tag · u64 index · u64 revision · u64 oldest revision
+ *                · u32 pairs · u32 bytes · u16+from
+ *   look         u8 2 · u64 cluster tag · u64 revision · u16+from
+ *
+ * `look` means "check your data", and gets no reply. Replies to `sum`:
+ *   sum          u8 1 · u32 pairs · u32 hash
+ *   unavailable  u8 2
+ *   no-majority  u8 3 · u64 ms since
  *
  * What a sum covers is defined in `state-machine`.
  */
@@ -73,19 +77,22 @@ export type CompareReply =
 const PAIRS_MAX = 100_000;
 const BYTES_MAX = 16 * 1024 * 1024;
 
+const RequestKind = { sum: 1, look: 2 } as const;
+const ReplyKind = { sum: 1, unavailable: 2, noMajority: 3 } as const;
+
 export function encodeCompareRequest(request: CompareRequest): Uint8Array {
   // The fixed fields of a `sum` request, the larger of the two kinds, take 43 bytes.
   const writer = new ByteWriter(43 + request.from.length);
   if (request.kind === 'look') {
     return writer
-      .u8(2)
+      .u8(RequestKind.look)
       .u64(request.clusterTag)
       .u64(request.revision)
       .bytes16(request.from)
       .finish();
   }
   return writer
-    .u8(1)
+    .u8(RequestKind.sum)
     .u64(request.clusterTag)
     .u64(request.index)
     .u64(request.revision)
@@ -107,10 +114,10 @@ export function decodeCompareRequest(body: Uint8Array): CompareRequest {
 function readRequest(reader: ByteReader): CompareRequest {
   const kind = reader.u8();
   const clusterTag = reader.u64();
-  if (kind === 2) {
+  if (kind === RequestKind.look) {
     return { kind: 'look', clusterTag, revision: revision(reader.u64()), from: reader.bytes16() };
   }
-  if (kind !== 1) throw new DecodeError('unknown comparison');
+  if (kind !== RequestKind.sum) throw new DecodeError('unknown comparison');
   const request = {
     kind: 'sum',
     clusterTag,
@@ -128,9 +135,10 @@ function readRequest(reader: ByteReader): CompareRequest {
 }
 
 export function encodeCompareReply(reply: CompareReply): Uint8Array {
-  if (reply.kind === 'unavailable') return Uint8Array.of(2);
-  if (reply.kind === 'no-majority') return new ByteWriter(9).u8(3).u64(reply.sinceMs).finish();
-  return new ByteWriter(9).u8(1).u32(reply.pairs).u32(reply.hash).finish();
+  if (reply.kind === 'unavailable') return Uint8Array.of(ReplyKind.unavailable);
+  if (reply.kind === 'no-majority')
+    return new ByteWriter(9).u8(ReplyKind.noMajority).u64(reply.sinceMs).finish();
+  return new ByteWriter(9).u8(ReplyKind.sum).u32(reply.pairs).u32(reply.hash).finish();
 }
 
 export function decodeCompareReply(body: Uint8Array): CompareReply {
@@ -142,11 +150,11 @@ export function decodeCompareReply(body: Uint8Array): CompareReply {
 
 function readReply(reader: ByteReader): CompareReply {
   switch (reader.u8()) {
-    case 1:
+    case ReplyKind.sum:
       return { kind: 'sum', pairs: reader.u32(), hash: reader.u32() };
-    case 2:
+    case ReplyKind.unavailable:
       return { kind: 'unavailable' };
-    case 3:
+    case ReplyKind.noMajority:
       return { kind: 'no-majority', sinceMs: reader.u64() };
     default:
       throw new DecodeError('unknown reply to a comparison');

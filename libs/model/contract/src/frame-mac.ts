@@ -13,6 +13,7 @@ export const MAC_BYTES = 16;
 /** Above this size, OpenSSL's faster hash makes up for its setup. */
 const NATIVE_BYTES_MIN = 2_048;
 const BLOCK_BYTES = 64;
+const DIGEST_BYTES = 32;
 
 /** The constants of SHA-256 are the fractional bits of the roots of the first 64 primes. */
 const PRIMES: number[] = [];
@@ -66,6 +67,7 @@ export class FrameMac {
       const hmac = createHmac('sha256', this.#key).update(bytes.subarray(0, length));
       return hmac.digest().subarray(0, MAC_BYTES);
     }
+    // The inner hash continues after the inner pad: first the whole blocks, then the rest.
     for (let i = 0; i < 8; i++) state[i] = this.#innerPadState[i] as number;
     let at = 0;
     for (; at + BLOCK_BYTES <= length; at += BLOCK_BYTES) {
@@ -74,13 +76,14 @@ export class FrameMac {
     }
     loadBlock(bytes, at, length - at);
     hashLastBlock(length - at, BLOCK_BYTES + length);
+    // The outer hash continues after the outer pad. Its last block is the inner digest, then zeros.
     for (let i = 0; i < 8; i++) {
       words[i] = state[i] as number;
       words[i + 8] = 0;
       state[i] = this.#outerPadState[i] as number;
     }
-    // The outer hash, over the 32-byte inner digest that is now in `words`.
-    hashLastBlock(32, BLOCK_BYTES + 32);
+    hashLastBlock(DIGEST_BYTES, BLOCK_BYTES + DIGEST_BYTES);
+    // The MAC is the first half of the digest. Byte i is in word i / 4.
     for (let i = 0; i < MAC_BYTES; i++) result[i] = (state[i >> 2] as number) >>> shiftOf(i);
     return result;
   }
@@ -101,12 +104,12 @@ function stateAfter(block: Uint8Array): Int32Array {
   return state.slice();
 }
 
-/** Position of a block's byte in its big-endian word. */
+/** The shift of a byte within its big-endian word: 24, 16, 8, 0, 24, … for bytes 0, 1, 2, … */
 function shiftOf(byte: number): number {
   return 24 - 8 * (byte & 3);
 }
 
-/** Fills the block with `count` bytes, then zeros. */
+/** Fills the current block in `words` with `count` bytes, then zeros. */
 function loadBlock(bytes: Uint8Array, at: number, count: number): void {
   const wholeWords = count >> 2;
   for (let i = 0, from = at; i < wholeWords; i++, from += 4) {

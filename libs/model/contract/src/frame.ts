@@ -359,25 +359,21 @@ export class FrameCodec {
       if (!kinds.includes(kind)) return FrameRefusal.kind;
       const incarnation = reader.u64();
       const atTerm = term(reader.u64());
-      const { localTag } = this.#identity;
-      // Look for a recent sender whose encoded names come next in the frame. `skipIfNext` consumes
-      // the bytes only if they match.
-      const recentSender = this.#recentSenders.find(({ bytes: names }) => reader.skipIfNext(names));
+      const recentSender = this.#readRecentSender(reader);
       const claimedSender = recentSender ?? this.#readNames(reader);
       if (claimedSender === undefined) return FrameRefusal.cluster;
       const body = reader.bytes32();
       if (reader.remaining !== MAC_BYTES) return FrameRefusal.malformed;
-      const isLocal = localTag !== undefined && endsWithTag(bytes, localTag);
-      const needsSecondSecret = !isLocal && !this.#mac.hasValidMac(bytes);
+      const authenticatedBy = this.#authenticate(bytes);
       const isArchived = kind === FrameKind.archive || kind === FrameKind.encryptedArchive;
-      if (needsSecondSecret && this.#secondMac?.hasValidMac(bytes) !== true) {
+      if (authenticatedBy === undefined) {
         return isArchived ? FrameRefusal.archiveMac : FrameRefusal.mac;
       }
       const { role, name } = claimedSender;
       if (role === undefined || !sendersOf[kind].includes(role)) return FrameRefusal.role;
       if (recentSender === undefined)
         this.#recentSenders = [claimedSender, ...this.#recentSenders].slice(0, RECENT_SENDERS_MAX);
-      if (needsSecondSecret && !isArchived) {
+      if (authenticatedBy === 'second-secret' && !isArchived) {
         const sender = `${role}/${name}`;
         this.#secondSecretCounts.set(sender, (this.#secondSecretCounts.get(sender) ?? 0) + 1);
       }
@@ -386,6 +382,19 @@ export class FrameCodec {
       if (error instanceof DecodeError) return FrameRefusal.malformed;
       throw error;
     }
+  }
+
+  /** Returns what proves that the frame is authentic, or undefined if nothing does. */
+  #authenticate(bytes: Uint8Array): 'local-tag' | 'first-secret' | 'second-secret' | undefined {
+    const { localTag } = this.#identity;
+    if (localTag !== undefined && endsWithTag(bytes, localTag)) return 'local-tag';
+    if (this.#mac.hasValidMac(bytes)) return 'first-secret';
+    return this.#secondMac?.hasValidMac(bytes) === true ? 'second-secret' : undefined;
+  }
+
+  /** Consumes the frame's names if they are those of a recent sender, and otherwise nothing. */
+  #readRecentSender(reader: ByteReader): SenderNames | undefined {
+    return this.#recentSenders.find(({ bytes }) => reader.skipIfNext(bytes));
   }
 
   /** Undefined for another cluster or group. */

@@ -1,4 +1,4 @@
-/** The reasons why a member can be unhealthy: their API codes, and their descriptions for operators. */
+/** Why a member can be unhealthy: the API's codes, and their descriptions for operators. */
 
 /** The directory at the data path is not the one that the process opened. */
 export type DirectoryFault = 'directory-missing' | 'directory-replaced';
@@ -6,7 +6,7 @@ export type DirectoryFault = 'directory-missing' | 'directory-replaced';
 /** The result of a process's probe of its own disk. */
 export type DiskFault = DirectoryFault | 'disk-stalled' | 'disk-failing';
 
-/** `stuck` means that the process answers the leader, is missing committed entries, and makes no progress. */
+/** `stuck`: the process answers the leader, lacks committed entries, and makes no progress. */
 export type MemberFault = DiskFault | 'disk-full' | 'stuck';
 
 export function isDirectoryFault(fault: string | null | undefined): fault is DirectoryFault {
@@ -65,6 +65,7 @@ function descriptionOf(fault: PartHealth['fault']): string | undefined {
  */
 export function faultLineOf(member: MemberHealth): string | undefined {
   const faults = describeMemberFaults(member);
+  if (faults.length === 0) return undefined;
   // Compare the descriptions without their first word, the service's name.
   const [first, second] = faults.map((fault) => fault.slice(fault.indexOf(' ') + 1));
   return first === second ? first : faults.join('; ');

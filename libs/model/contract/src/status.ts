@@ -1,6 +1,10 @@
 /**
- * The status that a node's consensus and storage report over the control plane. Processes of
- * feature level 1 neither send nor read the optional fields.
+ * The status that a node's consensus and storage report over the control plane.
+ *
+ * A status request also carries facts about its sender. Gateways do not know each other's names, so
+ * each reports to consensus, and finds the reports of the others in the answer.
+ *
+ * Processes of feature level 1 neither send nor read the optional fields.
  */
 
 import type { WorkLimit } from '@kvstore/state-machine';
@@ -30,7 +34,7 @@ export interface GatewayClaim {
   readonly formerSessions: readonly number[];
 }
 
-/** Whether a gateway's own configuration makes it ask for credentials, even in a store without users. */
+/** A gateway is protected if its configuration requires credentials, even without any users. */
 export interface Protection {
   readonly gateway: string;
   readonly isProtected: boolean;
@@ -114,8 +118,8 @@ export interface ConsensusStatus {
   /** The id of the `kvstore init` for which this process has founded the cluster. */
   readonly foundedBy?: string | undefined;
   /**
-   * If all of these nodes had empty disks, the process would found a new cluster with them, without
-   * `kvstore init`. The list includes its own node. Absent if the process never founds a cluster by
+   * The nodes, including its own, with which the process founds a cluster without `kvstore init`.
+   * That happens only if all their disks are empty. Absent if the process never founds a cluster by
    * itself, or is too old to report this.
    */
   readonly foundsWith?: readonly string[] | undefined;

@@ -1,4 +1,7 @@
-/** Encodes a minimal record for a key in a reserved namespace, which clients cannot read. */
+/**
+ * The store keeps internal data, such as index rows, under keys in reserved namespaces, which
+ * clients cannot read. These keys use the ordinary record format, but need few of its fields.
+ */
 import type { LogTimeMs, Revision } from '@kvstore/std';
 import type { Scratch } from './scratch.ts';
 import { encodeValueRecord } from './stored-record.ts';
@@ -6,7 +9,7 @@ import { encodeValueRecord } from './stored-record.ts';
 const NO_TIME = 0 as LogTimeMs;
 const NO_REVISION = 0 as Revision;
 
-/** All other fields are zero, which compresses well. */
+/** Encodes a record whose remaining fields are zero or empty, which compresses well. */
 export function encodeBareRecord(
   modRevision: Revision,
   updatedAt: LogTimeMs,

@@ -38,17 +38,16 @@ export class CompactionMarks {
       return this.#futureRevisionRejection(requestedRevision);
     // Reads have the same lower bound as watches, except that the current revision is always
     // readable.
-    return requestedRevision <
-      Math.min(this.#state.revision, this.oldestWatchableRevision(namespace))
-      ? this.#compactedRejection(namespace)
-      : undefined;
+    const oldestReadable = Math.min(this.#state.revision, this.oldestWatchableRevision(namespace));
+    return requestedRevision < oldestReadable ? this.#compactedRejection(namespace) : undefined;
   }
 
   /** Moves the mark to `requestedRevision`, or returns the reason why it cannot move. */
   advanceMark(namespace: string, requestedRevision: Revision): Rejected | undefined {
     const { revision, watermark } = this.#state;
     if (requestedRevision > revision) return this.#futureRevisionRejection(requestedRevision);
-    const isAlreadyCompacted = requestedRevision <= (this.#markOf(namespace) ?? -1);
+    const mark = this.#markOf(namespace);
+    const isAlreadyCompacted = mark !== undefined && requestedRevision <= mark;
     // A watermark of 0 means that retention has dropped nothing.
     const isDroppedByRetention = watermark > 0 && requestedRevision <= watermark;
     if (isAlreadyCompacted || isDroppedByRetention) return this.#compactedRejection(namespace);

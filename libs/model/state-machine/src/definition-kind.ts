@@ -34,7 +34,10 @@ export interface DefinitionKind {
    * change them.
    */
   readonly permissions: Readonly<Record<'read' | 'change', 'read' | 'write' | 'access'>>;
-  /** The text fields of administrative requests that the audit log records. List none that can hold a secret or a value. */
+  /**
+   * The text fields of administrative requests that the audit log records. List none that can hold
+   * a secret or a value.
+   */
   readonly audit: { readonly textFields: readonly string[] };
   /**
    * Encodes a definition's status: the data that the state machine maintains for it. Readers get
@@ -113,8 +116,8 @@ interface MirrorPolicy {
    */
   readonly isWritableWhenDemoted: boolean;
   /**
-   * Derives a definition's phase from the result of `encodeStatus`. A standby copies only definitions
-   * that are ready. Undefined if this kind is always ready.
+   * Derives a definition's phase from the result of `encodeStatus`. A standby copies only
+   * definitions that are ready. Undefined if this kind is always ready.
    */
   readonly phase: ((state: Uint8Array) => 'building' | 'ready' | 'failed') | undefined;
   /**

@@ -21,6 +21,9 @@ const ItemsMax = {
   clockEntry: 500,
 } as const;
 
+/** In place of the number of items left: this entry removes nothing more. */
+const STOP_FOR_THIS_ENTRY = 0;
+
 export interface ExpirerParts {
   readonly state: SystemState;
   readonly expiry: ExpiryIndex;
@@ -61,21 +64,21 @@ export class Expirer {
     const { keyspace } = this.#parts;
     let itemsLeft = itemsMax;
     while (itemsLeft > 0) {
-      // 'extended' means that the lease was kept alive, and has only been rescheduled.
       const lease = keyspace.leases.checkFirstDue();
       if (lease === undefined) return itemsLeft;
       if (lease === 'extended') {
+        // The lease was kept alive, and has only been rescheduled. That counts as one item.
         itemsLeft -= 1;
       } else {
         // Removing a large lease may take all the work that one entry is allowed, and so may a
         // command. Together they could exceed that limit, so a large lease waits for an entry
         // without commands.
         const isLarge = (lease.work ?? 0) > STEP_WORK_BUDGET;
-        if (isLarge && hasCommands) return 0;
+        if (isLarge && hasCommands) return STOP_FOR_THIS_ENTRY;
         const removedKeys = endLease(keyspace, lease, 'expire');
         itemsLeft -= 1 + removedKeys;
       }
-      if (keyspace.work.mustDeferFurtherWork) return 0;
+      if (keyspace.work.mustDeferFurtherWork) return STOP_FOR_THIS_ENTRY;
     }
     return itemsLeft;
   }

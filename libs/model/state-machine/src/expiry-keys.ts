@@ -24,7 +24,8 @@ export const ExpiryKind = {
 export type ExpiryKind = (typeof ExpiryKind)[keyof typeof ExpiryKind];
 
 const KINDS: ReadonlySet<unknown> = new Set(Object.values(ExpiryKind));
-const EXPIRY_ID_OFFSET = 11;
+/** Where each field of a key begins. A new array already has the 0 of the system space. */
+const Offset = { space: 0, table: 1, dueAt: 2, kind: 10, id: 11 } as const;
 
 /** The two expiry indexes. */
 export const ExpiryTable = { leases: System.leaseExpiry, others: System.expiry } as const;
@@ -36,19 +37,19 @@ export function expiryKey(
   id: Uint8Array,
   table: ExpiryTable = ExpiryTable.others,
 ): Uint8Array {
-  const bytes = new Uint8Array(EXPIRY_ID_OFFSET + id.length);
-  bytes[1] = table;
-  writeU64(bytes, 2, dueAt);
-  bytes[10] = kind;
-  bytes.set(id, EXPIRY_ID_OFFSET);
+  const bytes = new Uint8Array(Offset.id + id.length);
+  bytes[Offset.table] = table;
+  writeU64(bytes, Offset.dueAt, dueAt);
+  bytes[Offset.kind] = kind;
+  bytes.set(id, Offset.id);
   return bytes;
 }
 
 /** Returns the lower bound for a scan of the items that are due at `dueAt` or later. */
 export function expiryFrom(dueAt: number, table: ExpiryTable): Uint8Array {
-  const bytes = new Uint8Array(10);
-  bytes[1] = table;
-  writeU64(bytes, 2, dueAt);
+  const bytes = new Uint8Array(Offset.kind);
+  bytes[Offset.table] = table;
+  writeU64(bytes, Offset.dueAt, dueAt);
   return bytes;
 }
 
@@ -57,7 +58,7 @@ export function expiryEnd(table: ExpiryTable): Uint8Array {
 }
 
 export function dueAtOf(expiryIndexKey: Uint8Array): number {
-  return readU64(expiryIndexKey, 2);
+  return readU64(expiryIndexKey, Offset.dueAt);
 }
 
 export interface ExpiryItem {
@@ -68,10 +69,10 @@ export interface ExpiryItem {
 
 /** The returned `id` is a view into `bytes`, not a copy. Throws `DecodeError`. */
 export function decodeExpiryKey(bytes: Uint8Array): ExpiryItem {
-  const kind = bytes[10];
+  const kind = bytes[Offset.kind];
   if (
-    bytes[0] !== Space.system ||
-    (bytes[1] !== ExpiryTable.others && bytes[1] !== ExpiryTable.leases)
+    bytes[Offset.space] !== Space.system ||
+    (bytes[Offset.table] !== ExpiryTable.others && bytes[Offset.table] !== ExpiryTable.leases)
   ) {
     throw new DecodeError('no key of an expiry index');
   }
@@ -79,6 +80,6 @@ export function decodeExpiryKey(bytes: Uint8Array): ExpiryItem {
   return {
     dueAt: dueAtOf(bytes),
     kind: kind as ExpiryKind,
-    id: bytes.subarray(EXPIRY_ID_OFFSET),
+    id: bytes.subarray(Offset.id),
   };
 }

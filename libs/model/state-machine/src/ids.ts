@@ -6,10 +6,10 @@
  * entries. So the base is then moved far ahead. Otherwise the id of a lost lease could be issued
  * again, and its former holder could renew or revoke another client's lease.
  *
- * A store does not always know that ids were issued before: its directory may be an older copy, or
- * it may be a new store that is not restored yet. The base has not moved in those cases, but the
- * clock has. So the ids of sessions, leases and uploads also grow with log time: each new id is
- * above the base plus `elapsedIds` (ADR 31).
+ * The base does not move if a store is unaware of the earlier ids: its directory may be an older
+ * copy, or it may be a new store that is not restored yet. So the ids of sessions, leases and
+ * uploads also grow with log time: each new id is above the base plus `elapsedIds` (ADR 31). A copy
+ * from Monday that is started on Friday thus skips the ids that were issued in between.
  */
 import type { LogTimeMs } from '@kvstore/std';
 
@@ -47,7 +47,8 @@ export function elapsedIds(time: LogTimeMs): number {
  */
 export function idBaseAfter(lastId: number, randomBelow: (bound: number) => number): number {
   // Use only a fraction of the remaining range, to leave room for later restores.
-  const room = Math.max(1, Math.floor((ID_BASE_MAX - lastId) / 1_000));
-  const base = lastId + Math.min(SKIPPED_IDS, room) + randomBelow(Math.min(RANDOM_SKIP_MAX, room));
-  return Math.min(base, ID_BASE_MAX);
+  const skipMax = Math.max(1, Math.floor((ID_BASE_MAX - lastId) / 1_000));
+  const fixedSkip = Math.min(SKIPPED_IDS, skipMax);
+  const randomSkip = randomBelow(Math.min(RANDOM_SKIP_MAX, skipMax));
+  return Math.min(lastId + fixedSkip + randomSkip, ID_BASE_MAX);
 }

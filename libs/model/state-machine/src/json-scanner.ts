@@ -6,6 +6,10 @@
  * The set of texts that this scanner accepts is part of a feature level, and must never change. It
  * refuses more than `JSON.parse`: deep nesting, and a repeated member on the path of a pointer. It
  * skips a byte order mark.
+ *
+ * A `pointerMask` is the set of pointers that lead to or into the current value, with bit n for
+ * pointer n. With the pointers `/a/x` and `/b`, the mask is 0b11 at the root, 0b01 at the member
+ * `a`, 0b10 at `b`, and 0 at any other. Loops over a mask stop after its highest set bit.
  */
 import { encodeUtf8 } from '@kvstore/std';
 
@@ -23,6 +27,9 @@ const FAILED = -1;
 const [QUOTE, BACKSLASH, COMMA, COLON] = [0x22, 0x5c, 0x2c, 0x3a];
 const [OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = [0x7b, 0x7d, 0x5b, 0x5d];
 const [MINUS, PLUS, DOT, ZERO, LETTER_U] = [0x2d, 0x2b, 0x2e, 0x30, 0x75];
+const [FIRST_PRINTABLE, FIRST_NON_ASCII] = [0x20, 0x80];
+/** The length of an escape such as `\u00e9`. */
+const UNICODE_ESCAPE_BYTES = 6;
 const LITERALS = ['true', 'false', 'null'].map(encodeUtf8);
 const ESCAPE_LETTERS = encodeUtf8('"\\/bfnrt');
 const ESCAPE_VALUES = encodeUtf8('"\\/\b\f\n\r\t');
@@ -80,9 +87,8 @@ export class JsonScanner {
   }
 
   /**
-   * Scans one value. Like `#scanContainer`, `#scanString` and `#scanScalar`, it returns the offset after the
-   * value, or `FAILED`. Bit n of `pointerMask` is set if the first `depth` segments of pointer n lead to
-   * this value.
+   * Scans one value. Like the other `#scan…` methods, returns the offset after the value, or
+   * `FAILED`. `depth` is the number of pointer segments that lead to the value.
    */
   #scanValue(offset: number, depth: number, pointerMask: number): number {
     const first = this.#bytes[offset];
@@ -106,9 +112,9 @@ export class JsonScanner {
     const closingByte = isObject ? CLOSE_OBJECT : CLOSE_ARRAY;
     let offset = this.#skipSpace(openingOffset + 1);
     if (bytes[offset] === closingByte) return offset + 1;
-    // `seenPointers` has a bit for each pointer that an earlier member has matched. A second match means
-    // that the member is repeated.
-    for (let arrayIndex = 0, seenPointers = 0; ; arrayIndex++) {
+    // The pointers that earlier members have matched. A second match means a repeated member.
+    let seenPointers = 0;
+    for (let arrayIndex = 0; ; arrayIndex++) {
       let matchedPointers: number;
       if (isObject) {
         const end =
@@ -136,6 +142,7 @@ export class JsonScanner {
   /** Returns the bits of `pointerMask` whose pointers continue with the name between `from` and `to`. */
   #matchName(from: number, to: number, depth: number, pointerMask: number): number {
     if (pointerMask === 0) return 0;
+    // A name with escapes is decoded into a copy. Any other name is compared in place.
     const text = this.#hasEscape ? unescaped(this.#bytes, from, to) : this.#bytes;
     const start = this.#hasEscape ? 0 : from;
     const length = this.#hasEscape ? text.length : to - from;
@@ -162,15 +169,14 @@ export class JsonScanner {
     while (offset < bytes.length) {
       const byte = bytes[offset] as number;
       if (byte === QUOTE) return offset + 1;
-      // The length of this character or escape in bytes, or 0 if it is invalid. Control characters
-      // are invalid.
-      let length = byte < 0x20 ? 0 : 1;
-      if (byte >= 0x80) length = utf8SequenceLength(bytes, offset);
+      if (byte < FIRST_PRINTABLE) return this.#failAsNotJson(offset);
+      let length = 1;
+      if (byte >= FIRST_NON_ASCII) length = utf8SequenceLength(bytes, offset);
       else if (byte === BACKSLASH) {
         length = escapeLength(bytes, offset);
         this.#hasEscape = true;
       }
-      if (length === 0) break;
+      if (length === 0) return this.#failAsNotJson(offset);
       offset += length;
     }
     return this.#failAsNotJson(offset);
@@ -230,15 +236,19 @@ export function unescaped(bytes: Uint8Array, from: number, to: number): Uint8Arr
       offset += 2;
     } else {
       const unit = hexAt(bytes, offset + 2);
-      const hasNextUnit = bytes[offset + 6] === BACKSLASH && bytes[offset + 7] === LETTER_U;
-      const nextUnit = hasNextUnit ? hexAt(bytes, offset + 8) : 0;
-      // 0x36 and 0x37 are the top six bits of a high and a low surrogate.
-      const isPair = unit >> 10 === 0x36 && nextUnit >> 10 === 0x37;
-      pushUtf8(text, isPair ? 0x1_0000 + ((unit & 0x3ff) << 10) + (nextUnit & 0x3ff) : unit);
-      offset += isPair ? 12 : 6;
+      offset += UNICODE_ESCAPE_BYTES;
+      const hasNextUnit = bytes[offset] === BACKSLASH && bytes[offset + 1] === LETTER_U;
+      const nextUnit = hasNextUnit ? hexAt(bytes, offset + 2) : 0;
+      const isSurrogatePair = isWithin(unit, 0xd800, 0xdbff) && isWithin(nextUnit, 0xdc00, 0xdfff);
+      pushUtf8(text, isSurrogatePair ? codePointOfSurrogates(unit, nextUnit) : unit);
+      if (isSurrogatePair) offset += UNICODE_ESCAPE_BYTES;
     }
   }
   return Uint8Array.from(text);
+}
+
+function codePointOfSurrogates(high: number, low: number): number {
+  return 0x1_0000 + ((high & 0x3ff) << 10) + (low & 0x3ff);
 }
 
 /** Appends a code point in UTF-8. */
@@ -274,7 +284,7 @@ function digitsEnd(bytes: Uint8Array, from: number): number {
 /** Returns 0 if the escape is invalid. */
 function escapeLength(bytes: Uint8Array, offset: number): number {
   const kind = bytes[offset + 1] ?? 0;
-  if (kind === LETTER_U) return hexAt(bytes, offset + 2) < 0 ? 0 : 6;
+  if (kind === LETTER_U) return hexAt(bytes, offset + 2) < 0 ? 0 : UNICODE_ESCAPE_BYTES;
   return ESCAPE_LETTERS.includes(kind) ? 2 : 0;
 }
 

@@ -1,8 +1,10 @@
 /**
- * Iterates over the key-value pairs that all replicas have in common at the same log index.
- * Replicas may have dropped different parts of the history below the watermark (the oldest readable
- * revision). From that history, only the values that were current at the watermark are certain to
- * be kept, because reads need nothing else.
+ * Lets tests compare replicas. Their stores can differ even at the same log index, because each may
+ * have dropped different parts of the history below the watermark (the oldest readable revision).
+ * `keptPairs` yields only the key-value pairs that every replica must have.
+ *
+ * Example: a key has versions at revisions 3, 7 and 12, and the watermark is 10. A read at 10 needs
+ * version 7, so versions 12 and 7 are yielded. No read needs version 3.
  */
 import { isSameUserKey, META_KEY, decodeChangeKey, revisionOf, Space } from './ordered-keys.ts';
 import type { KeyValue, OrderedStore } from './ordered-store.ts';

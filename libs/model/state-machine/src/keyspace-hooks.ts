@@ -1,6 +1,12 @@
 /**
  * The hooks by which features observe and check key changes. The hooks for log entries are in
  * `apply-feature.ts`.
+ *
+ * The state machine does not import features, but some of them take part in writes:
+ *   - An index keeps rows that are computed from a key's value, and must change together with the
+ *     key. The hooks call such rows the key's derived data.
+ *   - A quota limits a namespace's usage: its number of keys and bytes. Growth is what a write
+ *     would add to the usage.
  */
 import type { Instances, Revision } from '@kvstore/std';
 import type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';
@@ -17,9 +23,9 @@ export interface KeyspaceHooks extends RetentionHooks {
   /** Whether the growth of this namespace has to be computed and checked. */
   readonly isMetered: (namespace: string) => boolean;
   /**
-   * Checks whether the namespace may grow by this much (`write-checks.ts`). `chargedBytes` is the
-   * part of the growth that already counts as usage, because it arrived in an upload (see
-   * `uploadCharged`).
+   * Checks whether the namespace may grow by this much (`write-checks.ts`). A large value is
+   * uploaded before its key is written, and counts as usage from then on (`uploadCharged`).
+   * `chargedBytes` is that part of the growth, which must not be counted twice.
    */
   readonly refuseGrowth: (
     namespace: string,
@@ -29,8 +35,8 @@ export interface KeyspaceHooks extends RetentionHooks {
 
   /**
    * Returns the data that a feature derives from a key, which becomes `LoadedKey.derived`. At most
-   * one feature has this hook. `liveRecord` is the key's stored record, or undefined if the key has no
-   * value.
+   * one feature has this hook. `liveRecord` is the key's stored record, or undefined if the key has
+   * no value.
    */
   readonly lookUpDerived: (
     namespace: string,
@@ -74,8 +80,8 @@ export interface KeyspaceHooks extends RetentionHooks {
     bytesDelta: number,
   ) => void;
   /**
-   * Unfinished uploads count towards a namespace's usage (`quotaChargeOf`). Called when that charge has
-   * changed by `bytesDelta`.
+   * Unfinished uploads count towards a namespace's usage (`quotaChargeOf`). Called when that
+   * charge has changed by `bytesDelta`.
    */
   readonly uploadCharged: (namespace: string, bytesDelta: number) => void;
 

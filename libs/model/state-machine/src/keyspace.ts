@@ -1,12 +1,18 @@
 /**
- * User keys and their versions. Every write adds a version and an entry in the change list, which
- * is ordered by revision. A removal is also a version (a tombstone). The watermark is the oldest
- * revision kept. Nothing is overwritten, so that revision and all later ones can be read. A key's
- * live version is its newest version, unless that is a tombstone.
+ * Stores user keys with their history. Nothing is overwritten: every write adds a version of the
+ * key, and a removal adds a version too (a tombstone). Each version is stored as two pairs:
  *
- * Each version is stored under a "version key", which encodes the namespace, the key and the
- * revision. Newer versions sort first, so lookups start at `newestVersionKey`, which sorts before
- * all versions of a key. A key's "identity" is its encoded namespace and key, without a revision.
+ *   version key (namespace · key · revision)  →  record     to read a key at a revision
+ *   change key (revision · index within it)   →  identity   the "change list", in revision order
+ *
+ * Newer versions sort first. So a lookup starts at `newestVersionKey`, which sorts before them all.
+ *
+ * Terms
+ *   identity      A key's encoded namespace and key, without a revision.
+ *   live version  A key's newest version, unless that is a tombstone.
+ *   watermark     The oldest revision that can still be read.
+ *   chunks        The parts of a large value, which `UploadTable` stores outside the record.
+ *   loaded key    The result of `loadForWrite`, which a command passes on to `put` or `delete`.
  *
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
@@ -117,7 +123,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly #recordScratch = new Scratch();
   readonly #changeKeyScratch = new Scratch();
   readonly #identityScratch = new Scratch();
-  /** Within `inOneRevision`, the number of changes made so far in the shared revision. Undefined outside of it. */
+  /** The number of changes made so far within `inOneRevision`. Undefined outside of it. */
   #changesInRevision: number | undefined;
 
   constructor(
@@ -178,9 +184,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const live = newest && readLiveVersion(newest);
     const record = live === undefined ? undefined : newest;
     const recordBytes = record?.length ?? 0;
-    const stored = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
+    const smallRecord = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
     const derived = this.features.lookUpDerived(namespace, key, record);
-    return { namespace, key, live, smallRecord: stored, recordBytes, derived };
+    return { namespace, key, live, smallRecord, recordBytes, derived };
   }
 
   /**
@@ -427,14 +433,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       withExpiry(record, changedFields),
     );
     this.#moveExpiry(identity, live.expiresAt, expiresAt);
-    // With 'keep', the last argument is undefined, so the lease keeps the removal work that it has
-    // recorded for this key.
-    this.leases.moveKey(
-      identity,
-      live.lease,
-      lease,
-      this.#leaseRemovalWork(ttlMs === 'keep' ? undefined : lease, loadedKey),
-    );
+    // With 'keep', the removal work that the lease has recorded for this key stays as it is.
+    const removalWork = ttlMs === 'keep' ? undefined : this.#leaseRemovalWork(lease, loadedKey);
+    this.leases.moveKey(identity, live.lease, lease, removalWork);
     this.features.keyWritten(loadedKey.namespace, loadedKey.key);
     return { kind: 'put', revision, version, createRevision, createdAt, updatedAt: now, expiresAt };
   }
@@ -486,8 +487,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * The work that the key adds to the removal of its lease. Undefined if the key has no lease or
-   * the work limit is not enforced.
+   * When a lease ends, all its keys are removed at once, so a lease records how much work that will
+   * take. Returns this key's share. Undefined without a lease, or if work limits are not enforced.
    */
   #leaseRemovalWork(
     lease: number | undefined,
@@ -549,7 +550,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     return identity;
   }
 
-  /** Within `inOneRevision`, only the first change takes a new revision, and the later changes share it. */
+  /** Within `inOneRevision`, the first change takes a new revision, and later ones share it. */
   #revisionForNextChange(): Revision {
     return this.#changesInRevision === undefined || this.#changesInRevision === 0
       ? this.#state.nextRevision()

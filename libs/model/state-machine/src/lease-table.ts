@@ -3,7 +3,8 @@
  *
  * The store assigns every lease a numeric `id`. A "wide" lease is an etcd-style lease, which also
  * has a 64-bit "wide id". The wide id equals `id`, unless the client chose another value, which is
- * then called an "alias".
+ * then called an "alias". For example, a client asks for the wide id 99, and the store assigns the
+ * id 7. The lease is stored under 7, and a second record maps the alias 99 to 7.
  *
  * Invariants
  *   1. A lease lists exactly the live keys whose newest version names it: at most 1,000, or 100,000
@@ -51,8 +52,9 @@ import { type LeaseId, readWideId, nonZeroId, writeWideId } from './wide-ids.ts'
 
 const KeysMax = { plain: 1_000, wide: 100_000 } as const;
 /**
- * An election extends every lease: the lease lasts at least its time to live, counted from the new
- * leader's opening entry. This constant caps that extension, except for wide leases.
+ * Clients cannot renew their leases while there is no leader. So an election extends every lease:
+ * it lasts at least its time to live, counted from the new leader's opening entry. This constant
+ * caps that extension, except for wide leases.
  */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The first feature level at which a lease records its owner. */
@@ -63,6 +65,7 @@ const OWNER_LEVEL = 8;
  */
 const HAS_OWNER = 2 ** 31;
 const IS_WIDE = 2 ** 30;
+const KEY_COUNT_MASK = IS_WIDE - 1;
 const U32_END = 2 ** 32;
 const NOTHING = new Uint8Array(0);
 
@@ -139,20 +142,15 @@ export class LeaseTable {
 
   /** Counts the keys of all leases, by reading every lease. */
   countKeys(): number {
-    const bounds = { from: leaseKey(0), to: leaseKey(this.#lastId + 1) };
     let keyCount = 0;
-    // The lease's id is not needed here or in `hasAnyIn`, so `decodeLease` gets 0 as a placeholder.
-    for (const { value } of this.#store.scan(bounds)) keyCount += decodeLease(0, value).keys;
+    for (const lease of this.leasesFrom(0)) keyCount += lease.keys;
     return keyCount;
   }
 
   /** Whether the namespace has any lease. May scan all leases. */
   hasAnyIn(namespace: string): boolean {
-    for (const { value } of this.#store.scan({
-      from: leaseKey(0),
-      to: leaseKey(this.#lastId + 1),
-    })) {
-      if (decodeLease(0, value).namespace === namespace) return true;
+    for (const lease of this.leasesFrom(0)) {
+      if (lease.namespace === namespace) return true;
     }
     return false;
   }
@@ -221,7 +219,10 @@ export class LeaseTable {
     }
     const assignedId = this.#mayHaveAliases ? this.#idOfAlias(namespace, id) : undefined;
     if (assignedId !== undefined) return this.find(assignedId);
-    const lease = id > 0 && id <= this.#lastId ? this.findIn(namespace, Number(id)) : undefined;
+    const mayBeAssignedId = id > 0 && id <= this.#lastId;
+    if (!mayBeAssignedId) return undefined;
+    const lease = this.findIn(namespace, Number(id));
+    // If that lease has an alias, its wide id is the alias, not `id`.
     return lease && aliasOf(lease) === undefined ? lease : undefined;
   }
 
@@ -458,9 +459,10 @@ export function writeKeysAndOwner(
 
 export function readKeysAndOwner(reader: ByteReader): Pick<Lease, 'keys' | 'owner' | 'wideId'> {
   const countAndFlags = reader.u32();
-  // The count is in the bits below both flags.
-  const keyCount = countAndFlags % IS_WIDE;
-  const owner = countAndFlags < HAS_OWNER ? undefined : decodeUtf8(reader.bytes16());
-  if ((countAndFlags & IS_WIDE) === 0) return { keys: keyCount, owner };
+  const keyCount = countAndFlags & KEY_COUNT_MASK;
+  const hasOwner = (countAndFlags & HAS_OWNER) !== 0;
+  const isWide = (countAndFlags & IS_WIDE) !== 0;
+  const owner = hasOwner ? decodeUtf8(reader.bytes16()) : undefined;
+  if (!isWide) return { keys: keyCount, owner };
   return { keys: keyCount, owner, wideId: nonZeroId(readWideId(reader)) };
 }

@@ -1,8 +1,15 @@
 /**
- * Keys of the ordered store. The first byte is the key space. In the table, bytes are in hex, a
- * middle dot means "followed by", and the last column says what the key stores. `text` is a
- * terminated string, `~` is the bitwise complement, and `identity` is a namespace and a user key.
- * Details follow the table.
+ * The state machine keeps all its data in one map that is sorted by key bytes, the ordered store.
+ * This file builds those keys, so that data which is read together is adjacent.
+ *
+ *   text        A string in which 00 is escaped as 00 FF, followed by the terminator 00 01. Keys
+ *               made of several texts thus sort by the first text, then by the second.
+ *   identity    text namespace · text key. Indexes refer to a user key in this form.
+ *   ~revision   The bitwise complement, so that the versions of a key sort newest first. Seeking to
+ *               (key, r) finds the key's newest version at or below revision r, if there is one.
+ *
+ * The first byte of a key is its key space. Bytes are in hex, and the last column says what the key
+ * stores.
  *
  *   00 system    01                                          meta
  *                02 · u64 session                            session header
@@ -35,14 +42,6 @@
  *                1B                                          revision of a restore from files
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        the same versions in order of revision
- *
- * `text` is escaped and terminated so that byte order is the order of the tuples: 00 is written as
- * 00 FF, the end as 00 01. Revisions are stored complemented, so the versions of a key sort newest
- * first. Seeking to (key, r) therefore finds the key's newest version at or below revision r, if
- * there is one.
- *
- * A version key without space byte and revision is the key's `identity`. Indexes refer to keys by
- * it.
  */
 import { DecodeError, encodeUtf8, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from './fixed-fields.ts';
@@ -79,6 +78,9 @@ export const System = {
 } as const;
 
 const REVISION_BYTES = 8;
+/** The length of what `systemKey` writes: space, kind and a u64. */
+const SYSTEM_KEY_BYTES = 10;
+const CHANGE_KEY_BYTES = 13;
 /** The kinds of stored record that mark a key as removed (`stored-record.ts`). */
 const REMOVED_KINDS = [2, 3] as const;
 const ESCAPE = 0x00;
@@ -95,10 +97,6 @@ const ASCII_MAX = 0x7f;
  *
  * In a filter rule, `begins` is the key prefix to match, and `leavesOut` is the number of trailing
  * bytes that the filter ignores (`all`: no filter).
- *
- * `watermarkAt` and `levelAt` are the offsets of the oldest readable revision and of the feature
- * level in the meta record (`system-state.ts`). `levelOfFormat2` and `levelOfEncryption` are the
- * feature levels from which every process can read files of format 2 and encrypted files.
  */
 export const KEY_RULES = {
   filters: [
@@ -115,8 +113,11 @@ export const KEY_RULES = {
     changes: { begins: Space.changes },
     state: {
       key: [Space.system, System.meta],
+      // The offsets of the oldest readable revision and of the feature level in the meta record
+      // (`system-state.ts`).
       watermarkAt: 42,
       levelAt: 0,
+      // The feature levels from which every process can read files of format 2 and encrypted files.
       levelOfFormat2: 5,
       levelOfEncryption: 9,
     },
@@ -160,7 +161,8 @@ export function setRevision(versionKey: Uint8Array, at: Revision): void {
 export function revisionOf(versionKey: Uint8Array, length = versionKey.length): Revision {
   const offset = length - REVISION_BYTES;
   const high = ~readU32(versionKey, offset) >>> 0;
-  return (high * 0x1_0000_0000 + (~readU32(versionKey, offset + 4) >>> 0)) as Revision;
+  const low = ~readU32(versionKey, offset + 4) >>> 0;
+  return (high * 0x1_0000_0000 + low) as Revision;
 }
 
 /** Whether two version keys belong to the same user key. If `length` is given, both keys have that length. */
@@ -272,7 +274,7 @@ export function decodeIdentity(identity: Uint8Array): UserKey {
 
 /** Key of the n-th change of a revision. Its value is the identity of the changed key. */
 export function changeKey(at: Revision, n: number, scratch?: Scratch): Uint8Array {
-  const bytes = scratch?.take(13) ?? new Uint8Array(13);
+  const bytes = scratch?.take(CHANGE_KEY_BYTES) ?? new Uint8Array(CHANGE_KEY_BYTES);
   bytes[0] = Space.changes;
   writeU64(bytes, 1, at);
   writeU32(bytes, 9, n);
@@ -306,8 +308,7 @@ export function sessionKey(session: number): Uint8Array {
 /** All outcomes of a session are between (session, 0) and (session + 1, 0). */
 export function sessionBatchKey(session: number, batchNo: number): Uint8Array {
   const bytes = systemKey(System.sessionBatch, session, 8);
-  // Here and below, 10 is the length of the prefix that `systemKey` writes: space, kind and a u64.
-  writeU64(bytes, 10, batchNo);
+  writeU64(bytes, SYSTEM_KEY_BYTES, batchNo);
   return bytes;
 }
 
@@ -342,13 +343,15 @@ export function definitionKey(parts: readonly string[]): Uint8Array {
 
 /** Bounds of the definitions whose ids begin with `parts`. */
 export function definitionBounds(parts: readonly string[]): { from: Uint8Array; to: Uint8Array } {
+  if (parts.length === 0) {
+    // The bare prefix is `DEFINITION_TOTALS_KEY`, which is not a definition. The key of the empty
+    // kind sorts after it, and before all definitions.
+    return { from: definitionKey(['']), to: Uint8Array.of(Space.system, System.definition + 1) };
+  }
   const to = definitionKey(parts);
   // Raising the prefix's last byte by one gives the first key after all keys with that prefix.
-  to[to.length - 1] = parts.length === 0 ? System.definition + 1 : TERMINATOR + 1;
-  // With no parts, the prefix would equal `DEFINITION_TOTALS_KEY`, which is not a definition. So
-  // start at the key of the empty kind `''`, which sorts after the totals and before all
-  // definitions.
-  return { from: definitionKey(parts.length === 0 ? [''] : parts), to };
+  to[to.length - 1] = TERMINATOR + 1;
+  return { from: definitionKey(parts), to };
 }
 
 export function compactionMarkKey(namespace: string): Uint8Array {
@@ -387,13 +390,13 @@ export const LEASE_ALIAS_BOUNDS = {
  */
 export function leaseMemberKey(lease: number, identity: Uint8Array): Uint8Array {
   const bytes = systemKey(System.leaseMember, lease, identity.length);
-  bytes.set(identity, 10);
+  bytes.set(identity, SYSTEM_KEY_BYTES);
   return bytes;
 }
 
 /** Returns the identity in a lease member key, as a view. */
 export function identityOfLeaseMember(leaseMember: Uint8Array): Uint8Array {
-  return leaseMember.subarray(10);
+  return leaseMember.subarray(SYSTEM_KEY_BYTES);
 }
 
 export const UPLOAD_TOTALS_KEY: Uint8Array = Uint8Array.of(Space.system, System.upload);
@@ -407,13 +410,13 @@ export const UPLOADS_END: Uint8Array = Uint8Array.of(Space.system, System.upload
 
 export function chunkKey(upload: number, n: number): Uint8Array {
   const bytes = systemKey(System.chunk, upload, 4);
-  writeU32(bytes, 10, n);
+  writeU32(bytes, SYSTEM_KEY_BYTES, n);
   return bytes;
 }
 
 export function releasedChunksKey(at: Revision, upload: number): Uint8Array {
   const bytes = systemKey(System.endedChunks, at, 8);
-  writeU64(bytes, 10, upload);
+  writeU64(bytes, SYSTEM_KEY_BYTES, upload);
   return bytes;
 }
 
@@ -422,7 +425,7 @@ export const RELEASED_CHUNKS_END: Uint8Array = Uint8Array.of(Space.system, Syste
 
 /** Builds a system key: the byte 00, `kind` as a u8, `number` as a u64, and room for `extraBytes` bytes. */
 export function systemKey(kind: number, number: number, extraBytes = 0): Uint8Array {
-  const bytes = new Uint8Array(10 + extraBytes);
+  const bytes = new Uint8Array(SYSTEM_KEY_BYTES + extraBytes);
   bytes[1] = kind;
   writeU64(bytes, 2, number);
   return bytes;

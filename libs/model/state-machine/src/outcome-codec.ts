@@ -2,38 +2,41 @@
  * Encodes and decodes command outcomes. The same bytes are stored in the session table, sent by
  * replicas, and decoded by gateways.
  *
- * Notation: `·` means "followed by". `u16+x` is a u16 length followed by the bytes of x. `u16 items
- * × y` is a u16 count followed by that many y. Without `×`, a field such as `u32 keys` is only a
- * count. A field without a type is a u64, except `integer` (see `writeInteger`). The rows indented
- * under `transaction` are the kinds of its results.
+ * A field without a type is a u64. For `integer`, see `writeInteger`.
  *
- *   batch:   u8 kind · (only if the kind is `applied`) u32 outcomes × outcome
- *   outcome: u8 kind · the fields of that kind:
- *     put                 u64 revision · version · create revision · created · updated · expires (0: never)
+ *   batch:      u8 kind · [u32 outcomes × outcome], which only the kind `applied` has
+ *   attributes: version · create revision · created · updated · expires (0: never)
+ *   outcome:    u8 kind · the fields of that kind:
+ *     put                 u64 revision · attributes
  *     deleted             u64 revision · u8 existed
  *     session-registered  u64 session
  *     kept-alive
- *     rejected            u8 code · u64 revision · u64 actual mod revision · u64 actual version · u16+detail
+ *     rejected            u8 code · u64 revision · u64 actual mod revision · u64 actual version
+ *                         · u16+detail
  *     level-raised        u16 level
  *     leased              u64 lease · u64 ttl ms · u64 expires
  *     leased, wide        the same · i64 wide id · u64 revision
- *     lease-revoked       u64 revision · u32 keys
- *     range-deleted       u64 revision · u32 keys · u64 revision before · u16+next (empty: done)
- *     transaction         u64 revision · u8 succeeded · u16 failed compares × (u16 place · u64 mod revision · u64 version)
- *                         · u16 results × (u8 kind · fields)
- *       put               as above, without the revision
- *       deleted           u8 existed
- *       got               u64 mod revision
- *       got, with record  u64 mod revision · u32+stored record
- *       added             integer · as put
- *     nested              u64 revision before · u64 log time · u64 revision · u16 branches × u8 · u16 deletes × u32 keys
+ *     lease-revoked       u64 revision · u32 key count
+ *     range-deleted       u64 revision · u32 key count · u64 revision before
+ *                         · u16+next key (empty: done)
+ *     transaction         u64 revision · u8 succeeded
+ *                         · u16 failed compares × (u16 place · u64 mod revision · u64 version)
+ *                         · u16 results × result
+ *     nested              u64 revision before · u64 log time · u64 revision
+ *                         · u16 branches × (u8 succeeded) · u16 deletes × (u32 key count)
  *     retained            u64 revision · oldest · its log time · age ms · revisions (0: any number)
- *     upload              u64 upload · u32 chunks · u64 bytes
+ *     upload              u64 upload · u32 chunk count · u64 bytes
  *     access-set          u64 revision of the access rules
  *     definition-changed  u64 version · u8 existed
  *     mirrored            u64 turn (a count of role changes)
  *     marked              u64 revision
  *     work limit          u64 bytes · u8 is automatic
+ *   result:     u8 kind · the fields of that kind:
+ *     put                 attributes
+ *     deleted             u8 existed
+ *     got                 u64 mod revision
+ *     got, with record    u64 mod revision · u32+stored record
+ *     added               integer · attributes
  */
 import {
   assertNever,

@@ -16,11 +16,12 @@
  *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
  *      until a command sets a rule.
  *   5. The watermark does not pass a revision that a feature holds, except by `jumpToRevision`.
- *   6. From feature level 17 on, the age limit keeps one extra revision. Only changes above the
- *      watermark can be watched. Without the extra revision, the watermark of an idle store would
- *      reach its last change, which etcd clients expect to be able to watch.
+ *   6. From feature level 17 on, the age limit keeps one extra revision. If a store has been idle
+ *      since revision 50, the watermark stops at 49. Only changes above the watermark can be
+ *      watched, and etcd clients expect that they can always watch the last change.
  *
- *   stored: u64 age ms (0: forever) · u64 revisions (0: any number) · u64 log time of the watermark's revision
+ *   stored: u64 age ms (0: forever) · u64 revisions (0: any number)
+ *           · u64 log time of the watermark's revision
  */
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import { EXTRA_REVISION_LEVEL } from './feature-level.ts';
@@ -140,12 +141,10 @@ export class Retention {
     const revisionToAgeOut = (revision + this.#extraRevisions) as Revision;
     if (ageMs === 0 || revisionToAgeOut > currentRevision) return undefined;
     const agingStartsAt = revisionToAgeOut === revision ? writtenAt : this.timeOf(revisionToAgeOut);
-    // The rule is applied only when a period begins, so round up to the start of a period. The
-    // current period's check has already run, so the next period is the earliest.
-    const period = Math.max(
-      Math.ceil((agingStartsAt + ageMs) / CHECK_PERIOD_MS),
-      periodOf(logTime) + 1,
-    );
+    // The rule is applied only when a period begins, and this period's check has already run.
+    const firstPeriodPastLimit = Math.ceil((agingStartsAt + ageMs) / CHECK_PERIOD_MS);
+    const nextPeriod = periodOf(logTime) + 1;
+    const period = Math.max(firstPeriodPastLimit, nextPeriod);
     // `after` adds its arguments, and caps the sum at `LOG_TIME_MAX`.
     return after(0 as LogTimeMs, period * CHECK_PERIOD_MS);
   }
@@ -177,10 +176,11 @@ export class Retention {
   compact(wanted: Revision): void {
     const { watermark, logTime } = this.#state;
     if (wanted <= watermark) return;
-    const oldest = Math.min(wanted, ...this.#getHooks().heldRevisions()) as Revision;
-    if (oldest <= watermark) return;
+    const allowed = Math.min(wanted, ...this.#getHooks().heldRevisions()) as Revision;
+    if (allowed <= watermark) return;
     const cutoffTime = logTime - HISTORY_AGE_MS_MIN;
-    const newWatermark = this.timeOf(oldest) <= cutoffTime ? oldest : this.#revisionAt(cutoffTime);
+    const isOldEnough = this.timeOf(allowed) <= cutoffTime;
+    const newWatermark = isOldEnough ? allowed : this.#revisionAt(cutoffTime);
     if (newWatermark <= watermark) return;
     this.#oldestAt = this.timeOf(newWatermark);
     this.#state.watermark = newWatermark;
@@ -242,6 +242,7 @@ export class Retention {
     const from = changeKey(revision, 0);
     const [change] = this.#store.scan({ from, to: changeKey(revision, 1) });
     assert(change !== undefined, 'a revision above the watermark must have a change');
+    // Build the stored key of that version: take the key of the newest one, and set its revision.
     const versionKey = newestVersionKeyOf(change.value);
     setRevision(versionKey, revision);
     const record = this.#store.newest(versionKey, versionPrefixLength(versionKey));

@@ -1,15 +1,15 @@
 /**
  * Sessions: a batch that is proposed twice is applied once (Raft thesis, 6.3).
  *
- * A session belongs to one start of a gateway. The gateway numbers its batches, and reports with
- * each one `doneBelow`: the number below which it needs no more outcomes. The session keeps the
- * outcomes from there up to `highestBatchNo`, the highest applied number. A batch with a stored outcome is
- * not applied again, in whatever order batches arrive. Below `doneBelow` outcomes may be gone, so
- * such a batch is refused.
+ * A session belongs to one start of a gateway, which numbers its batches. The session stores the
+ * outcome of each applied batch, and answers a duplicate with it, in whatever order batches arrive.
+ * With each batch the gateway reports `doneBelow`. For example, 7 means that it no longer needs the
+ * outcomes of batches 1 to 6. These are then deleted, and a late copy of batch 5 is refused.
  *
- * The work budget limits how much work applying one log entry may take. If a batch uses up that
- * budget, its session is paused. The writes of a paused session are deferred: they are not applied,
- * and the gateway sends them again.
+ * Applying one log entry may take only a limited amount of work. If a batch uses up that budget,
+ * its session is paused. The writes of a paused session are deferred: they are not applied, and the
+ * gateway sends them again. If batch 8 causes the pause, and 9 is already on its way, 9 is deferred
+ * too. The pause ends with a `doneBelow` of 10, which shows that the gateway has both outcomes.
  *
  * Invariants
  *   1. Outcomes are stored exactly for the applied batches from doneBelow to highestBatchNo.
@@ -43,8 +43,9 @@ import type { SystemState } from './system-state.ts';
 /** Batches of one session that may be outstanding. */
 const OUTSTANDING_MAX = 4096;
 /**
- * After a new leader's opening entry (at `state.openedAt`), every session lives for at least this
- * long, or for its time to live if that is shorter.
+ * A gateway cannot extend its session while there is no leader. So after a new leader's opening
+ * entry (at `state.openedAt`), every session lives for at least this long, or for its time to live
+ * if that is shorter.
  */
 const OPENING_EXTENSION_MS_MAX = 5_000;
 /** The size of an encoded header, without the optional `pausedAtBatchNo`. */
@@ -195,10 +196,13 @@ export class SessionTable {
   }
 
   /**
-   * Called when a session is due in the expiry index. If the session was extended meanwhile, it is
-   * indexed under its new expiry. Otherwise the session is removed, with up to `removalsMax` (at least
-   * 1) of its outcomes. If outcomes remain, the id stays in the index, so that a later call removes
-   * them. Returns the number of removed outcomes, but at least 1.
+   * Called when a session is due in the expiry index. Extending a session does not update that
+   * index, so there are two cases:
+   *   - The session is still live. Its index entry moves to the new expiry.
+   *   - The session has expired, and is removed with up to `removalsMax` (at least 1) outcomes.
+   *     While outcomes may remain, the index entry stays, so that a later call removes them.
+   *
+   * Returns the cost of the call: the number of removed outcomes, but at least 1.
    */
   expire(encodedId: Uint8Array, dueAt: LogTimeMs, removalsMax: number): number {
     assert(

@@ -1,7 +1,7 @@
 /**
- * A stamp records when a put was applied. A stamped put stores the stamp as its only tag. A
- * restore, an import and a mirror give keys new revisions and times, but they keep tags. So stamps
- * still order the writes afterwards.
+ * A restore, an import and a mirror give keys new revisions and times, so these no longer show in
+ * which order the keys were written. Tags are kept, however. A put whose order matters can thus ask
+ * for a stamp: a record of when the put was applied, stored as the key's only tag.
  *
  *   tag `stamp`: <log time>.<revision before the write>
  *
@@ -30,7 +30,9 @@ export function stampTags({ logTime, revision }: Stamp): readonly Tag[] {
  */
 export function stampOf(record: Pick<ValueRecord, 'tags' | 'updatedAt' | 'modRevision'>): Stamp {
   const text = record.tags.find(({ name }) => name === NAME)?.value ?? '';
-  const [, logTime = record.updatedAt, revision = record.modRevision - 1] = TEXT.exec(text) ?? [];
+  const match = TEXT.exec(text);
+  if (match === null) return { logTime: record.updatedAt, revision: record.modRevision - 1 };
+  const [, logTime, revision] = match;
   return { logTime: Number(logTime), revision: Number(revision) };
 }
 

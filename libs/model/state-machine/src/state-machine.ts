@@ -76,6 +76,8 @@ import type { WorkLimit } from './work/work-limit.ts';
 import type { WorkObserver } from './work/work-meter.ts';
 
 const SESSION_CACHE_ENTRIES_MAX = 1024;
+/** The session id of a batch that has none yet. Such a batch may only register one. */
+const NO_SESSION = 0;
 const LEVEL_TOO_LOW_DETAIL = 'the cluster has processes that do not know this operation yet';
 
 export interface AppliedEntry {
@@ -381,16 +383,15 @@ export class StateMachine {
    * first command among all commands of the entry.
    */
   #applyBatch(batch: Batch, position: number): Uint8Array {
-    // Session 0 means no session. Such a batch may only register one.
-    if (batch.session === 0) return this.#applyCommands(batch, position);
+    if (batch.session === NO_SESSION) return this.#applyCommands(batch, position);
     // A batch with malformed sequence numbers is answered as stale, so that apply does not throw
     // (invariant 4).
     if (!isCount(batch.batchNo) || !isCount(batch.doneBelow)) return STALE;
     const session = this.#sessions.findLive(batch.session);
     if (session === undefined) return SESSION_EXPIRED;
     // A batch that must not be applied is answered at once. A duplicate gets its stored outcomes.
-    const refusal = this.#sessions.answerWithoutApplying(session, batch);
-    if (refusal !== undefined) return refusal;
+    const earlyAnswer = this.#sessions.answerWithoutApplying(session, batch);
+    if (earlyAnswer !== undefined) return earlyAnswer;
     this.#isSessionPaused = this.#sessions.isPaused(session, batch);
     this.#batchHasDeferred = false;
     const outcomes = this.#applyCommands(batch, position);
@@ -409,7 +410,7 @@ export class StateMachine {
     let position = firstPosition;
     for (const command of commands) {
       if (this.#state.revision >= this.#stopAtRevision) break;
-      if (batch.session === 0 && command.kind !== 'register-session') {
+      if (batch.session === NO_SESSION && command.kind !== 'register-session') {
         encodeOutcome(writer, this.#rejectedAsInvalid('only a registration needs no session'));
       } else {
         this.#applyCommand(command, position);
@@ -420,8 +421,8 @@ export class StateMachine {
   }
 
   /**
-   * Applies one command, and appends its outcome to `#outcomeWriter`. `position` is the command's index
-   * among all commands of the entry.
+   * Applies one command, and appends its outcome to `#outcomeWriter`. `position` is the command's
+   * index among all commands of the entry.
    */
   #applyCommand(command: Command, position: number): void {
     const writer = this.#outcomeWriter;
@@ -497,21 +498,25 @@ export class StateMachine {
     const remembered = this.#idempotency.find(tableKey);
     // The remembered outcome takes precedence: the retry of an applied write gets its outcome, even
     // if a feature would refuse it now.
-    if (remembered === undefined && refusal !== undefined) {
-      encodeOutcome(writer, refusal);
-    } else if (remembered === undefined) {
-      const start = writer.length;
-      const outcome = type.apply(this.#keyspace, command);
-      encodeOutcome(writer, outcome);
-      // A transient refusal is not remembered, so that a retry can succeed once the cause is gone.
-      if (outcome.kind === 'rejected' && TRANSIENT_REFUSALS.has(outcome.code)) return;
-      this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
-    } else if (remembered.digest === digest) {
-      writer.raw(remembered.outcome);
-    } else {
-      const detail = 'the idempotency key was used for another request';
-      encodeOutcome(writer, this.#rejected(RejectCode.idempotencyConflict, detail));
+    if (remembered !== undefined) {
+      if (remembered.digest === digest) {
+        writer.raw(remembered.outcome);
+      } else {
+        const detail = 'the idempotency key was used for another request';
+        encodeOutcome(writer, this.#rejected(RejectCode.idempotencyConflict, detail));
+      }
+      return;
     }
+    if (refusal !== undefined) {
+      encodeOutcome(writer, refusal);
+      return;
+    }
+    const start = writer.length;
+    const outcome = type.apply(this.#keyspace, command);
+    encodeOutcome(writer, outcome);
+    // A transient refusal is not remembered, so that a retry can succeed once the cause is gone.
+    if (outcome.kind === 'rejected' && TRANSIENT_REFUSALS.has(outcome.code)) return;
+    this.#idempotency.remember(tableKey, idempotencyKey, digest, writer.view().subarray(start));
   }
 
   #needsHigherLevel(command: WriteCommand): boolean {

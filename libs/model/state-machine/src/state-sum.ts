@@ -132,9 +132,9 @@ export class StateSum {
     }
     // The previous slice may have ended among the versions of one key, which are sorted newest
     // first. The last version to sum is the one that a read at `oldest` finds. For example, with
-    // `oldest` 10 and versions at 12, 8 and 5, only 12 and 8 are summed. If the revision in `from`
-    // is below `oldest`, the previous slice has already handled that last version, so skip the rest
-    // of the key.
+    // `oldest` 10 and versions at 12, 8 and 5, only 12 and 8 are summed. A slice that ends
+    // after 12 leaves the revision 11 in `from`. A revision below `oldest` shows that the last
+    // version was handled too, so skip the rest of the key.
     const isWithinVersions =
       this.#spacePrefix === Space.versions && from.length > VERSIONS_START.length;
     return isWithinVersions && revisionOf(from) < oldest
@@ -169,16 +169,19 @@ export class StateSum {
       return;
     }
     const { revision, oldest } = this.#revisionRange;
-    const at = revisionOf(key);
-    if (at > revision) {
+    const writtenAt = revisionOf(key);
+    if (writtenAt > revision) {
+      // Too new: go on to the version that a read at `revision` finds.
       this.#nextKey = withRevision(key, revision);
-      return;
+    } else if (writtenAt > oldest) {
+      this.#addToSum(key, value);
+      this.#nextKey = withRevision(key, (writtenAt - 1) as Revision);
+    } else {
+      // A read at `oldest` finds this version, so no older one counts. A tombstone is left out,
+      // because other replicas may have compacted it away.
+      if (isValueRecord(value)) this.#addToSum(key, value);
+      this.#nextKey = withRevision(key, AFTER_ALL_VERSIONS);
     }
-    // Skip a tombstone at or below `oldest`, because other replicas may have compacted it away.
-    if (at > oldest || isValueRecord(value)) this.#addToSum(key, value);
-    // Continue with this key's next older version, or with the next key if `oldest` has been
-    // reached.
-    this.#nextKey = withRevision(key, at > oldest ? ((at - 1) as Revision) : AFTER_ALL_VERSIONS);
   }
 
   #addToSum(key: Uint8Array, value: Uint8Array): void {

@@ -5,9 +5,9 @@
  * Notation: `@n` is a byte offset, and `·` means "followed by". `u8+x` is a u8 length followed by
  * the bytes of x. `[flag n: x]` is present only if that flag is set.
  *
- * A live version has the kind `value`, or the kind `extended` if it has optional attributes such as a
- * lease. Builds of feature level 1 do not know those attributes. A tombstone has the kind `deleted`
- * or `expired`.
+ * A live version has the kind `value`, or the kind `extended` if it has optional attributes such as
+ * a lease. Builds of feature level 1 do not know those attributes. A tombstone has the kind
+ * `deleted` or `expired`.
  *
  *   all kinds:  @0 u8 kind · @1 u64 mod revision
  *   tombstone:  @9 u64 log time
@@ -54,6 +54,8 @@ const ALL_ATTRIBUTE_FLAGS = 63;
 const NOTHING = new Uint8Array(0);
 const NO_VIEW = new DataView(NOTHING.buffer);
 const NO_TAGS: readonly Tag[] = [];
+const NO_OFFSET = -1;
+const WORD_BYTES = 4;
 /**
  * The end of the fixed fields. A record of kind `value` has its value here, and a record of kind
  * `extended` has its flags.
@@ -284,8 +286,8 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
 }
 
 /**
- * Whether the record needs the kind `extended`. `leaseAlias` is not checked, because it never occurs
- * without `lease`.
+ * Whether the record needs the kind `extended`. `leaseAlias` is not checked, because it never
+ * occurs without `lease`.
  */
 function hasOptionalAttributes({
   contentEncoding,
@@ -441,10 +443,10 @@ export class RecordView {
   #bytes: Uint8Array = NOTHING;
   #view: DataView = NO_VIEW;
   /**
-   * Where the last decoded content type begins in `#bytes`, including its length byte. -1 if none
-   * has been decoded from this buffer yet.
+   * Where the last decoded content type begins in `#bytes`, including its length byte. `NO_OFFSET`
+   * if none has been decoded from this buffer yet.
    */
-  #lastTypeOffset = -1;
+  #lastTypeOffset = NO_OFFSET;
   #valueStart = 0;
   #valueEnd = 0;
   /** The offset of the next unread byte. */
@@ -465,7 +467,7 @@ export class RecordView {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
       this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-      this.#lastTypeOffset = -1;
+      this.#lastTypeOffset = NO_OFFSET;
     }
     this.#offset = from;
     this.#end = to;
@@ -487,8 +489,8 @@ export class RecordView {
     this.#valueStart = this.#advance(storedLength);
     this.#valueEnd = this.#offset;
     this.#readContentType();
-    const tags = this.#readU8();
-    this.tags = tags === 0 ? NO_TAGS : this.#readTags(tags);
+    const tagCount = this.#readU8();
+    this.tags = tagCount === 0 ? NO_TAGS : this.#readTags(tagCount);
     expectEnd(this.#offset, to);
     return this;
   }
@@ -521,8 +523,9 @@ export class RecordView {
   }
 
   /**
-   * Reads the optional attributes of a record of kind `extended`. `wholeLength` is the length of the whole
-   * value. Returns the number of value bytes in the record itself, which is 0 for a chunked value.
+   * Reads the optional attributes of a record of kind `extended`. `wholeLength` is the length of
+   * the whole value. Returns the number of value bytes in the record itself, which is 0 for a
+   * chunked value.
    */
   #readOptionalAttributes(wholeLength: number): number {
     const bytes = this.#bytes;
@@ -546,8 +549,9 @@ export class RecordView {
     }
     if (flags & AttributeFlag.restoredAt)
       this.restoredAt = this.#peekU64(this.#advance(8)) as LogTimeMs;
-    const length = readU32(bytes, this.#advance(4));
-    if (length === (this.chunks === undefined ? wholeLength : 0)) return length;
+    const storedLength = readU32(bytes, this.#advance(4));
+    const expectedLength = this.chunks === undefined ? wholeLength : 0;
+    if (storedLength === expectedLength) return storedLength;
     throw new DecodeError('a value of another length than its record says');
   }
 
@@ -566,22 +570,30 @@ export class RecordView {
    * decoding.
    */
   #readContentType(): void {
-    const view = this.#view;
-    const previous = this.#lastTypeOffset;
     const at = this.#offset;
     const length = this.#readU8();
-    this.#advance(length);
-    // Compare the length byte and the text four bytes at a time. Together they have `length + 1`
-    // bytes, so the last word begins at `length - 3`, and may overlap the one before it. A text of
-    // fewer than 3 bytes does not fill a word, and is always decoded.
-    let isSame = previous >= 0 && length >= 3 && view.getUint8(previous) === length;
-    for (let n = 0; isSame && n <= length; n += 4) {
-      const wordOffset = Math.min(n, length - 3);
-      isSame = view.getInt32(at + wordOffset, true) === view.getInt32(previous + wordOffset, true);
-    }
-    if (isSame) return;
-    this.contentType = decodeName(this.#bytes, at + 1, length);
+    const textAt = this.#advance(length);
+    if (this.#repeatsLastType(at, length)) return;
+    this.contentType = decodeName(this.#bytes, textAt, length);
     this.#lastTypeOffset = at;
+  }
+
+  /**
+   * Whether the content type field at `at`, a length byte and a text, equals the last decoded one.
+   * Compares whole words for speed, so a field that is shorter than a word counts as different.
+   */
+  #repeatsLastType(at: number, textLength: number): boolean {
+    const view = this.#view;
+    const previous = this.#lastTypeOffset;
+    const fieldBytes = 1 + textLength;
+    if (previous === NO_OFFSET || fieldBytes < WORD_BYTES) return false;
+    if (view.getUint8(previous) !== textLength) return false;
+    for (let compared = 0; compared < fieldBytes; compared += WORD_BYTES) {
+      // The last word ends with the field: 10 bytes are compared at the offsets 0, 4 and 6.
+      const offset = Math.min(compared, fieldBytes - WORD_BYTES);
+      if (view.getInt32(at + offset, true) !== view.getInt32(previous + offset, true)) return false;
+    }
+    return true;
   }
 
   #peekU64(at: number): number {

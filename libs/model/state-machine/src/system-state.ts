@@ -50,11 +50,11 @@ export class SystemState {
   /** Size of live keys and their values. */
   bytes = 0;
   /**
-   * The offset from which ids of sessions, leases and uploads are counted (`ids.ts`). Stored only
-   * if it or `#lastTimedId` is above 0.
+   * The offset from which ids of sessions, leases and uploads are counted (`ids.ts`). A restore
+   * moves it far ahead, so that ids which clients still hold are not issued again.
    */
   idBase = 0;
-  /** The last id that was derived from log time. It is stored only if there is one. */
+  /** The last id that was derived from log time (see `nextId`), or 0 if there is none. */
   #lastTimedId = 0;
   /** Reused for every entry, because the store copies what it is given. */
   readonly #writer = new ByteWriter(META_BYTES_MAX);
@@ -78,17 +78,26 @@ export class SystemState {
     state.watermark = revision(reader.u64());
     state.keys = reader.u64();
     state.bytes = reader.u64();
-    // `idBase` and `#lastTimedId` are optional fields at the end of the record. `save` omits
-    // trailing zeros among them, so the last one that is present must not be 0.
-    if (state.featureLevel >= ID_BASE_LEVEL && reader.remaining > 0) {
-      state.idBase = reader.u64();
-      if (state.featureLevel >= TIMED_IDS_LEVEL && reader.remaining > 0) {
-        state.#lastTimedId = reader.u64();
-        if (state.#lastTimedId === 0) throw new DecodeError('the state stores a last id of 0');
-      } else if (state.idBase === 0) throw new DecodeError('the state stores an id base of 0');
-    }
+    state.#readIdFields(reader);
     reader.end();
     return state;
+  }
+
+  /**
+   * Reads the optional end of the record: `[u64 idBase · [u64 lastTimedId]]`. `save` omits trailing
+   * fields that are 0, so the last one that is present must be above 0.
+   */
+  #readIdFields(reader: ByteReader): void {
+    const hasIdBase = this.featureLevel >= ID_BASE_LEVEL && reader.remaining > 0;
+    if (!hasIdBase) return;
+    this.idBase = reader.u64();
+    const hasTimedId = this.featureLevel >= TIMED_IDS_LEVEL && reader.remaining > 0;
+    if (!hasTimedId) {
+      if (this.idBase === 0) throw new DecodeError('the state stores an id base of 0');
+      return;
+    }
+    this.#lastTimedId = reader.u64();
+    if (this.#lastTimedId === 0) throw new DecodeError('the state stores a last id of 0');
   }
 
   save(store: OrderedStore): void {
@@ -115,15 +124,17 @@ export class SystemState {
    * Issues the id of a session, lease or upload, in one of two ways.
    *
    * From `TIMED_IDS_LEVEL` on, the id is derived from log time, and each call returns a higher id.
+   * So even a store that runs on an older copy of its directory issues new ids.
    *
    * Below that level, or while the clock has never been set (`elapsedIds` is 0), the id is derived
    * from the entry's index and the command's `position` in the entry. Calls without `position` then
    * get the same id within one entry, so the caller has to make its ids increase.
    */
   nextId(position = 0): number {
-    const elapsed = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);
-    if (elapsed === 0 && this.#lastTimedId === 0) return this.#firstIdOfEntry + position;
-    this.#lastTimedId = Math.max(this.lastId, this.idBase + elapsed) + 1;
+    const timeOffset = this.featureLevel < TIMED_IDS_LEVEL ? 0 : elapsedIds(this.logTime);
+    const usesTimedIds = timeOffset > 0 || this.#lastTimedId > 0;
+    if (!usesTimedIds) return this.#firstIdOfEntry + position;
+    this.#lastTimedId = Math.max(this.lastId, this.idBase + timeOffset) + 1;
     return this.#lastTimedId;
   }
 

@@ -6,10 +6,11 @@
  * as if the value had come in the command. So lists, watches and indexes treat it like any other
  * value. A larger value stays in chunks.
  *
- * The command holds a u16 count, followed by a u64 id for each upload. These ids are left out of
- * the digest that identifies a retried request, because a retry has new upload ids. Each operation
- * with an uploaded value takes the next id, and holds the value's size (u64), chunk count (u32) and
- * CRC-32C (u32).
+ *   once in the command:                       u16 uploads × u64 id
+ *   in each operation with an uploaded value:  u64 size · u32 chunk count · u32 CRC-32C
+ *
+ * The nth such operation uses the nth id. The ids are kept apart, because a retried request has new
+ * ones. They must stay out of the digest by which the retry is recognized.
  *
  * Invariant: once a transaction is carried out, each of its uploads has become a key's value or is
  * discarded.
@@ -57,7 +58,8 @@ export class UploadReader {
   }
 
   next(): UploadReference {
-    const [reader, upload] = [this.#reader, this.#ids.pop()];
+    const reader = this.#reader;
+    const upload = this.#ids.pop();
     if (upload === undefined) throw new DecodeError('a value without its upload');
     return { chunks: { upload, bytes: reader.u64(), count: reader.u32() }, checksum: reader.u32() };
   }
@@ -86,7 +88,7 @@ export class UploadedValues {
   readonly #keyspace: Keyspace;
   /** The command's uploads that are staged (stored, but not yet the value of a key), by id. */
   readonly #staged = new Map<number, Upload>();
-  /** The ids of the uploads whose chunks stay as a key's value, because they are too large to join. */
+  /** The ids of the uploads that are too large to join. Their chunks become a key's value. */
   readonly #kept = new Set<number>();
 
   /** `all` includes the uploads of operations that do not run. */

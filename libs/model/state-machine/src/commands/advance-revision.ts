@@ -1,10 +1,9 @@
 /**
- * Advances the revision of an empty store, and drops all history. A restored store continues from
- * there, so that it never reuses a revision that a client saw before the restore. From feature
- * level 8 on, a store that has only leased keys counts as empty. Those keys are kept, so a restore
- * does not release locks.
+ * A restored store must not reuse a revision that a client saw before the restore. This command
+ * therefore advances the revision of the still empty store, and drops all history.
  *
- * From level 18 on, a restore sends `skip-ahead` instead.
+ * From feature level 8 on, a store that has only leased keys counts as empty. Those keys are kept,
+ * so a restore does not release locks. From level 18 on, a restore sends `skip-ahead` instead.
  *
  * The command affects the whole store: its namespace is used only for routing. A retried command is
  * refused, because the revision has already been reached.
@@ -56,7 +55,8 @@ export const advanceRevision: WriteType<AdvanceRevisionCommand> = {
       const detail = `revision ${to} is not above the present one, ${current}`;
       return rejected(RejectCode.invalidArgument, current, detail);
     }
-    const keys = totalKeys - (featureLevel < LEASED_KEYS_LEVEL ? 0 : leases.countKeys());
+    const toleratedKeys = featureLevel >= LEASED_KEYS_LEVEL ? leases.countKeys() : 0;
+    const keys = totalKeys - toleratedKeys;
     // Keys that have expired but are not yet removed count too, because removing them would take a
     // further revision.
     if (keys > 0)

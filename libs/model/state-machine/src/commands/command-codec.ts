@@ -43,15 +43,15 @@ const SET_ACCESS = 19;
  * have no such bound.
  */
 const HIGHEST_KIND_BY_LEVEL: readonly (number | undefined)[] = [
-  0,
-  KEEP_ALIVE,
-  RAISE_LEVEL,
-  SET_RETENTION,
-  SET_RETENTION,
-  UPLOAD_DISCARD,
-  ADVANCE_REVISION,
-  SET_ACCESS,
-  SET_ACCESS,
+  0, // level 0
+  KEEP_ALIVE, // level 1
+  RAISE_LEVEL, // level 2
+  SET_RETENTION, // level 3
+  SET_RETENTION, // level 4
+  UPLOAD_DISCARD, // level 5
+  ADVANCE_REVISION, // level 6
+  SET_ACCESS, // level 7
+  SET_ACCESS, // level 8
 ];
 
 const HeaderFlag = { access: 1, trace: 2, schemas: 4 } as const;

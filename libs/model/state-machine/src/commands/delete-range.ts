@@ -107,19 +107,23 @@ export const deleteRange: WriteType<DeleteRangeCommand> = {
 
 interface Step {
   readonly keysToDelete: LoadedKey[];
+  /** The key at which the next command continues. Undefined if the range is finished. */
   readonly next: Uint8Array | undefined;
 }
 
 /**
  * Chooses the keys that this command deletes, and the key at which the next command continues.
  *
- * Clients rely on a range of up to 1,000 keys being deleted in one revision. So the first command,
- * which has no `notAfter`, may use the whole work limit to finish the range. If the range turns out
- * to need several commands anyway, there is no reason to delay other entries that long. The command
- * then deletes only `smallStep`: the keys that fit the smaller budget `STEP_WORK_BUDGET`.
+ * A command normally stops at `STEP_WORK_BUDGET`. But clients rely on a range of up to 1,000 keys
+ * being deleted in one revision. So the first command notes the keys that fit that budget
+ * (`smallStep`), and scans on, up to the larger work limit:
+ *   - If the scan reaches the end of the range, the whole range is deleted.
+ *   - If it hits a limit first, the range needs several commands anyway. Only `smallStep` is
+ *     deleted, because there is no reason to delay other entries for longer.
  */
 function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteRangeCommand): Step {
-  const workMax = notAfter === undefined ? keyspace.work.limit.bytes : STEP_WORK_BUDGET;
+  const isFirstCommand = notAfter === undefined;
+  const workMax = isFirstCommand ? keyspace.work.limit.bytes : STEP_WORK_BUDGET;
   const keysToDelete: LoadedKey[] = [];
   let smallStep: Step | undefined;
   let scanned = 0;
@@ -135,7 +139,6 @@ function planStep(keyspace: Keyspace, { namespace, from, to, notAfter }: DeleteR
     // Older feature levels have no work limit. With `undefined` as the new content, `changeWork`
     // returns the work of deleting the key.
     if (keyspace.work.isEnforced) work += changeWork(keyspace, loaded, undefined);
-    // Remember where the small budget ran out, and go on in case the whole range fits `workMax`.
     // The first key is always taken, so that every command makes progress.
     if (work > STEP_WORK_BUDGET && keysToDelete.length > 0) {
       smallStep ??= { keysToDelete: keysToDelete.slice(), next: key };

@@ -2,7 +2,7 @@
  * Extends a lease by its whole time to live from now on. Retrying this is harmless, so it needs no
  * idempotency key.
  *
- *   lease (`wide-ids.ts`)
+ * The command's only field of its own is the lease id, encoded as in `wide-ids.ts`.
  */
 import { leasedOutcome, leaseNotFound } from '../leased-keys.ts';
 import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
@@ -33,6 +33,8 @@ export const leaseKeepAlive: WriteType<LeaseKeepAliveCommand> = {
   apply(keyspace, { namespace, lease: id }) {
     const lease = keyspace.leases.findIn(namespace, id);
     if (lease === undefined) return leaseNotFound(keyspace);
-    return leasedOutcome(keyspace, keyspace.leases.keepAlive(lease), typeof id === 'bigint');
+    // A request that names the lease by its wide id, the 64-bit id of etcd's API, has a `bigint`.
+    const isWideId = typeof id === 'bigint';
+    return leasedOutcome(keyspace, keyspace.leases.keepAlive(lease), isWideId);
   },
 };

@@ -19,23 +19,24 @@ export interface MarkCompactedCommand extends Write {
 
 const NO_KEY = new Uint8Array(0);
 
-/** `number` identifies this kind of command in the log, and `requiredLevel` is the feature level that it needs. */
 export const markCompacted: WriteType<MarkCompactedCommand> = {
   number: 28,
   requiredLevel: () => COMPACTION_MARKS_LEVEL,
   // The size bound of a write without a key and conditions.
   bytesMax: () => keyWriteBytesMax(NO_KEY, []),
   encode: (writer, command) => void writer.u64(command.revision),
-  // The digest is 0 because it matters only with an idempotency key, which this command never has.
   decode: (reader, origin) => ({
     kind: 'mark-compacted',
     ...origin,
     idempotencyKey: undefined,
+    // A digest of the request is needed only with an idempotency key.
     digest: 0,
     revision: revision(reader.u64()),
   }),
   invalidReason: () => undefined,
-  // `advanceMark` returns undefined on success, and a rejection if the mark cannot move.
-  apply: ({ compactionMarks, revision: current }, { namespace, revision }) =>
-    compactionMarks.advanceMark(namespace, revision) ?? { kind: 'marked', revision: current },
+  apply(keyspace, command) {
+    const { compactionMarks, revision: currentRevision } = keyspace;
+    const rejection = compactionMarks.advanceMark(command.namespace, command.revision);
+    return rejection ?? { kind: 'marked', revision: currentRevision };
+  },
 };

@@ -4,8 +4,6 @@
  *
  *   u16+key · idempotency key · conditions · content with an empty value · extras
  *   · u64 bytes · u32 CRC-32C of the value · u64 upload · u32 chunks
- *
- * The last four fields take 24 bytes. The command exists from feature level 5 on.
  */
 import { assert } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
@@ -36,6 +34,10 @@ import type { WriteType } from './write-type.ts';
 import type { SingleKeyWrite } from './write.ts';
 
 const COMMAND_NUMBER = 16;
+/** The first feature level that has this command. */
+const FIRST_LEVEL = 5;
+/** The size of the format's last four fields. */
+const UPLOAD_FIELDS_BYTES = 24;
 
 export interface PutUploadCommand extends SingleKeyWrite, Content {
   readonly kind: 'put-upload';
@@ -47,9 +49,11 @@ export interface PutUploadCommand extends SingleKeyWrite, Content {
 
 export const putUpload: WriteType<PutUploadCommand> = {
   number: COMMAND_NUMBER,
-  requiredLevel: (request) => Math.max(5, contentLevel(request)),
+  requiredLevel: (request) => Math.max(FIRST_LEVEL, contentLevel(request)),
   bytesMax: (request) =>
-    keyWriteBytesMax(request.key, request.conditions) + contentBytesMax(request) + 24,
+    keyWriteBytesMax(request.key, request.conditions) +
+    contentBytesMax(request) +
+    UPLOAD_FIELDS_BYTES,
   encode(writer, request) {
     writer.bytes16(request.key);
     writeIdempotencyKey(writer, request.idempotencyKey);

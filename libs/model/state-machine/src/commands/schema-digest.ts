@@ -1,4 +1,8 @@
-/** The field `schemas` of a command: the digest of the schemas that a gateway has validated it with. */
+/**
+ * Gateways validate values against JSON schemas, but a schema may change before the write is
+ * applied. So a command has the field `schemas`: a digest of the schemas that it was validated
+ * with. The state machine compares that digest with the current one.
+ */
 
 export const SCHEMAS_LEVEL = 12;
 /** The digest of a namespace without schemas. */

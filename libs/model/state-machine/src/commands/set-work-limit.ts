@@ -2,7 +2,9 @@
  * Sets the work limit (`work/work-limit.ts`). It bounds the cost of one atomic change. The
  * namespace is used only for routing.
  *
- *   u64 bytes · u8 is automatic · u8 only if automatic
+ * A limit is either set by an operator, or automatic: gateways derive it from the members' memory.
+ *
+ *   u64 `limit.bytes` · u8 `limit.isAutomatic` · u8 `ifAutomatic`
  */
 import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
 import {
@@ -46,7 +48,8 @@ export const setWorkLimit: WriteType<SetWorkLimitCommand> = {
       ? `the work limit is ${WORK_LIMIT_MIN} to ${WORK_LIMIT_MAX} bytes`
       : undefined,
   apply({ work }, { limit, ifAutomatic }) {
-    if (!ifAutomatic || work.limit.isAutomatic) work.setLimit(limit);
+    const mayReplace = !ifAutomatic || work.limit.isAutomatic;
+    if (mayReplace) work.setLimit(limit);
     return { kind: 'work-limit', ...work.limit };
   },
 };

@@ -9,11 +9,12 @@
  *   content:    u64 ttl ms (0: none) · u8+content type · u8 tags × (u8+name · u16+value) · u32+value
  *   extras:     u8 flags · [2: u8+content encoding] · [4: u64 lease]
  *               · [8: u64 version · u64 created at · u64 updated at · u64 expires at (0: never)]
- *               flag 1: the key keeps its current expiry. Flag 4 exists from level 3 on, flag 8
- *               from level 26 on
  *
- * The levels are feature levels. The fields of flag 8 (`restored`) are the version and times that a
- * key had in a backup.
+ * The flags of the extras:
+ *   1  The key keeps its current expiry. This flag has no field.
+ *   2  The value is compressed.
+ *   4  The key has a lease (from feature level 3 on).
+ *   8  The key is restored, with the version and times that it had in a backup (from level 26 on).
  *
  * The read functions throw `DecodeError`. The bytes that they return are views into the input.
  */
@@ -30,7 +31,7 @@ import {
   revision,
   xxh32,
 } from '@kvstore/std';
-import { RESTORED_METADATA_LEVEL } from '../feature-level.ts';
+import { FIRST_RELEASE_LEVEL, RESTORED_METADATA_LEVEL } from '../feature-level.ts';
 import type { Condition, Tag } from './write.ts';
 import type { Content, RestoredMetadata } from './content.ts';
 
@@ -43,6 +44,7 @@ const ConditionKind = {
 } as const;
 const ExtraFlag = { keepsTtl: 1, contentEncoding: 2, lease: 4, restored: 8 } as const;
 
+const EXTRAS_LEVEL = 2;
 const LEASES_LEVEL = 3;
 const KEY_BYTES_MAX = 1024;
 const RESTORED_BYTES = 32;
@@ -190,17 +192,17 @@ export function contentBytesMax(content: Content): number {
 export function contentLevel({ ttlMs, contentEncoding, lease, restored }: Content): number {
   if (restored !== undefined) return RESTORED_METADATA_LEVEL;
   if (lease !== undefined) return LEASES_LEVEL;
-  return ttlMs === 'keep' || contentEncoding !== undefined ? 2 : 1;
+  return ttlMs === 'keep' || contentEncoding !== undefined ? EXTRAS_LEVEL : FIRST_RELEASE_LEVEL;
 }
 
 export function writeExtras(writer: ByteWriter, content: Content): void {
   const { ttlMs, contentEncoding, lease, restored } = content;
-  const keepsTtl = ttlMs === 'keep' ? ExtraFlag.keepsTtl : 0;
-  const leaseFlag = lease === undefined ? 0 : ExtraFlag.lease;
-  const encodingFlag = contentEncoding === undefined ? 0 : ExtraFlag.contentEncoding;
-  writer.u8(
-    keepsTtl | leaseFlag | encodingFlag | (restored === undefined ? 0 : ExtraFlag.restored),
-  );
+  let flags = 0;
+  if (ttlMs === 'keep') flags |= ExtraFlag.keepsTtl;
+  if (contentEncoding !== undefined) flags |= ExtraFlag.contentEncoding;
+  if (lease !== undefined) flags |= ExtraFlag.lease;
+  if (restored !== undefined) flags |= ExtraFlag.restored;
+  writer.u8(flags);
   if (contentEncoding !== undefined) writer.bytes8(encodeName(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
   if (restored === undefined) return;
@@ -275,6 +277,8 @@ export function requestDigest(
   if (idempotencyKey === undefined) return 0;
   const request = reader.bytesSince(start);
   const seed = (xxh32(encodeUtf8(namespace), kind) ^ xxh32(key, kind)) >>> 0;
-  // Two hashes with different seeds give the upper 21 bits and the lower 32.
-  return (xxh32(request, ~seed) & 0x1f_ffff) * 0x1_0000_0000 + xxh32(request, seed);
+  // Two hashes with different seeds fill the 53 bits of a safe integer.
+  const upper21Bits = xxh32(request, ~seed) & 0x1f_ffff;
+  const lower32Bits = xxh32(request, seed);
+  return upper21Bits * 2 ** 32 + lower32Bits;
 }

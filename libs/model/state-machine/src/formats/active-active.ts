@@ -1,6 +1,7 @@
 /**
- * The command that turns active-active replication on or off for its namespace, or applies one step
- * of the exchange with the peer region. `active-state.ts` explains the fields.
+ * In an active-active namespace, the stores of two regions both accept writes, and exchange them.
+ * Each is the other's peer. This command turns that on (`add`) or off (`remove`), or applies one
+ * step of the exchange (`merge`, `report`, `offer`). `active-state.ts` explains the fields.
  *
  * In the encoding below, `·` means "followed by", and `u8+x` is a u8 length followed by the bytes
  * of x. `emptyAt` is present only if the flag before it is 1.
@@ -136,7 +137,7 @@ function writeAction(writer: ByteWriter, action: ActiveAction): void {
 
 function readAction(reader: ByteReader): ActiveAction {
   const kind = ACTIONS[reader.u8()];
-  const step = (): Step => ({ step: reader.u64(), holder: decodeUtf8(reader.bytes8()) });
+  const readStep = (): Step => ({ step: reader.u64(), holder: decodeUtf8(reader.bytes8()) });
   switch (kind) {
     case 'add':
       return {
@@ -153,13 +154,13 @@ function readAction(reader: ByteReader): ActiveAction {
     case 'merge':
       return {
         kind,
-        ...step(),
+        ...readStep(),
         isFirst: reader.flag(),
         syncedAt: reader.u64(),
         part: reader.bytes32(),
       };
     case 'report':
-      return { kind, ...step(), problem: decodeUtf8(reader.bytes16()) };
+      return { kind, ...readStep(), problem: decodeUtf8(reader.bytes16()) };
     default:
       throw new DecodeError('unknown action of an active-active namespace');
   }

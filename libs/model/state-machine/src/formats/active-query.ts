@@ -1,15 +1,17 @@
 /**
- * The `active` query: returns the states of all active-active namespaces, or the state of one
+ * In an active-active namespace, two regions accept writes and send them to each other.
+ *
+ * The `active` query returns the states of all active-active namespaces, or the state of one
  * namespace and the next local writes to send to its peer region. The list of writes ends at the
  * first large value.
  *
- * The state and the writes must be read from the same snapshot, because the state is sent along to
- * acknowledge the peer's writes. Suppose that a local write A were read, then replaced by the
- * peer's newer write B, and only then the state were read. The peer would get A together with the
- * acknowledgement of B. The peer resolves a conflict by stamps (logical timestamps) only while its
- * own write is unacknowledged. With B acknowledged, it would accept the older A, and overwrite B.
- *
- * Below, `·` separates consecutive fields, and `u16+key` is a key preceded by its length.
+ * The state is sent along with the writes, and acknowledges the peer's writes. The peer resolves a
+ * conflict by stamps (logical timestamps) only while its own write is unacknowledged. So the state
+ * and the writes must come from the same snapshot. With two reads, this could happen:
+ *   1. The local write A is read.
+ *   2. The peer's newer write B arrives, and replaces A.
+ *   3. The state is read, and acknowledges B.
+ *   4. The peer gets A with that acknowledgement, sees no conflict, and overwrites B with A.
  *
  *   query:  u8+namespace (empty: all) · u8 has a position · [position]
  *   result: u8 count × state · u16 count × write · position · u8 more

@@ -1,12 +1,12 @@
 /**
- * Changes the role of the store, or lets a gateway claim the job of copying the source. A standby
- * mirrors a whole store, and an edge mirrors one key range. The command's namespace is used only
- * for routing.
- *
- * Below, `·` separates consecutive fields, and `u8+source` is `source` preceded by its length.
+ * The format of the command that changes a store's role: primary, demoted (a former primary), or
+ * mirror of another store, its source. A standby mirrors a whole store, and an edge one key range.
+ * The command also lets a gateway claim the job of copying the source. The feature `regions`
+ * applies the command. Its namespace is used only for routing.
  *
  *   u8 action
- *     follow   u8 is an edge · u8+source · u64 source's lineage · u8+namespace · u16+prefix · u64 base · u8 discards
+ *     follow   u8 is an edge · u8+source · u64 source's lineage · u8+namespace · u16+prefix
+ *              · u64 base · u8 discards
  *     claim    u8+holder
  *     promote  u8 kind of promotion · u64 turn (only for `drained`)
  *     demote   u64 copied
@@ -124,18 +124,29 @@ export const mirrorControl: WriteType<MirrorControlCommand> = {
 
 function writeAction(writer: ByteWriter, action: MirrorAction): void {
   writer.u8(ACTIONS.indexOf(action.kind));
-  if (action.kind === 'follow') {
-    writer.u8(Number(action.role === 'edge'));
-    writer.bytes8(encodeUtf8(action.source)).u64(action.sourceLineage);
-    writer.bytes8(encodeUtf8(action.namespace)).bytes16(action.prefix);
-    writer.u64(action.base).u8(Number(action.discards));
+  switch (action.kind) {
+    case 'follow':
+      writer.u8(Number(action.role === 'edge'));
+      writer.bytes8(encodeUtf8(action.source)).u64(action.sourceLineage);
+      writer.bytes8(encodeUtf8(action.namespace)).bytes16(action.prefix);
+      writer.u64(action.base).u8(Number(action.discards));
+      break;
+    case 'claim':
+      writer.bytes8(encodeUtf8(action.holder));
+      break;
+    case 'promote':
+      writer.u8(PROMOTIONS.indexOf(action.how.kind));
+      if (action.how.kind === 'drained') writer.u64(action.how.turn);
+      break;
+    case 'demote':
+      writer.u64(action.copied);
+      break;
+    case 'restore':
+      break;
+    case 'advance':
+      writer.u64(action.base);
+      break;
   }
-  if (action.kind === 'claim') writer.bytes8(encodeUtf8(action.holder));
-  if (action.kind === 'demote') writer.u64(action.copied);
-  if (action.kind === 'advance') writer.u64(action.base);
-  if (action.kind !== 'promote') return;
-  writer.u8(PROMOTIONS.indexOf(action.how.kind));
-  if (action.how.kind === 'drained') writer.u64(action.how.turn);
 }
 
 function readAction(reader: ByteReader): MirrorAction {

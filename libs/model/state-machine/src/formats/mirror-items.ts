@@ -3,8 +3,11 @@
  * their format. The source encodes most items, and the mirror's gateway passes them on unread. So
  * this is also the format between two clusters.
  *
- * Below, `·` separates consecutive fields, `u16+key` is a key preceded by its length as a u16, and
- * `[…]` is optional. `commands/wire-fields.ts` defines `content` and `extras`.
+ * Normally the items are changes of keys, followed by a `commit`. A large value comes as `chunk`
+ * items and then a `put-chunks`. A full copy of all keys has four steps: `copy`, pages of puts that
+ * each end with `copied`, `sweep` items that delete leftover keys, and `copy-end`.
+ *
+ * `commands/wire-fields.ts` defines `content` and `extras`.
  *
  *   item: u8 kind
  *     put         u8+namespace · u16+key · content · extras; the ttl field holds the expiry log time
@@ -106,7 +109,7 @@ export type MirrorItem =
 /**
  * `syncedAt` is the last time at which the source had nothing newer than the mirror. `drained` is 0
  * until the source is demoted and all its writes are copied. From then on, it holds the source's
- * `turn` (count of role changes) as of the demotion.
+ * `turn` (count of claims and role changes) as of the demotion.
  */
 type Progress = Pick<MirrorState, 'sourceRevision' | 'syncedAt' | 'drained' | 'problem'>;
 
@@ -189,11 +192,9 @@ function readItem(reader: ByteReader): MirrorItem {
     case 'put':
     case 'put-chunks':
     case 'put-upload': {
-      const [namespace, key, content] = [
-        reader.name8(),
-        readKey(reader),
-        readMirroredContent(reader),
-      ];
+      const namespace = reader.name8();
+      const key = readKey(reader);
+      const content = readMirroredContent(reader);
       if (kind === 'put') return { kind, namespace, key, content };
       const chunkedPut = { namespace, key, content, bytes: reader.u64(), checksum: reader.u32() };
       return kind === 'put-chunks'

@@ -35,7 +35,10 @@ export interface Span {
   readonly end: Uint8Array | undefined;
 }
 
-/** A comparison that must hold for every key of the span. A span without keys counts as one missing key. */
+/**
+ * A comparison that must hold for every key of the span. A span without keys counts as one missing
+ * key.
+ */
 export type SpanCompare = Span & { readonly relation: Relation } & (
     | {
         readonly target: 'version' | 'create-revision' | 'mod-revision';
@@ -107,11 +110,11 @@ export function flattenBranch(root: Branch): Parts {
   const parts = {
     compares: [] as SpanCompare[],
     leaves: [] as Leaf[],
-    nestedBranchCount: -1,
+    nestedBranchCount: 0,
     depth: 0,
   };
   const visit = ({ compares, success, failure }: Branch, depth: number): void => {
-    parts.nestedBranchCount += 1;
+    if (depth > 1) parts.nestedBranchCount += 1;
     parts.depth = Math.max(parts.depth, depth);
     for (const compare of compares) parts.compares.push(compare);
     for (const list of [success, failure]) {

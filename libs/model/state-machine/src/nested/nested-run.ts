@@ -1,7 +1,11 @@
 /**
  * Applies one nested transaction, whose branches may contain further transactions, as in etcd's
- * Txn. A run evaluates the comparisons, checks the operations in the chosen branches, and commits
- * those operations (`transactions/commit.ts`).
+ * Txn. A write cannot be undone, so a run has three stages:
+ *   1. Choose: evaluate the comparisons, which reduces the tree to a list of operations.
+ *   2. Prepare: check each put and delete, and record what it will write as a "step".
+ *   3. Commit: `commitTransaction` checks the steps together, and then calls `#write`.
+ *
+ * Range reads are only checked here. The gateway reads them from history afterwards.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import {
@@ -36,6 +40,7 @@ import {
 } from './branch.ts';
 import { SpanReader } from './span-reader.ts';
 
+const NO_LEASE = 0n;
 const CONTENT_TYPE = 'application/octet-stream';
 /**
  * Placeholders for the fields of a `LoadedKey` that is to be deleted. A transaction may delete up
@@ -145,10 +150,7 @@ export class NestedRun {
     );
   }
 
-  /**
-   * Checks each put, and adds its step to `#putSteps`. Returns the first refusal. In a request, a lease
-   * id of 0 means no lease.
-   */
+  /** Checks each put, and adds its step to `#putSteps`. Returns the first refusal. */
   #preparePuts(puts: readonly NestedPut[]): Rejected | undefined {
     const [keyspace, namespace] = [this.#keyspace, this.#namespace];
     for (const { key, value, lease: requestedLeaseId, keepsValue, keepsLease, uploaded } of puts) {
@@ -159,7 +161,7 @@ export class NestedRun {
           'a key that keeps its value or lease must exist',
         );
       }
-      const hasLease = requestedLeaseId !== 0n;
+      const hasLease = requestedLeaseId !== NO_LEASE;
       const lease = hasLease ? keyspace.leases.findIn(namespace, requestedLeaseId)?.id : undefined;
       if (hasLease && lease === undefined) return leaseNotFound(keyspace);
       const ttlMs = keepsLease ? 'keep' : undefined;
@@ -226,17 +228,17 @@ export class NestedRun {
   }
 
   /**
-   * Adds a key to `keys`, the step of one delete, unless an earlier delete has selected it. Returns
+   * Adds a key to the step of one delete, unless an earlier delete has selected it. Returns
    * a refusal once the deletes exceed the limit on keys or on work.
    */
-  #planDelete(keys: Uint8Array[], loadedKey: LoadedKey): Rejected | undefined {
+  #planDelete(step: Uint8Array[], loadedKey: LoadedKey): Rejected | undefined {
     const keyspace = this.#keyspace;
     if (this.#deletedKeys !== undefined) {
       const keyText = String.fromCharCode(...loadedKey.key);
       if (this.#deletedKeys.has(keyText)) return undefined;
       this.#deletedKeys.add(keyText);
     }
-    keys.push(loadedKey.key);
+    step.push(loadedKey.key);
     this.#deletedCount += 1;
     this.#grow(-1, growthOf(loadedKey, undefined).bytes);
     if (this.#deletedCount > NestedLimits.deletedKeysMax) {
@@ -274,16 +276,16 @@ export class NestedRun {
     // Read the revision only now, because the checks may have removed expired keys, each with its
     // own revision.
     const before = { revision: keyspace.revision, logTime: keyspace.logTime };
-    let puts = 0;
-    let deletes = 0;
+    let nextPut = 0;
+    let nextDelete = 0;
     for (const { kind } of this.#chosenOperations) {
       if (kind === 'put') {
-        const { loadedKey, lease, ttlMs, content } = this.#putSteps[puts++] as PutStep;
+        const { loadedKey, lease, ttlMs, content } = this.#putSteps[nextPut++] as PutStep;
         // For a put that keeps the value, `setExpiry` writes a new version with the same value.
         if (content === undefined) keyspace.setExpiry(loadedKey, ttlMs, lease);
         else keyspace.put(loadedKey, content);
       } else if (kind === 'delete') {
-        for (const key of this.#deleteSteps[deletes++] as DeleteStep) {
+        for (const key of this.#deleteSteps[nextDelete++] as DeleteStep) {
           keyspace.delete(keyspace.loadForWrite(this.#namespace, key));
         }
       }
@@ -307,6 +309,7 @@ export class NestedRun {
  * and an empty `end` means no upper bound.
  */
 function containsAny({ key, end }: Span, keys: readonly Uint8Array[]): boolean {
+  // Binary search for the first of `keys` at or after the span's start.
   let [low, high] = [0, keys.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

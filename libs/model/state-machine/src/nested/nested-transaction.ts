@@ -54,12 +54,12 @@ export interface NestedTransactionCommand extends Write, Branch {
 export const nestedTransaction: WriteType<NestedTransactionCommand> = {
   number: COMMAND_NUMBER,
   requiredLevel: () => NESTED_TRANSACTIONS_LEVEL,
-  // The 1 in the sum stands for the outermost transaction.
   bytesMax(request) {
     const { compares, leaves, nestedBranchCount } = flattenBranch(request);
-    let bytes =
-      keyWriteBytesMax(NO_KEY, []) +
-      PART_BYTES * (1 + compares.length + leaves.length + nestedBranchCount);
+    // The outermost transaction is a branch too.
+    const branchCount = nestedBranchCount + 1;
+    const partCount = branchCount + compares.length + leaves.length;
+    let bytes = keyWriteBytesMax(NO_KEY, []) + PART_BYTES * partCount;
     for (const { key, end = NO_KEY, operand } of compares) {
       bytes += key.length + end.length + (typeof operand === 'object' ? operand.length : 0);
     }

@@ -1,6 +1,6 @@
 /**
- * Evaluates a comparison of a nested transaction for one key. It differs from `comparisonHolds` only in
- * comparing leases by their wide (64-bit etcd) ids.
+ * Evaluates a comparison of a nested transaction for one key. It differs from `comparisonHolds`
+ * only in comparing leases by their wide (64-bit etcd) ids.
  */
 import { type ComparedKey, satisfiesRelation, comparisonHolds } from '../compare.ts';
 import { wideLeaseId } from '../wide-ids.ts';
@@ -21,5 +21,7 @@ export function spanCompareHolds(
   valueOf: (length: number) => Uint8Array,
 ): boolean {
   if (compare.target !== 'lease') return comparisonHolds(compare, subject, valueOf);
-  return satisfiesRelation(compare.relation, Number(wideLeaseId(subject ?? {}) - compare.operand));
+  const leaseId = subject === undefined ? 0n : wideLeaseId(subject);
+  // Only the sign of the difference matters, so rounding it to a number is harmless.
+  return satisfiesRelation(compare.relation, Number(leaseId - compare.operand));
 }

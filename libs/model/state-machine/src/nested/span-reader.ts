@@ -16,6 +16,7 @@ import { spanCompareHolds } from './span-compare.ts';
 /** Reading this many bytes counts as scanning one more key. */
 const BYTES_PER_SCANNED_KEY = 4_096;
 const EMPTY = new Uint8Array(0);
+const readNoValue = (): Uint8Array => EMPTY;
 
 interface LiveKey {
   readonly key: Uint8Array;
@@ -38,30 +39,31 @@ export class SpanReader {
     return this.#scanBudget < 0;
   }
 
-  /**
-   * Whether the comparison holds for every key of its span. A span without `end` is a single key. A
-   * range without keys is compared like a missing key.
-   */
+  /** Whether the comparison holds for every key of its span. */
   holds(compare: SpanCompare): boolean {
-    if (compare.end === undefined) {
-      // `loadForWrite` removes the key if it has expired, so that it is compared as missing.
-      const loadedKey = this.#keyspace.loadForWrite(this.#namespace, compare.key);
-      // `live` has the key's version and revisions. `smallRecord` is its encoded record, or undefined if
-      // that is large and must be read separately.
-      const { live, smallRecord } = loadedKey;
-      const needsNoRecord = compare.target !== 'value' && compare.target !== 'lease';
-      if (live === undefined || needsNoRecord) return spanCompareHolds(compare, live, () => EMPTY);
-      return this.#holdsFor(
-        compare,
-        smallRecord ? decodeRecord(smallRecord) : this.#keyspace.recordOf(loadedKey),
-      );
-    }
+    return compare.end === undefined ? this.#holdsForKey(compare) : this.#holdsForRange(compare);
+  }
+
+  #holdsForKey(compare: SpanCompare): boolean {
+    // `loadForWrite` removes the key if it has expired, so that it is compared as missing.
+    const loadedKey = this.#keyspace.loadForWrite(this.#namespace, compare.key);
+    const { live, smallRecord } = loadedKey;
+    // `live` has the key's version and revisions. Only the value and the lease need the record.
+    const needsRecord = compare.target === 'value' || compare.target === 'lease';
+    if (live === undefined || !needsRecord) return spanCompareHolds(compare, live, readNoValue);
+    // A small record was loaded with the key. A large one must be read separately.
+    const record = smallRecord ? decodeRecord(smallRecord) : this.#keyspace.recordOf(loadedKey);
+    return this.#holdsForRecord(compare, record);
+  }
+
+  /** A range without keys is compared like a missing key. */
+  #holdsForRange(compare: SpanCompare): boolean {
     let isEmpty = true;
     for (const { record } of this.liveKeys(compare)) {
-      if (!this.#holdsFor(compare, decodeRecord(record))) return false;
+      if (!this.#holdsForRecord(compare, decodeRecord(record))) return false;
       isEmpty = false;
     }
-    return !isEmpty || spanCompareHolds(compare, undefined, () => EMPTY);
+    return !isEmpty || spanCompareHolds(compare, undefined, readNoValue);
   }
 
   /**
@@ -78,7 +80,7 @@ export class SpanReader {
     }
   }
 
-  #holdsFor(compare: SpanCompare, record: StoredRecord | undefined): boolean {
+  #holdsForRecord(compare: SpanCompare, record: StoredRecord | undefined): boolean {
     assert(record?.kind === 'value', 'a live key must have a value');
     return spanCompareHolds(compare, record, (length) => {
       if (record.chunks === undefined) return record.value;

@@ -3,8 +3,8 @@
  * catch up, to follow new changes and to continue at another storage, a client sends the same query
  * with the position from the last answer.
  *
- * In the encoding, `·` means "followed by", and `u8+x` means x preceded by its length as a u8. An
- * identity is a namespace and a key, encoded together.
+ * The query scans the change log: a part of the store that lists, for each revision, the identities
+ * of the keys that it changed. An identity is a namespace and a key, encoded together.
  *
  *   query:    u8+namespace · u16+from · u16+to · u8 flag · position (if the flag is 1) · u32 bytesMax
  *   result:   u32 count · count × (u16+identity · u32+stored record) · position
@@ -128,15 +128,14 @@ export function unreadableChanges(
 ): Unreadable | undefined {
   if (startPosition === undefined) return undefined;
   // `watermark` is the oldest readable revision, and only the changes after it are sure to be kept.
-  // So the first wanted revision must be above `watermark`.
-  if (startPosition.revision - 1 < watermark) return { kind: 'compacted', oldest: watermark };
-  return startPosition.revision - 1 > latestRevision ? { kind: 'future' } : undefined;
+  const lastSeenRevision = startPosition.revision - 1;
+  if (lastSeenRevision < watermark) return { kind: 'compacted', oldest: watermark };
+  return lastSeenRevision > latestRevision ? { kind: 'future' } : undefined;
 }
 
 /**
- * Runs the query, and appends the encoded result to `writer`. `currentRevision` is the store's current
- * revision, and `slice` is the page's work budget. `selects` is an additional filter on the
- * changes.
+ * Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget.
+ * `selects` is an additional filter on the changes.
  */
 export function runChanges(
   store: OrderedStore,
@@ -163,16 +162,10 @@ export function runChanges(
       next = position;
       break;
     }
-    if (
-      isInRange(identity) &&
-      (selects?.(decodeIdentity(identity).key, position.revision) ?? true)
-    ) {
-      // The change log holds only the key's identity. The record is that key's version at the
-      // change's revision.
-      const versionKey = newestVersionKeyOf(identity);
-      setRevision(versionKey, position.revision);
-      const record = store.newest(versionKey, versionPrefixLength(versionKey));
-      assert(record !== undefined, 'every change must have a stored version');
+    const isSelected =
+      isInRange(identity) && (selects?.(decodeIdentity(identity).key, position.revision) ?? true);
+    if (isSelected) {
+      const record = recordAt(store, identity, position.revision);
       bytes += CHANGE_OVERHEAD_BYTES + identity.length + record.length;
       if (bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX) && count > 0) {
         next = position;
@@ -189,15 +182,30 @@ export function runChanges(
   writePosition(writer, next);
 }
 
+/** Looks up the stored record of a change: the key's version at the change's revision. */
+function recordAt(store: OrderedStore, identity: Uint8Array, revision: Revision): Uint8Array {
+  const versionKey = newestVersionKeyOf(identity);
+  setRevision(versionKey, revision);
+  const record = store.newest(versionKey, versionPrefixLength(versionKey));
+  assert(record !== undefined, 'every change must have a stored version');
+  return record;
+}
+
+/**
+ * False for the reserved namespaces, which hold indexes and begin with `~`. A change there is no
+ * user's write. It only records the time of a revision that was taken for work on an index.
+ */
+function isInUserNamespace(identity: Uint8Array): boolean {
+  const tilde = RESERVED_START[1];
+  return identity[0] !== tilde;
+}
+
 /**
  * Returns a test for whether a key is in the query's range. The test takes the key's identity (its
  * encoded namespace and key), which sorts like the key itself.
  */
 function rangeFilterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
-  // An empty namespace selects all namespaces except the reserved ones, which hold indexes and
-  // begin with `~` (`RESERVED_START[1]`). Their changes are not users' writes: when work on an
-  // index takes a revision, such a change records that revision's time.
-  if (namespace === '') return (identity) => identity[0] !== RESERVED_START[1];
+  if (namespace === '') return isInUserNamespace;
   const rangeStart = identityOf(newestVersionKey(namespace, from));
   const hasNoUpperBound = to === undefined || to.length === 0;
   // `subarray(1)` drops the byte that begins every version key, because identities do not have it.

@@ -16,6 +16,8 @@ import type { OrderedStore } from '../ordered-store.ts';
 import { HIGHEST_REVISION, KeyWalk, type WalkBounds } from './key-walk.ts';
 import type { Slice } from './slice.ts';
 
+/** The `validSince` of a block whose count is unknown. No revision reaches it. */
+const UNCOUNTED = Infinity;
 const BLOCK_KEYS = 32;
 /** The memory of a block, excluding its key. */
 const BLOCK_BYTES = 256;
@@ -30,7 +32,7 @@ interface Block {
    */
   readonly from: Uint8Array;
   count: number;
-  /** The revision since which `count` has been valid. Infinity if the count is unknown. */
+  /** The revision since which `count` has been valid, or `UNCOUNTED`. */
   validSince: number;
 }
 
@@ -54,12 +56,17 @@ export class CountCache {
 
   /** Called when a key is created or removed. */
   invalidate(versionKey: Uint8Array): void {
-    // While `#cacheBytes` is 0, there is only the initial, uncounted block, and nothing to invalidate.
-    if (this.#cacheBytes > 0)
-      (this.#blocks[this.#blockIndexOf(versionKey)] as Block).validSince = Infinity;
+    const isCacheEmpty = this.#cacheBytes === 0;
+    if (isCacheEmpty) return;
+    const block = this.#blocks[this.#blockIndexOf(versionKey)] as Block;
+    block.validSince = UNCOUNTED;
   }
 
-  /** Counts the live keys between two version keys. A key that has expired counts until it is removed. */
+  /**
+   * Counts the live keys between two version keys. A key that has expired counts until it is
+   * removed. A block that lies wholly in the range gives its cached count, if that is valid. Other
+   * blocks are scanned. A scan may split its block, so the list of blocks grows during the loop.
+   */
   count(from: Uint8Array, to: Uint8Array, revision: Revision, budget: Slice): RangeCount {
     if (compareBytes(from, to) >= 0) return { count: 0, firstUncounted: undefined };
     if (this.#cacheBytes > BYTES_MAX) {
@@ -97,11 +104,12 @@ export class CountCache {
   /**
    * Counts the live keys of a block within `bounds` by scanning them. The scan ends in one of three
    * ways:
-   *   - The work budget runs out. The partial count is returned with `firstUncounted`, and is not cached.
+   *   - The work budget runs out. The partial count is returned with `firstUncounted`.
    *   - `BLOCK_KEYS` keys were seen. The rest become a new block, which the caller visits next.
    *   - `bounds.to` is reached.
    *
-   * In the last two cases, the count is cached if it covers the whole block.
+   * In the last two cases, the count is cached if it covers the whole block. For that,
+   * `bounds.from` must be the object `block.from` itself.
    */
   #scanBlock(block: Block, bounds: WalkBounds, revision: Revision, budget: Slice): RangeCount {
     // Without a `logTime`, the walk treats expired keys as live.
@@ -116,36 +124,35 @@ export class CountCache {
       }
       const { nextVersionKey } = walk;
       if (nextVersionKey !== undefined) {
-        // If keys remain although fewer than `BLOCK_KEYS` were scanned, the work budget has run
-        // out.
-        if (scannedKeys < BLOCK_KEYS) return { count, firstUncounted: nextVersionKey };
+        const isBudgetSpent = scannedKeys < BLOCK_KEYS;
+        if (isBudgetSpent) return { count, firstUncounted: nextVersionKey };
         // Split before all versions of the next key. Versions sort newest first, so the highest
         // possible revision precedes them.
         setRevision(nextVersionKey, HIGHEST_REVISION);
         this.#splitAt(nextVersionKey);
       }
-      // To start at the block's beginning, the caller passes the object `block.from` itself.
+      const result: RangeCount = { count, firstUncounted: undefined };
       const beganAtBlockStart = bounds.from === block.from;
       // A write after `revision` may have changed the count, which must hold up to the present.
       const isCountCurrent = newestRevision <= revision;
-      if (beganAtBlockStart && isCountCurrent) {
-        // If the walk has reached `bounds.to`, end the block there. The count then covers a whole
-        // block, and can be cached for the next query, which likely has the same upper bound. Do
-        // not split if the walk found no keys, or empty blocks would pile up.
-        if (nextVersionKey === undefined && scannedKeys > 0) this.#splitAt(bounds.to);
-        // The walk has covered the whole block if the next block begins at or before `bounds.to`.
-        const nextBlock = this.#blocks[this.#blockIndexOf(block.from) + 1];
-        const reachedBlockEnd =
-          nextBlock !== undefined && compareBytes(nextBlock.from, bounds.to) <= 0;
-        if (reachedBlockEnd) {
-          block.count = count;
-          block.validSince = revision;
-        }
+      if (!beganAtBlockStart || !isCountCurrent) return result;
+      // The next query likely has the same upper bound. End the block there, so that this count
+      // covers a whole block. Do not split off a block without keys, or those would pile up.
+      const reachedUpperBound = nextVersionKey === undefined;
+      if (reachedUpperBound && scannedKeys > 0) this.#splitAt(bounds.to);
+      if (this.#endsAtOrBefore(block, bounds.to)) {
+        block.count = count;
+        block.validSince = revision;
       }
-      return { count, firstUncounted: undefined };
+      return result;
     } finally {
       walk.close();
     }
+  }
+
+  #endsAtOrBefore(block: Block, versionKey: Uint8Array): boolean {
+    const nextBlock = this.#blocks[this.#blockIndexOf(block.from) + 1];
+    return nextBlock !== undefined && compareBytes(nextBlock.from, versionKey) <= 0;
   }
 
   /** Splits a block so that a new one begins at `versionKey`. */
@@ -154,7 +161,7 @@ export class CountCache {
     const containingBlock = this.#blocks[index] as Block;
     if (compareBytes(containingBlock.from, versionKey) === 0) return;
     const block = uncountedBlock(versionKey.slice());
-    containingBlock.validSince = Infinity;
+    containingBlock.validSince = UNCOUNTED;
     this.#blocks.splice(index + 1, 0, block);
     this.#cacheBytes += BLOCK_BYTES + versionKey.length;
   }
@@ -171,5 +178,5 @@ export class CountCache {
 }
 
 function uncountedBlock(from: Uint8Array): Block {
-  return { from, count: 0, validSince: Infinity };
+  return { from, count: 0, validSince: UNCOUNTED };
 }

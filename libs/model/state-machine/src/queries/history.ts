@@ -35,7 +35,10 @@ export interface HistoryQuery {
    * the previous page's `resumeBelow`.
    */
   readonly below: Revision | undefined;
-  /** The maximum number of versions in a page, at least 1. A page may have fewer even if more follow. */
+  /**
+   * The maximum number of versions in a page, at least 1. A page may have fewer even if more
+   * follow.
+   */
   readonly limit: number;
   /**
    * The byte limit for the records in a page. The first one always fits. `RESULT_BYTES_MAX` applies
@@ -45,7 +48,9 @@ export interface HistoryQuery {
 }
 
 export interface HistoryResult {
-  /** History is kept from this revision on, including the version that was current at this revision. */
+  /**
+   * History is kept from this revision on, including the version that was current at this revision.
+   */
   readonly oldest: Revision;
   readonly versions: readonly StoredRecord[];
   /** `below` of the next page. Undefined on the last page. */
@@ -86,7 +91,10 @@ function revisionUnlessZero(revision: number): Revision | undefined {
   return revision === 0 ? undefined : (revision as Revision);
 }
 
-/** Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget. */
+/**
+ * Runs the query, and appends the encoded result to `writer`. `oldest` is the first revision whose
+ * state can still be read. `slice` is the page's work budget.
+ */
 export function runHistory(
   store: OrderedStore,
   query: HistoryQuery,
@@ -135,9 +143,9 @@ function* keptVersions(
   const to = from.slice();
   // Versions sort newest first, so revision 0 comes after all versions of the key.
   setRevision(to, 0 as Revision);
-  // Never start the scan below `oldest`. The loop must see the version that was current at
-  // `oldest`, because that is where it stops. Otherwise it could return an older version that is no
-  // longer retained.
+  // Never start the scan below `oldest`, because the loop stops at the first version at or below
+  // it. With versions at 9 and 4, `oldest` 10 and `below` 6, a scan from 5 would miss version 9,
+  // and take version 4 for the one that was current at `oldest`.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
   for (const { value: record } of store.scan({ from, to })) {
     // Read the revision from the record. After a restore, the record has the revision of the

@@ -14,6 +14,10 @@ const LOOP_BYTES_MAX = 512;
 /** Offsets of two fields in a stored record. */
 const MOD_REVISION_AT = 1;
 const VERSION_AT = 17;
+const U32_BYTES = 4;
+const U64_BYTES = 8;
+/** The item's kind and the key's length. */
+const ITEM_HEAD_BYTES = 3;
 const NOTHING: Uint8Array = new Uint8Array(0);
 const NO_VIEW = viewOf(NOTHING);
 
@@ -42,9 +46,9 @@ export class ItemWriter {
    * record at offset `from` of `bytes`, which must not be a tombstone.
    */
   writeKey(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
-    const at = this.#beginItem(ItemKind.key, key, keyLength, 16);
-    this.#copy(bytes, from + MOD_REVISION_AT, at, 8);
-    this.#copy(bytes, from + VERSION_AT, at + 8, 8);
+    const at = this.#beginItem(ItemKind.key, key, keyLength, 2 * U64_BYTES);
+    this.#copy(bytes, from + MOD_REVISION_AT, at, U64_BYTES);
+    this.#copy(bytes, from + VERSION_AT, at + U64_BYTES, U64_BYTES);
   }
 
   /** Writes a key with its whole record: `length` bytes at offset `from` of `bytes`. */
@@ -55,9 +59,9 @@ export class ItemWriter {
     from: number,
     length: number,
   ): void {
-    const at = this.#beginItem(ItemKind.entry, key, keyLength, 4 + length);
+    const at = this.#beginItem(ItemKind.entry, key, keyLength, U32_BYTES + length);
     this.#targetView.setUint32(at, length);
-    this.#copy(bytes, from, at + 4, length);
+    this.#copy(bytes, from, at + U32_BYTES, length);
   }
 
   /**
@@ -66,15 +70,16 @@ export class ItemWriter {
    */
   #beginItem(kind: number, key: Uint8Array, keyLength: number, extraBytes: number): number {
     const start = this.#writer.length;
-    const target = this.#writer.extend(3 + keyLength + extraBytes);
+    const target = this.#writer.extend(ITEM_HEAD_BYTES + keyLength + extraBytes);
     if (target !== this.#target) {
       this.#target = target;
       this.#targetView = viewOf(target);
     }
     target[start] = kind;
     this.#targetView.setUint16(start + 1, keyLength);
-    for (let i = 0; i < keyLength; i++) target[start + 3 + i] = key[i] as number;
-    return start + 3 + keyLength;
+    const keyAt = start + ITEM_HEAD_BYTES;
+    for (let i = 0; i < keyLength; i++) target[keyAt + i] = key[i] as number;
+    return keyAt + keyLength;
   }
 
   #copy(bytes: Uint8Array, from: number, at: number, length: number): void {

@@ -3,9 +3,12 @@
  * descending. The walk allocates no object per key: its own fields describe the current key.
  *
  * The store holds each version of a key as a separate pair under a "version key". The versions of
- * one key are adjacent, newest first. The walk steps over unwanted versions one by one, and after
- * `STEPS_MAX` steps seeks past the rest. When ascending, the store itself skips the versions older
- * than the wanted one. So a key with many versions costs little extra.
+ * one key are adjacent, newest first. A version is "visible" if it is at or below the read point's
+ * revision, and the newest visible version is the wanted one.
+ *
+ * The walk steps over unwanted versions one by one, and after `STEPS_MAX` steps seeks past the
+ * rest. When ascending, the store itself skips the versions older than the wanted one. So a key
+ * with many versions costs little extra.
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { isSameUserKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
@@ -22,6 +25,7 @@ const BYTES_PER_STEP = 1024;
 const LOWEST_REVISION = 0 as Revision;
 /** Sorts before all versions of a key. */
 export const HIGHEST_REVISION = Number.MAX_SAFE_INTEGER as Revision;
+const SKIP_NOTHING = 0;
 const NOTHING = new Uint8Array(0);
 
 export interface WalkBounds {
@@ -72,7 +76,9 @@ export class KeyWalk {
     return this.key.slice(0, this.keyLength);
   }
 
-  /** A view of the current record, which may be a tombstone. Undefined if the key did not exist yet. */
+  /**
+   * A view of the current record, which may be a tombstone. Undefined if the key did not exist yet.
+   */
   get record(): Uint8Array | undefined {
     const { bytes, recordOffset, recordLength } = this;
     return recordLength === 0
@@ -98,16 +104,17 @@ export class KeyWalk {
   nextStored(): boolean {
     if (this.#lookahead === undefined || this.#workBudget.isSpent) return false;
     this.#setKey(this.#lookahead);
-    this.#consumeVersions(this.#lookahead);
+    if (this.#bounds.reverse) this.#readVersionsDescending(this.#lookahead);
+    else this.#readVersionsAscending(this.#lookahead);
     this.#workBudget.recordProgress();
     this.isLive = this.#hasLiveRecord();
     return true;
   }
 
   /**
-   * Counts the remaining live keys, as repeated calls of `next` would. If the read point has no log
-   * time, expiry is not checked. An ascending walk then takes a fast path, which copies no key, and
-   * reads only the first byte of a record to tell a value from a tombstone.
+   * Counts the remaining live keys, as repeated calls of `nextLive` would. If the read point has no
+   * log time, expiry is not checked. An ascending walk then takes a fast path, which copies no key,
+   * and reads only the first byte of a record to tell a value from a tombstone.
    */
   count(): number {
     const canUseFastPath = !this.#bounds.reverse && this.#logTime === undefined;
@@ -116,16 +123,21 @@ export class KeyWalk {
       const pair = this.#lookahead;
       // When ascending, `pair` is the newest version of its key. If that version was written after
       // the read point, the slow path finds the wanted one.
-      if (canUseFastPath && revisionOf(pair.key, pair.keyLength) <= this.#revision) {
+      if (canUseFastPath && this.#isVisible(pair)) {
         if (isValueRecord(pair.bytes, pair.valueOffset)) count += 1;
-        this.#step(versionPrefixLength(pair.key, pair.keyLength));
+        this.#skipOlderVersions(pair);
         this.#workBudget.recordProgress();
-      } else if (this.nextStored() && this.isLive) count += 1;
+      } else {
+        const hasMoved = this.nextStored();
+        if (hasMoved && this.isLive) count += 1;
+      }
     }
     return count;
   }
 
-  /** Must be called after the last use: the store cannot delete the files that an open cursor reads. */
+  /**
+   * Must be called after the last use: the store cannot delete the files that an open cursor reads.
+   */
   close(): void {
     this.#cursor?.close();
   }
@@ -147,45 +159,67 @@ export class KeyWalk {
   }
 
   /**
-   * Moves past all versions of the key whose first pair is `first`, and keeps the record that was
-   * current at the read point. There are three ways to finish:
-   *   1. When ascending, the wanted version is found, and the store skips the older ones.
-   *   2. The cursor reaches the next key, or the end.
-   *   3. After `STEPS_MAX` steps, a lookup fetches the record, and a seek skips the remaining
-   *      versions.
+   * Keeps the record of the key's wanted version, and moves to the next key. The versions come
+   * newest first, so the first visible one is wanted.
    */
-  #consumeVersions(first: PairView): void {
-    const { reverse } = this.#bounds;
-    let pair: PairView | undefined = first;
+  #readVersionsAscending(newest: PairView): void {
+    let pair: PairView | undefined = newest;
+    for (let steps = 0; steps < STEPS_MAX; steps++) {
+      if (this.#isVisible(pair)) {
+        // A large ("separated") value is stored in another file.
+        if (pair.isSeparated) pair.loadSeparatedValue();
+        this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
+        this.#skipOlderVersions(pair);
+        return;
+      }
+      pair = this.#nextVersion();
+      if (pair === undefined) return;
+    }
+    this.#lookUpRecord();
+    this.#seekPastKey();
+  }
+
+  /**
+   * The same when descending. The versions come oldest first, so the last visible one is wanted.
+   */
+  #readVersionsDescending(oldest: PairView): void {
+    let pair: PairView | undefined = oldest;
     let needsLookup = false;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
-      // The wanted version is the newest one at or below the read point's revision. That is the
-      // first version to pass this test when ascending, and the last when descending.
-      if (revisionOf(pair.key, pair.keyLength) <= this.#revision) {
-        if (!reverse) {
-          if (pair.isSeparated) pair.loadSeparatedValue();
-          this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
-          this.#step(versionPrefixLength(pair.key, pair.keyLength));
-          return;
-        }
-        // A large value must be loaded from a separate file. When descending, a newer version may
-        // still follow and replace this one, so loading is left to one lookup at the end.
+      if (this.#isVisible(pair)) {
+        // A newer version may still replace this one, so a large value is loaded only at the end.
         needsLookup = pair.isSeparated;
         this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
       }
-      pair = this.#step(0);
-      if (
-        pair?.keyLength !== this.keyLength ||
-        !isSameUserKey(pair.key, this.key, this.keyLength)
-      ) {
+      pair = this.#nextVersion();
+      if (pair === undefined) {
         if (needsLookup) this.#lookUpRecord();
         return;
       }
     }
     this.#lookUpRecord();
+    this.#seekPastKey();
+  }
+
+  #isVisible(pair: PairView): boolean {
+    return revisionOf(pair.key, pair.keyLength) <= this.#revision;
+  }
+
+  /** Steps to the next pair, and returns it only if it is another version of the current key. */
+  #nextVersion(): PairView | undefined {
+    const pair = this.#step(SKIP_NOTHING);
+    if (pair === undefined || pair.keyLength !== this.keyLength) return undefined;
+    return isSameUserKey(pair.key, this.key, this.keyLength) ? pair : undefined;
+  }
+
+  #skipOlderVersions(pair: PairView): void {
+    this.#step(versionPrefixLength(pair.key, pair.keyLength));
+  }
+
+  /** Leaves a key that has too many versions to step over. */
+  #seekPastKey(): void {
     const probe = this.versionKey;
-    // The key has too many versions to step over, so seek past the rest.
-    setRevision(probe, reverse ? HIGHEST_REVISION : LOWEST_REVISION);
+    setRevision(probe, this.#bounds.reverse ? HIGHEST_REVISION : LOWEST_REVISION);
     this.skipTo(probe);
   }
 
@@ -217,7 +251,7 @@ export class KeyWalk {
     this.#workBudget.spend(STEPS_MAX);
     const isEmpty = compareBytes(from, to) >= 0;
     this.#cursor = isEmpty ? undefined : this.#store.cursor({ from, to, reverse });
-    this.#step(0);
+    this.#step(SKIP_NOTHING);
   }
 
   /**

@@ -44,29 +44,29 @@ export function countsFromTotals(
   if (mayHaveExpiredKeys(source)) return undefined;
   const { store, state } = source;
   const counts: NamespaceCount[] = [];
-  let largeNamespaceIndex: number | undefined;
+  let largeNamespace: string | undefined;
   // Start with the store's totals. What remains after the loop belongs to the large namespace.
-  let { keys, bytes } = state;
+  let { keys: keysLeft, bytes: bytesLeft } = state;
   let from = VERSIONS_START;
   for (let name = namespaceAt(store, from); name !== undefined; name = namespaceAt(store, from)) {
     if (counts.length === NAMESPACES_MAX) return undefined;
+    // The budget of this slice is enough to count a small namespace to its end.
     const slice = new Slice(isTimeUp, SMALL_VERSIONS_MAX);
     const { count, resumeAt } = countFrom(store, name, from, state, slice);
-    // A namespace is small if it was counted to its end within the budget of `slice`. The partial
-    // count of the large namespace is replaced after the loop.
-    if (resumeAt === undefined) {
-      keys -= count.keys;
-      bytes -= count.bytes;
-    } else if (largeNamespaceIndex === undefined) {
-      largeNamespaceIndex = counts.length;
+    const isSmall = resumeAt === undefined;
+    if (isSmall) {
+      keysLeft -= count.keys;
+      bytesLeft -= count.bytes;
     } else {
-      return undefined;
+      if (largeNamespace !== undefined) return undefined;
+      // Its count is partial, and is replaced after the loop.
+      largeNamespace = name;
     }
     counts.push(count);
     from = namespaceEnd(name);
   }
-  const all = counts.map((count, place) =>
-    place === largeNamespaceIndex ? { name: count.name, keys, bytes } : count,
+  const all = counts.map((count) =>
+    count.name === largeNamespace ? { name: count.name, keys: keysLeft, bytes: bytesLeft } : count,
   );
   return all.filter((count) => count.keys > 0);
 }

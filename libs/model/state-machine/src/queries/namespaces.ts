@@ -88,25 +88,23 @@ const NONE = new Uint8Array(0);
 
 /**
  * Runs the query, and appends the encoded result to `writer`. `at` is the point to read: the
- * requested one, or else the current one. The first query for the current state tries a shortcut,
- * `countsFromTotals`, which derives the counts from the store's totals.
+ * requested one, or else the current one.
  */
 export function runNamespaces(
   source: QueryableState,
-  { at: requestedPoint, resumeAt: from }: NamespacesQuery,
+  query: NamespacesQuery,
   at: ReadPoint,
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
   writeReadPoint(writer, at);
-  const known =
-    requestedPoint === undefined && from === undefined
-      ? countsFromTotals(source, isTimeUp)
-      : undefined;
+  // For the current state, try to derive all counts at once from the store's totals.
+  const isFirstSliceOfCurrentState = query.at === undefined && query.resumeAt === undefined;
+  const derivedCounts = isFirstSliceOfCurrentState ? countsFromTotals(source, isTimeUp) : undefined;
   const { namespaces, resumeAt } =
-    known === undefined
-      ? countSlice(source.store, from, at, new Slice(isTimeUp))
-      : { namespaces: known, resumeAt: undefined };
+    derivedCounts === undefined
+      ? countSlice(source.store, query.resumeAt, at, new Slice(isTimeUp))
+      : { namespaces: derivedCounts, resumeAt: undefined };
   writer.u16(namespaces.length);
   for (const { name, keys, bytes } of namespaces) {
     writer.bytes8(encodeUtf8(name)).u64(keys).u64(bytes);

@@ -149,13 +149,7 @@ function undefinedIfEmpty(bytes: Uint8Array): Uint8Array | undefined {
   return bytes.length === 0 ? undefined : bytes;
 }
 
-/**
- * Runs the query, and appends the encoded result to `writer`.
- *
- * Counting a whole namespace has a shortcut: `countsFromTotals` derives the count of one large namespace
- * from the store's total, without visiting its keys. `namespaceCounts` is undefined if the shortcut does not
- * apply.
- */
+/** Runs the query, and appends the encoded result to `writer`. */
 export function runRange(
   source: RangeSource,
   query: RangeQuery,
@@ -163,15 +157,13 @@ export function runRange(
   isTimeUp: () => boolean,
   writer: ByteWriter,
 ): void {
+  // A shortcut: the count of one large namespace can be derived from the store's total, without
+  // visiting its keys. `namespaceCounts` is undefined if the shortcut does not apply.
   const namespaceCounts = countsWholeNamespace(query)
     ? countsFromTotals(source, isTimeUp)
     : undefined;
   if (namespaceCounts === undefined) {
-    // If the query counts the current keys and no key has expired, drop the log time from the read
-    // point. Counting then skips the expiry checks, on later pages too.
-    const isCounting = query.give === 'count' || query.countsRest === true;
-    const skipsExpiry = isCounting && query.at === undefined && !mayHaveExpiredKeys(source);
-    const point = skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
+    const point = withoutNeedlessLogTime(source, query, at);
     new RangePage(query, writer, point).fill(source, new Slice(isTimeUp));
     return;
   }
@@ -179,6 +171,16 @@ export function runRange(
   const count = namespaceCounts.find(({ name }) => name === query.namespace)?.keys ?? 0;
   // The result has the count, zero items, and no next page.
   writer.u32(count).u32(0).bytes16(NONE);
+}
+
+/**
+ * A log time in the read point makes a query check each key for expiry. A count of the current keys
+ * can skip that if no key has expired. Later pages reuse the read point, so they skip it too.
+ */
+function withoutNeedlessLogTime(source: RangeSource, query: RangeQuery, at: ReadPoint): ReadPoint {
+  const isCounting = query.give === 'count' || query.countsRest === true;
+  const skipsExpiry = isCounting && query.at === undefined && !mayHaveExpiredKeys(source);
+  return skipsExpiry ? { revision: at.revision, logTime: undefined } : at;
 }
 
 /** Whether the query asks only for the present number of keys in the whole namespace. */
@@ -247,7 +249,8 @@ class RangePage {
     const { revision, logTime } = this.#readPoint;
     // A log time in the read point hides the keys that had expired by then. The count cache ignores
     // expiry, so it cannot serve such a read.
-    if (query.countsRest !== true || logTime !== undefined) return this.#walk(store, slice);
+    const usesCountCache = query.countsRest === true && logTime === undefined;
+    if (!usesCountCache) return this.#walk(store, slice);
     // An ascending count needs no items, so the cache answers the whole query.
     if (query.give === 'count' && !query.reverse) {
       const { from, to } = boundsOf(query);
@@ -258,9 +261,11 @@ class RangePage {
     // Fill the page first. If it reaches `limit` and more keys follow, add their number to the
     // count.
     const resumeAt = this.#walk(store, slice);
-    if (resumeAt === undefined || this.#itemCount < Math.max(1, query.limit)) return resumeAt;
+    const hasReachedLimit = this.#itemCount >= Math.max(1, query.limit);
+    if (resumeAt === undefined || !hasReachedLimit) return resumeAt;
     const { from, to } = boundsOf({ ...query, resumeAt });
     const { count, firstUncounted } = countCache.count(from, to, revision, slice);
+    // A partial count is dropped: the result counts either the page alone, or all later keys too.
     if (firstUncounted === undefined) this.#count += count;
     return resumeAt;
   }
@@ -286,17 +291,15 @@ class RangePage {
       this.#count = walk.count();
     } else {
       while (walk.nextLive()) {
-        if (walk.keyLength > this.#keyBuffer.length)
-          this.#keyBuffer = new Uint8Array(walk.key.length);
-        const length = copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#keyBuffer);
+        const length = this.#copyKeyToBuffer(walk);
         const commonPrefixLength = offsetAfterDelimiter(
           this.#keyBuffer,
           length,
           this.#query.prefix.length,
           delimiter,
         );
-        if (!this.#tryAdd(walk, length, commonPrefixLength))
-          return this.#resumePointFor(this.#keyBuffer.slice(0, length));
+        const wasAdded = this.#tryAdd(walk, length, commonPrefixLength);
+        if (!wasAdded) return this.#resumePointFor(this.#keyBuffer.slice(0, length));
         if (commonPrefixLength > 0)
           this.#skipCommonPrefix(walk, this.#keyBuffer.slice(0, commonPrefixLength));
       }
@@ -304,6 +307,12 @@ class RangePage {
     const { nextVersionKey } = walk;
     // `nextVersionKey` is set if the work budget ran out before the end of the range.
     return nextVersionKey && this.#resumePointFor(userKeyOf(nextVersionKey, this.#keyOffset));
+  }
+
+  /** Copies the walk's current user key to `#keyBuffer`, and returns its length. */
+  #copyKeyToBuffer(walk: KeyWalk): number {
+    if (walk.keyLength > this.#keyBuffer.length) this.#keyBuffer = new Uint8Array(walk.key.length);
+    return copyUserKey(walk.key, walk.keyLength, this.#keyOffset, this.#keyBuffer);
   }
 
   /**

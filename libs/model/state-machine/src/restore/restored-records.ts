@@ -1,8 +1,11 @@
 /**
  * A store that was made from the files of a backup (`start-over.ts`) has records with the revisions
- * of the old cluster. The state machine reads each such record as created at the revision of the
- * restore. So a conditional write with a revision of the old cluster never matches a restored key.
- * Because the records are adjusted as they are read, the restore need not rewrite any file.
+ * of the old cluster. Clients may remember those revisions, but a conditional write with one of
+ * them must not match a restored key.
+ *
+ * So each such record is read as created at the revision of the restore. After a restore at
+ * revision 9000, a record that was stored with revision 42 is returned with 9000. This wrapper
+ * adjusts the records as they are read, so the restore need not rewrite any file.
  *
  * A record's key in the `OrderedStore` also contains the old revision, and is not adjusted. That is
  * harmless: those revisions are below the oldest readable revision, where only their order matters.
@@ -44,7 +47,10 @@ export function markRestored(store: OrderedStore, restoreRevision: Revision): vo
   store.put(RESTORED_KEY, new ByteWriter(8).u64(restoreRevision).finish());
 }
 
-/** Wraps `store` if it was restored from files, and otherwise returns it unchanged. Throws `DecodeError`. */
+/**
+ * Wraps `store` if it was restored from files, and otherwise returns it unchanged. Throws
+ * `DecodeError`.
+ */
 export function withRestoredRecords(store: OrderedStore): OrderedStore {
   const reset = decodeIfPresent(store.get(RESET_BY_RESTORE_KEY), (reader) => ({
     revision: revision(reader.u64()),
@@ -153,7 +159,10 @@ class RestoredCursor implements PairCursor, PairView {
   bytes: Uint8Array = NOTHING;
   readonly valueOffset = 0;
   valueLength = 0;
-  /** Whether the value is in a separate value file. Only its first byte is available until `loadSeparatedValue`. */
+  /**
+   * Whether the value is in a separate value file. Only its first byte is available until
+   * `loadSeparatedValue`.
+   */
   isSeparated = false;
   readonly #innerCursor: PairCursor;
   readonly #records: RestoredRecords;

@@ -44,9 +44,9 @@ export interface StartedOver {
 }
 
 /**
- * The most store keys that one step visits. The number is small because one store key can mean much
- * work: it may stand for a lease with all its user keys (usually at most 1,000), or for a
- * definition of up to 64 KiB.
+ * The most store keys (raw keys of the `OrderedStore`) that one step visits. The number is small
+ * because one store key can mean much work: it may stand for a lease with all its user keys
+ * (usually at most 1,000), or for a definition of up to 64 KiB.
  */
 const STORE_KEYS_PER_PAGE = 128;
 
@@ -58,7 +58,7 @@ const STORE_KEYS_PER_PAGE = 128;
 export function* startOver(
   store: OrderedStore,
   features: readonly ApplyFeature[],
-  { revision: first, idBase, logTime: now }: NewStart,
+  { revision: firstRevision, idBase, logTime: now }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(store);
   const expiry = new ExpiryIndex(store);
@@ -100,15 +100,19 @@ export function* startOver(
     assert(lease !== undefined, 'the expiry index disagrees with the lease');
     leasedKeys += endLease(keyspace, lease, 'delete');
   });
-  // Go through the expiry index: discard all uploads, and remove the keys that are due. Sessions
-  // and idempotency keys lose their rows in the index here, and are deleted by the next pass.
+  // The expiry index has rows for user keys, uploads, sessions and idempotency keys.
   yield* forEachStoreKey(systemKeyBounds(System.expiry), (key) => {
     const { kind, id, dueAt } = decodeExpiryKey(key);
-    if (kind === ExpiryKind.upload) uploads.expire(id, dueAt as LogTimeMs);
-    else if (kind !== ExpiryKind.key) expiry.remove(dueAt, kind, id);
-    else if (dueAt <= now) {
+    if (kind === ExpiryKind.key) {
+      if (dueAt > now) return;
       keyspace.expire(id, dueAt as LogTimeMs);
       expiredKeys += 1;
+    } else if (kind === ExpiryKind.upload) {
+      // Discard every upload, even one that is not due yet.
+      uploads.expire(id, dueAt as LogTimeMs);
+    } else {
+      // Remove only the row. The next pass deletes the session or the idempotency key itself.
+      expiry.remove(dueAt, kind, id);
     }
   });
   yield* forEachStoreKey(systemKeyBounds(System.session, System.idempotency), (key) =>
@@ -120,16 +124,15 @@ export function* startOver(
     if (definition.claim !== undefined) definitions.release(definition);
   });
 
-  // The last step jumps to the new ids and to `first`, the new cluster's first revision. That drops
-  // all history.
+  // The last step jumps to the new ids and the first revision. That drops all history.
   state.featureLevel = FEATURE_LEVEL;
   keyspace.skipIdsTo(idBase);
-  retention.jumpToRevision(first);
+  retention.jumpToRevision(firstRevision);
   retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
   // The stored records keep their old revisions. With this marker, they are read as having the new
   // one (`withRestoredRecords`).
-  markRestored(store, first);
+  markRestored(store, firstRevision);
   endStep();
   yield;
   return { keys: state.keys, expiredKeys, leasedKeys };

@@ -30,6 +30,7 @@ import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './o
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
 export const TOTAL_RECORD_BYTES_MAX = 16 * 1024;
+const NO_EARLIER_WRITE = -1;
 
 export function runFlatTransaction(
   keyspace: Keyspace,
@@ -67,10 +68,10 @@ function failedCompares(
 ): readonly FailedCompare[] {
   const failed: FailedCompare[] = [];
   for (const [index, compare] of compares.entries()) {
-    const keyState = keyspace.loadForWrite(namespace, compare.key);
-    if (comparisonHolds(compare, keyState.live, (length) => keyspace.valueUpTo(keyState, length)))
+    const loadedKey = keyspace.loadForWrite(namespace, compare.key);
+    if (comparisonHolds(compare, loadedKey.live, (length) => keyspace.valueUpTo(loadedKey, length)))
       continue;
-    const { modRevision = 0 as Revision, version = 0 } = keyState.live ?? {};
+    const { modRevision = 0 as Revision, version = 0 } = loadedKey.live ?? {};
     failed.push({ place: index, modRevision, version });
   }
   return failed;
@@ -95,15 +96,15 @@ interface Step {
 }
 
 function loadStep(keyspace: Keyspace, namespace: string, operation: Operation): Step {
-  const keyState = keyspace.loadForWrite(namespace, operation.key);
+  const loadedKey = keyspace.loadForWrite(namespace, operation.key);
   let content: Content | undefined;
   if (operation.kind === 'put') {
     // With `isStamped`, the tags are replaced by one that records when the put was applied.
     content = operation.isStamped ? { ...operation, tags: stampTags(keyspace) } : operation;
   }
   const isRead = operation.kind === 'get';
-  const record = isRead ? keyspace.copyRecord(keyState, RECORD_BYTES_MAX) : undefined;
-  return { operation, loadedKey: keyState, lease: content?.lease, isRead, record, content, sum: 0 };
+  const record = isRead ? keyspace.copyRecord(loadedKey, RECORD_BYTES_MAX) : undefined;
+  return { operation, loadedKey, lease: content?.lease, isRead, record, content, sum: 0 };
 }
 
 function stepIfWrite(step: Step): Step | undefined {
@@ -114,13 +115,13 @@ function stepIfWrite(step: Step): Step | undefined {
 function resolveSums(keyspace: Keyspace, steps: readonly Step[]): Rejected | undefined {
   for (let index = 0; index < steps.length; index++) {
     const step = steps[index] as Step;
-    const { operation, loadedKey: keyState } = step;
+    const { operation, loadedKey } = step;
     if (operation.kind !== 'add') continue;
-    const oldRecord = keyspace.recordOf(keyState);
+    const oldRecord = keyspace.recordOf(loadedKey);
     step.sum = (oldRecord === undefined ? 0 : integerOf(oldRecord)) + operation.by;
     if (!Number.isSafeInteger(step.sum)) {
       const detail = `operation ${index}: the value, or the sum, is no integer between -(2^53-1) and 2^53-1`;
-      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, keyState.live);
+      return rejected(RejectCode.notAnInteger, keyspace.revision, detail, loadedKey.live);
     }
     const { contentType, tags } = oldRecord ?? { contentType: 'text/plain', tags: [] };
     // The addition's time to live applies only to a new key. An existing key keeps its expiry.
@@ -142,8 +143,8 @@ function resolveUploads(uploads: UploadedValues, steps: readonly Step[]): Reject
 }
 
 /**
- * Carries out the steps. `earlierWriteIndexes` has, for each step, the index of an earlier step that writes the
- * same key, or -1. A get omits its record if the outcome would exceed `TOTAL_RECORD_BYTES_MAX`.
+ * Carries out the steps. `earlierWriteIndexes` has, for each step, the index of an earlier step
+ * that writes the same key. A get omits its record if the sum exceeds `TOTAL_RECORD_BYTES_MAX`.
  */
 function runSteps(
   keyspace: Keyspace,
@@ -158,14 +159,14 @@ function runSteps(
       return operation.kind === 'put' ? written : { ...written, kind: 'added', value: step.sum };
     }
     if (operation.kind === 'delete') return keyspace.delete(step.loadedKey);
-    // A get looks its key up again only if the transaction has written it.
-    const { loadedKey: keyState, record } =
-      earlierWriteIndexes[index] === -1
-        ? step
-        : loadStep(keyspace, step.loadedKey.namespace, operation);
+    // The step is a get. If the transaction has written the key, the first lookup is outdated.
+    const isOutdated = earlierWriteIndexes[index] !== NO_EARLIER_WRITE;
+    const { loadedKey, record } = isOutdated
+      ? loadStep(keyspace, step.loadedKey.namespace, operation)
+      : step;
     const fits = record !== undefined && record.length <= bytesLeft;
     if (fits) bytesLeft -= record.length;
-    const modRevision = keyState.live?.modRevision ?? (0 as Revision);
+    const modRevision = loadedKey.live?.modRevision ?? (0 as Revision);
     return { kind: 'got', modRevision, record: fits ? record : undefined };
   });
 }

@@ -1,9 +1,13 @@
 /**
  * Counts the work of the entry that is being applied (`prices.ts`), and says when to stop.
+ * Entries are applied one at a time, so an expensive one would delay all that follow it.
+ *
+ * Work that can be divided stops at `STEP_WORK_BUDGET`. One atomic change cannot be divided, and
+ * has a larger bound, the work limit (`work-limit.ts`). The meter only stores that limit.
  *
  * Invariants
  *   1. The count depends only on data that every replica has, so all stop at the same point.
- *   2. Below `WORK_LIMIT_LEVEL` the count is not enforced.
+ *   2. Below the feature level `WORK_LIMIT_LEVEL` the count is not enforced.
  *   3. The count begins at 0 in every entry, so a restart loses nothing.
  */
 import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
@@ -27,6 +31,7 @@ export interface WorkObserver {
   onHeavyWork(work: number): void;
 }
 
+/** Thrown by `recordExpiryWork`, and caught by `runInterruptibly`. */
 class Interruption extends Error {}
 
 export class WorkMeter {
@@ -115,7 +120,8 @@ export class WorkMeter {
    * deferral. The removals stay, so the next attempt gets further.
    */
   runInterruptibly<Result>(run: () => Result): Result | Rejected {
-    if (this.#expiryWork !== undefined || !this.isEnforced) return run();
+    const isNestedCall = this.#expiryWork !== undefined;
+    if (isNestedCall || !this.isEnforced) return run();
     this.#expiryWork = 0;
     try {
       return run();
