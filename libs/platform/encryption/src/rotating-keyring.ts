@@ -153,8 +153,11 @@ export class RotatingKeyring implements Keyring {
         // false for those keys, so that `data.reseal` replaces them too.
         await this.#checkAllUnderCurrentMaster(data.keys());
         await data.reseal();
-        if (await this.#checkAllUnderCurrentMaster(data.keys()))
-          return this.#updateFailure(this.#storedKeys.failure());
+        const isResealed = await this.#checkAllUnderCurrentMaster(data.keys());
+        if (isResealed) {
+          this.#updateFailure(this.#storedKeys.failure());
+          return;
+        }
       }
       throw new Error('some files still have a data key that the current master key does not open');
     } catch (error) {
@@ -227,8 +230,8 @@ export class RotatingKeyring implements Keyring {
   async #tick(): Promise<void> {
     this.#trimCache();
     const outage = await failureOf(this.#checkAndRotate());
-    // The keyring was closed during the check.
-    if (this.#timer === undefined) return;
+    const wasClosedMeanwhile = this.#timer === undefined;
+    if (wasClosedMeanwhile) return;
     this.#updateFailure(outage ?? this.#storedKeys.failure());
     this.#scheduleCheck(outage === undefined ? this.#options.master.checkMs : RETRY_MS);
   }
@@ -251,20 +254,22 @@ export class RotatingKeyring implements Keyring {
       // the next check tries that key again.
       if (this.#storedKeys.hasFailed(key)) break;
     }
-    // Do not rotate away from a lost master key while stored data depends on it (invariant 6). If
-    // `monitor` was never called, `failure()` ignores the current data key, and the rotation goes
-    // ahead.
-    if (isCurrentLost && this.#storedKeys.failure() !== undefined) return;
+    // Invariant 6. A lost key counts as a failure only if `monitor` was called. Otherwise no stored
+    // data is known to depend on that key, and the rotation goes ahead.
+    const needsReseal = isCurrentLost && this.#storedKeys.failure() !== undefined;
+    if (needsReseal) return;
     // Use the absolute difference: a clock that was set back must not postpone the rotation.
     const isDue =
       Math.abs(freshKey.wrapped.createdAt - current.createdAt) >= this.#options.rotationMs;
-    // `freshKey` fails `isUnderCurrentMaster` if the master key has a new version, which changes the
-    // `masterKey` name.
-    if (isCurrentLost || isDue || !this.isUnderCurrentMaster(freshKey.wrapped))
-      await this.#makeCurrent(freshKey);
+    // A new version of the master key has a new `masterKey` name.
+    const hasNewMasterVersion = !this.isUnderCurrentMaster(freshKey.wrapped);
+    if (isCurrentLost || isDue || hasNewMasterVersion) await this.#makeCurrent(freshKey);
   }
 
-  /** Whether the current master key unwraps all of `keys`. Previous master keys are not asked: they may be gone. */
+  /**
+   * Returns whether the current master key unwraps all of `keys`, and records each result in
+   * `#storedKeys`. Previous master keys are not asked: they may be gone.
+   */
   async #checkAllUnderCurrentMaster(keys: readonly WrappedKey[]): Promise<boolean> {
     for (const key of keysByWrapping(keys).values()) {
       if (key.masterKey !== this.#currentDataKey.wrapped.masterKey) continue;
@@ -283,7 +288,8 @@ export class RotatingKeyring implements Keyring {
     if (!this.masterKeyPrefixes.some((prefix) => key.masterKey.startsWith(prefix)))
       return undefined;
     const master = this.#masterOf(key);
-    if ((await failureOf(master.unwrap(key))) === undefined) return undefined;
+    const firstFailure = await failureOf(master.unwrap(key));
+    if (firstFailure === undefined) return undefined;
     // To tell a refusal from an outage, test the service with a fresh key. The test throws in an
     // outage. If it passes, try `key` once more, because the first attempt may have hit an outage
     // that has just ended.

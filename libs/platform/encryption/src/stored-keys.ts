@@ -1,7 +1,9 @@
 /**
- * Tracks the data keys that the files of a process hold, and whether the master key still unwraps
- * them. The name of a master key is no proof of that: a key service can retire a version, or give
- * the name to a new key.
+ * Tracks whether the encrypted files of a process could still be opened.
+ *
+ * Each file stores its data key, wrapped (encrypted) by a master key. A master key of the right
+ * name may still fail to unwrap it: a key service can retire a version, or give the name to a new
+ * key. So the caller tries to unwrap each stored key, and this class keeps the results.
  */
 import type { KeyUnavailableError } from './key-unavailable-error.ts';
 import type { SealedData } from './keyring.ts';
@@ -18,7 +20,7 @@ export class StoredKeys {
   readonly #current: () => WrappedKey;
 
   /**
-   * `current` returns the data key for new files. After the first call of `add`, that key also
+   * `current` returns the data key for new files. Once a source has been added, that key also
    * counts as stored, because the next file will contain it.
    */
   constructor(current: () => WrappedKey) {
@@ -46,11 +48,15 @@ export class StoredKeys {
 
   recordCheck(key: WrappedKey, failure: KeyUnavailableError | undefined): void {
     const name = wrappingText(key);
+    // Deleting first moves the key to the end of the map's order.
     this.#results.delete(name);
     this.#results.set(name, failure);
   }
 
-  /** Failed keys, then unchecked ones, then the least recently checked. Forgets keys that no file holds. */
+  /**
+   * Returns the failed keys, then the unchecked ones, then the others, least recently checked
+   * first. Also forgets the results of keys that no file holds.
+   */
   inCheckOrder(): readonly WrappedKey[] {
     const stored = this.all();
     const failed: WrappedKey[] = [];

@@ -43,8 +43,13 @@ interface Call {
   readonly body: unknown;
 }
 
-type Envelope =
-  Call | { readonly kind: 'resolve' | 'reject'; readonly id: number; readonly body: unknown };
+interface CallResult {
+  readonly kind: 'resolve' | 'reject';
+  readonly id: number;
+  readonly body: unknown;
+}
+
+type Envelope = Call | CallResult;
 
 interface Peer {
   readonly port: MessagePort;
@@ -81,8 +86,8 @@ export class GatewayThread {
   readonly #memory: ThreadLinks['memory'];
   readonly #peers = new Map<number, Peer>();
   readonly #handlers = new Map<string, Handler<unknown, unknown>>();
-  /** Calls that have arrived before `start`. Undefined after `start`. */
-  #callsBeforeStart: (readonly [from: number, call: Call])[] | undefined = [];
+  readonly #callsBeforeStart: (readonly [from: number, call: Call])[] = [];
+  #isStarted = false;
   #lastId = 0;
 
   constructor({ index, ports, memory }: ThreadLinks) {
@@ -132,9 +137,8 @@ export class GatewayThread {
 
   /** Starts passing messages to the handlers. Replies are delivered even before this call. */
   start(): void {
-    const early = this.#callsBeforeStart ?? [];
-    this.#callsBeforeStart = undefined;
-    for (const [from, call] of early) this.#handleAndReply(from, call);
+    this.#isStarted = true;
+    for (const [from, call] of this.#callsBeforeStart.splice(0)) this.#handleAndReply(from, call);
   }
 
   /** Closes the ports. Messages that were already sent still arrive. */
@@ -175,14 +179,17 @@ export class GatewayThread {
   }
 
   #receive(from: number, envelope: Envelope): void {
-    if (envelope.kind !== 'call') {
-      const pendingReplies = this.#peers.get(from)?.pendingReplies;
-      const reply = pendingReplies?.get(envelope.id);
-      if (envelope.kind === 'resolve') reply?.resolve(envelope.body);
-      else reply?.reject(envelope.body);
-      pendingReplies?.delete(envelope.id);
-    } else if (this.#callsBeforeStart === undefined) this.#handleAndReply(from, envelope);
+    if (envelope.kind !== 'call') this.#settleReply(from, envelope);
+    else if (this.#isStarted) this.#handleAndReply(from, envelope);
     else this.#callsBeforeStart.push([from, envelope]);
+  }
+
+  #settleReply(from: number, { kind, id, body }: CallResult): void {
+    const pendingReplies = this.#peers.get(from)?.pendingReplies;
+    const reply = pendingReplies?.get(id);
+    if (kind === 'resolve') reply?.resolve(body);
+    else reply?.reject(body);
+    pendingReplies?.delete(id);
   }
 
   #handleAndReply(from: number, { id, topic, body }: Call): void {

@@ -14,8 +14,9 @@ export function awsOptions() {
   // This client only supplies the agents for a proxy. `allow: 'any'` turns off its address checks
   // for direct connections.
   const client = new HttpClient({ allow: 'any', keepAlive: true, connectionsMax: CONNECTIONS_MAX });
-  // The SDK waits for `100 Continue` before an upload only if it has created the agent itself. So
-  // pass just the agent's options, unless a proxy requires our agent.
+  // The SDK accepts either an agent, or options from which it creates its own. Options are better:
+  // only with its own agent does the SDK wait for `100 Continue` before an upload. But a proxy
+  // works only with our agent.
   const agentOf = (protocol: string) => (currentProxy() ? client.agentOf(protocol) : dialOptions());
   return {
     customUserAgent: USER_AGENT,

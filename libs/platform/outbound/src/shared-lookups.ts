@@ -22,6 +22,7 @@ export interface NameEvent {
 }
 
 interface NameState {
+  /** The cached addresses, from the last successful look-up. */
   addresses?: Addresses | undefined;
   /**
    * The promise that all callers share while a look-up runs, and during the pause after a failed
@@ -52,24 +53,35 @@ export class SharedLookups {
 
   /** Rejects with the resolver's error. */
   resolve(name: string): Promise<Addresses> {
+    const state = this.#markUsed(name);
+    state.result ??= this.#answerOrCached(name, state);
+    return state.result;
+  }
+
+  /** Returns the name's state. A new name may evict the least recently used one. */
+  #markUsed(name: string): NameState {
     const state = this.#names.get(name) ?? { hasTimedOut: false };
     this.#names.delete(name);
     if (this.#names.size >= NAMES_MAX) this.#names.delete(this.#names.keys().next().value ?? '');
     this.#names.set(name, state);
-    state.result ??= this.#startLookup(name, state);
-    return state.result;
+    return state;
   }
 
-  #startLookup(name: string, state: NameState): Promise<Addresses> {
-    const query = (): Promise<Addresses> => this.#query(name, state);
-    const answer = state.hasTimedOut ? this.#lastRetry.then(query) : query();
-    if (state.hasTimedOut) this.#lastRetry = answer.catch(() => undefined);
-    const { addresses } = state;
-    if (addresses === undefined) return answer;
+  /** Starts a look-up. If it is slow, resolves with the cached addresses while it continues. */
+  #answerOrCached(name: string, state: NameState): Promise<Addresses> {
+    const answer = state.hasTimedOut ? this.#queueRetry(name, state) : this.#query(name, state);
+    const cached = state.addresses;
+    if (cached === undefined) return answer;
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(resolve, CACHE_FALLBACK_MS, addresses);
+      const timer = setTimeout(resolve, CACHE_FALLBACK_MS, cached);
       answer.finally(() => clearTimeout(timer)).then(resolve, reject);
     });
+  }
+
+  #queueRetry(name: string, state: NameState): Promise<Addresses> {
+    const answer = this.#lastRetry.then(() => this.#query(name, state));
+    this.#lastRetry = answer.catch(() => undefined);
+    return answer;
   }
 
   /**
@@ -81,17 +93,18 @@ export class SharedLookups {
     try {
       state.addresses = await this.#lookUp(name);
       state.result = undefined;
-      this.#setTimedOut(name, state, /* hasTimedOut */ false);
+      this.#recordAnswer(name, state);
     } catch (error) {
       const isNoSuchName = systemCodeOf(error) === 'ENOTFOUND';
       if (isNoSuchName) {
         // The name was deleted, so its cached addresses may belong to another server by now.
         state.addresses = undefined;
-        this.#setTimedOut(name, state, /* hasTimedOut */ false);
+        this.#recordAnswer(name, state);
       } else if (performance.now() - beganMs > CACHE_FALLBACK_MS) {
         // Any other failure counts as a timeout if it was slow.
-        this.#setTimedOut(name, state, /* hasTimedOut */ true);
+        this.#recordTimeout(name, state);
       }
+      // Callers keep getting this look-up's result until the pause ends (invariant 1).
       const pauseMs = state.hasTimedOut ? PAUSE_AFTER_TIMEOUT_MS : PAUSE_MS;
       setTimeout(() => (state.result = undefined), pauseMs).unref();
       if (state.addresses === undefined) throw error;
@@ -99,8 +112,13 @@ export class SharedLookups {
     return state.addresses;
   }
 
-  #setTimedOut(name: string, state: NameState, hasTimedOut: boolean): void {
-    if (hasTimedOut || state.hasTimedOut) this.#onEvent?.({ name, isAnswered: !hasTimedOut });
-    state.hasTimedOut = hasTimedOut;
+  #recordAnswer(name: string, state: NameState): void {
+    if (state.hasTimedOut) this.#onEvent?.({ name, isAnswered: true });
+    state.hasTimedOut = false;
+  }
+
+  #recordTimeout(name: string, state: NameState): void {
+    this.#onEvent?.({ name, isAnswered: false });
+    state.hasTimedOut = true;
   }
 }

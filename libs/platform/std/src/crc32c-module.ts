@@ -2,8 +2,12 @@
  * The loop of CRC-32C over many bytes as a WebAssembly module: three to four times as fast as in
  * JavaScript, from 64 bytes on.
  *
- * 16 bytes per step ("slicing by 16", Kounavis & Berry 2005). The module's memory has a table for
- * each byte of a step, then room for the data.
+ * The usual algorithm looks up one byte at a time in a table, and each lookup needs the result of
+ * the one before. "Slicing by 16" (Kounavis & Berry 2005) takes 16 bytes per step instead. Each of
+ * the 16 positions has its own table (a slice), so the lookups are independent, and are combined
+ * by xor. The module's memory holds the 16 tables, then room for the data.
+ *
+ * Helpers such as `binary`, `load` and `lookUp` compute no CRC: they return instructions (`Code`).
  */
 import {
   binary,
@@ -26,7 +30,9 @@ const PAGES = 2;
 export const DATA_AT = SLICES * SLICE_BYTES;
 export const DATA_BYTES = PAGES * WASM_PAGE_BYTES - DATA_AT;
 
-/** The WebAssembly function's locals: its three parameters, then the four 32-bit words of a step. */
+/**
+ * The WebAssembly function's locals: its three parameters, then the four 32-bit words of a step.
+ */
 const AT = local(0);
 const END = local(1);
 const CRC = local(2);
@@ -37,7 +43,8 @@ const WORDS = [3, 4, 5, 6].map(local);
  * and final inversion. `byteTable` is the standard lookup table for single bytes.
  */
 export function crc32cModule(byteTable: Int32Array): WasmFunction {
-  const module = wasmFunction(PAGES, WORDS.length, LOOPS);
+  const body = [...stepLoop(), ...byteLoop(), ...CRC.get];
+  const module = wasmFunction(PAGES, WORDS.length, body);
   const table = new Int32Array(module.memory.buffer, 0, SLICES * 256);
   table.set(byteTable);
   // Derive each table from the previous one. Table n holds the CRC of each byte value followed by n
@@ -50,52 +57,56 @@ export function crc32cModule(byteTable: Int32Array): WasmFunction {
 }
 
 /**
- * The function's body. In pseudocode:
+ * Processes whole steps:
  *
  *   while (at + 16 <= end)
  *     load four words, and xor the first with crc
  *     crc = the xor of the table lookups for their 16 bytes
  *     at += 16
+ */
+function stepLoop(): Code {
+  const stepEnd = binary(Op.add, AT.get, constant(SLICES));
+  const loadWords = WORDS.map((word, n) => {
+    const loaded = load(AT.get, 4 * n);
+    return word.set(n === 0 ? binary(Op.xor, CRC.get, loaded) : loaded);
+  });
+  const lookups = WORDS.flatMap((word, n) => lookupsOfWord(word.get, n));
+  return whileLoop(
+    binary(Op.isAtMost, stepEnd, END.get),
+    ...loadWords,
+    CRC.set(lookups.reduce((a, b) => binary(Op.xor, a, b))),
+    AT.set(stepEnd),
+  );
+}
+
+/**
+ * Processes the remaining bytes:
+ *
  *   while (at < end)
  *     crc = table0[(crc ^ memory[at]) & 0xff] ^ (crc >>> 8)
  *     at += 1
- *   return crc
- *
- * The two zeros after `Op.loadByte` are that instruction's alignment and offset.
  */
-const LOOPS = [
-  ...whileLoop(
-    binary(Op.isAtMost, binary(Op.add, AT.get, constant(SLICES)), END.get),
-    ...WORDS.map((word, n) =>
-      word.set(n === 0 ? binary(Op.xor, CRC.get, load(AT.get, 0)) : load(AT.get, 4 * n)),
-    ),
-    CRC.set(
-      WORDS.flatMap((word, n) => lookupsOfWord(word.get, n)).reduce((a, b) => binary(Op.xor, a, b)),
-    ),
-    AT.set(binary(Op.add, AT.get, constant(SLICES))),
-  ),
-  ...whileLoop(
+function byteLoop(): Code {
+  const byte = [...AT.get, Op.loadByte, /* alignment */ 0, /* offset */ 0];
+  const tableEntry = lookUp(0, lowByte(binary(Op.xor, CRC.get, byte)));
+  const shiftedCrc = binary(Op.shiftRight, CRC.get, constant(8));
+  return whileLoop(
     binary(Op.isLess, AT.get, END.get),
-    CRC.set(
-      binary(
-        Op.xor,
-        lookUp(0, lowByte(binary(Op.xor, CRC.get, [...AT.get, Op.loadByte, 0, 0]))),
-        binary(Op.shiftRight, CRC.get, constant(8)),
-      ),
-    ),
+    CRC.set(binary(Op.xor, tableEntry, shiftedCrc)),
     AT.set(binary(Op.add, AT.get, constant(1))),
-  ),
-  ...CRC.get,
-];
+  );
+}
 
 /**
  * The table lookups for the four bytes of the `nth` word in a step. A byte that is followed by k
  * more bytes of the step uses table k.
  */
 function lookupsOfWord(word: Code, nth: number): readonly Code[] {
-  return [0, 8, 16, 24].map((shift, n) =>
-    lookUp(SLICES - 1 - 4 * nth - n, lowByte(binary(Op.shiftRight, word, constant(shift)))),
-  );
+  return [0, 8, 16, 24].map((shift, placeInWord) => {
+    const placeInStep = 4 * nth + placeInWord;
+    const followingBytes = SLICES - 1 - placeInStep;
+    return lookUp(followingBytes, lowByte(binary(Op.shiftRight, word, constant(shift))));
+  });
 }
 
 function lowByte(value: Code): Code {

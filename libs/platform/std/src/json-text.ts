@@ -1,6 +1,7 @@
 /**
- * Finds the parts of a JSON text without converting them, so numbers keep their digits. The caller has
- * checked that the text is valid JSON. Each function takes an offset, and returns the offset after what it skips.
+ * Finds the parts of a JSON text without converting them, so numbers keep their digits. The caller
+ * has checked that the text is valid JSON. Each function takes an offset, and returns the offset
+ * after what it skips.
  */
 
 const [SPACE, QUOTE, COMMA, BACKSLASH] = [0x20, 0x22, 0x2c, 0x5c];
@@ -23,7 +24,8 @@ export function skipJsonString(text: string, start: number): number {
 
 export function skipJsonValue(text: string, start: number): number {
   let at = start;
-  for (let depth = 0; at < text.length;) {
+  let depth = 0;
+  while (at < text.length) {
     const code = text.charCodeAt(at);
     const closes = code === CLOSE_OBJECT || code === CLOSE_ARRAY;
     const isDelimiter = closes || code === COMMA || code <= SPACE;
@@ -47,7 +49,8 @@ export function visitJsonMembers(
 ): number {
   const close = text[start] === '{' ? '}' : ']';
   let at = skipJsonSpace(text, start + 1);
-  for (let position = 0, memberAt = start + 1; text[at] !== close; position++) {
+  let memberAt = start + 1;
+  for (let position = 0; text[at] !== close; position++) {
     at = skipJsonSpace(text, memberAt);
     if (close === ']') {
       at = visit(String(position), at, memberAt);
@@ -56,6 +59,7 @@ export function visitJsonMembers(
       const valueAt = skipJsonSpace(text, text.indexOf(':', nameEnd) + 1);
       at = visit(unquote(text.slice(at, nameEnd)), valueAt, memberAt);
     }
+    // Move to the comma or the closing bracket after the value.
     at = skipJsonSpace(text, at);
     memberAt = at + 1;
   }

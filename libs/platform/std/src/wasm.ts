@@ -6,6 +6,14 @@
  */
 export type Code = readonly number[];
 
+const MAGIC = [0x00, 0x61, 0x73, 0x6d];
+const VERSION = [1, 0, 0, 0];
+const Section = { type: 1, function: 3, memory: 5, export: 7, code: 10 } as const;
+const ExportKind = { function: 0, memory: 2 } as const;
+const FUNCTION_TYPE = 0x60;
+const HAS_MAXIMUM = 1;
+/** A module has one type, one function and one memory, so each of them has this index. */
+const ONLY_INDEX = 0;
 const I32 = 0x7f;
 export const WASM_PAGE_BYTES = 64 * 1024;
 
@@ -45,26 +53,23 @@ export interface WasmFunction {
 export function wasmFunction(pages: number, locals: number, code: Code): WasmFunction {
   // The body begins by declaring one group of additional locals, all of type i32.
   const body = [1, locals, I32, ...code, Op.end];
-  // The magic number and version, then these sections, by id:
-  //   1 type: a function (0x60) with three i32 parameters and one i32 result
-  //   3 function: one function, of type 0
-  //   5 memory: has a maximum (1); both minimum and maximum are `pages`
-  //   7 export: memory (kind 2) number 0, and function (kind 0) number 0
-  //   10 code: the size of the body, and the body
+  // A list is encoded as its length, followed by its items.
+  const parameters = [3, I32, I32, I32];
+  const results = [1, I32];
+  const [minimumPages, maximumPages] = [pages, pages];
   const bytes = new Uint8Array([
-    0x00,
-    0x61,
-    0x73,
-    0x6d,
-    1,
-    0,
-    0,
-    0,
-    ...section(1, [0x60, 3, I32, I32, I32, 1, I32]),
-    ...section(3, [0]),
-    ...section(5, [1, pages, pages]),
-    ...section(7, [...name('memory'), 2, 0], [...name('run'), 0, 0]),
-    ...section(10, [...unsignedLeb128(body.length), ...body]),
+    ...MAGIC,
+    ...VERSION,
+    ...section(Section.type, [FUNCTION_TYPE, ...parameters, ...results]),
+    // This section gives each function the index of its type.
+    ...section(Section.function, [ONLY_INDEX]),
+    ...section(Section.memory, [HAS_MAXIMUM, minimumPages, maximumPages]),
+    ...section(
+      Section.export,
+      [...name('memory'), ExportKind.memory, ONLY_INDEX],
+      [...name('run'), ExportKind.function, ONLY_INDEX],
+    ),
+    ...section(Section.code, [...unsignedLeb128(body.length), ...body]),
   ]);
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes));
   return exports as unknown as WasmFunction;
@@ -113,6 +118,7 @@ function name(text: string): Code {
   return [text.length, ...new TextEncoder().encode(text)];
 }
 
+/** LEB128 stores 7 bits per byte, lowest first. The bit 0x80 says that another byte follows. */
 function unsignedLeb128(value: number): Code {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsignedLeb128(value >>> 7)];
 }
@@ -120,6 +126,8 @@ function unsignedLeb128(value: number): Code {
 /** Signed LEB128. The highest bit of the last 7-bit group is the sign. */
 function signedLeb128(value: number): Code {
   const [bits, rest] = [value & 0x7f, value >> 7];
-  const isLast = rest === (bits < 0x40 ? 0 : -1);
+  // A decoder fills the remaining bits with the sign. Stop once that gives the right value.
+  const signExtension = bits < 0x40 ? 0 : -1;
+  const isLast = rest === signExtension;
   return isLast ? [bits] : [bits | 0x80, ...signedLeb128(rest)];
 }

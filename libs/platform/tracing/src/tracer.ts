@@ -1,5 +1,9 @@
 /**
- * Decides which requests are traced, by W3C Trace Context, and carries a trace through the calls of its request.
+ * Decides which requests are traced, by W3C Trace Context, and carries a trace through the calls
+ * of its request. A caller continues its own trace with the header `traceparent`:
+ *
+ *   00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01
+ *   version, trace id, id of the parent span, flags
  *
  * Invariants
  *   1. A request that is not traced allocates nothing here.
@@ -13,14 +17,18 @@ import type { Span } from './span.ts';
 const TRACES_PER_SECOND_MAX = 1_000;
 /**
  * Matches `version-traceid-parentid-flags`, whose parts have 2, 32, 16 and 2 hex digits. Version ff
- * and all-zero ids are invalid. Versions after 00 may have more fields after the flags.
+ * and all-zero ids are invalid. Version 00 ends with the flags, 53 characters on. Later versions
+ * may have more fields.
  */
 const TRACEPARENT =
   /^(?:00(?=.{53}$)|(?!00|ff)[\da-f]{2})-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(?:-|$)/;
 /** The final hex digits for which the lowest bit of the flags, `sampled`, is set. */
 const SAMPLED_DIGITS = '13579bdf';
+// Offsets in a `traceparent`.
 const TRACE_ID_START = 3;
-/** The offset of the last digit of the flags in a `traceparent`. */
+const TRACE_ID_END = 35;
+const PARENT_ID_START = 36;
+const PARENT_ID_END = 52;
 const LAST_FLAGS_DIGIT_AT = 54;
 const TRACESTATE_LENGTH_MAX = 512;
 
@@ -55,8 +63,8 @@ export class Trace {
     tracestateHeader: string | undefined,
     emit: (span: Span) => void,
   ) {
-    this.traceId = traceparentHeader?.slice(3, 35) ?? randomId(16);
-    this.#parentId = traceparentHeader?.slice(36, 52);
+    this.traceId = traceparentHeader?.slice(TRACE_ID_START, TRACE_ID_END) ?? randomId(16);
+    this.#parentId = traceparentHeader?.slice(PARENT_ID_START, PARENT_ID_END);
     this.#tracestateHeader = tracestateHeader;
     this.#emit = emit;
   }
@@ -139,11 +147,8 @@ export class Tracer {
     if (!this.#isSampled(traceparentHeader) || !this.#tryCountAgainstRateLimit()) return undefined;
     this.tracedRequests += 1;
     const tracestateHeader = traceparentHeader && request.field('tracestate');
-    return new Trace(
-      traceparentHeader,
-      (tracestateHeader?.length ?? 0) > TRACESTATE_LENGTH_MAX ? undefined : tracestateHeader,
-      this.#emit,
-    );
+    const isStateTooLong = (tracestateHeader?.length ?? 0) > TRACESTATE_LENGTH_MAX;
+    return new Trace(traceparentHeader, isStateTooLong ? undefined : tracestateHeader, this.#emit);
   }
 
   /**
@@ -181,7 +186,9 @@ function traceIdRatio(traceparent: string): number {
   let folded = 0;
   for (let i = 0; i < 32; i++) {
     const digit = Number.parseInt(traceparent.charAt(TRACE_ID_START + i), 16);
-    folded ^= digit << (28 - 4 * (i % 8));
+    // A word has 8 hex digits of 4 bits each, the highest first.
+    const laterDigitsInWord = 7 - (i % 8);
+    folded ^= digit << (4 * laterDigitsInWord);
   }
   return (folded >>> 0) / 2 ** 32;
 }

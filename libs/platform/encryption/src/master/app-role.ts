@@ -1,7 +1,8 @@
 /**
- * Logs in to Vault with an AppRole, without triggering a lockout. By default, five failed logins
- * with less than 15 minutes between them lock the role for 15 minutes, even for valid secret ids.
- * Vault adds up the failures of all nodes.
+ * Logs in to Vault with an AppRole, without triggering a lockout. An AppRole is a login for
+ * machines: the role id is like a user name, and the secret id like a password that may expire.
+ * By default, five failed logins with less than 15 minutes between them lock the role for 15
+ * minutes, even for valid secret ids. Vault adds up the failures of all nodes.
  *
  * The nodes cannot coordinate their logins, because they first need Vault to decrypt their
  * encryption keys. So each node records expired and refused secret ids in a local file, the
@@ -54,6 +55,7 @@ export class AppRole {
   readonly #send: Send;
   readonly #mount: string;
   readonly #note: SecretIdNote;
+  /** Set when Vault seems to have locked the role. Logins fail with `error` until `untilMs`. */
   #lockout:
     { readonly secretId: string; readonly untilMs: number; readonly error: Error } | undefined;
   /**
@@ -151,11 +153,11 @@ export class AppRole {
     const answer = await this.#send(path, { role_id: this.#roleId, secret_id: secretId });
     const { refusal } = this.#note.read(secretId);
     const reason = `${reasonOf(answer)} at ${path}`;
-    // Vault has refused the secret id. Once that is recorded, `#throwIfUnusable` throws the error for
-    // the operator.
+    // Vault has refused the secret id. Record that, which begins the pause of invariant 2.
     if (answer.status === 400) {
       const count = (refusal?.count ?? 0) + 1;
       this.#note.update(secretId, { refusal: { reason, atMs: clock.wallMs(), count } });
+      // This call now throws, with the same message that later attempts get.
       this.#throwIfUnusable(secretId);
     }
     // The role is probably locked. Until `LOCKED_PAUSE_MS` has passed, logins with this secret id
@@ -179,7 +181,8 @@ export class AppRole {
  */
 function localExpiryMs({ body, dateMs }: JsonAnswer, nowMs: number): number {
   const expiresMs = Date.parse(String(fieldOf(body, 'data', 'expiration_time')));
-  if (!(expiresMs > 0)) return Number.MAX_SAFE_INTEGER;
+  const hasExpiry = expiresMs > 0;
+  if (!hasExpiry) return Number.MAX_SAFE_INTEGER;
   // `dateMs` is Vault's current time, from its `Date` header. So `expiresMs - dateMs` is the id's
   // remaining lifetime.
   return nowMs + expiresMs - (dateMs ?? nowMs) - EXPIRY_MARGIN_MS;

@@ -1,8 +1,13 @@
 /**
- * Authenticated requests to HashiCorp Vault or OpenBao. The token is renewed as a side effect of
- * requests, so the client must be used a few times within the token's TTL. The token is either
- * configured, or obtained by logging in with an AppRole (a role id and a secret id). With an
- * AppRole, the client logs in again when its token is refused.
+ * Authenticated requests to HashiCorp Vault or OpenBao. Each request needs a token, which expires
+ * unless it is renewed. Renewal is a side effect of requests, so the client must be used a few
+ * times within the token's TTL.
+ *
+ * The token has one of two sources:
+ *   - A login with an AppRole (a role id and a secret id). When the token is refused, the client
+ *     logs in again.
+ *   - The configuration. Only an operator can replace such a token, so the client warns through
+ *     `onExpiring` if it cannot keep the token alive.
  */
 import { AppRole, type AppRoleSettings } from './app-role.ts';
 import { fieldOf, type JsonAnswer, type KeyService, requestJson } from './request-json.ts';
@@ -20,6 +25,7 @@ export interface VaultSettings extends KeyService, AppRoleSettings {
 
 /** A token is renewed after this fraction of its TTL. */
 const RENEW_FRACTION = 1 / 3;
+const RENEWAL_REFUSED_STATUSES: ReadonlySet<number> = new Set([400, 403]);
 
 export class VaultClient {
   readonly #settings: VaultSettings;
@@ -66,23 +72,26 @@ export class VaultClient {
   async #tokenForRequest(): Promise<string> {
     const { readSecret, clock } = this.#settings;
     const appRole = this.#appRole;
-    if (appRole !== undefined && this.#token === undefined) return this.#joinOrStartLogin(appRole);
-    // An AppRole uses the token of its last login. A configured token is read again each time,
-    // because it may have been replaced.
-    const loginToken = appRole === undefined ? undefined : this.#token;
-    const token = loginToken ?? (await readSecret());
-    if (token !== this.#token || clock.monotonicMs() >= this.#renewAtMs) {
-      // Vault refuses a renewal with 400 or 403. The token is then used anyway, because it can be
-      // valid without being renewable. After any other error status, nothing is stored, so the next
-      // request tries the renewal again.
-      const { status, body } = await this.#send('auth/token/renew-self', {}, token);
-      if (status === 200 || status === 400 || status === 403) {
-        this.#storeToken(token, body);
-        this.#renewalFault = renewalFaultOf({ status, body });
-      }
-      // Record when the AppRole's secret id expires.
-      if (status === 200) await appRole?.lookUpSecretId(token);
+    let token: string;
+    if (appRole === undefined) {
+      // A configured token is read again each time, because it may have been replaced.
+      token = await readSecret();
+    } else {
+      if (this.#token === undefined) return this.#joinOrStartLogin(appRole);
+      token = this.#token;
     }
+    if (token === this.#token && clock.monotonicMs() < this.#renewAtMs) return token;
+
+    const renewal = await this.#send('auth/token/renew-self', {}, token);
+    const isRenewed = renewal.status === 200;
+    // A token can be valid without being renewable, so it is stored after a refusal too. After any
+    // other error nothing is stored, and the next request tries the renewal again.
+    if (isRenewed || RENEWAL_REFUSED_STATUSES.has(renewal.status)) {
+      this.#storeToken(token, renewal.body);
+      this.#renewalFault = renewalFaultOf(renewal);
+    }
+    // Record when the AppRole's secret id expires.
+    if (isRenewed) await appRole?.lookUpSecretId(token);
     return token;
   }
 

@@ -1,6 +1,7 @@
 /**
- * A key of Vault's Transit engine. The master key's name ends with the key version, so a rotation
- * in Vault shows in the status.
+ * A master key in Vault's Transit engine. The key stays in Vault, which wraps (encrypts) and
+ * unwraps secrets on request. The master key's name ends with the key version, as in
+ * `vault:transit/kvstore:v3`, so a rotation in Vault shows in the status.
  */
 import { encodeUtf8 } from '@kvstore/std';
 import { KeyUnavailableError } from '../key-unavailable-error.ts';
@@ -8,6 +9,7 @@ import type { MasterKey, Wrapping } from './master-key.ts';
 import { fieldOf } from './request-json.ts';
 import { VaultClient, type VaultSettings } from './vault-client.ts';
 
+/** Matches `vault:v3:<base64>`, and captures the key version. */
 const CIPHERTEXT = /^vault:(v\d{1,9}):[\w+/=]{1,200}$/;
 const BASE64 = /^[\w+/=]+$/;
 
@@ -32,16 +34,15 @@ export class VaultMasterKey implements MasterKey {
   async wrap(secret: Uint8Array): Promise<Wrapping> {
     const body = { plaintext: Buffer.from(secret).toString('base64') };
     // The key's name for errors: the prefix without its final colon. The version is not known yet.
-    const name = this.prefix.slice(0, -1);
-    // The result is a match of `CIPHERTEXT`: the whole ciphertext, then the key version within it.
-    const [text, version] = await this.#callTransit(
+    const unversionedName = this.prefix.slice(0, -1);
+    const [ciphertext, version] = await this.#callTransit(
       'encrypt',
-      name,
+      unversionedName,
       body,
       'ciphertext',
       CIPHERTEXT,
     );
-    return { masterKey: `${this.prefix}${version}`, wrapped: encodeUtf8(text) };
+    return { masterKey: `${this.prefix}${version}`, wrapped: encodeUtf8(ciphertext) };
   }
 
   async unwrap({ masterKey, wrapped }: Wrapping): Promise<Uint8Array> {

@@ -94,10 +94,13 @@ export class BatchSender {
     // `code` serves as the reason if `message` is empty, as it is in an `AggregateError` of
     // `node:net`.
     const { message, code } = Object(error) as Partial<NodeJS.ErrnoException>;
-    const isRefused = error instanceof RefusedError && count > 0;
+    const wasBatchMade = count > 0;
+    const isRefused = error instanceof RefusedError && wasBatchMade;
     const mayBeTooLarge = isRefused || hasTimedOut || RESET_CODES.has(code);
-    if (mayBeTooLarge && count > 1) this.#limit = Math.ceil(count / 2);
-    if (isRefused && count > 1) return { kind: 'split' };
+    if (mayBeTooLarge && count > 1) {
+      this.#limit = Math.ceil(count / 2);
+      if (isRefused) return { kind: 'split' };
+    }
     const requestedPauseMs =
       error instanceof BusyError ? Math.min(error.retryAfterMs, RETRY_AFTER_MS_MAX) : 0;
     return {

@@ -19,9 +19,11 @@ export function lostNames(
   const certificate = new X509Certificate(next);
   const lost = names.filter((name) => !covers(certificate, name));
   const remote = names.filter((name) => !isLoopback(name));
-  // If the old certificate has only loopback names, check whether all of those are lost.
-  const hasLostAll = (remote.length > 0 ? remote : names).every((name) => lost.includes(name));
-  return hasLostAll || lost.some((name) => name === host) ? lost : [];
+  // Loopback names fit any machine, so they count only if there are no others.
+  const identifyingNames = remote.length > 0 ? remote : names;
+  const hasLostAll = identifyingNames.every((name) => lost.includes(name));
+  const hasLostHost = lost.some((name) => name === host);
+  return hasLostAll || hasLostHost ? lost : [];
 }
 
 function namesOf({ subjectAltName = '' }: X509Certificate): readonly string[] {

@@ -19,9 +19,9 @@ const CERTIFICATES = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----.+?-----END \1--
 export function validitiesOf({ cert, ca }: Certificates, nowMs: number): readonly Validity[] {
   const chain = certificatesIn(cert);
   const authorities = relevantAuthorities(certificatesIn(ca), chain.at(-1), nowMs);
-  return [periodOf('certificate', chain), periodOf('authority', authorities)].filter(({ toMs }) =>
-    Number.isFinite(toMs),
-  );
+  const periods = [periodOf('certificate', chain), periodOf('authority', authorities)];
+  // An infinite period comes from an empty list of certificates.
+  return periods.filter(({ toMs }) => Number.isFinite(toMs));
 }
 
 /** Returns a phrase such as "expired on …", or undefined within the validity period. */
@@ -61,9 +61,10 @@ export function isSignedByOwnAuthority({ cert, ca }: Certificates): boolean {
 
 /**
  * Selects the CAs whose expiry matters, because a CA file may still contain superseded or retired
- * ones. For each subject name, the currently valid certificate that expires last is selected. `own`
- * is the last certificate of this side's chain, and its issuer is selected even if that issuer is
- * invalid. If nothing is selected, the CA that expires last is returned.
+ * ones. Selected are:
+ *   - for each subject name, the currently valid certificate that expires last;
+ *   - the issuer of `own`, the last certificate of this side's chain, even if it is invalid;
+ *   - if there are none of those, the CA that expires last.
  */
 function relevantAuthorities(
   all: readonly X509Certificate[],
@@ -72,13 +73,15 @@ function relevantAuthorities(
 ): readonly X509Certificate[] {
   const isValid = (each: X509Certificate): boolean =>
     whyInvalid(periodOf('authority', [each]), nowMs) === undefined;
+  // A valid certificate is better than an invalid one, and then a later expiry is better.
   const bestLast = all.toSorted(
     (a, b) =>
       Number(isValid(a)) - Number(isValid(b)) || Date.parse(a.validTo) - Date.parse(b.validTo),
   );
-  const byName = new Map(bestLast.map((each) => [each.subject, each]));
+  // Of several entries with one name, a `Map` keeps the last.
+  const bestByName = new Map(bestLast.map((each) => [each.subject, each]));
   const issuer = bestLast.findLast((each) => own?.checkIssued(each) === true);
-  const relevant = [...byName.values()].filter(isValid).concat(issuer ?? []);
+  const relevant = [...bestByName.values()].filter(isValid).concat(issuer ?? []);
   return relevant.length > 0 ? relevant : bestLast.slice(-1);
 }
 

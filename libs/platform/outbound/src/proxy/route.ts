@@ -36,6 +36,7 @@ export async function shouldUseProxy(
   const { host } = server;
   if (isLoopback(host) || THIS_MACHINE.test(host)) return false;
   if (noProxy.some((entry) => parseNoProxy(entry)?.(server))) return false;
+  // The proxy resolves the name itself. This local lookup only serves the two invariants.
   // The list is empty if the host is already an IP address, or if the lookup fails or times out.
   const resolvedAddresses =
     isIP(host) === 0
