@@ -1,6 +1,7 @@
 /**
- * Sends requests to the backup service, and detects whether the cluster has one. If not, requests
- * fail at once as not retryable.
+ * Sends requests to the backup service. The service is optional, so an unanswered request has two
+ * explanations. If the service is only down for now, the failure is retryable. If the cluster has
+ * no service (it is "absent"), the failure is not retryable, and comes without a long wait.
  *
  * Invariant: a service that is still starting, or whose reply was lost, is never reported as
  * absent.
@@ -81,15 +82,11 @@ export class BackupClient {
         this.#hasAnswered = true;
         return answer.kind === 'other-store' ? backsUpAnotherStore(backup) : answer;
       }
-      // `not-sent` on a connected bus means that the request had no subscriber, so nothing was
-      // done.
-      const isAbsent =
-        answer === 'not-sent' && bus.status === 'connected' && !this.#isServiceExpected;
-      // The service may exist, so return the failure as retryable. Only an absent service gets
-      // `retryable: false` below.
-      if (!isAbsent) return unavailable;
-      // In a cluster, try a few more times before reporting the absence, in case a service has just
-      // started.
+      // Only 'not-sent' on a connected bus proves that the request had no subscriber.
+      const mayBeRunning = answer !== 'not-sent' || bus.status !== 'connected';
+      if (mayBeRunning || this.#isServiceExpected) return unavailable;
+      // The service seems absent. The request had no effect, so in a cluster it is repeated a few
+      // times, in case a service has just started.
       if (isAlone || tries === TRIES) return { ...unavailable, retryable: false };
       await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
     }
@@ -101,10 +98,9 @@ export class BackupClient {
    */
   get #isServiceExpected(): boolean {
     const { clock, isAlone, isBackupStandby = false } = this.#options;
-    if (isBackupStandby) return true;
-    return (
-      this.#hasAnswered || (!isAlone && clock.monotonicMs() - this.#createdAtMs < STARTUP_GRACE_MS)
-    );
+    if (isBackupStandby || this.#hasAnswered) return true;
+    if (isAlone) return false;
+    return clock.monotonicMs() - this.#createdAtMs < STARTUP_GRACE_MS;
   }
 }
 

@@ -77,7 +77,7 @@ export class ChangeRequests {
     try {
       const answer = await bus.request(subject, frame, waitMs + REPLY_MS);
       const opened = openQueryReply(frames, answer);
-      // `opened.access` is the revision of the storage's access rules. Catch up with it even if
+      // `accessRevision` is the revision of the storage's access rules. Catch up with it even if
       // there are no changes, so that watches that lost their permission are closed.
       if (opened !== undefined && opened.accessRevision > access.revision) {
         await access.waitForRevision(opened.accessRevision);

@@ -4,12 +4,14 @@
  * loses its disk and bootstraps a new cluster, and after a recovery or a restore into a new
  * cluster.
  *
+ * A rival is a larger cluster from which the followed one may have split off. For example, the
+ * gateway follows a cluster of only node-1, and then hears one of node-1, node-2 and node-3.
+ *
  * Invariants
  *   1. A gateway with local data follows only the cluster of that data.
  *   2. A gateway without local data leaves its cluster only after the cluster has gone silent.
- *   3. A rival is a larger cluster from which the followed one may have split off. While a gateway
- *      without local data gets marks from a rival, it serves nothing. It does not switch to the
- *      rival while both send marks, because both may hold acknowledged writes.
+ *   3. While a gateway without local data gets marks from a rival, it serves nothing. The gateway
+ *      does not switch while both clusters send marks, because both may hold acknowledged writes.
  */
 import { CLUSTER_FORGOTTEN_MS, type Mark } from '@kvstore/contract';
 import type { Clock, NodeId } from '@kvstore/std';
@@ -128,9 +130,15 @@ export class ClusterChoice {
     if (followedSilentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
       return this.#follow(sender);
     if (isRival) this.#rival = sender;
-    // Report a conflict only if the followed cluster has sent a mark between two foreign marks,
-    // which shows that both clusters are running. If only foreign marks arrive, a recovered cluster
-    // may have replaced the old one, and that is not a fault.
+    this.#reportIfBothRun(followed, sender);
+    return 'foreign';
+  }
+
+  /**
+   * Two clusters are running if their marks alternate: foreign, followed, foreign. If only foreign
+   * marks arrive, a recovered cluster may have replaced the old one, and that is not a fault.
+   */
+  #reportIfBothRun(followed: SeenCluster, sender: SeenCluster): void {
     const hadRecentForeignMark = sender.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
     if (hadRecentForeignMark && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
       this.#options.onOtherStore?.(
@@ -138,7 +146,6 @@ export class ClusterChoice {
       );
     }
     this.#lastForeignMarkAtMs = sender.heardAtMs;
-    return 'foreign';
   }
 
   #follow(sender: SeenCluster): MarkVerdict {

@@ -101,7 +101,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   /** True for a single node: no other process works on this cluster's state. */
   readonly isAlone?: boolean;
   /**
-   * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard.readLeasedIndex`).
+   * Returns the commit index while a leader in this process has a valid lease (`LeaseBoard`).
    * Reads with the consistency `lease` use that index instead of asking the leader. Without an
    * index, they fall back to linearizable reads.
    */
@@ -136,6 +136,8 @@ const WAITING_QUERIES_MAX = 1_024;
 const SESSION_TTL_MS = 60_000;
 /** The feature level that resealing (encrypting the stored data again) requires. */
 const ENCRYPTION_LEVEL = 9;
+/** Below every feature level, so `#sendOnceLevelReached` sends at once. */
+const NO_LEVEL_NEEDED = 0;
 const RAISE_LEVEL_TIMEOUT_MS = 2_000;
 const DEFAULT_BACKUP_NAME = 'backup-1';
 
@@ -440,20 +442,21 @@ export class ClusterClient implements KvClient, FeedSource {
     allowedBy?: number,
     route?: WriteRoute,
   ): Promise<WriteResult> {
-    const isExempt =
-      allowedBy === undefined && this.#namespacesWithSchemas.has(originalRequest.namespace);
+    const isUserWrite = allowedBy !== undefined;
+    const isExempt = !isUserWrite && this.#namespacesWithSchemas.has(originalRequest.namespace);
     const request = isExempt ? { ...originalRequest, schemas: EXEMPT } : originalRequest;
     const { clock } = this.#options;
     const sentMs = clock.monotonicMs();
     const deadlineMs = sentMs + timeoutMs;
-    for (let leftMs = timeoutMs; ;) {
-      const revision = allowedBy ?? this.#access.revision;
+    let leftMs = timeoutMs;
+    for (;;) {
+      const accessRevision = allowedBy ?? this.#access.revision;
       const result = await this.#sendOnceLevelReached(requiredLevelOf(request), leftMs, (ms) =>
-        this.#writer.write(request, ms, revision, route),
+        this.#writer.write(request, ms, accessRevision, route),
       );
       if (isFailure(result)) return result;
       if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
-        if (allowedBy !== undefined) return { kind: 'decided', outcome: result };
+        if (isUserWrite) return { kind: 'decided', outcome: result };
         // The namespace turns out to have schemas. Remember that and start over, which marks the
         // write as exempt.
         this.#namespacesWithSchemas.add(request.namespace);
@@ -473,7 +476,7 @@ export class ClusterClient implements KvClient, FeedSource {
       // `actualVersion`. The loop then retries a service's write, if time is left.
       await this.#access.waitForRevision(result.actualVersion);
       leftMs = deadlineMs - clock.monotonicMs();
-      if (allowedBy !== undefined || leftMs <= 0) return { kind: 'decided', outcome: result };
+      if (isUserWrite || leftMs <= 0) return { kind: 'decided', outcome: result };
     }
   }
 
@@ -496,10 +499,9 @@ export class ClusterClient implements KvClient, FeedSource {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    // On a single node, use level 0 to skip the check in `#sendOnceLevelReached`. That check could
-    // raise the feature level, which prevents a later downgrade. A read-only query should not have
-    // that effect.
-    const level = this.#options.isAlone === true ? 0 : levelOfQuery(query);
+    // Waiting for a level raises it, which prevents a later downgrade. A single node has no older
+    // process to protect, so a read-only query need not have that effect there.
+    const level = this.#options.isAlone === true ? NO_LEVEL_NEEDED : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
     return this.#traced(options, this.#sendOnceLevelReached(level, timeoutMs, ask));
   }
@@ -527,9 +529,8 @@ export class ClusterClient implements KvClient, FeedSource {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
-    // Only 'reseal', which starts rewriting the data, needs a feature level. Level 0 skips the
-    // check.
-    const level = request === 'reseal' ? ENCRYPTION_LEVEL : 0;
+    // Only 'reseal', which starts rewriting the data, needs a feature level.
+    const level = request === 'reseal' ? ENCRYPTION_LEVEL : NO_LEVEL_NEEDED;
     return this.#sendOnceLevelReached(level, timeoutMs, () =>
       this.#nodeStatuses(timeoutMs, { encryption: request }),
     );
@@ -616,24 +617,21 @@ export class ClusterClient implements KvClient, FeedSource {
    */
   async #proposeLevel(level: number, sessions: readonly number[] | 'any'): Promise<boolean> {
     const command = { kind: 'raise-level', level, sessions } as const;
+    // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
+    // at its minimum, which could refuse writes that were accepted before. So set the limit in the
+    // same batch that raises the level, by queueing both writes before awaiting either.
     const setsLimit = this.#workLimitTracker !== undefined && level >= WORK_LIMIT_LEVEL;
     const limitView = setsLimit
       ? workLimitView(await this.#nodeStatuses(RAISE_LEVEL_TIMEOUT_MS))
       : undefined;
-    // From `WORK_LIMIT_LEVEL` on, the cluster enforces a work limit. Until it is set, the limit is
-    // at its minimum, which could refuse writes that were accepted before. So set the limit in the
-    // same batch that raises the level. The limit depends on the memory of all members, so it is
-    // set only if all have answered (`silentMembers` lists those that have not).
-    const [outcome] = await Promise.all([
-      this.#writer.write(command, RAISE_LEVEL_TIMEOUT_MS),
-      limitView?.silentMembers.length === 0
-        ? this.#writer.write(
-            automaticLimitCommand(limitView),
-            RAISE_LEVEL_TIMEOUT_MS,
-            this.#access.revision,
-          )
-        : undefined,
-    ]);
+    const levelWrite = this.#writer.write(command, RAISE_LEVEL_TIMEOUT_MS);
+    let limitWrite: Promise<unknown> | undefined;
+    // The limit depends on the memory of all members, so all must have answered.
+    if (limitView?.silentMembers.length === 0) {
+      const limitCommand = automaticLimitCommand(limitView);
+      limitWrite = this.#writer.write(limitCommand, RAISE_LEVEL_TIMEOUT_MS, this.#access.revision);
+    }
+    const [outcome] = await Promise.all([levelWrite, limitWrite]);
     return outcome.kind === 'level-raised';
   }
 

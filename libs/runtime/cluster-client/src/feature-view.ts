@@ -2,6 +2,9 @@
  * Derives feature levels from the status of all members: the level of the cluster's state, and the
  * highest level that each process supports (`knows`). Does no IO.
  *
+ * The cluster's level may rise only when every process supports the next one. Gateways are not
+ * members, so they are found through their live sessions, which the storages list.
+ *
  * A gateway reports its name, its sessions and its level in a "claim". A process that reports no
  * level counts as level 1, because the earliest builds had no levels. A session that is in no claim
  * also counts as level 1.
@@ -13,7 +16,7 @@ export interface Participant {
   /** The process's name as shown to operators. */
   readonly name: string;
   readonly supportedLevel: number;
-  /** True if the process has reported its level. Otherwise `knows` is only the assumed minimum. */
+  /** If false, `supportedLevel` is only the assumed minimum. */
   readonly hasReported: boolean;
 }
 
@@ -95,12 +98,12 @@ export function namesOf(participants: readonly Participant[]): readonly string[]
  * has not reported yet, as in a new cluster.
  */
 export function needsUpgrade(names: readonly string[]): boolean {
-  return names.some(
-    (name) =>
-      ![NO_ANSWER_SUFFIX, RESTARTED_GATEWAY_LABEL, UNNAMED_GATEWAY_LABEL].some((suffix) =>
-        name.endsWith(suffix),
-      ),
-  );
+  return !names.every(onlyAwaitsReport);
+}
+
+function onlyAwaitsReport(name: string): boolean {
+  const suffixes = [NO_ANSWER_SUFFIX, RESTARTED_GATEWAY_LABEL, UNNAMED_GATEWAY_LABEL];
+  return suffixes.some((suffix) => name.endsWith(suffix));
 }
 
 /** Completes the sentence "this needs …" for a feature that the named processes are blocking. */

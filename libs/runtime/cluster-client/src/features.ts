@@ -1,7 +1,10 @@
 /**
- * Tracks the feature level of the cluster's state, and raises it to this build's level (the highest
- * that this build supports). Polls all members until every process supports a higher level, then
- * writes the command that raises it.
+ * During a rolling upgrade, old and new builds run together, and a new build must not write what
+ * an old one cannot read. So the replicated state has a feature level (the "state level"), and each
+ * build has a highest level that it supports (its "build level").
+ *
+ * This file tracks the state level for a gateway. While that is below the build level, the tracker
+ * polls all members. Once every process supports a higher level, it writes the command to raise it.
  *
  * Invariants
  *   1. `level` is never above the state's, and never falls.
@@ -25,13 +28,7 @@ import type { NodeStatus } from './kv-client.ts';
 export interface FeatureLevelTrackerOptions {
   /** The highest feature level that this build supports. */
   readonly buildLevel: number;
-  /**
-   * True if no other process works on this state.
-   *
-   * Raising the level above that of the last release (`FIRST_RELEASE_LEVEL`) prevents a downgrade. So a
-   * lone process waits until a request needs the higher level. If the level is already above
-   * `FIRST_RELEASE_LEVEL`, a downgrade is impossible anyway, so the level rises at once.
-   */
+  /** True if no other process works on this state. */
   readonly isAlone: boolean;
   /**
    * Returns this gateway's claim: its name, its sessions, and the highest level that it supports.
@@ -133,7 +130,7 @@ export class FeatureLevelTracker {
     if (level <= this.#stateLevel) return Promise.resolve(undefined);
     const { clock, timers } = this.#options;
     const isFresh = clock.monotonicMs() - this.#viewUpdatedAtMs < FRESH_MS;
-    if (this.#stopped || (isFresh && this.#isBlocked(level))) {
+    if (this.#stopped || (isFresh && this.#isWaitUseless(level))) {
       return Promise.resolve(this.#unavailableFailure(level));
     }
     if (this.#waiters.size >= WAITERS_MAX) {
@@ -161,9 +158,11 @@ export class FeatureLevelTracker {
   }
 
   get #shouldRaise(): boolean {
-    return (
-      !this.#options.isAlone || this.#waiters.size > 0 || this.#stateLevel > FIRST_RELEASE_LEVEL
-    );
+    if (!this.#options.isAlone) return true;
+    // A level above `FIRST_RELEASE_LEVEL` prevents a downgrade to that release. A lone process
+    // keeps the downgrade possible until a request needs the higher level.
+    const isDowngradeRuledOut = this.#stateLevel > FIRST_RELEASE_LEVEL;
+    return isDowngradeRuledOut || this.#waiters.size > 0;
   }
 
   #settle(waiter: Waiter, why: Failure | undefined): void {
@@ -187,8 +186,9 @@ export class FeatureLevelTracker {
   async #poll(): Promise<void> {
     const { isAlone, requestStatuses, ownClaim, buildLevel, raiseLevel } = this.#options;
     if (isAlone) {
-      if (ownClaim() !== undefined && (await raiseLevel(buildLevel, 'any')))
-        this.recordLevel(buildLevel);
+      if (ownClaim() === undefined) return;
+      const isRaised = await raiseLevel(buildLevel, 'any');
+      if (isRaised) this.recordLevel(buildLevel);
       return;
     }
     const view = this.updateView(await requestStatuses(POLL_TIMEOUT_MS));
@@ -199,7 +199,8 @@ export class FeatureLevelTracker {
       session,
       ...formerSessions,
     ]);
-    if (await raiseLevel(targetLevel, sessions)) this.recordLevel(targetLevel);
+    const isRaised = await raiseLevel(targetLevel, sessions);
+    if (isRaised) this.recordLevel(targetLevel);
   }
 
   /** Updates the view from the members' status replies, even those requested for another purpose. */
@@ -217,7 +218,7 @@ export class FeatureLevelTracker {
   #afterPoll(): void {
     this.#isPolling = false;
     for (const waiter of this.#waiters) {
-      if (this.#isBlocked(waiter.level))
+      if (this.#isWaitUseless(waiter.level))
         this.#settle(waiter, this.#unavailableFailure(waiter.level));
     }
     if (this.#isAtBuildLevel || this.#stopped || !this.#shouldRaise) return;
@@ -228,7 +229,7 @@ export class FeatureLevelTracker {
    * Whether waiting for `level` is useless: a process has reported a lower level, or has reported
    * none for longer than `STARTING_MS`.
    */
-  #isBlocked(level: number): boolean {
+  #isWaitUseless(level: number): boolean {
     if (this.#view === undefined || this.#blockedSinceMs === undefined) return false;
     const blockers = participantsBelow(this.#view, level);
     const blockedForMs = this.#options.clock.monotonicMs() - this.#blockedSinceMs;

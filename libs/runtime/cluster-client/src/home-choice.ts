@@ -8,16 +8,21 @@
  *
  * Invariants
  *   1. The gateway leaves its home as soon as the home stops being good.
- *   2. It leaves a good home only for a storage that has been the best choice for a while, and has
- *      sent a beacon (a periodic status message) meanwhile. The wait doubles if a home fails soon
- *      after such a move, so a storage that sends beacons but does not answer costs few requests.
+ *   2. A move from a good home to a better one is a "return", as when the preferred storage has
+ *      recovered. The better storage must first have been the best choice for a while, and have
+ *      sent a beacon meanwhile.
+ *   3. That wait doubles if the home fails soon after a return. So a storage that sends beacons
+ *      but does not answer costs few requests.
  */
 import { backoffMs, type Clock, type NodeId } from '@kvstore/std';
 
-/** The storage of the gateway's own node, or the gateway's zero-based number if it has no local storage. */
+/**
+ * The storage of the gateway's own node, or the gateway's zero-based number if it has no local
+ * storage.
+ */
 export type PreferredHome = NodeId | number;
 
-/** The wait before a return: a move from a good home to a better one (invariant 2). */
+/** The wait before a return (invariants 2 and 3). */
 const RETURN_BACKOFF = { pauseMsMin: 2_000, pauseMsMax: 60_000 };
 
 export class HomeChoice {
@@ -58,9 +63,9 @@ export class HomeChoice {
     this.#updateBest(members, good);
     if (this.#best === undefined || this.#best === this.#home) return this.#best;
     const nowMs = this.#clock.monotonicMs();
-    if (good.some((node) => node === this.#home)) {
-      const waitMs = backoffMs(RETURN_BACKOFF, this.#failedReturns);
-      if (!this.#hasBeaconFromBest || nowMs - this.#bestSinceMs < waitMs) return this.#home;
+    const isHomeGood = good.some((node) => node === this.#home);
+    if (isHomeGood) {
+      if (!this.#mayReturn(nowMs)) return this.#home;
       this.#returnedAtMs = nowMs;
     } else {
       const failedSoonAfterReturn = nowMs - this.#returnedAtMs < RETURN_BACKOFF.pauseMsMax;
@@ -69,6 +74,11 @@ export class HomeChoice {
     this.#home = this.#best;
     this.changes += 1;
     return this.#home;
+  }
+
+  #mayReturn(nowMs: number): boolean {
+    const waitMs = backoffMs(RETURN_BACKOFF, this.#failedReturns);
+    return this.#hasBeaconFromBest && nowMs - this.#bestSinceMs >= waitMs;
   }
 
   #updateBest(members: readonly NodeId[], good: readonly NodeId[]): void {
@@ -87,15 +97,16 @@ function bestHome(
 ): NodeId | undefined {
   if (typeof preferred !== 'number' && good.includes(preferred)) return preferred;
   const all = members.toSorted(byName);
+  // A gateway whose own storage is not good takes its node's place in the list as its number.
   const gatewayNumber =
     typeof preferred === 'number' ? preferred : Math.max(0, all.indexOf(preferred));
   const index = gatewayNumber % all.length;
   const assigned = all[index];
   if (assigned !== undefined && good.includes(assigned)) return assigned;
   // The preferred storage is not good, so spread its gateways over the good storages. For example,
-  // with 3 members, gateways 0, 3 and 6 all have `index` 0. Adding `gatewayNumber / all.length` (0,
-  // 1 and 2) gives each a different offset.
-  return good.toSorted(byName)[(index + Math.floor(gatewayNumber / all.length)) % good.length];
+  // with 3 members, gateways 0, 3 and 6 all have `index` 0. They get the offsets 0, 1 and 2.
+  const offset = Math.floor(gatewayNumber / all.length);
+  return good.toSorted(byName)[(index + offset) % good.length];
 }
 
 /** node-2 comes before node-10. */

@@ -65,7 +65,8 @@ export class LogClock implements Clock {
     const nowMs = Math.floor(this.monotonicMs() + this.#offsetMs);
     // After a small correction backwards, repeat the last result until the time has caught up
     // (invariant 2).
-    if (nowMs > this.#lastMs || this.#lastMs - nowMs > TOLERANCE_MS) this.#lastMs = nowMs;
+    const isLargeCorrection = this.#lastMs - nowMs > TOLERANCE_MS;
+    if (nowMs > this.#lastMs || isLargeCorrection) this.#lastMs = nowMs;
     return this.#lastMs;
   }
 
@@ -111,9 +112,7 @@ export class LogClock implements Clock {
     const stamp = await this.#options.readLastTimestamp(ANSWER_TIMEOUT_MS);
     if (stamp === undefined) return undefined;
     const wallMs = this.#options.clock.wallMs();
-    return {
-      logTimeMs: wallMs - stamp < TOLERANCE_MS ? Math.max(wallMs, stamp) : stamp,
-      aheadMs: 0,
-    };
+    const isSlightlyAhead = wallMs > stamp && wallMs - stamp < TOLERANCE_MS;
+    return { logTimeMs: isSlightlyAhead ? wallMs : stamp, aheadMs: 0 };
   }
 }

@@ -2,7 +2,8 @@
  * Sends membership requests to the leader. A request describes the desired state, so it is safe to
  * retry, even with a new leader, until it is answered or the deadline passes.
  *
- * Invariant: "nothing was changed" is answered only when every attempt was refused or certainly never arrived.
+ * Invariant: "nothing was changed" is answered only when every attempt was refused or certainly
+ * never arrived.
  */
 import {
   type Bus,
@@ -55,10 +56,8 @@ export class MemberClient {
     // True once a leader has answered `unsettled`: the change may have begun, but its result is not
     // known yet.
     let hadUnsettledAnswer = false;
-    /**
-     * True once an attempt has got no answer. That attempt may still be carried out, even if a
-     * later one is refused.
-     */
+    // True once an attempt has got no answer. That attempt may still be carried out, even if a
+    // later one is refused.
     let hadUnansweredAttempt = false;
     let lastFailure: Failure | undefined;
     for (;;) {
@@ -70,29 +69,26 @@ export class MemberClient {
         continue;
       }
       const answer = await this.#ask(leader, request, leftMs);
-      if (answer === 'no-answer') hadUnansweredAttempt = true;
-      if (typeof answer !== 'string') {
-        if (answer.kind === 'members')
-          return this.#refreshFromNewLeader(answer, leader, deadlineMs);
-        if (answer.kind === 'unsettled') hadUnsettledAnswer = true;
-        // Ignore a refusal that names no leader. `routing` is shared, so an empty hint would clear
-        // the known leader for all other requests.
-        if (answer.kind === 'not-leader' && answer.leader !== undefined) {
-          routing.recordLeaderHint(leader, answer.leader);
-        }
-        if (isFailure(answer)) {
-          // These failures are retried, because they may be transient.
-          const isTransient = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
-          if (!isTransient) return hadUnansweredAttempt ? outcomeUnknown() : answer;
-          lastFailure = answer;
-        }
+      if (answer === 'not-sent' || answer === 'no-answer') {
+        hadUnansweredAttempt ||= answer === 'no-answer';
+      } else if (answer.kind === 'members') {
+        return this.#refreshFromNewLeader(answer, leader, deadlineMs);
+      } else if (answer.kind === 'unsettled') {
+        hadUnsettledAnswer = true;
+      } else if (answer.kind === 'not-leader') {
+        // `routing` is shared, so an empty hint would clear the known leader for all requests.
+        if (answer.leader !== undefined) routing.recordLeaderHint(leader, answer.leader);
+      } else if (isFailure(answer)) {
+        const isWorthRetrying = answer.code === 'OVERLOADED' || isStoragesBehind(answer);
+        if (!isWorthRetrying) return hadUnansweredAttempt ? outcomeUnknown() : answer;
+        lastFailure = answer;
       }
       await this.#pause(Math.min(ATTEMPT_PAUSE_MS, Math.max(deadlineMs - clock.monotonicMs(), 0)));
     }
     // The deadline has passed. A 'list' changes nothing, so it leaves no outcome in doubt.
-    return (hadUnsettledAnswer || hadUnansweredAttempt) && request.kind !== 'list'
-      ? outcomeUnknown()
-      : (lastFailure ?? noLeader());
+    const mayHaveBegun = hadUnsettledAnswer || hadUnansweredAttempt;
+    if (mayHaveBegun && request.kind !== 'list') return outcomeUnknown();
+    return lastFailure ?? noLeader();
   }
 
   /**

@@ -1,13 +1,16 @@
 /**
- * Decides when reads may be sent: one batch per few event-loop turns, and one ReadIndex round for all linearizable reads that
- * wait.
+ * Decides when a gateway's reads are sent to its home storage.
  *
- * A linearizable read joins the waiting list. A round that starts afterwards asks the leader for
- * its commit index. The gateway's preferred storage (its home) answers the read once it has applied
- * that index. While a round is open, new reads wait for the next one. Session and eventual reads
- * skip the round. So do `lease` reads while the leader's lease can be read in this process.
+ * A linearizable read must see every write that was committed before it arrived. So the gateway
+ * first asks the leader for its commit index, and the storage answers once it has applied that
+ * index. One such request to the leader is a round (Raft's ReadIndex). All waiting reads share it.
+ * While a round is open, new reads wait for the next one.
  *
- * A single client has no other reads to wait for: after a few reads that each came alone, the next one starts its round at once.
+ * Session and eventual reads need no round. Neither do `lease` reads, while a leader in this
+ * process has a valid lease.
+ *
+ * Reads of all kinds are gathered for a few turns of the event loop, so that they travel together.
+ * A single client would gain nothing from that, so its rounds start at once (`LONE_READS_MIN`).
  *
  * The `ReadSink` keeps only a few range queries in flight, and queues the rest. If all reads of a
  * new round would just join that queue, the round is put off until the queue is sent. By then the
@@ -56,7 +59,7 @@ export interface ReadRoundsOptions {
   readonly lease?: (() => LogIndex | undefined) | undefined;
   /**
    * If two consecutive rounds together have at least this many reads, the gateway tells the leader
-   * that it is busy.
+   * that it is busy. The leader combines the requests of busy gateways (ADR 33).
    */
   readonly busyReadsMin?: number | undefined;
   readonly onFatal: (error: unknown) => void;
@@ -82,7 +85,9 @@ interface Round {
 const ROUND_OVERDUE_MS = 100;
 /** An overdue answer is still used within this time. */
 const ROUND_TIMEOUT_MS = 5_000;
-const NO_INDEX = logIndex(0);
+/** A minimum index that every storage has reached. */
+const ANY_INDEX = logIndex(0);
+/** The default of `busyReadsMin`. */
 export const BUSY_READS_MIN = 32;
 /**
  * After this many consecutive reads that each came alone, the gateway assumes a single client, and
@@ -100,7 +105,7 @@ export class ReadRounds {
   #directReads: WaitingRead[] = [];
   /** `lease` reads. They skip the round if the leader's lease is valid when they are sent. */
   #leaseReads: WaitingRead[] = [];
-  /** Reads that no storage has answered, grouped by the log index that the storage must have applied. */
+  /** Unanswered reads, grouped by the log index that a storage must have applied for them. */
   #retriesByIndex = new Map<LogIndex, WaitingRead[]>();
   /** The round whose answer is awaited, if any. */
   #openRound: Round | undefined;
@@ -180,7 +185,7 @@ export class ReadRounds {
     if (this.#stopped) return;
     const direct = this.#directReads;
     this.#directReads = [];
-    this.#sink.send(direct, NO_INDEX);
+    this.#sink.send(direct, ANY_INDEX);
     if (this.#leaseReads.length > 0) this.#sendLeased();
     this.#startRound();
   }
@@ -207,9 +212,8 @@ export class ReadRounds {
     const round = { reads: this.#awaitingRound, overdueAtMs };
     this.#awaitingRound = [];
     this.#openRound = round;
-    // The leader combines the requests of busy gateways (ADR 33). One round is a poor measure of
-    // load, because clients split into two groups that may differ much in size: one group is in the
-    // open round, while the other waits for the next. So add up two rounds.
+    // Load is measured over two rounds, because a client that misses one round is in the next. With
+    // 40 clients, for example, rounds of 2 and of 38 reads may alternate.
     const isBusy =
       this.#lastRoundSize + round.reads.length >= (this.#options.busyReadsMin ?? BUSY_READS_MIN);
     this.#lastRoundSize = round.reads.length;
@@ -259,10 +263,10 @@ export class ReadRounds {
       if (reply.kind === 'not-leader') routing.recordLeaderHint(leader, reply.leader);
       return reply.kind === 'granted' ? reply.index : undefined;
     } catch (error) {
-      if (error instanceof BusError) {
-        // On a timeout, `sweep` has already called `wakeFollowers`.
-        if (error.code !== 'TIMEOUT') routing.wakeFollowers();
-      } else if (!(error instanceof DecodeError)) throw error;
+      if (error instanceof DecodeError) return undefined;
+      if (!(error instanceof BusError)) throw error;
+      // On a timeout, `sweep` has already called `wakeFollowers`.
+      if (error.code !== 'TIMEOUT') routing.wakeFollowers();
       return undefined;
     }
   }

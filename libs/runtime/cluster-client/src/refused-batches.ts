@@ -9,6 +9,7 @@ import type { OutstandingBatch } from './outstanding-batch.ts';
 import { mayShareKey } from './deferrals/flows.ts';
 
 const RETRY_BACKOFF = { pauseMsMin: 10, pauseMsMax: 250 };
+const NEVER = Infinity;
 
 export class RefusedBatches {
   /** All batches of the writer that are in flight, in order. */
@@ -30,13 +31,14 @@ export class RefusedBatches {
   add(batch: OutstandingBatch, nowMs: number): void {
     const pauseMs = backoffMs(RETRY_BACKOFF, batch.refusals);
     batch.refusals += 1;
-    const nextMs = nowMs + pauseMs;
+    const retryAtMs = nowMs + pauseMs;
     this.#refused.add(batch);
     // Reset the writer's separate backoff for unanswered proposals, because the leader has
     // answered.
     batch.attempts = 0;
     // Retry only if the answer would then have more than `pauseMs` to arrive before the deadline.
-    batch.nextActionMs = nextMs + pauseMs < batch.earliestDeadlineMs ? nextMs : Infinity;
+    const hasTimeToRetry = retryAtMs + pauseMs < batch.earliestDeadlineMs;
+    batch.nextActionMs = hasTimeToRetry ? retryAtMs : NEVER;
   }
 
   /**
@@ -46,22 +48,25 @@ export class RefusedBatches {
    */
   isDue(batch: OutstandingBatch, nowMs: number): boolean {
     if (nowMs < batch.nextActionMs) return false;
-    return [...this.#outstanding.values()].every(
-      (other) => other.batchNo >= batch.batchNo && waitsForRoom(other),
-    );
+    return [...this.#outstanding.values()].every((other) => {
+      const isEarlier = other.batchNo < batch.batchNo;
+      return !isEarlier && waitsForRoom(other);
+    });
   }
 
   /**
-   * Called when a batch ends, to keep the writes of each key in order. If this batch may have
-   * reached the log, a retry of an earlier batch would land after it. So earlier, uncommitted
-   * batches that may share a key with this one are marked `hasLaterConflict`, and are not retried
-   * if the leader refuses them.
+   * Called when a batch ends, to keep the writes of each key in order.
+   *
+   * For example, batches 1 and 2 write the same key. Batch 2 reaches the log, and the leader's
+   * refusal of batch 1 arrives afterwards. A retry of batch 1 would overwrite the newer value. So
+   * batch 1 is marked `hasLaterConflict`, which rules out a retry after a refusal.
    *
    * Keys rarely have to be compared, because batches nearly always end in order.
    */
   onFinished(batch: OutstandingBatch): void {
     this.#refused.delete(batch);
-    if (batch.possibleLogCopies === 0) return;
+    const mayBeInLog = batch.possibleLogCopies !== 0;
+    if (!mayBeInLog) return;
     for (const earlier of this.#outstanding.values()) {
       if (earlier.batchNo > batch.batchNo) return;
       if (earlier.committedIndex === undefined) {

@@ -1,16 +1,16 @@
 /**
- * Registers the session of a gateway. A registration is a batch outside any session. A storage sends its outcome to the
- * gateway.
+ * Registers the session that a gateway needs in order to write. A registration is a batch outside
+ * any session. The gateway proposes it to the leader, and gets its outcome from a storage.
  *
- * A registration has two forms. The legacy form carries no feature level, so every build can apply
- * it. The gateway sends that form until it learns that the cluster's feature level is above 1. A
- * cluster above level 1 refuses the legacy form, so from then on the gateway sends the newer form,
- * which states the highest level that the gateway supports.
+ * A registration has two forms:
+ *   - The legacy form carries no feature level, so every build can apply it. A cluster above level
+ *     1 refuses it.
+ *   - The newer form states the highest level that the gateway supports. The gateway sends it once
+ *     it has learned that the cluster is above level 1.
  *
- * A registration that is retried because its outcome was slow or lost may begin several sessions.
- * The gateway reports ("claims") all of them as its own. Otherwise the cluster would have to assume
- * that an unclaimed session belongs to a gateway of an older version, and could not raise the
- * feature level until that session expires.
+ * Each retry of a registration may begin another session. The gateway uses one, but reports
+ * ("claims") all as its own. An unclaimed session might belong to a gateway of an older version, so
+ * the cluster could not raise its feature level until that session expired.
  */
 import {
   appendCommand,
@@ -101,8 +101,8 @@ export class Registration {
 
   /**
    * Sends the registration in progress, or begins one under a random batch number. The leader's
-   * reply is ignored, because the outcome comes from a storage (see `receiveOutcomes`). A bus error is left to
-   * `retryIfDue`.
+   * reply is ignored, because the outcome comes from a storage (see `receiveOutcomes`). A bus error
+   * is left to `retryIfDue`.
    */
   send(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
@@ -177,16 +177,16 @@ export class Registration {
   #onRefused(detail: string): void {
     const { onLevel, knows: supportedLevel } = this.#options;
     this.#currentBatchNo = undefined;
-    // This gateway is too old if only the newer form was sent, or if this build knows only level 1.
-    // Otherwise the refusal just shows that the cluster is above level 1, so register again in the
-    // newer form. `featureLevel()` cannot tell which form was sent, because the level may have
-    // risen since.
-    if (!this.#hasSentLegacyForm || supportedLevel === LEVEL_MIN) {
+    // A refusal of the legacy form shows only that the cluster is above level 1. `featureLevel()`
+    // cannot tell which form was sent, because the level may have risen since.
+    const canTryNewerForm = this.#hasSentLegacyForm && supportedLevel !== LEVEL_MIN;
+    if (canTryNewerForm) {
+      onLevel(LEVEL_MIN + 1);
+      this.send();
+    } else {
+      // This gateway is too old for the cluster.
       this.refusal = detail;
-      return;
     }
-    onLevel(LEVEL_MIN + 1);
-    this.send();
   }
 
   #encodeBatch(batchNo: number): Uint8Array {

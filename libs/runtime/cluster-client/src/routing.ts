@@ -192,8 +192,8 @@ export class Routing {
     const home = this.#homeChoice.choose(this.#members, good);
     this.#cachedOrder =
       home === undefined ? others : [home, ...good.filter((node) => node !== home), ...others];
-    this.#cachedOrderExpiresAtMs =
-      others.length === 0 ? nowMs + ORDER_CACHE_MS : Number.NEGATIVE_INFINITY;
+    if (others.length === 0) this.#cachedOrderExpiresAtMs = nowMs + ORDER_CACHE_MS;
+    else this.#invalidateOrder();
     return this.#cachedOrder;
   }
 
@@ -205,7 +205,9 @@ export class Routing {
    */
   get fallbackStorage(): NodeId | undefined {
     const { home, lanes } = this.#options;
-    if (typeof home === 'number' || lanes.data.status === 'connected') return undefined;
+    const hasLocalStorage = typeof home !== 'number';
+    const isCutOff = lanes.data.status !== 'connected';
+    if (!hasLocalStorage || !isCutOff) return undefined;
     const beacon = this.#storages.get(home)?.beacon;
     return beacon && this.#members.includes(home) && this.#isFromFollowedCluster(beacon)
       ? home
@@ -241,6 +243,10 @@ export class Routing {
    */
   recordFailure(storage: NodeId): void {
     this.#storages.get(storage)?.breaker.recordFailure();
+    this.#invalidateOrder();
+  }
+
+  #invalidateOrder(): void {
     this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
   }
 
@@ -257,9 +263,11 @@ export class Routing {
   }
 
   #onMark(payload: Payload): void {
-    this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
+    this.#invalidateOrder();
     const received = this.#options.frames.receive(payload, FrameKind.mark, decodeMark);
-    if (received === undefined || !this.#checkClusterOfMark(received.body)) return;
+    if (received === undefined) return;
+    const isFollowed = this.#updateFollowedCluster(received.body);
+    if (!isFollowed) return;
     const { frame } = received;
     if (frame.term < this.#term) return;
     const { name } = frame.sender;
@@ -280,10 +288,11 @@ export class Routing {
    * Returns whether the mark is from the cluster that this gateway follows. If the mark causes a
    * switch to another cluster, the term and the leader are reset.
    */
-  #checkClusterOfMark(mark: Mark): boolean {
+  #updateFollowedCluster(mark: Mark): boolean {
     const choice = this.#clusterChoice.receiveMark(mark);
     if (choice === 'foreign') this.#options.frames.recordRefusal(FrameRefusal.foreign);
-    if (choice !== 'changed') return choice === 'followed';
+    if (choice === 'foreign' || choice === 'too-early') return false;
+    if (choice === 'followed') return true;
     this.#term = term(0);
     this.#leader = undefined;
     this.#options.onNewCluster();
@@ -291,7 +300,7 @@ export class Routing {
   }
 
   #onBeacon(payload: Payload): void {
-    this.#cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
+    this.#invalidateOrder();
     const { frames, clock } = this.#options;
     const received = frames.receive(payload, FrameKind.beacon, decodeBeacon);
     const name = received?.frame.sender.name;

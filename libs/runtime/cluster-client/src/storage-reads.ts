@@ -7,7 +7,8 @@
  * take the timeouts for a failure of its home, and switch to a remote storage.
  *
  * A ReadIndex round is one `read-index` request to the leader, shared by several linearizable
- * reads. The "backlog" consists of the queued range queries whose round is complete.
+ * reads. The "backlog" consists of the queued range queries whose round is complete. While there is
+ * a backlog, a round for further range queries is postponed, because they could not be sent anyway.
  */
 import {
   type Bus,
@@ -68,7 +69,7 @@ export interface ReadSource {
   onBacklogSent(): void;
 }
 
-/** The index and revision that a storage must reach before it answers, and how long it may wait for them. */
+/** What a storage must have reached before it answers, and how long it may wait for that. */
 interface WaitCondition {
   readonly minIndex: LogIndex;
   readonly minRevision: Revision;
@@ -178,8 +179,8 @@ export class StorageReads {
   }
 
   /**
-   * Whether the read takes one of the `RANGES_IN_FLIGHT_MAX` slots. Only range queries do, except those
-   * that may have to wait for their revision.
+   * Whether the read takes one of the `RANGES_IN_FLIGHT_MAX` slots. Only range queries do. One
+   * that may have to wait for its revision takes none, because it would block the slot while idle.
    */
   #needsRangeSlot(read: WaitingRead): boolean {
     const isRange = read.kind === 'query' && read.query.kind === 'range';
@@ -264,18 +265,14 @@ export class StorageReads {
       this.#source.retryLater(reads, minIndex);
       return;
     }
-    if (exchange.holdsRangeSlot) this.#rangesInFlight += 1;
+    const { holdsRangeSlot = false } = exchange;
+    if (holdsRangeSlot) this.#rangesInFlight += 1;
     this.#request(storage, this.#waitConditionOf(reads, minIndex), exchange).then((answer) => {
-      // The local storage shares this thread, so a range query that times out there means that the
-      // thread is busy. That does not count as a failure, because switching to a remote storage
-      // would add to the thread's work.
-      const isLocalRangeQuery = exchange.holdsRangeSlot === true && routing.isLocalStorage(storage);
-      if (answer !== undefined) routing.recordSuccess(storage);
-      else if (!isLocalRangeQuery) routing.recordFailure(storage);
+      if (answer === undefined) this.#recordNoAnswer(storage, holdsRangeSlot);
+      else routing.recordSuccess(storage);
       if (answer === undefined || answer.status === ReadStatus.behind) {
-        // The queued range queries would fare no better at this storage, so mark it as tried for
-        // them too.
-        const queued = exchange.holdsRangeSlot ? this.#queuedRanges.map(({ read }) => read) : [];
+        // The queued range queries would fare no better at this storage, so they skip it too.
+        const queued = holdsRangeSlot ? this.#queuedRanges.map(({ read }) => read) : [];
         const notYetTried = queued.filter(({ tried }) => !tried.includes(storage));
         recordTried([...reads, ...notYetTried], storage, storages.length);
         this.#source.retryLater(reads, minIndex);
@@ -287,8 +284,16 @@ export class StorageReads {
         if (answer.revision > this.#newestSeenRevision) this.#newestSeenRevision = answer.revision;
         exchange.resolve(answer);
       }
-      if (exchange.holdsRangeSlot) this.#releaseRangeSlot();
+      if (holdsRangeSlot) this.#releaseRangeSlot();
     }, onFatal);
+  }
+
+  #recordNoAnswer(storage: NodeId, holdsRangeSlot: boolean): void {
+    const { routing } = this.#options;
+    // The local storage shares this thread, so a range query that times out there means that the
+    // thread is busy. Switching to a remote storage would only add to the thread's work.
+    const isThreadBusy = holdsRangeSlot && routing.isLocalStorage(storage);
+    if (!isThreadBusy) routing.recordFailure(storage);
   }
 
   #releaseRangeSlot(): void {
@@ -324,8 +329,7 @@ export class StorageReads {
         await bus.request(subject, frame, waitCondition.waitMs + REPLY_MS),
       );
       if (answer === undefined) return undefined;
-      // `answer.access` is the revision of the storage's access rules. Hold the reply until this
-      // gateway has them.
+      // Hold the reply until this gateway has the storage's access rules.
       const hasNewerRules =
         answer.accessRevision > access.revision && exchange.fetchesAccessRules !== true;
       if (hasNewerRules) await access.waitForRevision(answer.accessRevision);

@@ -43,12 +43,11 @@ export class Sweeper {
     this.#timer = this.#timers.after(delayMs, () => {
       if (this.#stopped) return;
       this.#busy = false;
-      // The sweep itself may call `wake`, which sets `#busy` and starts a new timer. Clear `#timer`
-      // first, so that this case is detected below and no second timer is started.
       this.#timer = undefined;
-      const busy = this.#sweep() || this.#busy;
+      const hasPendingWork = this.#sweep();
+      // The sweep itself may have called `wake`, which starts the next timer.
       if (this.#timer !== undefined) return;
-      this.#busy = busy;
+      this.#busy = hasPendingWork;
       this.#arm();
     });
   }

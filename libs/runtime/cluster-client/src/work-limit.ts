@@ -105,7 +105,8 @@ export class WorkLimitTracker {
     this.#isStale = false;
     this.#adjust().then((isSettled) => {
       this.#isChecking = false;
-      if (this.#stopped || (isSettled && !this.#isStale)) return;
+      const isDone = isSettled && !this.#isStale;
+      if (this.#stopped || isDone) return;
       this.#timer = timers.after(this.#backoff.nextMs(), () => this.#check());
     }, onFatal);
   }
@@ -123,10 +124,10 @@ export class WorkLimitTracker {
     if (!limit.isAutomatic) return true;
     // A member that has not answered may have even less memory. So until all have answered, the
     // limit may only be lowered (invariant 1).
-    const isChangeDue =
-      silentMembers.length === 0 ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
+    const haveAllAnswered = silentMembers.length === 0;
+    const isChangeDue = haveAllAnswered ? safeBytes !== limit.bytes : safeBytes < limit.bytes;
     if (isChangeDue)
       await this.#options.client.write(automaticLimitCommand(view), REQUEST_TIMEOUT_MS);
-    return !isChangeDue && silentMembers.length === 0;
+    return !isChangeDue && haveAllAnswered;
   }
 }

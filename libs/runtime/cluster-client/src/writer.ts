@@ -7,10 +7,14 @@
  * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
  * because the state machine recognises a batch by its session and number.
  *
- * A batch's `possibleLogCopies` counts its proposals that may have reached the log, and `committedIndex` is the
- * log index at which it was committed. The window is the set of outstanding batches: those that
- * were sent and have not ended. A periodic sweep (`#sweep`) enforces deadlines, and retries each
- * batch at its `nextActionMs`.
+ * The window is the set of outstanding batches: those that were sent and have not ended. A periodic
+ * sweep (`#sweep`) enforces deadlines, and acts on each batch at its `nextActionMs`. Two fields of
+ * a batch give its state:
+ *
+ *   state                      the batch is          next action
+ *   `possibleLogCopies` is 0   not in the log        propose it
+ *   `possibleLogCopies` > 0    perhaps in the log    propose it again
+ *   `committedIndex` is set    committed             ask a storage for its outcome
  *
  * Overload can delay a write in two ways. The leader may refuse a batch for lack of room, and the
  * same batch is then proposed again. Or the state machine may defer some writes of a committed
@@ -388,8 +392,7 @@ export class Writer {
       // ended.
       for (const route of batch.routes) route.committed ??= { leader, index: reply.index };
     }
-    // Compare by identity, because a later session counts its batches from 1 again.
-    if (this.#outstanding.get(batch.batchNo) !== batch || reply === 'no-answer') return;
+    if (this.#hasEnded(batch) || reply === 'no-answer') return;
     const now = this.#options.clock.monotonicMs();
     if (reply === 'not-sent') {
       batch.possibleLogCopies -= 1;
@@ -500,6 +503,11 @@ export class Writer {
     if (this.#queue.length > 0) this.#gathering.begin();
   }
 
+  /** Compares by identity, because a later session counts its batches from 1 again. */
+  #hasEnded(batch: OutstandingBatch): boolean {
+    return this.#outstanding.get(batch.batchNo) !== batch;
+  }
+
   #removeFromWindow(batch: OutstandingBatch): void {
     this.#outstanding.delete(batch.batchNo);
     this.#refusedBatches.onFinished(batch);
@@ -574,8 +582,7 @@ export class Writer {
   #onQueryAnswered(batch: OutstandingBatch, storage: NodeId): void {
     const { routing } = this.#options;
     routing.recordSuccess(storage);
-    const ended = this.#outstanding.get(batch.batchNo) !== batch;
-    if (ended && batch.home !== undefined && batch.home !== storage)
+    if (this.#hasEnded(batch) && batch.home !== undefined && batch.home !== storage)
       routing.recordFailure(batch.home);
   }
 
@@ -613,10 +620,10 @@ export class Writer {
   #sendKeepAlive(session: Session): void {
     const { leader, home } = this.#options.routing;
     if (session.isFull || leader === undefined || home === undefined) return;
-    // Every batch acknowledges the outcomes received so far, and that makes the state machine stop
-    // deferring. A keep-alive is a batch too, so sending one could let a batch that is still in
-    // flight overtake the deferred writes. To keep the order of deferred or refused writes that
-    // wait to be resent, the keep-alive waits for an empty window.
+    // Writes that wait to be resent must not be overtaken, so the keep-alive then waits for an
+    // empty window. Suppose that batch 8 was deferred, and 9 is in flight. The state machine defers
+    // 9 too, unless a batch has acknowledged the outcome of 8. A keep-alive that arrived before 9
+    // would do that, and 9 would be applied ahead of the writes of 8.
     const hasWritesToResend = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (hasWritesToResend && this.#outstanding.size > 0) return;
     this.#isKeepAliveDue = false;
@@ -676,11 +683,7 @@ export class Writer {
         this.#withdrawBatch(batch, now);
         return;
       }
-      for (const [position, waiting] of batch.waiting.entries()) {
-        if (waiting === undefined || waiting.deadlineMs > now) continue;
-        batch.waiting[position] = undefined;
-        waiting.settle(commitUnknown());
-      }
+      answerOverdueAsUnknown(batch, now);
       if (batch.latestDeadlineMs <= now) {
         this.#endAndAnswer(batch, commitUnknown);
         return;
@@ -733,6 +736,14 @@ export class Writer {
           'DEADLINE_EXCEEDED',
           'the time ran out before the write was sent: nothing was written',
         );
+  }
+}
+
+function answerOverdueAsUnknown({ waiting }: OutstandingBatch, now: number): void {
+  for (const [position, write] of waiting.entries()) {
+    if (write === undefined || write.deadlineMs > now) continue;
+    waiting[position] = undefined;
+    write.settle(commitUnknown());
   }
 }
 

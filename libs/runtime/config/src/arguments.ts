@@ -11,7 +11,9 @@ import { parseArgs } from 'node:util';
 import { nearestName } from '@kvstore/std';
 
 export interface Option {
-  /** Placeholder for the option's value in the help. An option without a placeholder is a switch. */
+  /**
+   * Placeholder for the option's value in the help. An option without a placeholder is a switch.
+   */
   readonly value?: string;
   /** The option's description, if the help is generated. */
   readonly text?: string;
@@ -163,11 +165,13 @@ export function conflictingOptionsError(one: string, other: string): UsageError 
  */
 export function asksForHelp(argv: readonly string[], options: Options): boolean {
   const end = argv.indexOf('--');
-  return (end === -1 ? argv : argv.slice(0, end)).some(
-    (word, i) =>
-      (word === '--help' || word === '-h') &&
-      findOption(argv[i - 1] ?? '', options)?.[1].value === undefined,
-  );
+  const beforeTerminator = end === -1 ? argv : argv.slice(0, end);
+  return beforeTerminator.some((word, i) => {
+    if (word !== '--help' && word !== '-h') return false;
+    const previousOption = findOption(argv[i - 1] ?? '', options)?.[1];
+    const isValueOfPrevious = previousOption?.value !== undefined;
+    return !isValueOfPrevious;
+  });
 }
 
 /**
@@ -242,8 +246,22 @@ export function checkPositionals(
   words: readonly string[],
   mayBeEmpty: readonly string[] = [],
 ): void {
-  // Split the usage before any `--` into words and bracketed groups.
-  const usageGroups = usage.split(/ \[?-- /)[0]?.match(/\[[^\]]*\]…?|\S+/g) ?? [];
+  const usageGroups = groupsOf(usage);
+  checkCount(usageGroups, words);
+  checkNotEmpty(usageGroups, words, mayBeEmpty);
+}
+
+/**
+ * Splits a usage into words and bracketed groups, and drops the part from `--` on. For example,
+ * `NAME [KEY VALUE]… -- COMMAND` gives `NAME` and `[KEY VALUE]…`.
+ */
+function groupsOf(usage: string): readonly string[] {
+  const [beforeProgram = ''] = usage.split(/ \[?-- /);
+  return beforeProgram.match(/\[[^\]]*\]…?|\S+/g) ?? [];
+}
+
+/** A group in brackets is optional, and a group that ends with `…` may repeat. */
+function checkCount(usageGroups: readonly string[], words: readonly string[]): void {
   const minCount = usageGroups.filter((name) => !name.startsWith('[')).length;
   const maxCount = usageGroups.some((name) => name.endsWith('…')) ? Infinity : usageGroups.length;
   const missing = words.length < minCount ? usageGroups[words.length] : undefined;
@@ -252,6 +270,14 @@ export function checkPositionals(
   if (surplus !== undefined) {
     throw new UsageError(`unexpected argument ${JSON.stringify(surplus)}`);
   }
+}
+
+function checkNotEmpty(
+  usageGroups: readonly string[],
+  words: readonly string[],
+  mayBeEmpty: readonly string[],
+): void {
+  // The names without brackets and `…`: `[KEY VALUE]…` gives `KEY` and `VALUE`.
   const placeholders = usageGroups.flatMap((name) => name.match(/[^\s[\]…]+/g) ?? []);
   // If there are more arguments than placeholders, the last group repeats: for `[KEY VALUE]…`, the
   // third argument is a KEY again.

@@ -1,4 +1,11 @@
-/** Parses `capacity_planning.metrics`: thresholds, horizons, and assumed growth. */
+/**
+ * Parses `capacity_planning.metrics`, the settings for projecting when storage or the request rate
+ * will reach its limit. The option is a list with at most one item for each of the two, such as:
+ *
+ *   - name: storage_growth
+ *     growth_rate: 10GB/month
+ *     threshold_warning: 80%
+ */
 import { mappingList, Invalid, type OptionType, optionType, parseByteSize } from '@kvstore/options';
 
 export interface GrowthPlan {

@@ -19,7 +19,7 @@ const NONE: readonly PendingWrite[] = [];
 export class Deferrals {
   /** The number of writes deferred so far. */
   count = 0;
-  /** The original batch number of each write deferred since the last `resume`, to restore their order. */
+  /** The batch number of each write deferred since the last `resume`, to restore their order. */
   readonly #batchOf = new Map<PendingWrite, number>();
   #window: number = Limits.sessionBatchesMax;
   /**
@@ -38,10 +38,12 @@ export class Deferrals {
     outcomes: readonly Outcome[],
   ): readonly PendingWrite[] {
     const firstDeferred = outcomes.findIndex(isDeferred);
-    const appliedCount = firstDeferred === -1 ? outcomes.length : firstDeferred;
+    const isFullyApplied = firstDeferred === -1;
+    const appliedCount = isFullyApplied ? outcomes.length : firstDeferred;
     const lastApplied = waiting[appliedCount - 1];
-    this.#lastFlow = (lastApplied && flowOf(lastApplied.command)) ?? this.#lastFlow;
-    if (firstDeferred === -1) {
+    const flow = lastApplied && flowOf(lastApplied.command);
+    if (flow !== undefined) this.#lastFlow = flow;
+    if (isFullyApplied) {
       this.#window = Math.min(2 * this.#window, Limits.sessionBatchesMax);
       return NONE;
     }
@@ -71,7 +73,7 @@ export class Deferrals {
     return !this.isDraining && outstanding < this.#window;
   }
 
-  /** Called while no batch is outstanding. Returns the queue in the order in which it is to be sent. */
+  /** Called while no batch is outstanding. Returns the queue in the order for sending. */
   resume(queue: PendingWrite[]): PendingWrite[] {
     if (!this.isDraining) return queue;
     // Deferred writes come first, in the order of their original batches. All other writes sort

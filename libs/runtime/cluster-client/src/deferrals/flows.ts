@@ -115,8 +115,9 @@ function spansOf(command: WriteRequest): readonly Span[] {
  */
 class SpanSet {
   readonly #singleKeyHashes = new Set<number>();
-  /** Two bounding spans: one over all ranges, and one over all keys and ranges. */
+  /** The smallest span that covers all added ranges. */
   #spanOverRanges: Span | undefined;
+  /** The smallest span that covers all added ranges and single keys. */
   #spanOverEverything: Span | undefined;
 
   add(span: Span): void {
@@ -142,9 +143,16 @@ class SpanSet {
 function boundingSpan(a: Span | undefined, b: Span): Span {
   if (a === undefined) return b;
   const key = compareBytes(a.key, b.key) < 0 ? a.key : b.key;
-  const endOfB = b.end ?? b.key;
-  const doesAEndLast = endOfB.length > 0 && extendsTo(a, endOfB);
-  return { key, end: doesAEndLast ? (a.end ?? a.key) : endOfB };
+  return { key, end: laterEnd(a.end ?? a.key, b.end ?? b.key) };
+}
+
+function laterEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
+  if (isUnbounded(a) || isUnbounded(b)) return EMPTY_BOUND;
+  return compareBytes(a, b) >= 0 ? a : b;
+}
+
+function isUnbounded(end: Uint8Array): boolean {
+  return end.length === 0;
 }
 
 function overlaps(a: Span | undefined, b: Span): boolean {
@@ -153,5 +161,5 @@ function overlaps(a: Span | undefined, b: Span): boolean {
 
 /** Whether the span extends at least to `other`, treating its end as inclusive. */
 function extendsTo({ key, end = key }: Span, other: Uint8Array): boolean {
-  return end.length === 0 || compareBytes(other, end) <= 0;
+  return isUnbounded(end) || compareBytes(other, end) <= 0;
 }

@@ -58,10 +58,13 @@ export class Audience {
 
   remove(range: WatchRange, listener: Listener): void {
     const groups = this.#namespaces.get(range.namespace);
-    const group = groups && findGroup(groups, range);
-    if (group === undefined || !group.listeners.delete(listener)) return;
+    if (groups === undefined) return;
+    const group = findGroup(groups, range);
+    if (group === undefined) return;
+    const wasListening = group.listeners.delete(listener);
+    if (!wasListening) return;
     this.#listenerCount -= 1;
-    if (group.listeners.size > 0 || groups === undefined) return;
+    if (group.listeners.size > 0) return;
     removeGroup(groups, range);
     const { byKey, byPrefixLength, byRange } = groups;
     if (byKey.size + byPrefixLength.size + byRange.size === 0)

@@ -38,24 +38,24 @@ export class LargeRevisions {
       pending.waiters.push(isStillWaiting);
       return pending.result;
     }
-    const wanted = [isStillWaiting];
+    const waiters = [isStillWaiting];
     const result = this.#mutex
-      .run(() => this.#assemble(range, revision, wanted))
+      .run(() => this.#assemble(range, revision, waiters))
       .finally(() => this.#pending.delete(key));
-    this.#pending.set(key, { waiters: wanted, result });
+    this.#pending.set(key, { waiters, result });
     return result;
   }
 
   async #assemble(
     range: WatchRange,
     revision: Revision,
-    wanted: Pending['waiters'],
+    waiters: Pending['waiters'],
   ): Promise<WatchedRevision | Failure | undefined> {
     const changes: Change[] = [];
     // `taken` is the number of the revision's changes that have been passed already.
     let position: ChangePosition = { revision, taken: 0 };
     while (position.revision === revision) {
-      if (!wanted.some((isStillWaiting) => isStillWaiting())) return undefined;
+      if (!waiters.some((isStillWaiting) => isStillWaiting())) return undefined;
       const answer = await this.#read(changesQuery(range, position));
       if (isFailure(answer)) return answer;
       // The last response may also contain changes of later revisions.

@@ -1,4 +1,7 @@
-/** Assembles the changes of successive answers into whole revisions. */
+/**
+ * A watch reads changes from a storage in pages, and a page may end in the middle of a revision
+ * that changed several keys. This class holds such changes back until their revision is whole.
+ */
 import type { Change, ChangesResult } from '@kvstore/state-machine';
 
 export class Revisions {
@@ -18,6 +21,7 @@ export class Revisions {
       }
       this.#partial.push(change);
     }
+    // `next` is where the next page begins. If that is in a later revision, this one is whole too.
     const [first] = this.#partial;
     if (first !== undefined && revisionOf(first) < next.revision) {
       complete.push(this.#partial);

@@ -12,8 +12,8 @@
  *      listening watcher has received all revisions up to it.
  *   2. A watcher joins at `delivered` or above, so it misses nothing; it skips revisions that it
  *      already has.
- *   3. The hub and `LargeRevisions` each buffer one revision. All other revisions are buffered by
- *      the sinks, which signal when they are full.
+ *   3. The long poll buffers one revision, and so does `largeRevisions`, which serves the watchers
+ *      that are behind. All other revisions are buffered by the sinks, which signal when full.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change, ChangesQuery } from '@kvstore/state-machine';
@@ -55,10 +55,8 @@ const READ_TIMEOUT_MS = 5_000;
 const LONG_POLL_MS = 500;
 const RETRY_PAUSE_MS = 100;
 /**
- * The hub pauses between polls, so that changes accumulate and share socket writes. The pause is
- * `GATHER_MS_PER_WATCHER` times the number of watchers that were just notified: 5 ms for 50
- * watchers. If no watcher was notified, each revision read counts as one watcher. That keeps the
- * hub from polling a busy store constantly for changes that no watcher wants.
+ * The hub pauses between polls, so that changes accumulate and share socket writes. The pause grows
+ * with the number of watchers that were just notified: 5 ms for 50 watchers.
  */
 const GATHER_MS_PER_WATCHER = 0.1;
 const GATHER_MS_MAX = 10;
@@ -83,7 +81,7 @@ export class WatchHub {
   readonly #options: WatchHubOptions;
   /** The listeners of ordinary watches, by key range. */
   readonly #audience = new Audience();
-  /** The listeners that watch the results of an index query. */
+  /** The listeners of live queries, which are watches on the results of an index query. */
   readonly #liveQueries: LiveQueries;
   readonly #watchers = new Set<Watcher>();
   readonly #allThreadsWatcherCount: SharedCount;
@@ -158,9 +156,8 @@ export class WatchHub {
   }
 
   /**
-   * Performs one catch-up read for a watcher. `firstReadTimeoutMs` is set only for the watcher's first read,
-   * which is linearizable. `match` is set for a live query (a watch on the results of an index
-   * query).
+   * Performs one catch-up read for a watcher. `firstReadTimeoutMs` is set only for the watcher's
+   * first read, which is linearizable. `match` is set for a live query.
    */
   read(
     { match, ...query }: WatcherQuery,
@@ -196,7 +193,8 @@ export class WatchHub {
    * revision.
    */
   join(range: WatchRange, listener: Listener, listenerRevision: Revision): boolean {
-    if (!this.#isPolling || this.#isPositionLost) this.#delivered = listenerRevision;
+    const hasPosition = this.#isPolling && !this.#isPositionLost;
+    if (!hasPosition) this.#delivered = listenerRevision;
     this.#isPositionLost = false;
     if (listenerRevision < this.#delivered) return false;
     if (range.kind === 'prefix' && range.match)
@@ -220,26 +218,27 @@ export class WatchHub {
    */
   async #pollChanges(): Promise<void> {
     const { source } = this.#options;
-    let revisions = new Revisions();
-    let position = positionAfter(this.#delivered);
+    // A reply may end within a revision. The assembler keeps that part until the rest arrives.
+    let assembler = new Revisions();
+    let nextRead = positionAfter(this.#delivered);
     let laggingReplies = 0;
     while (this.#audience.size > 0 || !this.#liveQueries.isEmpty) {
       const askedMs = this.nowMs;
-      const reply = await source.nextChanges(position, LONG_POLL_MS);
+      const reply = await source.nextChanges(nextRead, LONG_POLL_MS);
       if (reply.kind === 'changes') {
         laggingReplies = 0;
-        const completeRevisions = revisions.assemble(reply.result);
+        const completeRevisions = assembler.assemble(reply.result);
         const notifiedMax = await this.#deliverAll(completeRevisions);
-        position = reply.result.next;
-        // `taken` counts the changes of `position.revision` that were already read, so 0 is a boundary
-        // between revisions.
-        if (position.taken === 0) this.#delivered = (position.revision - 1) as Revision;
+        nextRead = reply.result.next;
+        // `taken` counts the changes of `nextRead.revision` that were already read.
+        const isBetweenRevisions = nextRead.taken === 0;
+        if (isBetweenRevisions) this.#delivered = (nextRead.revision - 1) as Revision;
         const gatherMs = gatherPauseMs(notifiedMax, completeRevisions.length);
         if (gatherMs > 0) await this.pause(gatherMs);
         continue;
       }
       // Drop any partial revision, because another storage may split it at a different point.
-      revisions = new Revisions();
+      assembler = new Revisions();
       const isStorageBehind = reply.kind === 'none' && reply.revision < this.#delivered;
       laggingReplies = isStorageBehind ? laggingReplies + 1 : 0;
       if (reply.kind === 'unreadable' || laggingReplies === LAGGING_REPLIES_MAX) {
@@ -249,7 +248,7 @@ export class WatchHub {
       }
       // Avoid a busy loop: a storage that is not serving reports "no changes" immediately.
       if (this.nowMs - askedMs < LONG_POLL_MS / 2) await this.pause();
-      position = positionAfter(this.#delivered);
+      nextRead = positionAfter(this.#delivered);
     }
     this.#isPolling = false;
   }
@@ -294,6 +293,8 @@ export class WatchHub {
 
 /** Returns the pause before the next poll. See `GATHER_MS_PER_WATCHER`. */
 function gatherPauseMs(notifiedWatchers: number, revisionsRead: number): number {
+  // If no watcher was notified, each revision counts as one watcher. Otherwise the hub would poll a
+  // busy store without a pause, for changes that no watcher wants.
   const load = notifiedWatchers > 0 ? notifiedWatchers : revisionsRead;
   return Math.min(GATHER_MS_MAX, Math.floor(load * GATHER_MS_PER_WATCHER));
 }

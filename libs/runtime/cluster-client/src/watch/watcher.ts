@@ -30,7 +30,7 @@ export interface WatcherHub {
    */
   join(range: WatchRange, listener: Listener, delivered: Revision): boolean;
   leave(range: WatchRange, listener: Listener): void;
-  /** Schedules a call of `watcher.read`. */
+  /** Schedules a call of `watcher.catchUp`. */
   resume(watcher: Watcher): void;
   removeWatcher(watcher: Watcher): void;
   /** Waits for `ms`, or by default for a random backoff, before a read is retried. */
@@ -172,10 +172,10 @@ export class Watcher implements Watch, Listener {
     if (this.#state !== 'reading') return undefined;
     if (isFailure(answer)) return this.#backOffOrEnd(answer, { at });
     this.#needsLinearizableRead = false;
-    // `next` is the position at which the next page begins, so `next.revision - 1` is the last
-    // revision that is complete.
+    // `next` is the position at which the next page begins.
     const { next, changes } = answer.result;
-    if (this.#delivered === undefined) this.#open(after ?? ((next.revision - 1) as Revision));
+    const lastWholeRevision = (next.revision - 1) as Revision;
+    if (this.#delivered === undefined) this.#open(after ?? lastWholeRevision);
     // The sink may have closed the watch as it opened.
     if (this.#state !== 'reading') return undefined;
     for (const wholeRevision of new Revisions().assemble(answer.result)) {
@@ -183,19 +183,12 @@ export class Watcher implements Watch, Listener {
       const wantsMore = this.#deliver(new WatchedRevision(revision, wholeRevision));
       if (!wantsMore || this.#state !== 'reading') return undefined;
     }
-    if (changes.at(-1)?.record.modRevision === next.revision) {
-      // The page ends within a revision. Drop the partial revision, because thousands of watchers
-      // might each hold a copy. The next page reads that revision again from its start. If this
-      // page also began in that revision, the revision is larger than a page, and `#readLargeRevision`
-      // reads it instead.
-      const { revision } = next;
-      return revision === at?.revision ? { large: revision } : { at: { revision, taken: 0 } };
-    }
-    // If `next.taken` is positive, the page ends within a revision too, but the revision's changes
-    // so far were all outside the range. So nothing has to be read again. Finish the revision
-    // before joining the hub.
+    const hasPartialRevision = changes.at(-1)?.record.modRevision === next.revision;
+    if (hasPartialRevision) return stepToReread(next.revision, at);
+    // The page may also end within a revision whose changes so far were all outside the range.
+    // Nothing has to be read again then, but the hub can be joined only between two revisions.
     if (next.taken > 0) return { at: next };
-    this.#delivered = Math.max(this.#delivered ?? 0, next.revision - 1) as Revision;
+    this.#delivered = Math.max(this.#delivered ?? 0, lastWholeRevision) as Revision;
     if (this.#hub.join(range, this, this.#delivered)) {
       this.#state = 'listening';
       return undefined;
@@ -223,7 +216,7 @@ export class Watcher implements Watch, Listener {
 
   /**
    * Handles a failed read, and returns the same step to be repeated. If the failure ends the watch,
-   * the loop in `read` stops without running that step.
+   * the loop in `catchUp` stops without running that step.
    */
   async #backOffOrEnd(why: Failure, step: CatchUpStep): Promise<CatchUpStep> {
     // A watch that has opened waits out an outage. A watch that has not opened yet waits only with
@@ -238,6 +231,15 @@ export class Watcher implements Watch, Listener {
     this.#delivered = revision;
     this.#sink.open(revision);
   }
+}
+
+/**
+ * Returns the step that reads a revision again from its start, after a page has ended within it.
+ * The part already read is dropped, because thousands of watchers might each hold a copy.
+ */
+function stepToReread(revision: Revision, pageStart: ChangePosition | undefined): CatchUpStep {
+  const isLargerThanPage = revision === pageStart?.revision;
+  return isLargerThanPage ? { large: revision } : { at: { revision, taken: 0 } };
 }
 
 /**

@@ -61,8 +61,8 @@ export function takeSdkVariables(
     if (variable !== undefined && value !== undefined) accepted[variable.name] = String(value);
   };
   for (const [name, type] of Object.entries(SDK_VARIABLE_TYPES)) accept(variables.take(name), type);
-  // Each setting of the OTLP exporter has two variables (`otlpVariableNames`): one for all signals, and one
-  // for traces. `takeOtlp` consumes both, and prefers the one for traces.
+  // Each setting of the OTLP exporter has two variables: one for all signals, and one for traces.
+  // `takeOtlp` consumes both, and prefers the one for traces.
   accept(variables.takeOtlp('TIMEOUT'), POSITIVE);
   accept(variables.takeOtlp('COMPRESSION'), caseInsensitive(oneOf(['gzip', 'none'])));
   const file = optionType('path', 'a file that exists', (path) =>
@@ -111,7 +111,8 @@ function takeTlsFiles(
     );
     return [];
   }
-  if (!clientFiles.includes(undefined)) return [authority, ...clientFiles];
+  const hasCertificateAndKey = clientFiles.every((file) => file !== undefined);
+  if (hasCertificateAndKey) return [authority, ...clientFiles];
   variables.warnIgnored(
     clientFiles,
     'a client certificate and its key must be set together',
@@ -120,7 +121,7 @@ function takeTlsFiles(
   return [authority];
 }
 
-/** Returns the valid `name=value` entries of a variable that lists headers, and warns about the others. */
+/** Returns the valid `name=value` entries of a list of headers, and warns about the others. */
 function takeHeaders(variables: OtelVariables, name: string): readonly string[] {
   const entries = entriesOf(variables.take(name)?.value ?? '');
   for (const [index, entry] of entries.entries()) {

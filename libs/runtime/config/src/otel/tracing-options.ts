@@ -4,7 +4,7 @@
  * Invariants
  *   1. An option that is set explicitly wins. Only `OTEL_SDK_DISABLED` overrides it.
  *   2. Without an endpoint nothing is traced: the standard's default, localhost, does not apply.
- *   3. Unless tracing is switched off by a variable, each variable takes effect or is named in a warning.
+ *   3. Each variable takes effect or is named in a warning, unless a variable turns tracing off.
  */
 import { oneOf, optionType, receiverUrl } from '@kvstore/options';
 import { type Config, type ConfigField, CORE_OPTIONS } from '../config-table.ts';
@@ -17,6 +17,7 @@ import {
 } from './otel-variables.ts';
 import { takeSdkVariables } from './sdk-variables.ts';
 
+/** The server to which traces are sent. */
 type Receiver = Pick<Config, 'tracingEndpoint' | 'tracingProtocol'>;
 type Sampling = Pick<Config, 'tracingSampleRate' | 'tracingParentBased'>;
 
@@ -62,9 +63,11 @@ export function readOtelSettings(
     isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
   const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
-  // The caller rejects tracing flags that come without an endpoint. Disabling tracing must not
-  // trigger that error, so the endpoint is returned anyway. The caller clears it after the check.
-  if (isDisabled) return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
+  if (isDisabled) {
+    // Return the endpoint although tracing is off. Otherwise the caller would reject any tracing
+    // flags for lack of an endpoint. The caller clears the endpoint after that check.
+    return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
+  }
   if (receiver?.tracingEndpoint === undefined) {
     variables.warnIgnored(
       variables.takeRest(),
@@ -93,12 +96,10 @@ function isSdkDisabled(
   return isDisabled;
 }
 
-/**
- * Returns whether traces are to be exported by OTLP. If `OTEL_TRACES_EXPORTER` is exactly `otlp`,
- * it stays in `variables`, so that the caller warns about it if there is no endpoint.
- */
+/** Whether `OTEL_TRACES_EXPORTER`, a comma-separated list, lets traces be exported by OTLP. */
 function selectsOtlp(variables: OtelVariables, explicitOptions: ReadonlySet<ConfigField>): boolean {
   const value = variables.peek('OTEL_TRACES_EXPORTER')?.toLowerCase() ?? 'otlp';
+  // Leave the variable in `variables`, so that it is named in the warning if there is no endpoint.
   if (value === 'otlp') return true;
   const variable = variables.take('OTEL_TRACES_EXPORTER');
   if (explicitOptions.has('tracingEndpoint')) {

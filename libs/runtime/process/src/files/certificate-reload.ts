@@ -28,17 +28,17 @@ export function reloadCertificatesOnChange<Content>(options: Options<Content>): 
   const { configSection, certificatesOf, log, shutdown } = options;
   let inUse = certificatesOf(options.first);
   let mismatch: string | undefined;
-  // Returns why `next` must not replace the certificates in use, or undefined if it may. There are
-  // two reasons:
-  //   - Peers trust the same CAs as this process, and would stop accepting the certificate.
-  //     `isSignedByOwnAuthority` checks a certificate against the CAs that were loaded with it.
-  //   - `refusedReplacement` finds that the new certificate is expired or not yet valid.
-  const refusalOf = (next: Certificates): string | undefined =>
-    options.sharesAuthorities === true &&
-    isSignedByOwnAuthority(inUse) &&
-    !isSignedByOwnAuthority(next)
-      ? `no authority of ${configSection}.ca_file has signed the certificate`
-      : refusedReplacement(inUse, next, Date.now());
+  // Returns why `next` must not replace the certificates in use, or undefined if it may.
+  const refusalOf = (next: Certificates): string | undefined => {
+    // A certificate's "own authority" is any CA that was loaded with it. If peers trust the same
+    // CAs, this check predicts whether they accept the certificate.
+    const isAcceptedByPeers = options.sharesAuthorities === true && isSignedByOwnAuthority(inUse);
+    if (isAcceptedByPeers && !isSignedByOwnAuthority(next)) {
+      return `no authority of ${configSection}.ca_file has signed the certificate`;
+    }
+    // Refuses to replace a valid certificate by one that is expired or not yet valid.
+    return refusedReplacement(inUse, next, Date.now());
+  };
   // Start polling the files. The returned function reports why they are currently unusable, if they
   // are.
   const getReloadFault = reloadOnChange({

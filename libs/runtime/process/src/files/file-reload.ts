@@ -38,6 +38,9 @@ export interface ReloadOptions<Content> {
 
 const POLL_MS = 1_000;
 const READ_MS_MAX = 5_000;
+const MAIN_THREAD = 0;
+/** The message with which a thread asks the main thread for its content. */
+const CONTENT_REQUEST = undefined;
 
 /**
  * Starts polling. Returns a function that reports why the files are currently unusable, or
@@ -46,8 +49,8 @@ const READ_MS_MAX = 5_000;
 export function reloadOnChange<Content>(options: ReloadOptions<Content>): () => string | undefined {
   const { shutdown, lookMs = POLL_MS } = options;
   const reloader = new FileReloader(options);
-  // Only the main thread, which has the index 0, polls.
-  if ((options.thread?.index ?? 0) > 0) {
+  const threadIndex = options.thread?.index ?? MAIN_THREAD;
+  if (threadIndex !== MAIN_THREAD) {
     reloader.requestMainThreadContent();
     return () => undefined;
   }
@@ -58,18 +61,16 @@ export function reloadOnChange<Content>(options: ReloadOptions<Content>): () => 
 
 class FileReloader<Content> {
   readonly #options: ReloadOptions<Content>;
-  /**
-   * The channel between the gateway threads. A message is either new content, or `undefined` to
-   * request the main thread's content.
-   */
+  /** The channel between the gateway threads. A message is new content, or `CONTENT_REQUEST`. */
   readonly #threadChannel: ThreadChannel<Content | undefined> | undefined;
   #content: Content;
   /** The raw file contents from which `#content` was parsed. */
   #rawContents = '';
-  /** The last error logged, so that it is not repeated at every poll. */
+  /** The last error logged, so that not every poll repeats it. Empty while the files are fine. */
   #fault = '';
-  /** When the running check began. */
+  /** When the running check began. Undefined between checks. */
   #checkStartMs: number | undefined;
+  /** The number of polls that were skipped because this check was still running. */
   #skippedPolls = 0;
 
   constructor(options: ReloadOptions<Content>) {
@@ -78,7 +79,7 @@ class FileReloader<Content> {
     this.#threadChannel = options.thread?.channel<Content | undefined>(
       `files ${options.paths.join()}`,
       (content, from) => {
-        if (content === undefined) this.#threadChannel?.post(from, this.#content);
+        if (content === CONTENT_REQUEST) this.#threadChannel?.post(from, this.#content);
         else this.#applyContent(content);
       },
     );
@@ -89,7 +90,7 @@ class FileReloader<Content> {
    * different times.
    */
   requestMainThreadContent(): void {
-    this.#threadChannel?.post(0, undefined);
+    this.#threadChannel?.post(MAIN_THREAD, CONTENT_REQUEST);
   }
 
   get fault(): string | undefined {
@@ -109,7 +110,8 @@ class FileReloader<Content> {
         return;
       }
       const content = await this.#options.read();
-      if (this.#applyContent(content)) {
+      const isNew = this.#applyContent(content);
+      if (isNew) {
         // Sends the content to the other threads, and waits until they have applied it.
         await this.#threadChannel?.askOthers(content);
         this.#options.onAppliedByAllThreads?.(content);

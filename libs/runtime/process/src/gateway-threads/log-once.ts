@@ -10,6 +10,13 @@ import { crc32c, encodeUtf8 } from '@kvstore/std';
 const SLOTS = 1_024;
 const OWNED_SECONDS = 60n;
 
+// A claim fits one 64-bit slot, so that it can be written atomically. From the highest bits down:
+//   hash of the line (32 bits) · owning thread (8 bits) · uptime in seconds at the claim (24 bits)
+const TIME_BITS = 24;
+const OWNER_BITS = 8;
+const OWNER_SHIFT = BigInt(TIME_BITS);
+const HASH_SHIFT = BigInt(TIME_BITS + OWNER_BITS);
+
 /**
  * Returns the predicate for `KvLogger.isDuplicate`. Lines about a request or an exception are never
  * duplicates.
@@ -18,24 +25,16 @@ export function createDuplicateLineFilter(
   thread: GatewayThread,
   uptimeSeconds = () => process.uptime(),
 ): (message: string, fields: LogFields) => boolean {
-  // A hash table shared by all threads. Each slot packs, from the highest bits down: the line's
-  // hash (32 bits), the owning thread (8 bits), and the uptime in seconds when it claimed the line
-  // (24 bits).
+  // A hash table of claims, shared by all threads.
   const slots = new BigUint64Array(thread.sharedMemory('log-lines', SLOTS * 8));
   const threadIndex = BigInt(thread.index);
   return (message, fields) => {
     if (fields.request_id !== undefined || fields.err !== undefined) return false;
     const hash = crc32c(encodeUtf8(JSON.stringify([message, fields]))) >>> 0;
-    const now = BigInt.asUintN(24, BigInt(Math.floor(uptimeSeconds())));
+    const now = BigInt.asUintN(TIME_BITS, BigInt(Math.floor(uptimeSeconds())));
     const isOwnedBySibling = (slot: bigint): boolean => {
-      const claimedHash = slot >> 32n;
-      if (claimedHash !== BigInt(hash)) return false;
-      const owner = BigInt.asUintN(8, slot >> 24n);
-      if (owner === threadIndex) return false;
-      // Another thread may have read the clock just after this one, which gives its claim an age of
-      // -1. Adding one second keeps that age from wrapping around to a huge number.
-      const claimedAt = BigInt.asUintN(24, slot);
-      return BigInt.asUintN(24, now + 1n - claimedAt) <= OWNED_SECONDS;
+      const isSameLine = slot >> HASH_SHIFT === BigInt(hash);
+      return isSameLine && ownerOf(slot) !== threadIndex && isStillOwned(slot, now);
     };
 
     const slotBeforeClaim = Atomics.load(slots, hash % SLOTS);
@@ -43,8 +42,19 @@ export function createDuplicateLineFilter(
 
     // Try to claim the slot. `compareExchange` returns what the slot held at that moment, which
     // shows whether another thread has claimed the same line first.
-    const claim = (BigInt(hash) << 32n) | (threadIndex << 24n) | now;
+    const claim = (BigInt(hash) << HASH_SHIFT) | (threadIndex << OWNER_SHIFT) | now;
     const slotAtClaim = Atomics.compareExchange(slots, hash % SLOTS, slotBeforeClaim, claim);
     return isOwnedBySibling(slotAtClaim);
   };
+}
+
+function ownerOf(claim: bigint): bigint {
+  return BigInt.asUintN(OWNER_BITS, claim >> OWNER_SHIFT);
+}
+
+function isStillOwned(claim: bigint, now: bigint): boolean {
+  const claimedAt = BigInt.asUintN(TIME_BITS, claim);
+  // Another thread may have read the clock just after this one, which gives its claim an age of -1.
+  // Adding one second keeps that age from wrapping around to a huge number.
+  return BigInt.asUintN(TIME_BITS, now + 1n - claimedAt) <= OWNED_SECONDS;
 }

@@ -2,7 +2,7 @@
  * Tunes V8's garbage collector, to correct two defaults (ADR 28).
  *
  * V8 starts full collections too often. It begins marking as soon as the old generation has less
- * free room than the size of the young generation, which grows to 64 MiB under load. A gateway with
+ * free room than the size of the young generation, which is large under load. A gateway with
  * 37 MiB of live objects then marks after every second scavenge (minor GC). `tuneHeaps` sets
  * percentage triggers instead.
  *

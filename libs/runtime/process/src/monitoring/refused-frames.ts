@@ -40,8 +40,8 @@ export function monitorRefusedFrames(options: RefusedFramesOptions): void {
   const scheduleReport = (): void => {
     timer ??= setTimeout(() => {
       timer = undefined;
-      // Try again later if the rate limit has held back some refusals.
-      if (report.logIfDue(countsByReason(codecs), performance.now())) scheduleReport();
+      const hasUnloggedRefusals = report.logIfDue(countsByReason(codecs), performance.now());
+      if (hasUnloggedRefusals) scheduleReport();
     }, POLL_MS).unref();
   };
   for (const codec of codecs) codec.onRefused = scheduleReport;

@@ -45,14 +45,9 @@ export class SecretMonitor {
       // startup, because the process keeps using that one even if the file changes.
       parse(read, startupSecret) {
         const secret = secretIn(path, read);
-        // During the first read, at startup, there is no earlier secret to compare with.
-        if (startupSecret === undefined || secret === startupSecret) return secret;
-        // Options whose names end in `Also` hold the second secret of a rotation. Their file may be
-        // empty, because emptying it ends the rotation.
-        if (secret === '' && !field.endsWith('Also')) throw new Error('the file is empty');
-        // Only the backup key must stay the same. No stored data depends on the other secrets.
-        if (field === 'backupKey')
-          throw new Error('the file holds a different key from the one that encrypts the backups');
+        const isFirstRead = startupSecret === undefined;
+        if (isFirstRead) return secret;
+        if (secret !== startupSecret) checkChangedSecret(field, secret);
         return startupSecret;
       },
       onFault(fault) {
@@ -64,6 +59,17 @@ export class SecretMonitor {
     });
     this.#files.set(path, files);
   }
+}
+
+/** Throws if a restart could not use `secret`, which has replaced the secret from startup. */
+function checkChangedSecret(field: ConfigField, secret: string): void {
+  // Options whose names end in `Also` hold the second secret of a rotation. Emptying their file
+  // ends the rotation.
+  const mayBeEmpty = field.endsWith('Also');
+  if (secret === '' && !mayBeEmpty) throw new Error('the file is empty');
+  // Only the backup key must stay the same. No stored data depends on the other secrets.
+  if (field === 'backupKey')
+    throw new Error('the file holds a different key from the one that encrypts the backups');
 }
 
 function secretIn(path: string, read: ReadFile): string {

@@ -35,6 +35,7 @@ import { stopOn } from '../stop-on.ts';
 import { logMeshEvent } from './link-logging.ts';
 import { PlainLinks } from './plain-links.ts';
 
+const ANY_FREE_PORT = 0;
 const FALLBACK_PORTS_MAX = 100;
 const NAME_CONFLICT_FATAL_MS = 5_000;
 /** A name conflict counts as over once no peer has refused this node's name for this long. */
@@ -83,14 +84,7 @@ export async function connectToMesh(
   ]);
   const lastKnownOwnEndpoint = knownEndpoints.get(node);
   const { linkHost: host = lastKnownOwnEndpoint?.host ?? config.host } = config;
-  // Without a configured port, reuse this node's last known port, where the other nodes expect it.
-  // If there is none, 0 selects any free port.
-  const firstPort = config.linkPort || lastKnownOwnEndpoint?.port || 0;
-  // A node launched by `kvstore start` may change its port: if the reused port is taken, the node
-  // tries the following ones and announces the new one. In all other cases only `firstPort` is
-  // tried.
-  const isPortFixed =
-    firstPort === 0 || Boolean(config.linkPort) || !isLaunchedByStart(process.env);
+  const { firstPort, lastPort } = portsToTry(config, lastKnownOwnEndpoint);
   const plainLinks = await PlainLinks.open(config.dataDir, node);
   const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
   const namesExpectedHere = new Set<string>();
@@ -124,13 +118,13 @@ export async function connectToMesh(
     },
     host,
     firstPort,
-    isPortFixed ? firstPort : firstPort + FALLBACK_PORTS_MAX,
+    lastPort,
   );
   const { port } = listener;
   const advertisedHost = config.linkAddress ?? lastKnownOwnEndpoint?.host ?? host;
   // A wildcard host is advertised as '', which tells the other nodes to use the address that this
   // node connects from.
-  const endpoint = { host: reachableHost(advertisedHost, ''), port };
+  const advertisedEndpoint = { host: reachableHost(advertisedHost, ''), port };
   const peers = new MeshPeers(node, knownEndpoints);
   const nameConflicts = new NameConflictMonitor(node, stopOn(log));
   const createLane = (lane: keyof Lanes): MeshBus =>
@@ -138,7 +132,7 @@ export async function connectToMesh(
       listener,
       lane: `mesh-${lane}`,
       peers,
-      endpoint,
+      endpoint: advertisedEndpoint,
       onStatus,
       onEvent: (event) => {
         logMeshEvent(log, lane, event);
@@ -171,6 +165,20 @@ export async function connectToMesh(
     frames: (incarnation) =>
       new FrameCodec({ cluster, group, secret, sender: { ...sender, incarnation } }),
   };
+}
+
+/** The range of ports on which this node tries to listen for links. */
+function portsToTry(
+  { linkPort }: Pick<Config, 'linkPort'>,
+  lastKnown: LinkEndpoint | undefined,
+): { readonly firstPort: number; readonly lastPort: number } {
+  if (linkPort) return { firstPort: linkPort, lastPort: linkPort };
+  // Reuse this node's last known port, where the other nodes expect it.
+  const port = lastKnown?.port;
+  if (!port) return { firstPort: ANY_FREE_PORT, lastPort: ANY_FREE_PORT };
+  // If that port is taken, a node of `kvstore start` may move to a following one, and announce it.
+  const mayMove = isLaunchedByStart(process.env);
+  return { firstPort: port, lastPort: mayMove ? port + FALLBACK_PORTS_MAX : port };
 }
 
 /**

@@ -1,6 +1,10 @@
 /**
  * The two NATS lanes of a process: one connection for bulk data, one for votes, heartbeats and
  * marks (the leader's commit announcements). Their events are logged, and refusals are counted.
+ *
+ * A connection is checked for liveness more often while it is active. The control lane sends
+ * heartbeats even in an idle cluster (`hasBeats`), so its own traffic says nothing about activity.
+ * The control lane therefore follows the activity of the data lane, as its `companion`.
  */
 import { Subjects, type SenderRole, type Lanes } from '@kvstore/contract';
 import {
@@ -52,9 +56,7 @@ export async function connectLanes(options: LaneOptions): Promise<NatsLanes> {
       connectLane(options, 'data', tls),
       connectLane(options, 'control', tls),
     ]);
-    // A connection is checked for liveness more often while it is active. The control lane sends
-    // heartbeats even in an idle cluster, so its own traffic says nothing about activity. Setting
-    // `companion` makes each send on the data lane count as activity for the control lane too.
+    // Each send on the data lane counts as activity of the control lane too.
     data.companion = control;
     options.shutdown.add('bus', async () => {
       await Promise.all([data.close(), control.close()]);
@@ -89,8 +91,6 @@ function connectLane(
     password: config.natsPassword,
     tls,
     name: `${role}-${name}-${lane}`,
-    // The control lane carries heartbeats, so its traffic alone does not count as activity for the
-    // liveness checks.
     hasBeats: lane === 'control',
     inboxPrefix: new Subjects(config.cluster, group).inbox(inbox.role, inbox.name),
     hearsItself,

@@ -45,10 +45,7 @@ export interface LinksOptions {
   readonly localTag: Uint8Array | undefined;
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */
   readonly tls: ReadTls | undefined;
-  /**
-   * Shared state about plain links, the unencrypted links that older versions make. This file reads
-   * `areRefused`. It also assigns `peers`, so that the caller can list who uses such a link.
-   */
+  /** Shared state about plain links, the unencrypted links that older versions make. */
   readonly plainLinks: Pick<PlainLinks, 'areRefused' | 'peers'>;
   readonly lanes: Lanes;
   /** This process's codec, for requests to the others. */
@@ -137,6 +134,7 @@ export async function openLinkListener(
           options.onRefused?.(refusal);
         },
       });
+      // Lets the caller list the peers that still use a plain link.
       plainLinks.peers = () => listener.plainPeers;
       return listener;
     } catch (error) {
@@ -202,6 +200,7 @@ function registerLinkMetrics(
       () => bus.counters.opened,
       { lane },
     );
+    // The counter `behind` counts the messages that went over the fallback bus, NATS.
     for (const way of ['direct', 'nats'] as const) {
       metrics.observedCounter(
         'kvstore_raft_messages_sent_total',

@@ -1,7 +1,11 @@
 /**
- * The live queries (watches on the result of a query) of one index. They are looked up by key
- * prefix and then by term (an indexed value). Listeners with the same query form a group and share
- * their events. Queries that a change does not match are never visited.
+ * Finds the live queries of one index that a change affects. A live query watches the keys that
+ * have a given prefix, and a term (an indexed value) in a given range. If a key's indexed status
+ * changes from "open" to "paid", a query for "paid" gets a put, and a query for "open" a removal.
+ * So matching needs the key's terms both before and after the change.
+ *
+ * Queries are looked up by prefix and then by term, so those that a change does not match are never
+ * visited. Listeners with the same query form a group, and share their events.
  */
 import type { Change, TermRange } from '@kvstore/state-machine';
 import { type Random, type Revision, sharesPrefix } from '@kvstore/std';
@@ -14,12 +18,16 @@ import type { RecentTerms } from './recent-terms.ts';
 
 type Group = Set<Listener>;
 
+/** The estimated memory of an event object, and of an array element that refers to it. */
+const EVENT_BYTES = 64;
+const ELEMENT_BYTES = 8;
+
 /** The events of one revision for each group, and their cost. */
 export class Matches {
   readonly events = new Map<Group, WatchedChange[]>();
-  /** The estimated memory of the events, in units of `ELEMENT_BYTES`, the size of one array element. */
+  /** The estimated memory of the events, in units of `ELEMENT_BYTES`. */
   memoryUnits = 0;
-  /** An estimate of the CPU work of matching. The caller limits both this number and `size`. */
+  /** An estimate of the CPU work of matching. The caller limits this and `memoryUnits`. */
   comparisons = 0;
 
   /**
@@ -41,16 +49,13 @@ export class Matches {
   }
 }
 
-const EVENT_BYTES = 64;
-const ELEMENT_BYTES = 8;
-
 export class IndexAudience {
   readonly index: WatchedIndex;
   readonly listeners = new Set<Listener>();
   /** Each key's terms before its change, read from a storage for the revisions being delivered. */
   readonly previousTerms = new Map<Change, readonly string[]>();
   readonly #random: Random;
-  /** The groups by the length of their prefix, then by the prefix. */
+  /** The groups by the length of their prefix, then by the prefix, then by their term range. */
   readonly #trees = new Map<number, Map<string, IntervalTree<Group>>>();
   /** The lowest revision at which a listener has joined. No listener needs the changes up to it. */
   #earliestJoinRevision = Infinity;
@@ -63,7 +68,8 @@ export class IndexAudience {
   add(prefix: Uint8Array, terms: TermRange, listener: Listener, deliveredRevision: Revision): void {
     const byPrefix = this.#trees.get(prefix.length) ?? new Map<string, IntervalTree<Group>>();
     const tree = byPrefix.get(mapKeyOf(prefix)) ?? new IntervalTree(this.#random);
-    this.#trees.set(prefix.length, byPrefix.set(mapKeyOf(prefix), tree));
+    byPrefix.set(mapKeyOf(prefix), tree);
+    this.#trees.set(prefix.length, byPrefix);
     const interval = intervalOf(terms);
     const group = tree.get(interval);
     if (group === undefined) tree.add(interval, new Set([listener]));
@@ -84,7 +90,7 @@ export class IndexAudience {
     if (byPrefix?.size === 0) this.#trees.delete(prefix.length);
   }
 
-  /** Whether `tryAddEvents` has to be called for the change. The change must be in the namespace of the index. */
+  /** Whether a change in the index's namespace must be passed to `tryAddEvents`. */
   covers({ key, record }: Change): boolean {
     const { prefix } = this.index;
     return (

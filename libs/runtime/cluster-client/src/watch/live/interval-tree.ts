@@ -1,7 +1,12 @@
 /**
  * A map from half-open intervals of strings, which finds the intervals that contain a point in
- * O(log n) steps per result. The tree is a treap (Seidel and Aragon) whose nodes know the highest
- * end below them (CLRS, "Interval trees").
+ * O(log n) steps per result. `index-audience.ts` uses it to find the watches whose range contains
+ * the indexed value of a changed key.
+ *
+ * The tree is a treap (Seidel and Aragon): a search tree, here ordered by `from` and then `to`, in
+ * which each node has a random priority. Higher priorities are nearer the root, which keeps the
+ * tree balanced on average. Each node also knows the highest end in its subtree, so a search skips
+ * subtrees that end at or before the point (CLRS, "Interval trees").
  */
 import type { Random } from '@kvstore/std';
 
@@ -64,25 +69,31 @@ export class IntervalTree<Value> {
   }
 }
 
+/** Visits the nodes in order: left subtrees by recursion, and right subtrees by the loop. */
 function collect<Value>(tree: Tree<Value>, point: string, found: Value[]): void {
   for (let node = tree; node !== undefined && point < node.toMax; node = node.right) {
     collect(node.left, point, found);
+    // If this interval starts after the point, so do all intervals to its right.
     if (point < node.from) return;
     if (point < node.to) found.push(node.value);
   }
 }
 
-/** Returns the nodes below and above the interval, and drops an equal one. */
+/** Splits a tree into the nodes that sort before `at` and those after it. Drops an equal node. */
 function split<Value>(node: Tree<Value>, at: Interval): [Tree<Value>, Tree<Value>] {
   if (node === undefined) return [undefined, undefined];
   const order = compare(at, node);
   if (order === 0) return [node.left, node.right];
-  const [lower, higher] = split(order < 0 ? node.left : node.right, at);
-  return order < 0
-    ? [lower, link(node, higher, node.right)]
-    : [link(node, node.left, lower), higher];
+  if (order < 0) {
+    // The node and its right subtree sort after `at`, so only the left subtree has to be split.
+    const [lower, higher] = split(node.left, at);
+    return [lower, link(node, higher, node.right)];
+  }
+  const [lower, higher] = split(node.right, at);
+  return [link(node, node.left, lower), higher];
 }
 
+/** Joins two trees. Every node of `lower` must sort before every node of `higher`. */
 function merge<Value>(lower: Tree<Value>, higher: Tree<Value>): Tree<Value> {
   if (lower === undefined || higher === undefined) return lower ?? higher;
   return lower.priority > higher.priority
@@ -90,6 +101,7 @@ function merge<Value>(lower: Tree<Value>, higher: Tree<Value>): Tree<Value> {
     : link(higher, merge(lower, higher.left), higher.right);
 }
 
+/** Sets the node's children, recomputes its `toMax`, and returns the node. */
 function link<Value>(node: Node<Value>, left: Tree<Value>, right: Tree<Value>): Node<Value> {
   node.left = left;
   node.right = right;

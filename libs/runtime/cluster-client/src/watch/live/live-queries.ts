@@ -1,9 +1,14 @@
 /**
- * The live queries (watches on the results of an index query) subscribed to `WatchHub` (ADR 39). A
- * change affects the queries that match its key before or after the change. The new terms (indexed
- * values) come from the change. The previous terms are cached or read from a storage, once for all
- * queries of an index. For each batch of revisions, the hub calls `loadPreviousTerms`, then `deliver` for
- * each revision, then `releasePreviousTerms`.
+ * Finds the live queries that each change affects, on behalf of `WatchHub` (ADR 39). A live query
+ * watches the results of an index query.
+ *
+ * If an order's status changes from `open` to `paid`, a query for `open` loses the key, and a query
+ * for `paid` gains it. So matching needs the key's terms (indexed values) both before and after the
+ * change. The change has only the new ones. The previous terms come from a cache or from a storage,
+ * once for all queries of an index. For each batch of revisions, the hub calls:
+ *   - `loadPreviousTerms`,
+ *   - `deliver` for each revision,
+ *   - `releasePreviousTerms`.
  *
  * Each live query has a listener, and all listeners of one index form its "audience". To dismiss a
  * listener is to stop notifying it. The listener then reads the changes by itself, or learns that
@@ -43,7 +48,7 @@ export class LiveQueries {
   readonly #readSlots = new Semaphore(READS_MAX);
   /** Caches the terms of recently changed keys. */
   readonly #recentTerms = new RecentTerms();
-  #preparedAudiences: readonly IndexAudience[] = [];
+  #audiencesHoldingTerms: readonly IndexAudience[] = [];
   #heldTermBytes = 0;
   #isCheckingIndexes = false;
 
@@ -66,7 +71,8 @@ export class LiveQueries {
     const { namespace } = index.build;
     const audiences = this.#audiencesByNamespace.get(namespace) ?? new Map<string, IndexAudience>();
     const audience = audiences.get(index.id) ?? new IndexAudience(index, this.#random);
-    this.#audiencesByNamespace.set(namespace, audiences.set(index.id, audience));
+    audiences.set(index.id, audience);
+    this.#audiencesByNamespace.set(namespace, audiences);
     audience.add(prefix, terms, listener, delivered);
   }
 
@@ -78,8 +84,8 @@ export class LiveQueries {
 
   /**
    * Reads the previous terms that `deliver` will need for these revisions, and holds them until
-   * `releasePreviousTerms`. Only changes that an index covers count: the key must be in the index's namespace
-   * and have its prefix.
+   * `releasePreviousTerms`. Only changes that an index covers count: the key must be in the
+   * index's namespace and have its prefix.
    */
   async loadPreviousTerms(changesByRevision: readonly (readonly Change[])[]): Promise<void> {
     const changesByAudience = new Map<IndexAudience, Change[]>();
@@ -90,7 +96,7 @@ export class LiveQueries {
         else changes.push(change);
       });
     }
-    this.#preparedAudiences = [...changesByAudience.keys()];
+    this.#audiencesHoldingTerms = [...changesByAudience.keys()];
     await Promise.all(
       Array.from(changesByAudience, ([audience, changes]) =>
         this.#readSlots.run(async () => {
@@ -103,8 +109,8 @@ export class LiveQueries {
 
   /** Frees the previous terms that `loadPreviousTerms` has read. */
   releasePreviousTerms(): void {
-    for (const audience of this.#preparedAudiences) audience.previousTerms.clear();
-    this.#preparedAudiences = [];
+    for (const audience of this.#audiencesHoldingTerms) audience.previousTerms.clear();
+    this.#audiencesHoldingTerms = [];
     this.#heldTermBytes = 0;
     this.#recentTerms.trim();
   }
@@ -120,8 +126,9 @@ export class LiveQueries {
     this.#forEachCovered(changes, (audience, change) => {
       const isWithinLimits =
         matches.memoryUnits <= MATCHES_MAX && matches.comparisons <= COMPARISONS_MAX;
-      if (!isWithinLimits || !audience.tryAddEvents(change, this.#recentTerms, matches))
-        this.#dismissAudience(audience);
+      const wereEventsAdded =
+        isWithinLimits && audience.tryAddEvents(change, this.#recentTerms, matches);
+      if (!wereEventsAdded) this.#dismissAudience(audience);
     });
     let notifiedCount = 0;
     // Each group of listeners gets the same events, and shares one `WatchedRevision`.
@@ -197,7 +204,9 @@ export class LiveQueries {
    */
   async #readPrevious(audience: IndexAudience, changes: readonly Change[]): Promise<boolean> {
     let readCount = 0;
-    while (readCount < changes.length && this.#heldTermBytes <= TERM_BYTES_MAX) {
+    while (readCount < changes.length) {
+      // The reads for other audiences run concurrently, and may have reached the limit.
+      if (this.#heldTermBytes > TERM_BYTES_MAX) return false;
       const answer = await this.#readTerms(audience, previousVersions(changes, readCount));
       if (isFailure(answer) || answer.result.terms === undefined) return false;
       for (const terms of answer.result.terms) {
@@ -208,7 +217,7 @@ export class LiveQueries {
         readCount += 1;
       }
     }
-    return readCount === changes.length;
+    return true;
   }
 
   /**
