@@ -3,8 +3,8 @@
  * even after the restored point. The restored cluster must not reuse them.
  *
  * A restore adds a safety margin to the revision, which covers ordinary writes. But the old
- * cluster's revision may also have jumped ahead, when that cluster was itself restored or became a
- * mirror. The records of later backups reveal most jumps, and the archived log reveals the rest.
+ * cluster's revision may also have jumped ahead, for example in a failover or an earlier
+ * restore. The records of later backups reveal most jumps, and the archived log reveals the rest.
  *
  * Invariant: an unreadable log after the restored point never fails a restore. The damage may be
  * why that point was chosen.
@@ -50,7 +50,7 @@ export async function findLastIssued(
     signal.throwIfAborted();
     for (const command of commands) {
       highest = Math.max(highest, revisionSkippedTo(command));
-      if (command.kind === 'skip-ahead') lastId = Math.max(lastId, command.idBase);
+      lastId = Math.max(lastId, idSkippedTo(command));
     }
   }
   return { revision: revision(highest), lastId };
@@ -60,9 +60,20 @@ export async function findLastIssued(
 function revisionSkippedTo(command: Command): number {
   if (command.kind === 'skip-ahead') return command.revision;
   if (command.kind === 'advance-revision') return command.to;
-  // 'follow' makes the store a mirror, whose revisions continue above `base`.
-  const isFollow = command.kind === 'mirror-control' && command.action.kind === 'follow';
-  return isFollow ? command.action.base : 0;
+  return mirrorBaseOf(command);
+}
+
+/** Returns 0 for a command that skips no ids. */
+function idSkippedTo(command: Command): number {
+  return command.kind === 'skip-ahead' ? command.idBase : mirrorBaseOf(command);
+}
+
+/**
+ * Two mirror actions move both revisions and ids above a `base`: 'follow' when the store becomes a
+ * mirror, and 'advance' in a failover or an import from etcd. Returns 0 for any other command.
+ */
+function mirrorBaseOf(command: Command): number {
+  return command.kind === 'mirror-control' && 'base' in command.action ? command.action.base : 0;
 }
 
 /** Yields the commands of each entry after `afterIndex`, and skips gaps and damaged pieces. */

@@ -227,6 +227,18 @@ test.each(['the log', 'the log after damage', 'the log before a backup that hide
   },
 );
 
+test('an old point continues above the revisions and ids that a failover skipped to', async () => {
+  const advanced = await TestHistory.begin(12);
+  const backups = [await advanced.backup()];
+  await advanced.advance(2 ** 50);
+  await advanced.close();
+  const from = new MemoryTarget();
+  const [old] = await archive(from, OLD, advanced, backups);
+  await restore({ backup: old!.id }, undefined, from);
+  expect(cluster.present).toBeGreaterThan(2 ** 50);
+  expect(cluster.idBase).toBeGreaterThan(2 ** 50);
+});
+
 test('the latest, a time and a backup alone are different points', async () => {
   await restore({});
   expect(await cluster.lines()).toEqual(history.at(history.revision));

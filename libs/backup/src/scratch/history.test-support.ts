@@ -176,6 +176,14 @@ export class TestHistory {
     expect(this.#machine.revision).toBe(to);
   }
 
+  /** Skips revisions and ids but keeps the keys, as a failover or an import from etcd does. */
+  async advance(to: number): Promise<void> {
+    const action = { kind: 'advance', base: revisionOf(to) } as const;
+    await this.#apply([{ kind: 'mirror-control', namespace: 'a', ...write, action }]);
+    this.#revision = to;
+    expect(this.#machine.revision).toBe(to);
+  }
+
   /** Writes a deletion, and then drops all history before it. */
   async forget(): Promise<void> {
     const onKey = { ...write, namespace: 'a', key: encodeUtf8('last'), conditions: [] };
