@@ -156,7 +156,7 @@ export async function openService(
     // The retention clock calls the service to list backups. The service is still being constructed
     // here, so it is passed through a function.
     retentionClock: startRetentionClock(context, () => service),
-    copyMonitor: copyDestination,
+    copy: copyDestination,
     verify:
       sampleRate === undefined
         ? undefined

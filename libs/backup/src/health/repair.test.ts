@@ -71,7 +71,7 @@ async function start(key = KEY): Promise<void> {
   });
   service = new BackupService({
     target: targets.first,
-    copyMonitor: { target: targets.copy, retention },
+    copy: { target: targets.copy, retention },
     retention,
     timers,
     clock,

@@ -113,7 +113,7 @@ test('a copy that hangs delays neither the archive nor backups, and a stop does 
   second.put = () => (hanging.resolve(), new Promise(() => {}));
   const record: BackupRecord = { ...recordOf(new Date().toISOString(), 5), position: LOG_START };
   begin({
-    copyMonitor: {
+    copy: {
       target: second,
       retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' },
     },

@@ -46,7 +46,7 @@ export interface BackupServiceOptions
   /** If absent, targets are trusted by name, without an identity check. */
   readonly registry?: DestinationRegistry;
   /** The settings of the second target, which gets a copy of the backups and the log. */
-  readonly copyMonitor?: CopySettings | undefined;
+  readonly copy?: CopySettings | undefined;
   /** Called on a bug. The process must stop. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -123,12 +123,8 @@ export class BackupService {
       () => this.#primaryHealth?.state,
     );
     this.#copyMonitor =
-      options.copyMonitor &&
-      new DestinationMonitor(
-        options.copyMonitor.target,
-        monitorOptions,
-        () => this.#copier?.state.health,
-      );
+      options.copy &&
+      new DestinationMonitor(options.copy.target, monitorOptions, () => this.#copier?.state.health);
     const guardedOptions = { ...options, guard: this.#primaryMonitor.guard };
     this.#histories = new Histories(guardedOptions, {
       onChosen: (history, isEmpty) => this.#onHistoryChosen(history, isEmpty),
@@ -163,7 +159,7 @@ export class BackupService {
       updateHealth: () => this.#checkHealth(),
     });
     this.#repairer = this.#primaryHealth && this.#createRepairer(this.#primaryHealth);
-    this.#copier = options.copyMonitor && this.#createCopier(options.copyMonitor);
+    this.#copier = options.copy && this.#createCopier(options.copy);
     this.#verifier = new Verifier({
       ...options,
       copier: this.#copier,

@@ -80,7 +80,7 @@ export class ArchiveKeys {
     const found = await this.#streams.listEpochs();
     if (found.kind === 'unavailable') return found;
     const streams: Stream[] = [];
-    for (const epoch of found.listEpochs.filter((each) => each <= newestEpoch)) {
+    for (const epoch of found.epochs.filter((each) => each <= newestEpoch)) {
       const stream = await this.#inspect(epoch);
       if (stream === undefined) continue;
       const isUnavailable = 'kind' in stream;

@@ -53,7 +53,7 @@ export class FormerStreams {
     const { streams, counters, emit } = this.#options;
     const found = await streams.listEpochs();
     if (found.kind === 'unavailable') return found;
-    for (const former of found.listEpochs) {
+    for (const former of found.epochs) {
       if (former >= epoch) continue;
       const isPreviousEpoch = former === epoch - 1;
       if (isPreviousEpoch && (await this.#isWithinSizeLimit(former))) continue;

@@ -156,7 +156,7 @@ export class LogStreams {
 
   /** Lists the epochs for which this group has a stream, in ascending order. Returns at most a thousand. */
   async listEpochs(): Promise<
-    { readonly kind: 'epochs'; readonly listEpochs: readonly number[] } | Unavailable
+    { readonly kind: 'epochs'; readonly epochs: readonly number[] } | Unavailable
   > {
     return this.#call(async ({ manager }) => {
       const names = await manager.streams.names(this.#subjects.logs).next();
@@ -164,7 +164,7 @@ export class LogStreams {
       // A stream's name ends in `_<epoch>`. Ignore streams that match the subjects but are not
       // named like ours.
       const ownEpochs = epochs.filter((epoch, i) => this.nameOf(epoch) === names[i]);
-      return { kind: 'epochs', listEpochs: ownEpochs.toSorted((a, b) => a - b) };
+      return { kind: 'epochs', epochs: ownEpochs.toSorted((a, b) => a - b) };
     });
   }
 
