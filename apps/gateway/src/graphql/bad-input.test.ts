@@ -323,3 +323,14 @@ test('empty parameters of a GET count as absent', async () => {
   const target = '/graphql?query=%7B__typename%7D&variables=&operationName=&extensions=&op=Board';
   expect((await send(gateway, target, {})).code).toBe('OK');
 });
+
+test.each([
+  ['{ keys(first: 1001) { nodes { key } } }', 'The field first is above 1000.'],
+  ['{ hotKeys(limit: 101) { seconds } }', 'The field limit is 101'],
+  ['{ key(key: "a", consistency: SESSION) { key } }', 'needs minRevision.'],
+  ['{ keys(every: 4) { nodes { text } } }', 'allows selecting only id,'],
+  ['mutation { setRetention(input: {ageSeconds: 1, revisions: 0}) { oldest } }', 'ageSeconds is 1'],
+])('the error for %s uses the names of the schema', async (query, message) => {
+  const { errors } = await post(JSON.stringify({ query }));
+  expect(errors[0]?.message).toContain(message);
+});

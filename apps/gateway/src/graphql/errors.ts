@@ -7,6 +7,7 @@ import { type ErrorCode, type Failure, failure, FailureException } from '@kvstor
 import { problemOf } from '@kvstore/nest-kit';
 import type { Calls } from '@kvstore/service';
 import { GraphQLError, type GraphQLFormattedError } from 'graphql';
+import { withGraphqlNames } from './field-names.ts';
 
 /** Limits the answer: a listing could have an error for each entry. */
 const ERRORS_MAX = 20;
@@ -66,12 +67,13 @@ export function responseErrors(
 
 function responseError(error: unknown, calls: Calls, requestId: string): ResponseError {
   const found = graphqlFailureOf(error) ?? calls.handleException(error, requestId);
-  const { locations, path } = error instanceof GraphQLError ? error : {};
+  const { locations, path, nodes } = error instanceof GraphQLError ? error : {};
+  const detail = withGraphqlNames(found.detail, nodes?.[0]);
   return {
-    message: found.detail,
+    message: detail,
     ...(locations !== undefined && { locations: locations.slice(0, LOCATIONS_MAX) }),
     ...(path !== undefined && { path }),
-    extensions: problemOf(found, requestId),
+    extensions: problemOf({ ...found, detail }, requestId),
   };
 }
 
