@@ -36,7 +36,7 @@ export async function runCommandLine(
     refuseInvalidUtf8(argv);
     if (command !== undefined) {
       const rest = words.slice(command.name.split(' ').length);
-      return await runClientCommand(command, [...options, ...rest]);
+      return await runClientCommand(command, [...options, ...rest], allClientCommands);
     }
     refuseLeadingOptions(options, words, serviceCommands);
     await dispatch(words, [...serviceCommands, ...groupAndCompletionCommands(serviceCommands)], {

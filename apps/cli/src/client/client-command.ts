@@ -30,12 +30,18 @@ export interface ClientCommand {
   readonly summary?: string;
   readonly details?: string;
   readonly options?: Options;
+  /** The help for `--namespace`, if the command does not have the usual default. */
+  readonly namespaceHelp?: string;
   /** False if the command prints only JSON, or leaves the output to a child program. */
   readonly printsTables?: false;
   /** The arguments in `usage` that may be empty. An empty prefix, for example, matches all keys. */
   wordsAllowedEmpty?(given: Arguments): readonly string[];
   run(session: Session, given: Arguments): Promise<void>;
 }
+
+/** The `namespaceHelp` of commands that cover the whole store unless a range is given. */
+export const STORE_WIDE_NAMESPACE_HELP =
+  'only this namespace; default: all namespaces (with --prefix: KVSTORE_NAMESPACE, then default)';
 
 /** The summary defaults to the first sentence of the first operation's comment, without the full stop. */
 export function summaryOf({ summary, operations: [first] }: ClientCommand): string {
@@ -69,8 +75,11 @@ export function operationHasNamespace(operation: ApiOperation): boolean {
   return fields.some(({ name }) => name === 'namespace' || name === 'only_namespace');
 }
 
-export function helpOf(command: ClientCommand): string {
+/** Also names the subcommands among `allCommands`, such as `retention set` for `retention`. */
+export function helpOf(command: ClientCommand, allCommands: readonly ClientCommand[] = []): string {
   const { summary, details, operations } = command;
+  const subcommands = allCommands.filter(({ name }) => name.startsWith(`${command.name} `));
+  const seeAlso = subcommands.map(({ name }) => `kvstore ${name}`).join(', ');
   const description = summary === undefined ? apiCommentOf(operations[0]) : `${summary}.`;
   return [
     usageLineOf(command),
@@ -79,6 +88,7 @@ export function helpOf(command: ClientCommand): string {
     ...(details === undefined ? [] : ['', ...wrapText(details)]),
     '',
     ...optionLinesOf(command),
+    ...(seeAlso === '' ? [] : ['', ...wrapText(`See also: ${seeAlso}`)]),
     '',
   ].join('\n');
 }
@@ -91,13 +101,15 @@ function usageLineOf({ name, usage }: ClientCommand): string {
 }
 
 function optionLinesOf(command: ClientCommand): string[] {
-  const { options = {} } = command;
+  const { options = {}, namespaceHelp } = command;
   const { namespace: _, ...withoutNamespace } = SESSION_OPTIONS;
-  const sessionOptions = acceptsNamespaceOption(command) ? SESSION_OPTIONS : withoutNamespace;
+  const showsNamespace = acceptsNamespaceOption(command) && !('only-namespace' in options);
+  const sessionOptions = showsNamespace ? SESSION_OPTIONS : withoutNamespace;
   const rows = Object.entries({ ...options, ...sessionOptions }).map(
     ([option, { value, short, text = '' }]) => {
       const names = short === undefined ? `--${option}` : `-${short}, --${option}`;
-      return [value === undefined ? names : `${names} ${value}`, text] as const;
+      const help = option === 'namespace' ? (namespaceHelp ?? text) : text;
+      return [value === undefined ? names : `${names} ${value}`, help] as const;
     },
   );
   const width = Math.max(...rows.map(([names]) => names.length)) + 2;
@@ -107,11 +119,12 @@ function optionLinesOf(command: ClientCommand): string[] {
 export async function runClientCommand(
   command: ClientCommand,
   argv: readonly string[],
+  listCommands?: () => readonly ClientCommand[],
 ): Promise<void> {
   const { usage } = command;
   const options = { ...command.options, ...SESSION_OPTIONS };
   if (asksForHelp(argv, options)) {
-    process.stdout.write(helpOf(command));
+    process.stdout.write(helpOf(command, listCommands?.()));
     return;
   }
   // A child program is required by `NAME -- COMMAND`, and optional in `NAME [-- COMMAND]`.

@@ -1,3 +1,4 @@
+import { operationOf } from '@kvstore/api';
 import { readArguments } from '@kvstore/config';
 import { commands } from '../commands.ts';
 import { API_OPERATIONS, helpOf } from './client-command.ts';
@@ -50,4 +51,20 @@ test.each([
   );
   const asked = { namespace, requests_per_second: requests, bytes_per_second: bytes };
   expect(calls).toEqual([['LimitSet', asked]]);
+});
+
+test('no command that covers all namespaces claims a default namespace in its help', () => {
+  const storeWide = allClientCommands().filter(({ operations }) =>
+    operations.some(
+      (name) => name !== 'Watch' && operationOf(name)?.request.byName.has('only_namespace'),
+    ),
+  );
+  expect(storeWide.map(({ name }) => name)).toContain('backup restore');
+  const wrong = storeWide.filter((each) => helpOf(each).includes('default: KVSTORE_NAMESPACE'));
+  expect(wrong.map(({ name }) => name)).toEqual([]);
+});
+
+test('the help of a command names its subcommands', () => {
+  const help = helpOf(clientCommandOf(['retention'])!, allClientCommands());
+  expect(help).toContain('See also: kvstore retention set');
 });

@@ -6,8 +6,7 @@ export const advise: ClientCommand = {
   name: 'advise',
   usage: '',
   operations: ['Advice'],
-  details:
-    'This command changes nothing. Run it under the usual load: most rules look at the last minute.',
+  details: 'This command changes nothing. Run it under the usual load.',
   async run({ kv, output }) {
     const reply = await kv.call('Advice', {});
     if (output.isJson) return output.printJson(reply);

@@ -76,6 +76,7 @@ const aggregate: ClientCommand = {
 
 const top: ClientCommand = {
   name: 'top',
+  namespaceHelp: 'only this namespace; default: all namespaces',
   usage: '',
   operations: ['HotKeys'],
   summary: 'Shows the keys that were read and written most in the last minute',

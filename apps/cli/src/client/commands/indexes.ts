@@ -75,8 +75,8 @@ const MATCH_OPTIONS: Options = {
     isRepeatable: true,
     mayBeEmpty: true,
   },
-  from: { value: 'VALUE', text: 'inclusive lower bound of the first field without --eq' },
-  to: { value: 'VALUE', text: 'exclusive upper bound of the first field without --eq' },
+  from: { value: 'VALUE', text: 'inclusive lower bound of the first field that --eq does not set' },
+  to: { value: 'VALUE', text: 'exclusive upper bound of the first field that --eq does not set' },
   prefix: { value: 'PREFIX', text: 'only keys with this prefix' },
 };
 

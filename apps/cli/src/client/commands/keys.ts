@@ -320,7 +320,8 @@ const ttl: ClientCommand = {
   usage: 'KEY [DURATION]',
   operations: ['SetTtl'],
   summary: 'Shows or changes when a key expires',
-  details: 'DURATION counts from now. The value none removes the expiry.',
+  details:
+    'DURATION counts from now. The value none removes the expiry. Either detaches the key from its lease.',
   async run({ kv, output }, { words: [key = '', duration] }) {
     if (duration !== undefined) {
       const exists = await kv.expire(key, duration === 'none' ? null : durationOf(duration));

@@ -100,6 +100,7 @@ const demote: ClientCommand = {
 
 const exportWrites: ClientCommand = {
   name: 'mirror export',
+  namespaceHelp: 'not accepted: the export covers all namespaces',
   usage: '',
   operations: [],
   printsTables: false,

@@ -4,7 +4,7 @@ import { KvError, type ReplyOf } from '@kvstore/client';
 import type { Arguments } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
-import type { ClientCommand } from '../client-command.ts';
+import { STORE_WIDE_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
 import { ExitCode } from '../exit-codes.ts';
 import { Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
@@ -20,6 +20,7 @@ const SILENCE_MS_MAX = 60_000;
 
 export const restore: ClientCommand = {
   name: 'backup restore',
+  namespaceHelp: STORE_WIDE_NAMESPACE_HELP,
   usage: '',
   operations: ['Restore'],
   summary: 'Restores this cluster, or a lost one, to a point in time',

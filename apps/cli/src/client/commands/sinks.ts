@@ -5,7 +5,7 @@
 import type { ReplyOf } from '@kvstore/client';
 import type { Arguments } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
-import type { ClientCommand } from '../client-command.ts';
+import { STORE_WIDE_NAMESPACE_HELP, type ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
 import { secondsOf, type Session } from '../session.ts';
 
@@ -17,6 +17,7 @@ const ALL_NAMESPACES_HELP =
 
 const add: ClientCommand = {
   name: 'sink add',
+  namespaceHelp: STORE_WIDE_NAMESPACE_HELP,
   usage: 'NAME DESTINATION',
   operations: ['SinkAdd'],
   summary: 'Delivers changes to a webhook, JetStream, Kafka or a reader that pulls',
@@ -84,6 +85,7 @@ const resume: ClientCommand = {
 
 const changes: ClientCommand = {
   name: 'changes',
+  namespaceHelp: STORE_WIDE_NAMESPACE_HELP,
   usage: '',
   operations: ['Changes'],
   printsTables: false,
