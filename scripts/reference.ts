@@ -46,8 +46,9 @@ ${GENERATED}
 
 REST answers errors as \`application/problem+json\` (RFC 9457): \`{type, title, status, detail, code,
 request_id, retryable}\` and, where it helps, members specific to the error (e.g. the actual revision). gRPC
-carries the same code in \`google.rpc.ErrorInfo.reason\`, GraphQL in \`extensions.code\`. A condition
-that fails in a transaction is 409 instead of 412.
+carries the same code in \`google.rpc.ErrorInfo.reason\`, GraphQL in \`extensions.code\`.
+\`CONDITION_FAILED\` has the status 409 instead of 412 for a transaction, a held lock, a value that cannot be
+patched, a refused restore, and a refused change of users or roles.
 
 "Retryable" means: the same request may succeed later, and is safe to retry unchanged. A REST or GraphQL response may
 have \`retryable: false\` where the table says yes, if the cause needs an operator, such as a missing backup service.

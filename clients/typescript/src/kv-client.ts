@@ -243,7 +243,7 @@ export class KvClient implements AsyncDisposable {
     // Reject 0 as ambiguous, because other stores delete the key in that case.
     if (ttl !== null && ttl_seconds === 0) {
       throw invalid(
-        `${ttl} is not a valid time to live here: remove the expiry (null), or delete the key`,
+        `${ttl} is not a valid time to live here: remove the expiry (null, or none on the command line), or delete the key`,
       );
     }
     const reply = await undefinedIfNotFound(

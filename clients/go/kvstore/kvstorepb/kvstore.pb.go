@@ -2150,7 +2150,7 @@ type HistoryRequest struct {
 
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	Key       string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB.
+	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page also ends at about 3.5 MiB.
 	Limit uint32 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`
 	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor      string      `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -3059,7 +3059,7 @@ type WatchRequest struct {
 	FromRevision *uint64 `protobuf:"varint,6,opt,name=from_revision,json=fromRevision,proto3,oneof" json:"from_revision,omitempty"`
 	// If true, each event includes the entry as it was before the change. Default: false.
 	Previous bool `protobuf:"varint,7,opt,name=previous,proto3" json:"previous,omitempty"`
-	// The interval between progress messages while no key changes, in milliseconds, at least 100. Default (0): 10
+	// The interval between progress messages while no key changes, in milliseconds, 100 to 3,600,000. Default (0): 10
 	// seconds.
 	ProgressMs uint32 `protobuf:"varint,8,opt,name=progress_ms,json=progressMs,proto3" json:"progress_ms,omitempty"`
 	// If true, the watch starts with a snapshot of the current keys, unless it resumes from a `from_revision` above 0. If
@@ -6317,7 +6317,7 @@ type IndexQueryRequest struct {
 	// Exclusive upper bound for the index field after those matched by `eq`, or for the first field
 	// if `eq` is omitted. Default: no bound.
 	To string `protobuf:"bytes,5,opt,name=to,proto3" json:"to,omitempty"`
-	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB.
+	// The maximum number of entries in a page, up to 1,000. Default (0): 100. A page also ends at about 3.5 MiB.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
 	// The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page.
 	Cursor string `protobuf:"bytes,7,opt,name=cursor,proto3" json:"cursor,omitempty"`
@@ -16013,7 +16013,7 @@ type RestorableRange struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The first time that a restore accepts. If it equals `to`, restore the backup by its id.
+	// The time from which a restore is sure to be possible. If it equals `to`, restore the backup by its id.
 	From *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	// The last time that a restore accepts.
 	To *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`

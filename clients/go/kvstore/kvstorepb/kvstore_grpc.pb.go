@@ -90,7 +90,8 @@ type KVStoreClient interface {
 	// the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
 	// Example: {"only_namespace": "shop", "limit": 10}
 	Changes(ctx context.Context, in *ChangesRequest, opts ...grpc.CallOption) (*ChangesResponse, error)
-	// Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist.
+	// Changes when a key expires, and detaches the key from its lease. The value is kept. Fails with KEY_NOT_FOUND if the
+	// key does not exist.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(ctx context.Context, in *SetTtlRequest, opts ...grpc.CallOption) (*SetTtlResponse, error)
 	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
@@ -98,8 +99,8 @@ type KVStoreClient interface {
 	// CONDITION_FAILED if its value is not JSON.
 	// Example: {"key": "profile", "patch": "{}"}
 	Patch(ctx context.Context, in *PatchRequest, opts ...grpc.CallOption) (*PatchResponse, error)
-	// Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
-	// in several steps, each in one revision.
+	// Deletes a range of keys. Only keys that exist when the request starts are deleted. A large range is deleted in
+	// several steps, each in one revision. A step deletes at most 1,000 keys, and fewer if they exceed the work limit.
 	// Example: {"prefix": "example/"}
 	DeleteRange(ctx context.Context, in *DeleteRangeRequest, opts ...grpc.CallOption) (*DeleteRangeResponse, error)
 	// Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.
@@ -1323,7 +1324,8 @@ type KVStoreServer interface {
 	// the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
 	// Example: {"only_namespace": "shop", "limit": 10}
 	Changes(context.Context, *ChangesRequest) (*ChangesResponse, error)
-	// Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist.
+	// Changes when a key expires, and detaches the key from its lease. The value is kept. Fails with KEY_NOT_FOUND if the
+	// key does not exist.
 	// Example: {"key": "greeting", "ttl_seconds": 1800}
 	SetTtl(context.Context, *SetTtlRequest) (*SetTtlResponse, error)
 	// Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
@@ -1331,8 +1333,8 @@ type KVStoreServer interface {
 	// CONDITION_FAILED if its value is not JSON.
 	// Example: {"key": "profile", "patch": "{}"}
 	Patch(context.Context, *PatchRequest) (*PatchResponse, error)
-	// Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
-	// in several steps, each in one revision.
+	// Deletes a range of keys. Only keys that exist when the request starts are deleted. A large range is deleted in
+	// several steps, each in one revision. A step deletes at most 1,000 keys, and fewer if they exceed the work limit.
 	// Example: {"prefix": "example/"}
 	DeleteRange(context.Context, *DeleteRangeRequest) (*DeleteRangeResponse, error)
 	// Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result.

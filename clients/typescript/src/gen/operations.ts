@@ -279,7 +279,7 @@ export interface NamespacesResponse {
 export interface HistoryRequest {
   readonly namespace?: string;
   readonly key?: string;
-  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page also ends at about 3.5 MiB. */
   readonly limit?: number;
   /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
@@ -834,7 +834,7 @@ export interface IndexQueryRequest {
    * if `eq` is omitted. Default: no bound.
    */
   readonly to?: string;
-  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page also ends at about 3.5 MiB. */
   readonly limit?: number;
   /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor?: string;
@@ -2378,7 +2378,7 @@ export interface BackupHealth {
 }
 
 export interface RestorableRange {
-  /** The first time that a restore accepts. If it equals `to`, restore the backup by its id. */
+  /** The time from which a restore is sure to be possible. If it equals `to`, restore the backup by its id. */
   readonly from?: string;
   /** The last time that a restore accepts. */
   readonly to?: string;
@@ -2807,7 +2807,10 @@ export interface Operations {
    * the changes were compacted, and with CURSOR_INVALID if the cursor is from another cluster.
    */
   readonly Changes: { readonly request: ChangesRequest; readonly reply: ChangesResponse };
-  /** Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist. */
+  /**
+   * Changes when a key expires, and detaches the key from its lease. The value is kept. Fails with KEY_NOT_FOUND if the
+   * key does not exist.
+   */
   readonly SetTtl: { readonly request: SetTtlRequest; readonly reply: SetTtlResponse };
   /**
    * Changes members of a JSON value. It applies a merge patch (RFC 7396) atomically, and numbers keep their full
@@ -2816,8 +2819,8 @@ export interface Operations {
    */
   readonly Patch: { readonly request: PatchRequest; readonly reply: PatchResponse };
   /**
-   * Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
-   * in several steps, each in one revision.
+   * Deletes a range of keys. Only keys that exist when the request starts are deleted. A large range is deleted in
+   * several steps, each in one revision. A step deletes at most 1,000 keys, and fewer if they exceed the work limit.
    */
   readonly DeleteRange: { readonly request: DeleteRangeRequest; readonly reply: DeleteRangeResponse };
   /** Writes up to 1,000 keys. Each key succeeds or fails independently, and has its own result. */

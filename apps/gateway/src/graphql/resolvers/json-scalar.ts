@@ -31,8 +31,8 @@ type Variables = Readonly<Record<string, unknown>>;
 export const JsonScalar = new GraphQLScalarType<JsonInput, unknown>({
   name: 'JSON',
   description:
-    'Any JSON value. Numbers keep their full precision. An input cannot have `json: null` as ' +
-    'its whole value: to store a JSON null, use `text: "null"` with the content type application/json.',
+    'Any JSON value. Numbers keep their full precision. `json: null` is refused as input. To ' +
+    'store a JSON null, use `text: "null"` with the content type application/json.',
   serialize: (value) => value,
   parseValue: (value) => inputOf(storedJson(value)),
   parseLiteral(node, variables) {

@@ -30,15 +30,18 @@ extend type Mutation {
     input: BatchDeleteInput!
   ): BatchDeletePayload
   """
-  Deletes the keys in a range, as they exist when the request starts. A range of over 1,000 keys, or
-  one above the work limit, is deleted in several steps. Each step is atomic and has its own
-  revision.
+  Deletes the keys in a range, as they exist when the request starts. A large range is deleted in
+  several atomic steps, each with its own revision. A step deletes at most 1,000 keys, and fewer if
+  they are large or heavily indexed.
   """
   deleteRange(
     "The key range to delete."
     input: DeleteRangeInput!
   ): DeleteRangePayload
-  "Changes only the time to live of a key. Fails with KEY_NOT_FOUND if the key does not exist."
+  """
+  Changes the time to live of a key, and keeps its value. A key with a lease is detached from that
+  lease. Fails with KEY_NOT_FOUND if the key does not exist.
+  """
   setTtl(
     "The key and its new time to live."
     input: SetTtlInput!

@@ -137,7 +137,10 @@ metadata. To keep the key's time to live or lease, set \`keepTtl\`.
 input PutInput {
   "The key to write: 1 to 1,024 bytes of UTF-8."
   key: String!
-  "The namespace of the key: 1 to 63 characters of a-z, 0-9, dot, underscore and hyphen. Default: \`default\`."
+  """
+  The namespace of the key: 1 to 63 characters of a-z, 0-9, dot, underscore and hyphen, starting
+  with a letter or digit. Default: \`default\`.
+  """
   namespace: String
   "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
   text: String

@@ -22,8 +22,8 @@ input PatchInput {
   "A merge patch (RFC 7396): objects are merged, null removes a member, and any other value replaces the stored one. Pass an object, not the result of JSON.stringify."
   patch: JSON!
   """
-  The new time to live in seconds; 0 means that the key does not expire. Default: the key keeps its
-  time to live or lease.
+  The new time to live in seconds, or 0 for no expiry. Setting this field detaches the key from its
+  lease. Default: the key keeps its time to live or lease.
   """
   ttlSeconds: BigInt
   "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."

@@ -171,9 +171,9 @@ type LockAcquirePayload {
   "The name of the lock, which is also the key that stores it."
   name: String!
   """
-  The fencing token: a number that is higher for each new holder of the lock. The lock is stored as
-  a key, and the token is that key's \`createRevision\`. Compare the two in a transaction to write
-  only while you hold the lock.
+  The fencing token: a number that is higher for each new holder of the lock. To write only while
+  you hold the lock, save this number. Then write in a transaction that checks that the lock's key
+  still has this \`createRevision\`.
   """
   revision: BigInt!
 }

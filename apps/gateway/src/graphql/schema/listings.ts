@@ -97,7 +97,11 @@ type EntryConnection {
   nodes: [Entry!]!
   "The cursors of a page, and whether another page follows."
   pageInfo: PageInfo!
-  "The number of matching keys across all pages. Requires a scan of all matching keys. Null for \`history\`."
+  """
+  The number of results across all pages. With \`delimiter\`, a folder counts as one result. With
+  \`every\`, only the sampled keys count. Requires a scan of all matching keys. Null for
+  \`history\`.
+  """
   totalCount: BigInt
   """
   The folders in this page, if the query has a \`delimiter\`. For example, with the delimiter /, the

@@ -13,7 +13,9 @@ type ClusterStatus {
   clusterId: String
   "The highest revision that any storage replica has applied."
   revision: BigInt
-  "The Raft groups of the cluster. Each group has its own log."
+  """
+  The Raft groups of the cluster. A cluster has exactly one.
+  """
   groups: [GroupStatus!]!
   "The status of the gateway that served this request. Other gateways are not listed."
   gateways: [GatewayStatus!]!

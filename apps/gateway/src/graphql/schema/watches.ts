@@ -44,15 +44,15 @@ type Subscription {
     """
     eq: [String!]
     """
-    Inclusive lower bound on an indexed field. For example, in an index on (city, age), the bound
-    applies to city. If \`eq\` gives the city, the bound applies to the next field, age. Default: no
-    bound.
+    Inclusive lower bound of an index query. The bound applies to the first indexed field that has
+    no value in \`eq\`. For example, with an index on (city, age) and \`eq: ["Oslo"]\`, the bound
+    limits age. Default: no bound.
     """
     from: String
     """
-    Exclusive upper bound on an indexed field. For example, in an index on (city, age), the bound
-    applies to city. If \`eq\` gives the city, the bound applies to the next field, age. Default: no
-    bound.
+    Exclusive upper bound of an index query. The bound applies to the first indexed field that has
+    no value in \`eq\`. For example, with an index on (city, age) and \`eq: ["Oslo"]\`, the bound
+    limits age. Default: no bound.
     """
     to: String
     """

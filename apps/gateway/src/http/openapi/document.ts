@@ -195,7 +195,7 @@ const PATCH_BODY: Schema = {
 /** The body on the route that `SetTtl` shares with `Patch`. */
 const OPTIONAL_PATCH_BODY: Schema = {
   required: false,
-  description: `${MERGE_PATCH_DESCRIPTION} Without a body, only the time to live changes, and the value need not be JSON.`,
+  description: `${MERGE_PATCH_DESCRIPTION} Without a body, only the time to live changes, and the value need not be JSON. Setting a time to live detaches the key from its lease.`,
   content: { [MERGE_PATCH_TYPE]: { schema: { examples: [PATCH_EXAMPLE] } } },
 };
 

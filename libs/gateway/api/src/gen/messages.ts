@@ -273,7 +273,7 @@ export interface NamespacesResponse {
 export interface HistoryRequest {
   readonly namespace: string;
   readonly key: string;
-  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page also ends at about 3.5 MiB. */
   readonly limit: number;
   /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
@@ -405,7 +405,7 @@ export interface WatchRequest {
   /** If true, each event includes the entry as it was before the change. Default: false. */
   readonly previous: boolean;
   /**
-   * The interval between progress messages while no key changes, in milliseconds, at least 100. Default (0): 10
+   * The interval between progress messages while no key changes, in milliseconds, 100 to 3,600,000. Default (0): 10
    * seconds.
    */
   readonly progress_ms: number;
@@ -900,7 +900,7 @@ export interface IndexQueryRequest {
    * if `eq` is omitted. Default: no bound.
    */
   readonly to: string;
-  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page is also limited to 4 MiB. */
+  /** The maximum number of entries in a page, up to 1,000. Default (0): 100. A page also ends at about 3.5 MiB. */
   readonly limit: number;
   /** The `next_cursor` of the previous page. Keep the other parameters unchanged. Default: the first page. */
   readonly cursor: string;
@@ -2442,7 +2442,7 @@ export interface BackupHealth {
 }
 
 export interface RestorableRange {
-  /** The first time that a restore accepts. If it equals `to`, restore the backup by its id. */
+  /** The time from which a restore is sure to be possible. If it equals `to`, restore the backup by its id. */
   readonly from: number | undefined;
   /** The last time that a restore accepts. */
   readonly to: number | undefined;

@@ -1717,7 +1717,10 @@ export const operations = {
     request: ChangesRequest,
     reply: ChangesResponse,
   } as Operation<messages.ChangesRequest, messages.ChangesResponse>,
-  /** Changes when a key expires, and nothing else. Fails with KEY_NOT_FOUND if the key does not exist. */
+  /**
+   * Changes when a key expires, and detaches the key from its lease. The value is kept. Fails with KEY_NOT_FOUND if the
+   * key does not exist.
+   */
   SetTtl: {
     name: 'SetTtl',
     path: '/kvstore.v1.KVStore/SetTtl',
@@ -1738,8 +1741,8 @@ export const operations = {
     reply: PatchResponse,
   } as Operation<messages.PatchRequest, messages.PatchResponse>,
   /**
-   * Deletes a range of keys. Only keys that exist when the request starts are deleted. More than 1,000 keys are deleted
-   * in several steps, each in one revision.
+   * Deletes a range of keys. Only keys that exist when the request starts are deleted. A large range is deleted in
+   * several steps, each in one revision. A step deletes at most 1,000 keys, and fewer if they exceed the work limit.
    */
   DeleteRange: {
     name: 'DeleteRange',

@@ -63,7 +63,11 @@ function keysOf(text: string): KeyRange {
 }
 
 function unknownPartMessage(text: string, part: string, known: readonly string[]): string {
-  const nearest = nearestName(part, known);
+  // Never suggest `*`, because it grants everything.
+  const nearest = nearestName(
+    part,
+    known.filter((name) => name !== '*'),
+  );
   const hint = nearest === undefined ? '' : `; the nearest is "${nearest}"`;
   return `"${text}" has "${part}" where one of ${known.join(', ')} is expected${hint}`;
 }

@@ -118,7 +118,9 @@ export function revisionOf(value: number, field: string): Revision | undefined {
  */
 function checkedRevisions(values: readonly number[], field: string): readonly Revision[] {
   return values.map((value) =>
-    value === 0 ? refuseField(`${field} holds 0`) : revision(checkedCount(value, field)),
+    value === 0
+      ? refuseField(`${field} holds 0, but revisions start at 1`)
+      : revision(checkedCount(value, field)),
   );
 }
 

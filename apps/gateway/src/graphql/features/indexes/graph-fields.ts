@@ -31,9 +31,9 @@ extend type Query {
     "The maximum number of nodes to return, up to 10,000. Default: 100."
     first: Int
     """
-    A filter on the edges to follow. For example, with an index on (source, type), \`["calls"]\`
-    follows only edges whose type is \`calls\`. A second value filters on the index's third field.
-    Default: all edges.
+    A filter on the edges to follow. The first field of the index is always the source node, and
+    these values must match the fields after it. For example, with an index on (source, type),
+    \`["calls"]\` follows only edges of the type \`calls\`. Default: all edges.
     """
     eq: [String!]
     """

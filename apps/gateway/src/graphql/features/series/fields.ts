@@ -47,7 +47,10 @@ extend type Query {
 }
 
 extend type Mutation {
-  "Appends up to 10,000 samples to a time series atomically."
+  """
+  Appends up to 10,000 samples to a time series atomically. Their timestamps may fall in at most 500
+  different hours.
+  """
   seriesAppend(
     "The time series and the samples to append to it."
     input: SeriesAppendInput!
@@ -115,7 +118,8 @@ type SeriesAppended {
   "The store revision in which all the samples were written."
   revision: BigInt!
   """
-  True if at least one sample was appended with \`keepOthers: true\`, otherwise null.
+  True if at least one sample had \`keepOthers: true\`, and so did not replace stored samples with
+  its timestamp. Otherwise null.
   """
   keptOthers: Boolean
   "A warning if a sample's time appears to be in seconds instead of milliseconds, otherwise null."
@@ -141,7 +145,9 @@ input SeriesAppendInput {
 
 "One measurement to append to a time series."
 input SampleInput {
-  "The time of the sample, as Unix time in milliseconds."
+  """
+  The time of the sample, as Unix time in milliseconds. Must be above 0.
+  """
   timeMs: BigInt!
   "The measured value."
   value: Float!
@@ -153,9 +159,9 @@ input SampleInput {
 input SeriesDeleteInput {
   "The name of the time series. A series that does not exist is treated as empty."
   name: String!
-  "Inclusive start of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
+  "Inclusive start of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone. Default: no bound."
   from: String
-  "Exclusive end of the time range: Unix time in milliseconds, or ISO 8601 with a time zone. Default: no bound."
+  "Exclusive end of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone. Default: no bound."
   to: String
   "The namespace of the time series. Default: \`default\`."
   namespace: String

@@ -40,7 +40,9 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
 };
 
 export const compact: Handler<'Compact'> = async (request, { kv, principal, timeoutMs }) => {
-  const revision = revisionOf(request.revision, 'revision') ?? refuseField('revision is 0');
+  const revision =
+    revisionOf(request.revision, 'revision') ??
+    refuseField('revision is 0, but revisions start at 1');
   const outcome = await kv.write(
     { kind: 'compact', ...UNUSED_WRITE_FIELDS, principal, revision },
     timeoutMs,
