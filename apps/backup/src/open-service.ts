@@ -1,6 +1,7 @@
 /**
  * Assembles a backup service from its target (the backup destination), its feed (which follows the
- * cluster's marks and pulls log entries) and its jobs.
+ * cluster's marks and pulls log entries) and its jobs. The restore service is assembled here too,
+ * and shares the target and the jobs.
  */
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -59,7 +60,10 @@ export interface ServiceContext {
   readonly client: RestoreServiceOptions['client'] &
     RegistryClient &
     Pick<ClusterClient, 'status' | 'logClock' | 'memberNames'>;
-  /** Holds the cluster's master key, which is needed only to make a backup. */
+  /**
+   * Holds the cluster's master key, which is needed only to make a backup. A restore only checks
+   * whether there is one.
+   */
   readonly keyring?: Keyring | undefined;
   /** This process's data directory. Scratch stores are created below it. */
   readonly dataPath: string;
@@ -80,7 +84,10 @@ export interface OpenedService {
   readonly clusterTag: number;
 }
 
-/** Timeout of status requests. An unresponsive member delays a backup by this long. */
+/**
+ * Timeout of status requests, and of the probe read. An unresponsive member delays a backup by this
+ * long.
+ */
 const STATUS_TIMEOUT_MS = 2_000;
 /** A read of an arbitrary key ("."). Only its success matters, not the value. */
 const PROBE_READ: GetRequest = {
@@ -139,6 +146,8 @@ export async function openService(
       storages,
       clusterTag,
       version,
+      // Unlike `fetchConfirmedCommitIndex`, this needs no leader: it is the highest index that any
+      // member reports.
       fetchCommitIndex: async () => {
         // The backup gets its timestamp right after this call, so the clock is synchronized here
         // too.

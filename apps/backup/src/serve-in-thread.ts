@@ -25,6 +25,9 @@ import { GROUP, serveBackup } from './start-backup.ts';
  *   2. The main thread sends `begin`, which lets the service start its jobs.
  *   3. This thread posts `serves`, and the returned promise resolves.
  *
+ * The main thread may also send `stop`, or ask for this thread's metrics or for any trouble with
+ * the backup destination.
+ *
  * Throws `StartError`.
  */
 export async function serveInThread(): Promise<void> {

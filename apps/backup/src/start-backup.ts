@@ -1,6 +1,7 @@
 /**
- * Starts the backup service of a cluster. Its parts are stopped in the reverse order of their
- * start.
+ * Starts the backup service of a cluster. `serveBackup` does the work, either in a thread of a
+ * node, or in a separate process that begins at `startBackup`. The parts are stopped in the reverse
+ * order of their start.
  *
  * Invariant: a process serves a single store for its whole life. When that store is replaced, the
  * process restarts, so that no job and no cached state passes from one store to the other.
@@ -108,7 +109,8 @@ interface BackupOptions {
   readonly clusterId?: string | undefined;
   /**
    * The tag (a number derived from the cluster id) of the cluster to back up. Set when the service
-   * runs next to a storage, whose data determines the cluster.
+   * runs next to a storage, whose data determines the cluster. Used only without `clusterId`, to
+   * recognize the right answer from `nodes`.
    */
   readonly clusterTag?: number | undefined;
   /** Called once the service accepts requests. Its jobs start when the returned promise resolves. */

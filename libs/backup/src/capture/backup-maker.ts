@@ -1,7 +1,7 @@
 /**
- * Makes a backup: streams a snapshot from a storage into the target. The backup contains everything
- * that was committed when it began. The storage keeps serving, and only retains its files a while
- * longer.
+ * Makes a backup: streams a snapshot from a storage into the repository. The backup contains
+ * everything that was committed when it began. The storage keeps serving, and only retains its
+ * files a while longer.
  *
  * The caller must make one backup at a time, and never while `prune` is removing old ones.
  */
@@ -44,12 +44,12 @@ export interface MadeBackup {
 const NOTHING_APPLIED = logIndex(0);
 /**
  * The maximum number of rounds, each of which tries all storages. Another round follows only if a
- * storage answered `behind`. A storage gives that answer if the flush that precedes its snapshot
- * takes over five seconds, as on a busy disk.
+ * storage answered `behind`. Even a storage that has applied enough of the log gives that answer if
+ * the flush that precedes its snapshot takes over five seconds, as on a busy disk.
  */
 const ROUNDS_MAX = 6;
 const SECOND_MS = 1_000;
-const SET_BACK_MS = 60_000;
+const CLOCK_SET_BACK_MS = 60_000;
 /** An idle storage broadcasts its progress within this time. */
 const SOURCES_WAIT_MS = 10_000;
 const SOURCES_POLL_MS = 50;
@@ -106,11 +106,11 @@ export class BackupMaker {
   /**
    * Returns the time for a new backup, at least a second after the previous one. A backup id
    * consists of the time in seconds and the revision, so this keeps ids unique. If the clock was
-   * set back by `SET_BACK_MS` or more, returns the current time instead.
+   * set back by `CLOCK_SET_BACK_MS` or more, returns the current time instead.
    */
   #nextBackupTimeMs(nowMs: number): number {
     const earliestMs = this.#lastBackupTimeMs + SECOND_MS;
-    const wasClockSetBack = earliestMs - nowMs >= SET_BACK_MS;
+    const wasClockSetBack = earliestMs - nowMs >= CLOCK_SET_BACK_MS;
     this.#lastBackupTimeMs = wasClockSetBack ? nowMs : Math.max(nowMs, earliestMs);
     return this.#lastBackupTimeMs;
   }

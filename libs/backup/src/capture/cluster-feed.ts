@@ -1,7 +1,10 @@
 /**
  * Follows a cluster's periodic broadcasts for the backup service: marks (the leader's commit index
- * and members) and beacons (each storage's progress). The first mark identifies the cluster;
- * messages from another cluster of the same name are then ignored.
+ * and members) and beacons (each storage's progress). They keep `pulls`, which fetches log entries
+ * from the members, and `storages` up to date.
+ *
+ * The option `clusterTag`, or else the first mark, identifies the cluster. Messages from another
+ * cluster of the same name are ignored.
  */
 import {
   type BusSubscription,
@@ -38,8 +41,9 @@ export interface ClusterFeedOptions {
  */
 const NO_STORAGE = nodeId('backup');
 /**
- * A mark whose commit index is below that of the last accepted mark is ignored as a late arrival.
- * If only such marks arrive for this long, the cluster was rolled back, and they are accepted.
+ * A mark whose commit index is below that of the last accepted mark counts as a late arrival, and
+ * does not replace it. If only such marks arrive for this long, the cluster was rolled back, and
+ * they are accepted.
  */
 const REORDER_WINDOW_MS = 5_000;
 

@@ -2,6 +2,9 @@
  * Uploads a snapshot into a backup repository. `SnapshotReceiver` fetches the snapshot from a
  * storage, and normally writes it to a `ReplicaStore`. This class takes the place of that store.
  * Files that the repository already has are not fetched again.
+ *
+ * The receiver first passes the manifest to `receive`, which returns an `IncomingFiles`. There it
+ * calls `write` and `finish` for each missing file, and `install` at the end.
  */
 import { createHash } from 'node:crypto';
 import type { Keyring } from '@kvstore/encryption';
@@ -23,7 +26,7 @@ export interface UploadedSnapshot {
   readonly id: string;
   readonly position: LogPosition;
   /**
-   * The newest revision found in the snapshot, or 0 for data from before feature level 5. The
+   * The revision of the snapshot's last change, or 0 for data from before feature level 5. The
    * store's own revision is higher if its counter has jumped ahead since the last write.
    */
   readonly revision: Revision;

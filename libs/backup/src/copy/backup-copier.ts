@@ -4,8 +4,12 @@
  * the service's jobs and never blocks them.
  *
  * A normal round copies the newest pieces (files) of the log. A full round compares all backups and
- * pieces, and applies the copy's retention rule. A full round runs at startup, after each backup,
- * after a failure, and every hour.
+ * pieces, verifies and repairs the copy, and applies its retention rule. A full round runs at
+ * startup, after the source has taken or verified a backup, after a failure, on `verify`, and every
+ * hour.
+ *
+ * The copy is verified by `health.check`, which normally reads only what is new. With `isFull`,
+ * which is unrelated to a full round, it also rereads what earlier checks have verified.
  *
  * Invariants
  *   1. An object is never removed from the copy just because it is missing from the source.
@@ -266,11 +270,12 @@ export class BackupCopier {
     const listFromIndex = await transfer.copyLog(0, isWanted);
     for (const backup of olderMissing) await transfer.copyBackup(backup, clock.wallMs());
     await this.#checkAndRepair(copy, transfer, isVerification);
-    // Prune only if one and the same backup has passed two checks. The check of the copy
-    // (`health.state.point`) shows that it is readable there. The check of the source
-    // (`source.verifiedBackupId`) shows that it matches the cluster.
-    const isProven = health === undefined || source.verifiedBackupId === health.state.point?.backup;
-    const pruned = isProven ? await this.#prune(copy, forkIndex) : NOTHING_PRUNED;
+    // `#prune` itself makes sure that the copy is restorable. Here, with no lack of space, one more
+    // condition applies: the backup that was verified in the copy (`health.state.point`) must also
+    // have passed the source's check, which shows that it matches the cluster.
+    const matchesCluster =
+      health === undefined || source.verifiedBackupId === health.state.point?.backup;
+    const pruned = matchesCluster ? await this.#prune(copy, forkIndex) : NOTHING_PRUNED;
     const remaining = (await copy.backups.list()).backups;
     this.#newestInCopy = remaining[0];
     const added = remaining
@@ -291,7 +296,7 @@ export class BackupCopier {
 
   /**
    * Verifies the copy, and transfers damaged parts again: first the newest backup, then pieces of
-   * the log. With `isFull`, the check also rereads what earlier checks have verified.
+   * the log.
    */
   async #checkAndRepair(copy: Repository, transfer: Transfer, isFull: boolean): Promise<void> {
     const { health, clock } = this.#options;

@@ -8,8 +8,11 @@
  *
  * Invariants
  *   1. A backup's record is written after all its files. Pieces are written in log order.
- *   2. An object that fails its checksums is not stored.
+ *   2. An object that fails its checksums is not stored. An object that is unreadable in the source
+ *      is skipped, and the copy goes on without that piece or backup.
  *   3. A piece is removed from the destination only if another piece there has all its entries.
+ *   4. A record or a new piece is removed again if another writer has taken over the destination
+ *      meanwhile (`undoWriteIfClaimLost`).
  */
 import { BackupError } from '../backup-error.ts';
 import { openSealedObject } from '../objects/open.ts';
@@ -83,8 +86,8 @@ export class Transfer {
         await folder.undoWriteIfClaimLost(pieceName(piece));
         copiedPieces.push(piece);
       } catch (error) {
-        // The source has merged this piece into a larger one since the listing. Stop here, so that
-        // the copy has no gap. The next call finds the larger piece.
+        // The source has merged this piece into a larger one since the listing. Stop here, instead
+        // of skipping it: the next call finds the larger piece, so the copy gets no gap.
         if (isNotFound(error)) return from;
         this.#skipOrRethrow(error);
       }

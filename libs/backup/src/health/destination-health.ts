@@ -1,8 +1,14 @@
 /**
  * Tracks whether a restore from one backup destination would work. Checks run one at a time, and
- * each result is stored in the destination as a `HealthRecord`. A `Repository` holds the cluster's
- * backups in that destination. It gets the list of files that a check found damaged, so that new
- * backups upload them again.
+ * each result is stored in the destination as a `HealthRecord`. If that write fails, the result
+ * stays in memory, and the next check writes it.
+ *
+ * Two kinds of problem make a destination not restorable. A fault is what a check has found, and is
+ * part of the record. An outage means that no check was possible, and is not stored.
+ *
+ * A `Repository` holds the cluster's backups in that destination. It gets the list of files that a
+ * check found damaged, so that new backups upload them again. Callers pass the repository with each
+ * call. If it is a different object than before, the stored record is read again.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '@kvstore/std';

@@ -5,6 +5,11 @@
  * The result includes a restore point (`point`): that backup, and the last log entry that was read
  * intact. The next check continues from this point, so that it need not read everything again.
  *
+ * A backup's files are read in three cases: after a failed trial restore of it, in a full check if
+ * it is the newest, and when it is a candidate for the restore point and the previous point does
+ * not name it. A successful trial restore counts as a read. Damage is recorded under a "damage id":
+ * the SHA-256 of the file, or the id of a backup that failed although its files are intact.
+ *
  * Invariants
  *   1. A restore point is reported only if its files and log were read with the current encryption
  *      keys, and are still listed at the destination.
@@ -38,12 +43,9 @@ const NO_BACKUP: Fault = { code: 'NOT_FOUND', message: 'there is no backup that 
 export class Inspection {
   readonly #repository: Repository;
   readonly #previous: HealthRecord;
-  /**
-   * Faults by the SHA-256 of a file, or by the id of a backup that failed although its files are
-   * intact.
-   */
+  /** Faults by damage id. */
   readonly #damage: Map<string, Fault>;
-  /** The files that this check has read. */
+  /** The files that this check or a successful trial has read, whether intact or not. */
   readonly #checkedFiles = new Set<string>();
   #missingFiles: ReadonlySet<string> = new Set();
 

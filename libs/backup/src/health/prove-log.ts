@@ -1,7 +1,8 @@
 /**
  * Proves that the archived log continues a backup: the log has no gap, it can be decrypted, and
  * each entry continues the hash chain. The log is stored in files called pieces. A piece that an
- * earlier proof has read is not read again, but must still exist.
+ * earlier proof has read is not read again, but must still exist. If it is gone, the proof starts
+ * over from the backup.
  *
  * For example, a backup ends at entry 100, and an earlier proof has reached 500. This proof lists
  * the pieces from entry 101 on, to see that none is missing, and reads those that go beyond 500.
@@ -22,7 +23,10 @@ export interface LogProof {
 
 /** The archiver merges pieces concurrently, so one listing may show a gap that does not exist. */
 const ATTEMPTS_MAX = 3;
-/** The value of `listFrom` that skips no piece. */
+/**
+ * To save time, a listing skips the pieces that begin before the index `ProvenPoint.listFrom`. This
+ * value skips none.
+ */
 const LIST_ALL = 0;
 
 /**
@@ -51,8 +55,8 @@ export async function proveLog(
     // ahead, because it includes what earlier proofs and attempts have read.
     let listedUpTo = position.index;
     try {
-      // To save time, the listing skips the pieces that begin before the index `listFrom`. A retry
-      // skips none, because a merge may have moved needed entries into such a piece.
+      // A retry lists all pieces, because a merge may have moved needed entries into a piece that
+      // begins before `listFrom`.
       const listFrom = attempt === 1 ? point.listFrom : LIST_ALL;
       const pieces = log.coveringPieces(firstAfterBackup, /* last */ undefined, listFrom);
       for await (const piece of pieces) {

@@ -3,9 +3,9 @@
  * log has a gap (the fault `OUT_OF_RANGE`), the missing entries are archived again. Any other
  * fault, or a gap that persists, triggers a new backup, which uploads the damaged files again.
  *
- * A fault caused by a wrong encryption key is not repaired. A new backup would upload the seemingly
- * damaged files again, now encrypted with the wrong key. Older backups share those files, and would
- * be ruined.
+ * A "setup fault" is not repaired: one that may come from this service's encryption key or version
+ * instead of from damage. With a wrong key, a new backup would upload the seemingly damaged files
+ * again, now encrypted with the wrong key. Older backups share those files, and would be ruined.
  */
 import type { Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -58,7 +58,10 @@ export class Repairer {
     return this.#running !== undefined;
   }
 
-  /** Allows further backups, because the operator may have fixed the cause. */
+  /**
+   * Allows further backups, once the destination is restorable or the operator may have fixed the
+   * cause.
+   */
   reset(): void {
     this.#backupCount = 0;
   }
@@ -69,8 +72,6 @@ export class Repairer {
 
   get #shouldRepair(): boolean {
     const { fault } = this.#options.health.state;
-    // Do not repair a setup fault: one that may come from this service's encryption key or version
-    // instead of from damage.
     if (fault === undefined || isSetupFault(fault)) return false;
     return this.#backupCount < BACKUPS_MAX && !this.#isStopped;
   }

@@ -2,6 +2,10 @@
  * Stops a backup service from using a destination that has the expected name but is actually a
  * different one, such as the same path on another disk. The cluster keeps a registry of the newest
  * backup in each destination. A destination is recognized by containing that backup.
+ *
+ * The guard has two jobs. `verifyDestination` checks the destination, and also accepts one that is
+ * not registered yet or has been emptied. Once that check has passed, `recordNewestBackup` keeps
+ * the registry current.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs, type Clock } from '@kvstore/std';

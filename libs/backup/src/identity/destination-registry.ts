@@ -17,7 +17,7 @@ const knownSchema = z.object({
    * ignores them.
    */
   clusterId: z.string(),
-  /** The destination's folder, or `s3://bucket/prefix` (`BackupTarget.name`). */
+  /** The destination's path, or `s3://bucket/prefix` (`BackupTarget.name`). */
   place: z.string(),
   /** Id of the newest backup there. */
   backup: z.string().regex(BACKUP_ID),

@@ -6,6 +6,8 @@
  *
  * The backup may be in any of the cluster's histories. A history is one sequence of backups with
  * their archived log. A new one, called a fork, starts when the previous one cannot be continued.
+ *
+ * `checkKeys` uses the same backup to check the configured encryption keys.
  */
 import { join } from 'node:path';
 import { BackupError, ignoreBackupError } from '../backup-error.ts';
@@ -20,8 +22,8 @@ import type { KnownDestination } from './destination-registry.ts';
  * backup is enough if the calling backup service was the last to write to this destination.
  * `writer` identifies that service by its host and data directory.
  *
- * Returns `emptied` if the remembered backup is gone but backups may start over: either the
- * directory is physically the same, or the operator has created an empty folder for the cluster.
+ * Failing that, returns `emptied` if backups may start over: either the directory is physically the
+ * same, or the operator has created an empty folder for the cluster.
  *
  * Otherwise throws `BackupError` TARGET_INVALID.
  */

@@ -6,6 +6,10 @@
  * which records each destination's name (`place`) and a backup that was stored there. A destination
  * is the cluster's if it has that backup, or a newer one.
  *
+ * The check has two steps. `readExpectedDestinations` finds out what to expect, and asks the active
+ * service if the registry is empty. `DestinationProbe` then tests one destination: the primary
+ * (`first`) or the copy.
+ *
  * Invariant: nothing is written to a destination that is not the cluster's.
  */
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -41,7 +45,8 @@ const REPLY_TIMEOUT_MS = 4_000;
 
 /**
  * Reads the recorded destinations from the cluster's registry, and asks the active backup service
- * which destination it uses. Returns undefined if the cluster does not respond.
+ * which destination it uses. If that service is too old to record its destination, also writes the
+ * record. Returns undefined if the registry is unavailable.
  */
 export async function readExpectedDestinations({
   client,
@@ -59,6 +64,7 @@ export async function readExpectedDestinations({
     );
     if (isFailure(report)) return { known, inUse: undefined };
     const [newest] = report.backups;
+    // Only `list` returns backups, so this is the usual case, in which the registry has records.
     if (newest === undefined)
       return { known, inUse: known.find(({ place }) => place === report.target) };
     const inUse = { clusterId, place: report.target, backup: newest.id };

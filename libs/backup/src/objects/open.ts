@@ -1,8 +1,8 @@
 /**
  * Reads a sealed (encrypted or checksummed) object from a backup target. An object is a header
  * followed by numbered chunks, called frames. Each frame is verified to belong at its position in
- * this object before it is yielded. Throws `BackupError` before the stream ends if data is missing
- * or was added.
+ * this object before it is decompressed and yielded. A "guard" verifies it, by decrypting the frame
+ * or by its checksum. Throws `BackupError` before the stream ends if data is missing or was added.
  */
 import { BackupError } from '../backup-error.ts';
 import { type BackupKey, keyOf } from './backup-key.ts';
@@ -79,8 +79,7 @@ export async function readKeyId(
 }
 
 /**
- * Reads the header, and chooses the guard that verifies each frame: by decrypting it, or by its
- * checksum.
+ * Reads the header, and chooses the guard for its frames.
  */
 async function readHeaderAndGuard(
   reader: PartReader,

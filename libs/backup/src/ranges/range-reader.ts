@@ -35,8 +35,8 @@ export class RangeReader {
   readonly #unreadablePieces = new Set<string>();
 
   /**
-   * Returns the ranges, oldest first, or undefined if too many pieces are unreadable. Must not be
-   * called concurrently. Throws `BackupError`.
+   * Returns the ranges, oldest first, or undefined if each of `PASSES_MAX` passes finds another
+   * unreadable piece. Must not be called concurrently. Throws `BackupError`.
    */
   async read(
     repository: Repository,

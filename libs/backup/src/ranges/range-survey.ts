@@ -16,8 +16,8 @@ export interface SurveyOptions {
   readonly repository: () => Promise<Repository>;
   readonly damage: () => KnownDamage | undefined;
   /**
-   * Reports a gap. `toMs` is undefined if no range follows the gap. `isNew` is true if the gap has
-   * appeared since an earlier survey by this process.
+   * Reports a gap. `toMs` is undefined if no range follows the gap. `isNew` is false for the gaps
+   * that the first survey of this process finds, since they may be old.
    */
   readonly onGap: (fromMs: number, toMs: number | undefined, isNew: boolean) => void;
   readonly clock: Pick<Clock, 'monotonicMs'>;

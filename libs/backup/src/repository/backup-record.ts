@@ -73,7 +73,10 @@ export const recordSchema: z.ZodType<BackupRecord> = z.looseObject({
   verified: z.looseObject({ time, how: z.string() }).optional(),
 });
 
-/** Returns an id like `20261223T020000Z-<revision>`, so that ids sort by time. */
+/**
+ * Returns an id like `20261223T020000Z-<revision>`, which sorts by time. To find the newest backup,
+ * use `newestFirst` instead.
+ */
 export function backupIdOf(timeMs: number, at: Revision): string {
   const [seconds = ''] = new Date(timeMs).toISOString().replaceAll(/[-:]/g, '').split('.');
   return `${seconds}Z-${at}`;

@@ -4,7 +4,8 @@
  *
  * Before it uploads any file, a backup writes an in-progress marker, `unfinished/<id>.json`. The
  * marker lists all files that the backup needs, including those already in the target. No process
- * removes a listed file.
+ * removes a file while a marker lists it. The marker is removed when the backup ends, or once it
+ * counts as abandoned.
  */
 import * as z from 'zod';
 import { assert } from '@kvstore/std';

@@ -26,8 +26,8 @@ export interface WriteGuard {
   /** Called before each change. */
   check(): Promise<void>;
   /**
-   * Called after `name` was written. Removes the object if another writer has claimed the folder
-   * meanwhile.
+   * Called after the backup record or log file `name` was written. Removes the object if another
+   * writer has claimed the folder meanwhile.
    */
   confirm(name: string): Promise<void>;
 }
@@ -36,7 +36,10 @@ export class ClusterFolder {
   readonly target: BackupTarget;
   /** The name of the folder. A cluster's first history has the cluster's own id. */
   readonly historyId: string;
-  /** The first key encrypts, and any key can decrypt. If the list is empty, nothing is encrypted. */
+  /**
+   * The first key encrypts, and any key can decrypt. JSON objects are signed with a key instead. If
+   * the list is empty, nothing is encrypted.
+   */
   readonly keys: readonly BackupKey[];
   readonly #guard: WriteGuard | undefined;
 

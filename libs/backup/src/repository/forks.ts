@@ -4,7 +4,8 @@
  *
  * Each fork of a cluster is recorded in a file `histories/<cluster id>/<history id>.json`, so that
  * forks can be found without listing the whole backup target. Such a file is ignored if an operator
- * has removed the history that it names.
+ * has removed the history that it names. If the file is damaged, the fork is still listed, with an
+ * empty `parent` and zeros.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';

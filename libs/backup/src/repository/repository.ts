@@ -3,7 +3,8 @@
  * series of backups and their archived log. A cluster starts a new history when, for example, its
  * data was cloned or rolled back.
  *
- * Each history has a folder with the following files. "Sealed" means encrypted or checksummed.
+ * Each history has its own folder (a `ClusterFolder`), with the following files. "Sealed" means
+ * encrypted or checksummed.
  *
  *   about.json              which cluster it is
  *   writer.json             which service writes to it
@@ -58,7 +59,9 @@ export class Repository {
     await this.folder.writeJson(ABOUT, about, this.folder.encryptionKey);
   }
 
-  /** Throws `BackupError`. The code is NOT_FOUND if the target has no `about.json` for this cluster. */
+  /**
+   * Throws `BackupError`. The code is NOT_FOUND if the target has no `about.json` for this history.
+   */
   readAbout(): Promise<About> {
     return this.folder.readJson(ABOUT, aboutSchema);
   }

@@ -4,6 +4,9 @@
  *
  * `sealObject` converts plain content to its stored form, which may be compressed and encrypted.
  * `openSealedObject` converts it back.
+ *
+ * There are two ways to read a file. `get` checks its SHA-256. `getSegment` is faster, because it
+ * reuses its buffers and leaves that check to the caller.
  */
 import { createHash } from 'node:crypto';
 import { BackupError } from '../backup-error.ts';
@@ -67,8 +70,8 @@ export class StoredFiles {
 
   /**
    * Stores a file, whose approximate size is `bytes`. Returns false without reading `parts` if the
-   * file is already stored. Throws `BackupError` and stores nothing on failure, including a SHA-256
-   * mismatch.
+   * stored file can be reused. Throws `BackupError` and stores nothing on failure, including a
+   * SHA-256 mismatch.
    */
   async put(
     sha256: string,

@@ -6,7 +6,9 @@
  * Targets (folders and S3 buckets) have no locks, so the claim is read before every change, and
  * again after writing each log piece or backup record. A new writer claims first and reads the end
  * of the history second. So if two writers race, at least one notices: either the new writer sees
- * the object just written, or the old writer finds its claim gone and removes the object.
+ * the object just written, or the old writer finds its claim gone and removes the object. In the
+ * second case, the old writer also voids the new writer's claim, so that the history is checked
+ * again.
  */
 import * as z from 'zod';
 import { BackupError } from '../backup-error.ts';
@@ -21,6 +23,7 @@ export interface Writer {
 
 const WRITER = 'writer.json';
 const writerSchema = z.object({ token: z.string(), location: z.string() });
+/** Stands for an unreadable `writer.json`. Its empty token matches no service. */
 const UNKNOWN_WRITER: Writer = { token: '', location: 'an unknown location' };
 
 /**
@@ -42,7 +45,7 @@ export class WriterClaim implements WriteGuard {
   readonly #folder: ClusterFolder;
   readonly #writer: Writer;
   readonly #onLost: (error: BackupError) => void;
-  /** A lost claim is never regained. */
+  /** Once set, this object never regains the claim. */
   #lossError: BackupError | undefined;
 
   /** `folder` must not have a `WriteGuard` of its own. `onLost` is called at most once. */
@@ -73,7 +76,7 @@ export class WriterClaim implements WriteGuard {
       await this.#folder.remove([name]);
       // This writer may just have overwritten and removed the other writer's object of the same
       // name, leaving a gap in the history. Clear the token in `writer.json`, so that the other
-      // writer checks the history again.
+      // writer loses its claim too, and checks the history again.
       await this.#folder.writeJson(
         WRITER,
         { ...found, token: UNKNOWN_WRITER.token },

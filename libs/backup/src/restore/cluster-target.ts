@@ -6,7 +6,7 @@
  * command is expected to have. `writeIf` resolves to undefined if the command's condition fails.
  *
  * Processes of an older version may hold the cluster at a feature level that lacks a command.
- * Methods check that with `#isHeldBelowLevel`, and then skip the command or use a fallback.
+ * Most methods check that with `#isHeldBelowLevel`, and then skip the command or use a fallback.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions, type KvEntry } from '@kvstore/cluster-client';
@@ -89,7 +89,8 @@ export class ClusterTarget implements RestoreTarget {
   readonly #definitions: Definitions;
   /**
    * How far the cluster's clock is ahead of the local one, estimated from the timestamps of write
-   * results.
+   * results. Needed only for an older cluster, which takes a relative TTL instead of an expiry
+   * time.
    */
   #clockSkewMs = 0;
 
@@ -311,6 +312,7 @@ export class ClusterTarget implements RestoreTarget {
     }
   }
 
+  /** Returns false if a leased key has this name. See `#restoreKey`. */
   put(key: LiveKey): Promise<boolean> {
     return this.#retrier.run(() => this.#restoreKey(key));
   }
@@ -358,8 +360,9 @@ export class ClusterTarget implements RestoreTarget {
    * Restores one key. Returns false if the cluster has a leased key of this name, which must never
    * be overwritten.
    *
-   * The first try requires the key to be absent. If the key exists without a lease, the next try
-   * requires it to still have the revision that was just read (`expectedRevision`).
+   * The first try requires the key to be absent. If an earlier attempt has written the key, that is
+   * enough. If another key of this name exists without a lease, the next try requires it to still
+   * have the revision that was just read (`expectedRevision`).
    *
    * An older cluster adds a second reason to try again. It takes only a relative TTL, so a clock
    * skew shifts the key's expiry. If the shift is too large, the next try corrects for the skew.

@@ -1,6 +1,7 @@
 /**
- * The individual writes of a restore. Failures are thrown as `BackupError`. The code NO_SOURCE
- * marks a failure as temporary, so that the write can be retried.
+ * The individual writes and reads that a restore sends to the cluster. Failures are thrown as
+ * `BackupError`. The code NO_SOURCE marks a failure as temporary, so that the request can be
+ * retried.
  */
 import {
   type GetRequest,

@@ -4,7 +4,8 @@
  *
  * An interrupted copy resumes from its last recorded progress, so some keys may be written twice.
  * If the cluster refuses a key, the copy continues: the old keys are already removed, so stopping
- * would leave more keys missing.
+ * would leave more keys missing. Only keys under a live lease were kept, and the copy does not
+ * overwrite them.
  */
 import type { LiveKey } from '../scratch/live-keys.ts';
 import { inOrder } from './in-order.ts';

@@ -1,13 +1,15 @@
 /**
- * Finds the highest revision and the highest id (such as a lease id) that the old cluster issued,
- * even after the restored point. The restored cluster must not reuse them.
+ * Estimates the highest revision and the highest id (such as a lease id) that the old cluster
+ * issued, even after the restored point. The restored cluster must not reuse them.
  *
- * A restore adds a safety margin to the revision, which covers ordinary writes. But the old
- * cluster's revision may also have jumped ahead, for example in a failover or an earlier
- * restore. The records of later backups reveal most jumps, and the archived log reveals the rest.
+ * A restore adds a safety margin to the revision, which covers ordinary writes, so they are not
+ * counted here. But the old cluster's revision may also have jumped ahead, for example in a
+ * failover or an earlier restore. The records of later backups reveal most jumps, and the archived
+ * log reveals the rest.
  *
  * Invariant: an unreadable log after the restored point never fails a restore. The damage may be
- * why that point was chosen.
+ * why that point was chosen. Only a temporary failure, such as a destination that does not answer,
+ * is passed on.
  */
 import { decodeBatch, decodeEntryBody } from '@kvstore/contract';
 import { type Command, FeatureLevelError, type StateMachine } from '@kvstore/state-machine';

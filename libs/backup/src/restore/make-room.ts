@@ -1,9 +1,13 @@
 /**
  * Prepares the target cluster for the keys of a restore, and removes existing keys if asked to.
  *
- * Clients may remember revisions and lease ids of the old cluster, of which the backup was made.
- * If the target issued those numbers again, a watch that resumes at a remembered revision would
- * miss writes, and a client could use another client's lease. So both counters jump ahead.
+ * Clients may remember revisions and lease ids of the old cluster, of which the backup was made. If
+ * the target issued those numbers again, a watch that resumes at a remembered revision would miss
+ * writes, and a client could use another client's lease. So both counters jump ahead, with two
+ * exceptions:
+ *   - A partial restore into a cluster in use keeps its revisions, and the past versions of its
+ *     keys. The restore warns if the old cluster's revision was higher.
+ *   - Ids do not jump if the backup comes from the target cluster's own history.
  *
  * Invariant: all checks that can refuse a restore run before `prepareClusterForKeys`, whose first
  * step already changes the cluster.
@@ -48,10 +52,8 @@ export async function prepareClusterForKeys(
   const isFullRestore = range.namespace === undefined;
   const current = await cluster.revision();
   const oldClusterRevision = issuedByOldCluster?.revision ?? current;
-  // The revision jumps ahead only in a full restore or a new cluster. A partial restore into a
-  // cluster in use keeps its revisions and the past versions of its keys.
-  const startsOver = isFullRestore || (await cluster.isNew());
-  const firstRevision = startsOver
+  const skipsRevisions = isFullRestore || (await cluster.isNew());
+  const firstRevision = skipsRevisions
     ? firstRevisionAfter(Math.max(oldClusterRevision, current))
     : undefined;
   // A resumed restore must use the values that its first attempt has saved in the checkpoint.

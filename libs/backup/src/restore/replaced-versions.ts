@@ -49,7 +49,7 @@ export async function saveReplacedVersions(
   }
 }
 
-/** The same keys, each with the version that it gets in the cluster. */
+/** The same keys, each with the version that the restore must give it. */
 export function withReplacedVersions(
   folder: string,
   keys: AsyncIterable<LiveKey>,

@@ -1,10 +1,14 @@
 /**
  * Restores stored definitions, such as quotas, indexes and schemas.
  *
+ * Beforehand, `planDefinitions` predicts the restore's report. `copyDefinitions` adds the
+ * definitions and corrects that prediction, and `pauseWarnings` lists those left paused.
+ *
  * Invariants
  *   1. A full restore adds the definitions that the cluster lacks, and keeps those that it has.
  *      Gateways' claims to run a definition are not restored. Definitions that can be paused, such
- *      as sinks, are paused before any key is removed. A partial restore changes no definitions.
+ *      as sinks, end up paused: the cluster's own are paused before any key is removed, and the
+ *      backup's are added in that state. A partial restore changes no definitions.
  *   2. Definitions are added after the keys, because a quota that was restored first would refuse
  *      some keys of a namespace that was above its quota.
  *   3. A warning lists definitions that the cluster refuses or already has with different content.

@@ -61,6 +61,7 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
     const { signal } = new AbortController();
     const rebuilt = await rebuild(scratch, { source, request, progress, signal });
     const { backup, revision: restoreRevision } = rebuilt;
+    // The replay may have gone past the requested revision, because it stops only between commands.
     expectNoWriteAfter(scratch, restoreRevision);
     // The files already hold the definitions and settings. The two plans, made against an empty
     // cluster, only describe them for the report.

@@ -35,7 +35,7 @@ export class RestoreProgress {
 
   /**
    * Marks the restore as failed. If it has not changed the cluster, the message says so, and the
-   * report and warnings about what it would have restored are dropped.
+   * report (`settings`) and warnings about what it would have restored are dropped.
    */
   fail(error: BackupError): void {
     const { code } = error;

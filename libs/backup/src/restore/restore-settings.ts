@@ -2,6 +2,9 @@
  * Restores a backup's users, roles, limits and history retention, before the restore changes any
  * key. `planSettings` decides which of them to write. Users, roles and limits are stored in one
  * document, the access rules.
+ *
+ * Also words the warnings for keys that end up less protected than they were: without
+ * authentication, or without encryption.
  */
 import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';

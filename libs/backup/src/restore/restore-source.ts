@@ -12,7 +12,7 @@ import { readWriter } from '../repository/writer-claim.ts';
 import type { BackupTarget } from '../target/backup-target.ts';
 
 export interface SourceOptions {
-  /** The folder or bucket that holds the backups. */
+  /** The backup target: the folder or bucket that the restore reads from. */
   readonly target: BackupTarget;
   readonly keys: readonly BackupKey[];
   /**

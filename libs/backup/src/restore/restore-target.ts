@@ -68,9 +68,10 @@ export interface RestoreTarget {
    */
   pauseDefinitions(): Promise<void>;
   /**
-   * Writes the key with all its attributes, keeping its absolute `expiresAt`. Returns false, and
-   * writes nothing, if a live lease holds a key of this name. Rejects with `KeyRefusedError` if the
-   * key breaks a rule.
+   * Writes the key with all its attributes, keeping its absolute `expiresAt`. Processes of an older
+   * version limit this: see `hasResetMetadata` and `EXPIRY_TOLERANCE_MS`. Returns false, and writes
+   * nothing, if a live lease holds a key of this name. Rejects with `KeyRefusedError` if the key
+   * breaks a rule.
    */
   put(key: LiveKey): Promise<boolean>;
   /**

@@ -1,6 +1,14 @@
 /**
  * Runs a whole restore. Nothing in the cluster changes until the complete state is in a temporary
- * local store (the scratch store). An interrupted restore is run again from its checkpoint.
+ * local store (the scratch store). An interrupted restore is run again from its checkpoint. The
+ * checkpoint tells how far the earlier attempt got with the range (the keys to restore):
+ *   - untouched: the cluster is unchanged, so the restore may still be refused.
+ *   - `isChanging`: the attempt began to change the cluster.
+ *   - `isEmptied`: the range's old keys are removed, and copying may have begun.
+ *
+ * Leases keep two kinds of keys from being restored: those that had a lease in the backup
+ * (`leasedKeys`), and those whose name a leased key of the cluster has now (`blockedByLease`, which
+ * the checkpoint stores as `held`).
  */
 import { rm } from 'node:fs/promises';
 import type { RestoreRequest } from '@kvstore/contract';
@@ -29,7 +37,9 @@ export interface RestoreOptions extends Pick<SourceOptions, 'target' | 'keys' | 
   /** Whether the cluster encrypts its data at rest. */
   readonly isEncrypted: boolean;
   readonly progress: RestoreProgress;
-  /** The scratch folder is removed when the restore ends, but not when it is interrupted. */
+  /**
+   * The caller removes the scratch folder (`removeScratch`), unless the restore was interrupted.
+   */
   readonly scratch: ScratchStoreOptions;
   readonly signal: AbortSignal;
 }
@@ -49,14 +59,14 @@ const METADATA_WARNING =
  */
 export async function runRestore(options: RestoreOptions): Promise<void> {
   const { progress, scratch: scratchOptions } = options;
-  // `earlier` is what an interrupted attempt has recorded, if there was one. That attempt may have
-  // left the cluster untouched, begun to change it, or already emptied the range.
+  // `earlier` is what an interrupted attempt has recorded, if there was one.
   const { request, state: earlier, isChanging = false, isEmptied = false } = progress.checkpoint;
   const isUntouched = !isChanging && !isEmptied;
   const range = rangeOf(request);
   const isFullRestore = range.namespace === undefined;
   progress.beginPhase('choosing');
   if (!isEmptied) await options.cluster.requirePrimary();
+  // Fail before the long rebuild if possible. Step 2 repeats this check.
   if (isUntouched) await expectEmptyUnlessReplacing(options, range);
 
   // Step 1. The source is the cluster whose backups are restored. A rollback returns some keys to
@@ -240,7 +250,7 @@ export function settingsOf(scratch: ScratchStore): Settings {
 /**
  * Copies the keys from the scratch store, continuing with the counts in the checkpoint. A key is
  * skipped if the cluster has a leased key of the same name. `copyKeys` adds such keys to
- * `blockedByLease`, which the checkpoint stores as `held`.
+ * `blockedByLease`.
  */
 async function copyToCluster(
   { cluster: target, progress, scratch: { clock, folder }, signal }: RestoreOptions,
@@ -264,7 +274,6 @@ async function copyToCluster(
         await progress.save({ held: [...blockedByLease], refused: copied.refused });
     },
   });
-  // `leasedKeys` counts the keys that had a lease in the backup. Such keys are not restored.
   progress.update({ leasedKeys: keys.leftOut.leasedKeys });
   await progress.save({ held: [...blockedByLease], refused });
 }

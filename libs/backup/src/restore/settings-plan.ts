@@ -4,7 +4,9 @@
  *
  * Invariants
  *   1. After a full restore, a cluster has users if the backup had any.
- *   2. A cluster that has users keeps its access rules. Any cluster keeps its own limits and retention.
+ *   2. A cluster that has users keeps its access rules unchanged. In a cluster without users, the
+ *      backup's rules are merged in. Any cluster keeps the limits and the retention that it has
+ *      set.
  *   3. A partial restore changes none of them.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';

@@ -1,6 +1,10 @@
 /**
  * Removes the backups that a rule does not keep, then the objects that only they needed.
  *
+ * A repository holds one history: a sequence of backups with their archived log. Another history
+ * may have forked from it at a log index, `forkIndex`. The fork needs the backups and the log up to
+ * that index, so they are kept whatever the rule says. So are recent backups.
+ *
  * Each backup has a record, which lists its files. Records are removed before objects (files and
  * pieces of the log), so every backup that still has a record is complete. If the process dies,
  * objects are left that nothing needs, and the next run removes them.
@@ -37,13 +41,7 @@ const RECENT_MS = 24 * 3_600_000;
 /** A `forkIndex` below every log index, so that nothing is kept for a fork. */
 const NO_FORK = -1;
 
-/**
- * Prunes one history, which is a sequence of backups with their archived log. `forkIndex` is the
- * log index at which another history has forked from this one. The other history still needs the
- * backups and the log up to that index, so they are kept.
- *
- * Throws `BackupError` if the backup destination fails.
- */
+/** Throws `BackupError` if the backup destination fails. */
 export async function prune(
   repository: Repository,
   rule: RetentionRule,

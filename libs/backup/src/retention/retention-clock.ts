@@ -3,9 +3,10 @@
  * To prevent that, this clock reports log time (the cluster's clock) together with its jumps, and
  * retention discounts the jumps (ADR 42).
  *
- * A jump is an advance of log time without a matching advance of the monotonic clock. A single-node
- * store cannot tell downtime from a clock that was set ahead while it was down, so its downtime
- * also counts as a jump.
+ * A jump is an advance of log time that exceeds the advance of the monotonic clock by 15 minutes
+ * (`JUMP_MS_MIN`) or more. Each call of `read` takes a reading of both clocks, and compares it with
+ * the previous one. A single-node store cannot tell downtime from a clock that was set ahead while
+ * it was down, so its downtime also counts as a jump.
  *
  * Invariant: a reading includes every jump up to its `nowMs`.
  */
@@ -17,8 +18,8 @@ import type { ClockJump, DatedBackup } from './kept-backups.ts';
 
 export interface RetentionTime {
   /**
-   * The log time of this reading. 0 while log time is unknown, so that every backup counts as
-   * recent.
+   * The log time of this reading. 0 while log time or the previous reading is unknown, so that
+   * every backup counts as recent.
    */
   readonly nowMs: number;
   readonly jumps: readonly ClockJump[];
@@ -34,8 +35,8 @@ export interface RetentionClockOptions {
   readonly stateFilePath: string;
   readonly isSingleNode: () => boolean;
   /**
-   * Lists the backups, newest first. Their times stand in for the last reading if the file at
-   * `stateFilePath` does not exist. Throws `BackupError`.
+   * Lists the backups, newest first. On a single node, their times stand in for the last reading if
+   * the file at `stateFilePath` does not exist. Throws `BackupError`.
    */
   readonly backups: () => Promise<readonly DatedBackup[]>;
   readonly onJump: (ms: number) => void;
@@ -106,7 +107,8 @@ export class RetentionClock {
    */
   async #readBaseline(): Promise<RetentionTime | undefined> {
     const { clock, stateFilePath, isSingleNode, backups } = this.#options;
-    // The log time at which this service started.
+    // The log time at which this service started. Before the first reading, `#lastReadMonotonicMs`
+    // is the time of startup.
     const startMs = clock.wallMs() - (clock.monotonicMs() - this.#lastReadMonotonicMs);
     const saved = await readStateFile(stateFilePath, stateSchema);
     // With several nodes, downtime does not count as a jump, so measure from the start of this

@@ -1,4 +1,7 @@
-/** Reads keys of a running cluster as they were at a revision, to compare a backup with them. */
+/**
+ * Reads keys of a running cluster as they were at a revision, or as they are now, to compare a
+ * backup with them.
+ */
 import type { GetRequest, KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';

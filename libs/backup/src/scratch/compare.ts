@@ -2,6 +2,8 @@
  * Compares a sample of the keys in a scratch store (a backup restored to a temporary folder) with
  * another source, such as the running cluster. This shows that the backup can be restored and
  * matches the cluster. Keys that exist only in the other source are not detected.
+ *
+ * The keys outside the sample are read from the scratch store too, which checks the backup's files.
  */
 import { createHash } from 'node:crypto';
 import type { Random, Revision } from '@kvstore/std';
@@ -64,7 +66,7 @@ export async function compareWith(
   let isFilesOnly = rate === 0;
   for await (const live of new LiveKeys(scratch, revision, selection)) {
     keys += 1;
-    // Always compare the first key. Otherwise a store with few keys might pass without any
+    // Always sample the first key. Otherwise a store with few keys might pass without any
     // comparison.
     const isSampled = random.below(RANDOM_RANGE) < rate * RANDOM_RANGE || keys === 1;
     // Keep iterating even when nothing is compared any more, because reading every key checks the

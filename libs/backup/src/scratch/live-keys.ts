@@ -1,7 +1,8 @@
 /**
  * The keys of a scratch store (a backup restored to a temporary folder) that were live at a
  * revision, with all the attributes that a restore preserves. They are read page by page, and large
- * values chunk by chunk, so memory is bounded.
+ * values chunk by chunk, so memory is bounded. Keys that are attached to a lease are left out,
+ * because leases are not restored.
  *
  * As in every read at a given revision, expiry times are not checked. So a key that had expired but
  * was not removed yet is included.
@@ -12,7 +13,10 @@ import { assert, type LogTimeMs, type Revision } from '@kvstore/std';
 import type { ScratchStore } from './scratch-store.ts';
 import { storedNamespaces } from './stored-namespaces.ts';
 
-/** A value, with the attributes that a restore keeps. */
+/**
+ * A value, with the attributes that a restore keeps. `cluster-reader.ts` also builds these, from a
+ * running cluster.
+ */
 export interface RestorableValue {
   /**
    * Large values come in chunks of at most 256 KiB. They can be read until the store is closed.

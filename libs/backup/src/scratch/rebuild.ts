@@ -2,6 +2,9 @@
  * Brings a scratch store (the temporary store of a restore) to the requested point, by installing
  * the newest backup before that point and replaying the log. If that backup is damaged or
  * incomplete, falls back to an older backup and replays more of the log.
+ *
+ * A request may name a backup instead of a point. Then only that backup is tried, and no log is
+ * replayed.
  */
 import type { LogEntry, RestoreRequest } from '@kvstore/contract';
 import { logTimeMs, revision } from '@kvstore/std';
@@ -40,13 +43,12 @@ const LISTED_MAX = 5;
 const BACKUP_SPECIFIC_CODES = ['DAMAGED', 'NOT_FOUND', 'OUT_OF_RANGE'];
 
 /**
- * If `request.backup` names a backup, only that backup is tried, and no log is replayed. Throws
- * `BackupError`. If no backup can be used, the error is that of the newest one tried.
+ * Throws `BackupError`. If no backup can be used, the error is that of the newest one tried.
  */
 export async function rebuild(scratch: ScratchStore, options: RebuildOptions): Promise<Rebuilt> {
   const { source, request } = options;
   const restorePoint = restorePointOf(request);
-  const backups = await backupsBefore(source, request, restorePoint);
+  const backups = await candidatesFor(source, request, restorePoint);
   const replaysLog = request.backup === undefined;
   const replaysToEnd = replaysLog && restorePoint.kind === 'end';
   // The last health check found the log intact up to `verifiedPoint`, so the replay should get at
@@ -60,15 +62,16 @@ export async function rebuild(scratch: ScratchStore, options: RebuildOptions): P
   for (const backup of backups) {
     try {
       await loadBackup(scratch, backup, options);
+      // Check again on the installed store, and throw OUT_OF_RANGE if the backup is too new.
+      // `candidatesFor` goes by the revision of a backup's last write. But a store's revision can
+      // jump ahead without a write, as it can while the cluster is empty.
       expectPointNotBeforeBackup(scratch, restorePoint);
     } catch (error) {
       const isBackupSpecific =
         error instanceof BackupError && BACKUP_SPECIFIC_CODES.includes(error.code);
       if (!isBackupSpecific) throw error;
       firstError ??= error;
-      // A backup may be intact but too new, which needs no warning. `backupsBefore` goes
-      // by the revision of a backup's last write. But a store's revision can jump ahead without a
-      // write, as it can while the cluster is empty.
+      // A backup that is intact but too new needs no warning.
       const isTooNew = error.code === 'OUT_OF_RANGE';
       if (!isTooNew) skipped.push({ backup, error });
       continue;
@@ -121,8 +124,11 @@ function restorePointOf({
     : { kind: 'revision', revision: revision(requestedRevision) };
 }
 
-/** Returns the backups from which the point can be reached, newest first. Never empty. */
-async function backupsBefore(
+/**
+ * Returns the backups whose records place them at or before the point, newest first, or only the
+ * backup that the request names. Never empty.
+ */
+async function candidatesFor(
   { repository, backups }: SourceCluster,
   { backup, time }: RebuildOptions['request'],
   restorePoint: RestorePoint,

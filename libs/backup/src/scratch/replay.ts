@@ -72,6 +72,7 @@ async function applyUpTo(
   for await (const entry of entries) {
     if (!isNext(scratch, entry)) continue;
     if (point.kind === 'time' && decodeEntryHeader(entry.body).stamp > point.time) {
+      // This entry is not applied, but its stamp decides where to stop, so it must be of this log.
       expectChained(scratch, entry);
       return machine.revision;
     }
@@ -86,6 +87,7 @@ async function applyUpTo(
     if (appliedCount % ENTRIES_PER_TURN === 0) await setImmediate();
   }
   if (point.kind === 'end') return machine.revision;
+  // The log has ended, so it has no further entry with the same stamp.
   if (point.kind === 'time' && machine.logTime === point.time) return machine.revision;
   throw pastEndError(scratch, point);
 }
@@ -99,8 +101,8 @@ function withLastIntactRevision(error: unknown, { machine }: ScratchStore): unkn
 
 /**
  * Returns the revision of the restore point if the store has already reached that point, as after
- * an interrupted replay. A time counts as reached only once log time is past it, because further
- * entries may have the same stamp.
+ * an interrupted replay. Here a time counts as reached only once log time is past it, because
+ * unread entries may have the same stamp.
  */
 function revisionIfAlreadyReached(
   scratch: ScratchStore,

@@ -1,4 +1,7 @@
-/** Converts failures of a restore's local working folder (the scratch folder) to `BackupError`. */
+/**
+ * Converts failures of a restore's local working folder (the scratch folder) to `BackupError`. A
+ * failing flush throws nothing by itself, so `awaitUnlessFlushesFail` turns it into an error.
+ */
 import { KeyUnavailableError } from '@kvstore/encryption';
 import { ManifestError, SegmentError } from '@kvstore/lsm';
 import { DirectoryInUseError } from '@kvstore/sqlite';

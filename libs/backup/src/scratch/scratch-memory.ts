@@ -1,6 +1,7 @@
 /**
  * Keeps a scratch store (the temporary store of a restore) within the memory limit of its
- * container, which it may share with a serving node.
+ * container, which it may share with a serving node. `scratchSizes` sizes its buffers and caches,
+ * and `replayMemoryGuard` stops at a log entry that is too heavy.
  */
 import type { LsmConfig } from '@kvstore/lsm';
 import type { EntryMonitor } from '@kvstore/replica';
@@ -11,8 +12,9 @@ import { BackupError } from '../backup-error.ts';
 
 const MIB = 1024 ** 2;
 /**
- * Upper bound on the memtable size and the sizes derived from it. It is smaller than in the storage
- * service, because each entry and key is read only once, in order.
+ * Upper bound on the memtable size and on the sizes derived from it, except that a value file may
+ * be twice as large. The bound is smaller than in the storage service, because each entry and key
+ * is read only once, in order.
  */
 const SIZE_MAX = 32 * MIB;
 const SIZE_MIN = 2 * MIB;

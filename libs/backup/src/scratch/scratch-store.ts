@@ -6,7 +6,8 @@
  * Invariants
  *   1. The store holds one snapshot and the entries after it, each applied once (`Applier`).
  *   2. An interrupted restore resumes: received parts of files, the installed snapshot and flushed
- *      entries are kept.
+ *      entries are kept. That ends with `startOver`, after which the snapshot would be installed
+ *      again.
  *   3. After an entry that was applied only in part, the content is never used again.
  */
 import { createHash } from 'node:crypto';
@@ -62,7 +63,10 @@ export interface ScratchStoreOptions {
   readonly timers: Timers;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly config?: Partial<LsmConfig>;
-  /** The keys that decrypt a snapshot. The first also encrypts replayed entries. */
+  /**
+   * The keys that decrypt a snapshot. Unless `storage` is set, the first also encrypts replayed
+   * entries.
+   */
   readonly backupKeys?: readonly BackupKey[];
   /** Shared by all stores of a process. The caller closes the thread after closing the stores. */
   readonly thread?: SegmentThread;
@@ -343,7 +347,7 @@ function endSyntheticEntry(store: LsmStore, body: Uint8Array): void {
 
 async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promise<Opened> {
   const { folder, timers, clock, config, thread, backupKeys = [] } = options;
-  const nodeStorage = options.storage ?? {
+  const storageOptions = options.storage ?? {
     directory: DIRECTORY,
     label: LABEL,
     keyring: BackupKeyring.fromKeys(backupKeys),
@@ -353,7 +357,7 @@ async function openIn(options: ScratchStoreOptions, lock: DirectoryLock): Promis
   const store = await openLsmStore({
     disk,
     root: folder,
-    ...nodeStorage,
+    ...storageOptions,
     timers,
     clock,
     keys: KEY_RULES,

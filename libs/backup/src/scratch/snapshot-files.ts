@@ -1,6 +1,7 @@
 /**
- * Receives the files of a snapshot. Parts that are already on disk are not read again, so a restore
- * that was interrupted resumes.
+ * Receives the files of a snapshot. An interrupted restore resumes: a file's `received` bytes were
+ * on disk before this run, and are skipped. A power failure may have damaged them, so a resumed
+ * file that fails verification is downloaded once more from the start.
  */
 import type { ReceivedSnapshot } from '@kvstore/lsm';
 import { BackupError } from '../backup-error.ts';
@@ -25,13 +26,13 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
     for (const [fileIndex, { received: bytesOnDisk }] of snapshot.files.entries()) {
       await write(snapshot, fileIndex, read, bytesOnDisk);
       const isPreviousIntact = await verification;
-      if (!isPreviousIntact) await receiveAgain(snapshot, fileIndex - 1, read);
+      if (!isPreviousIntact) await retryOrThrow(snapshot, fileIndex - 1, read);
       verification = snapshot.finish(fileIndex);
       // Prevent an unhandled rejection, because `verification` may reject before it is awaited.
       verification.catch(() => undefined);
     }
     const isLastIntact = await verification;
-    if (!isLastIntact) await receiveAgain(snapshot, snapshot.files.length - 1, read);
+    if (!isLastIntact) await retryOrThrow(snapshot, snapshot.files.length - 1, read);
   } finally {
     // Leave no verification running after an error.
     await verification.catch(() => undefined);
@@ -39,11 +40,10 @@ export async function receiveFiles(snapshot: Incoming, read: ReadFile): Promise<
 }
 
 /**
- * Handles a file that failed verification. If its download was resumed, a power failure may have
- * damaged the earlier parts, so it is downloaded once more from the start. Otherwise, or if it
- * fails again, the backup is damaged.
+ * Handles a file that failed verification. Unless the file was resumed and a full download repairs
+ * it, the backup is damaged.
  */
-async function receiveAgain(snapshot: Incoming, fileIndex: number, read: ReadFile): Promise<void> {
+async function retryOrThrow(snapshot: Incoming, fileIndex: number, read: ReadFile): Promise<void> {
   const { sha256, received } = snapshot.files[fileIndex] as ReceivedSnapshot['files'][number];
   const wasResumed = received > 0;
   if (wasResumed) {

@@ -2,8 +2,10 @@
  * Finds where the archived log ends. The log is stored in files called pieces, and may have gaps.
  * A restore replays the log on top of a backup, and cannot cross a gap. So there are two ends. With
  * a backup at index 100 and the pieces 101–150 and 181–200:
- *   - `findResumePosition` returns 150, so that the archiver fills the gap.
- *   - `lastEntryOf` returns 200.
+ *   - `findResumePosition` returns 150, so that the archiver fills the gap. On the way, it deletes
+ *     damaged pieces at that end.
+ *   - `lastEntryOf` returns 200, so that the caller can check whether the archive belongs to this
+ *     node's log.
  */
 import { logIndex, type LogPosition } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -29,12 +31,12 @@ export async function findResumePosition(
   // from the oldest backup.
   const base = [newest, ...older].find(({ position }) => position.index <= reached);
   try {
-    return await archiveEnd(repository, base ?? older.at(-1) ?? newest);
+    return await trimmedEnd(repository, base ?? older.at(-1) ?? newest);
   } catch (error) {
     const code = error instanceof BackupError ? error.code : undefined;
     if (code !== 'WRONG_KEY' && code !== 'NEWER_FORMAT') throw error;
     // This service cannot read the older log, so continue from the newest backup.
-    return archiveEnd(repository, newest);
+    return trimmedEnd(repository, newest);
   }
 }
 
@@ -42,7 +44,7 @@ export async function findResumePosition(
  * Returns the end of the contiguous log after `backup`. Damaged pieces at the end are removed, so
  * that their entries are archived again.
  */
-async function archiveEnd(repository: Repository, backup: BackupPosition): Promise<LogPosition> {
+async function trimmedEnd(repository: Repository, backup: BackupPosition): Promise<LogPosition> {
   for (;;) {
     const last = await lastContiguousPiece(repository, backup);
     if (last === undefined) return backup.position;

@@ -25,7 +25,10 @@ export class ArchiveProgress {
    * one.
    */
   lastArchivedIndex: LogIndex | undefined;
-  /** Unlike `lastArchivedIndex`, this does not move back when archiving restarts at a gap. */
+  /**
+   * Unlike `lastArchivedIndex`, this does not move back when archiving restarts at a gap. `reset`
+   * leaves it too: the service clears it whenever it chooses a history.
+   */
   highestArchivedIndex = 0;
   readonly #options: ArchiveProgressOptions;
   readonly #lag: ArchiveLag;
@@ -65,8 +68,8 @@ export class ArchiveProgress {
 
   /**
    * Records the last archived entry. Returns true, and clears the archive's error, if the archive
-   * has advanced or caught up. A call without progress clears nothing: the position was merely read
-   * from the target, which may still refuse writes.
+   * has advanced or caught up. Otherwise the error stays: the position was merely read from the
+   * target, which may still refuse writes.
    */
   recordArchived(last: LogIndex): boolean {
     this.#lag.recordArchived(last, this.#options.clock.monotonicMs());
@@ -91,6 +94,10 @@ export class ArchiveProgress {
     if (!isTransient) runner.countFailure(error);
   }
 
+  /**
+   * Notices the start and end of a stall, for which neither `recordFailure` nor `recordArchived`
+   * may be called.
+   */
   tick(): void {
     this.#recordLatestMark();
     if (this.error !== undefined) this.#wasInterrupted = true;

@@ -1,8 +1,9 @@
 /**
  * Makes a backup when one is due or requested, has it verified, and then removes old ones.
  *
- * A backup that fell due while the service was down is made at startup. Unless verification is off,
- * old backups are removed only while the newest one is proven restorable.
+ * The service requests a history's first backup through `make`. From then on, `tick` follows the
+ * schedule. A backup that fell due while the service was down is made at startup. Unless
+ * verification is off, old backups are removed only while the newest one is proven restorable.
  *
  * The target is the folder or bucket that holds the backups. Within it, a history is a series of
  * backups with their archived log. This class works on the current history.
@@ -70,7 +71,10 @@ const OVERDUE_MS = 250;
 const VERIFY_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 3_600_000 };
 
 export class BackupCycle {
-  /** The last backup, whose time determines when the next is due. */
+  /**
+   * The last backup, whose time determines when the next is due. The service also sets it, once it
+   * has listed the target's backups.
+   */
   lastBackup: BackupRecord | undefined;
   /** Resolves when the verification and retention after the last backup have ended. */
   verificationAndRetention: Promise<void> = Promise.resolve();

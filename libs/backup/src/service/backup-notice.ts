@@ -1,6 +1,7 @@
 /**
  * The events that a backup service reports. A target is the folder or bucket that stores backups. A
- * history is one line of backups in it, with their archived log.
+ * history is one line of backups in it, with their archived log. A "copy" is the copying of backups
+ * to a second target, except in `copy-found`.
  */
 import type { RestoreState } from '@kvstore/contract';
 import type { BackupError } from '../backup-error.ts';
@@ -30,10 +31,7 @@ export type BackupNotice =
     }
   /** The history in use is gone or was claimed by another service, or it could not be continued. */
   | { readonly kind: 'history-lost'; readonly error: BackupError }
-  /**
-   * A clone of the cluster has begun a history of its own in the same target. In all other kinds,
-   * "copy" refers to copying backups to a second target.
-   */
+  /** A clone of the cluster has begun a history of its own in the same target. */
   | { readonly kind: 'copy-found'; readonly history: string }
   /** Ids of the backups that were added to the second target, and removed from it. */
   | {

@@ -11,6 +11,13 @@
  *   - A survey scans a target for restorable ranges.
  *   - A trial restores a backup only to compare it with the cluster.
  *
+ * There are three kinds of checks:
+ *   - `verify` runs a trial of one backup.
+ *   - A health check inspects a target without restoring anything. It runs periodically and after a
+ *     trial. Damage in the primary target starts a repair, which archives again or makes a new
+ *     backup.
+ *   - `verifyAll` covers both targets on request, and includes a trial and a health check.
+ *
  * `clock.wallMs` returns log time (the cluster's clock).
  */
 import { crash, type LogIndex, type Timer, type Timers } from '@kvstore/std';
@@ -74,7 +81,7 @@ const FORK_SCAN_MS = 30_000;
  *   - `#copier` copies to the second target.
  *   - `#primaryMonitor` and `#copyMonitor` track the restorable ranges of the two targets.
  *   - `#primaryHealth` checks the primary target.
- *   - `#repairer` runs that check, and repairs any fault.
+ *   - `#repairer` runs that check, and repairs any fault. The periodic check goes through it.
  *   - `#verifier` runs the full verification of `verifyAll`.
  */
 export class BackupService {
@@ -353,6 +360,7 @@ export class BackupService {
       ...options,
       requiredLogIndex: this.#archiveProgress.highestArchivedIndex,
     });
+    // The repairer itself calls this method. Its `run` then joins the run in progress.
     if (health.state.fault === undefined) return;
     this.#repairer?.run().catch(this.#options.onFatal);
     // Refresh the cached list, from which `#newestIntact` picks an undamaged backup.

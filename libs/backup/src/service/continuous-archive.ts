@@ -2,11 +2,12 @@
  * Continuously copies the cluster's log to the archive in the backup target. A `LogTail` reads the
  * committed entries, and a `LogHold` asks the cluster to retain them until they are archived.
  *
- * Archiving runs in rounds, each until a failure or a `restart`. A round continues the history (a
- * line of backups and their log) that `Histories` has chosen. The round starts where the archive
- * ends, even if a newer backup exists. The exception is a gap: if the cluster no longer has the
- * entry after the archive's end, the round starts from a backup that includes that entry. If no
- * backup includes it, a new one is made.
+ * Archiving runs in rounds. A round ends on a failure, on `restart`, or when a periodic check finds
+ * that the cluster was rolled back or another service has become the writer. A round continues the
+ * history (a line of backups and their log) that `Histories` has chosen. The round starts where the
+ * unbroken part of the archive ends, even if a newer backup exists. The exception is a gap: if the
+ * cluster no longer has the entry after the archive's end, the round starts from a backup that
+ * includes that entry. If no backup includes it, a new one is made.
  */
 import { backoffMs, type LogIndex, logIndex, type Timer, type Timers } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -97,8 +98,9 @@ export class ContinuousArchive {
   }
 
   /**
-   * Ends the current round. The next round starts at the first gap in the archive. If the current
-   * history was lost, that round continues the history that `Histories` chooses next.
+   * Ends the current round. The next round determines again where the unbroken part of the archive
+   * ends. If the current history was lost, that round continues the history that `Histories`
+   * chooses next.
    */
   restart(): void {
     this.#tail?.stop();

@@ -1,15 +1,18 @@
 /**
  * Chooses the history that this backup service writes to. A history is a series of backups and
  * their archived log. The service also holds the claim on the history: a record in the backup
- * target that names the history's only writer.
+ * target that names the history's only writer. The data directory keeps a copy, the "saved claim",
+ * by which a restarted service recognizes its own claim. A claim is not a lock: another service can
+ * take it, and this one then chooses again.
  *
  * A data directory that is copied or rolled back keeps the cluster's id, but its log diverges. So
  * one cluster can have several histories in a target, each in a folder of its own. The first
  * history has the id of the cluster, and later ones are called forks.
  *
- * Invariant: a history is continued only if its last entry is in the cluster's log. The exception
- * is a last entry that cannot be checked, because the cluster has compacted it away. Such a history
- * may be continued if no other service holds its claim.
+ * Invariant: a history that is not empty is continued only if its last entry is in the cluster's
+ * log. The exception is a last entry that cannot be checked, because it is unreadable or the
+ * cluster has compacted it away. Such a history may be continued if no other service holds its
+ * claim.
  */
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
@@ -90,7 +93,7 @@ export class Histories {
   #savedClaim: Promise<SavedClaim | undefined> | undefined;
   #choicePromise: Promise<History> | undefined;
   #current: History | undefined;
-  /** Why the last claim of this run was lost. */
+  /** Why the last claim was lost. Cleared once a history is chosen again. */
   #lostClaimError: BackupError | undefined;
   #lastReadForks: readonly Fork[] = [];
   /**

@@ -1,6 +1,6 @@
 /**
- * Runs the jobs of the backup service, and counts and reports their failures. A failed backup is
- * retried with backoff.
+ * Runs the jobs of the backup service, and counts and reports their failures. After a failed
+ * backup, `retryAtMs` tells the scheduler how long to back off.
  */
 import { backoffMs, type Clock } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -11,6 +11,7 @@ import type { JobKind, Jobs } from './jobs.ts';
 
 interface JobRunnerOptions {
   readonly jobs: Jobs;
+  /** In the backup service, `wallMs` returns log time. */
   readonly clock: Clock;
   /**
    * Returns the log time at which to retry a failed backup, given the earliest allowed time.
@@ -74,7 +75,6 @@ export class JobRunner {
    */
   #delayBackup(): number | undefined {
     const { clock, nextTryAtMs } = this.#options;
-    // In the backup service, `wallMs` returns log time.
     const nowMs = clock.wallMs();
     this.retryAtMs = nowMs + backoffMs(JOB_RETRY, this.#consecutiveFailures++);
     const atMs = nextTryAtMs(this.retryAtMs);

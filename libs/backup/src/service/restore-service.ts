@@ -1,9 +1,13 @@
 /**
  * Runs restores one at a time, and never concurrently with other backup jobs. A restore interrupted
- * by a shutdown resumes after the next start, but only in the cluster in which it began.
+ * by a shutdown resumes after the next start, but only in the cluster in which it began, within
+ * `RESUME_MS_MAX`, and if no other node has run the backup service since.
  *
  * A restore rebuilds the backed-up state in a temporary "scratch" store, and then writes its keys
  * to the cluster. The request and its progress are saved in a file, the checkpoint.
+ *
+ * The service starts in two steps: `load` reads the checkpoint, and `start` acts on it. Requests
+ * can arrive between the two.
  */
 import { join } from 'node:path';
 import type { LogClock } from '@kvstore/cluster-client';
@@ -128,8 +132,9 @@ export class RestoreService {
   }
 
   /**
-   * Resolves once the restore is running. Rejects with `BackupError` if it is refused early, before
-   * any change. Later outcomes appear in `state`.
+   * Queues a restore. Resolves once it is past its read-only phases, or after `REFUSAL_WAIT_MS`.
+   * Rejects with `BackupError` if the restore is refused by then, before any change. Later outcomes
+   * appear in `state`.
    */
   async restore(request: RestoreRequest): Promise<void> {
     const { clock, clusterId } = this.#options;

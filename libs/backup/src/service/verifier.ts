@@ -3,10 +3,16 @@
  * A destination holds backups, and an archive of the log entries after them. A verification proves
  * by a trial restore that the store could be rebuilt from these.
  *
+ * The service reports the result of each trial restore of the newest backup through
+ * `recordTrialResult`, also for trials that this class has not started. It polls `isRetryDue` to
+ * repeat a trial that could not run.
+ *
  * Invariant: a destination is reported as restorable only if all of these hold:
  *   1. Its stored objects are verified.
  *   2. It responds, and accepts writes to the archived log.
- *   3. Its verified log has everything committed before the last verification was requested.
+ *   3. Its verified log has everything committed before the last completed verification was
+ *      requested.
+ *   4. For the primary destination, no error has kept the latest verification from running.
  *
  * Removing old backups requires only condition 1. A destination that is out of space fails
  * condition 2, but must still be pruned.
@@ -145,7 +151,7 @@ export class Verifier {
     return this.#reportedHealth(health, target, health.error);
   }
 
-  /** Applies conditions 2 and 3 of the invariant to `health`, which covers condition 1. */
+  /** Applies conditions 2 to 4 of the invariant to `health`, which covers condition 1. */
   #reportedHealth(
     health: HealthState,
     target: BackupTarget,

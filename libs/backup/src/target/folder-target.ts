@@ -8,8 +8,8 @@
  *      links inside of it are not followed.
  *   3. The folder itself is never created. If it were, backups for an unmounted network drive would
  *      fill the underlying disk. For the same reason `MountGuard` refuses a bare mount point.
- *   4. A file system that hangs blocks at most one thread of the process, because all calls go
- *      through `FileCalls`, which runs one at a time.
+ *   4. Calls go through `FileCalls`, which runs one at a time, so that a file system that hangs
+ *      blocks only one thread of the process. The exception is a last attempt to close a file.
  */
 import { constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, rename, stat, unlink } from 'node:fs/promises';
@@ -36,6 +36,10 @@ export class FolderTarget implements BackupTarget {
   readonly #root: string;
   readonly #unfinished: UnfinishedFiles;
   readonly #mountGuard: MountGuard | undefined;
+  /**
+   * Mostly used through `#runFileCall`, which turns any error into a `BackupError`. Used directly
+   * where an error such as ENOENT needs its own handling.
+   */
   readonly #calls = new FileCalls();
 
   constructor(folder: string, mount?: MountGuardOptions) {

@@ -3,7 +3,8 @@
  * `umount`. Backups there would fill the underlying disk, and be hidden by the next `mount`.
  *
  * A directory that has no backups and nothing mounted on it is refused in two cases:
- *   - This process has used a different directory at the same path.
+ *   - This process has used a different directory at the same path, and has not found the path
+ *     missing since.
  *   - A file system was mounted at this path when it was last used. A state file remembers that
  *     across restarts.
  */
@@ -36,8 +37,8 @@ export class MountGuard {
 
   /**
    * Called when the folder is missing. Unmounting would have left the mount point, so the folder
-   * was deleted. A directory that appears here later was created on purpose, and does not count as
-   * a replacement.
+   * was deleted. A directory that appears here later was created on purpose, and is not refused
+   * merely for being a different one.
    */
   recordMissing(): void {
     this.#inUse = undefined;

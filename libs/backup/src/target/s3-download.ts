@@ -1,5 +1,6 @@
 /**
- * Downloads an object, resuming on a new connection if the current one breaks.
+ * Downloads an object, resuming on a new connection if the current one breaks. Only a broken body
+ * is retried here, because the SDK retries a failed request itself.
  *
  * Invariant: the stream yields the bytes of one object, in order and up to its end. It fails if the
  * object is replaced meanwhile, or the server sends the wrong range.

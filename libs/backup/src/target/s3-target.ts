@@ -3,9 +3,12 @@
  *
  * Invariants
  *   1. An object is complete or absent: it appears only once its last part is accepted. An upload
- *      that fails is aborted; one whose process was killed is removed a day later.
+ *      that fails is aborted; one whose process was killed is removed by a later `put`, once it is
+ *      a day old.
  *   2. At most four parts of an object are in memory.
  *   3. Every request has a timeout and a limited number of attempts.
+ *   4. A listing that is unsorted or does not advance is an error, because it may omit a backup.
+ *      Pruning would then take that backup's files for unused, and delete them.
  */
 import { Readable } from 'node:stream';
 import { BackupError } from '../backup-error.ts';
@@ -71,6 +74,7 @@ class S3Target implements BackupTarget {
     // If the path is in a folder, remove the uploads that killed processes left there (invariant
     // 1). `clean` does nothing unless a scan is due.
     if (restOfPath.length > 0) await this.#abandonedUploads.clean(`${this.#prefix}${folder}/`);
+    // Remember an error from reading `chunks`, to distinguish it from an S3 error below.
     let sourceFailure: unknown;
     async function* source(): AsyncGenerator<Uint8Array> {
       try {
@@ -179,10 +183,6 @@ class S3Target implements BackupTarget {
     }
   }
 
-  /**
-   * A bad listing is an error, because it may omit a backup. Pruning would then take that backup's
-   * files for unused, and delete them.
-   */
   #badListingError(reason: string): BackupError {
     const remedy = 'Use a general purpose bucket, and a server that lists as S3 does.';
     return new BackupError('TARGET_INVALID', `${this.name}: ${reason}`, remedy);
