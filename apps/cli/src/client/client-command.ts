@@ -1,4 +1,7 @@
-/** A command that talks to a store, and its help text. */
+/**
+ * Defines a command that talks to a store, builds its help text, and runs it: `runClientCommand`
+ * checks the command line and opens the session.
+ */
 import { declarationTexts, operationNames, operationOf } from '@kvstore/api';
 import {
   type Arguments,
@@ -20,7 +23,10 @@ export type ApiOperation = (typeof API_OPERATIONS)[number];
 export interface ClientCommand {
   /** One word, or two: `member list`. */
   readonly name: string;
-  /** The arguments after the command name: `KEY [BY]`, `KEY…`, `NAME -- COMMAND`. */
+  /**
+   * The arguments after the command name: `KEY [BY]`, `KEY…`, `NAME -- COMMAND`. The words after
+   * `--` are a child program. The command line is checked against this text.
+   */
   readonly usage: string;
   /**
    * The API operations that the command calls. The help text defaults to the comment on the first

@@ -20,7 +20,11 @@ export class JsonError extends Error {
 }
 
 export interface ScanOptions {
-  /** Also reject what `JSON.parse` would lose: duplicate member names, and numbers that it would round. */
+  /**
+   * Also reject what `JSON.parse` would lose: duplicate member names, and numbers that it would
+   * round. Numbers inside a member named `json` are exempt. In an API request, that member holds a
+   * value to store, which is sent with all its digits.
+   */
   readonly refusesLoss?: boolean;
   /**
    * With `refusesLoss`, still accept integers of any length. Use this if the receiver of the JSON
@@ -33,10 +37,7 @@ export class JsonScanner {
   readonly #text: string;
   readonly #refusesLoss: boolean;
   readonly #keepsIntegers: boolean;
-  /**
-   * Whether the scanner is inside a member named `json`. In an API request, that member holds a
-   * value to store. Its numbers are sent with all their digits, so they need no check for rounding.
-   */
+  /** Whether the scanner is inside a member named `json`, at any depth. */
   #isInJsonMember = false;
   /** The index of the next character to read. */
   offset = 0;

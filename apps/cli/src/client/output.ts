@@ -1,6 +1,6 @@
 /**
- * Command output: JSON lines for programs, a table for people, or raw bytes. Control characters are
- * never written to a terminal.
+ * Command output: JSON lines for programs, a table for people, or raw bytes. Control characters in
+ * the data are escaped on a terminal, apart from line breaks and tabs.
  */
 import { once } from 'node:events';
 import { UsageError } from '@kvstore/config';

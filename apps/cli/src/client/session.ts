@@ -50,8 +50,8 @@ export class Session {
   readonly output: Output;
   readonly namespace: string;
   /**
-   * Rejects when nothing listens at any address: a user should not wait for a server that was never
-   * started.
+   * Rejects if no address has ever answered, and each has no server or a refused certificate: a
+   * user should not wait for a server that was never started. Never rejects with `--timeout`.
    */
   readonly rejectsIfUnreachable: Promise<never>;
   readonly #endpoints: readonly string[];

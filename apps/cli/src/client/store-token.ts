@@ -1,6 +1,7 @@
 /**
  * The credentials of a command: a token, or a user name and password. They are read from files
- * named by the user or by the store's configuration.
+ * named by the user or by the store's configuration. A password may also be in an environment
+ * variable.
  */
 import { readFile } from 'node:fs/promises';
 import type { Arguments } from '@kvstore/config';
@@ -15,8 +16,9 @@ import { ExitCode } from './exit-codes.ts';
 const VARIABLES = ['KVSTORE_TOKEN_FILE', 'KVSTORE_AUTH_TOKEN_FILE'];
 
 /**
- * Returns undefined if there are no credentials. Command-line options take precedence over
- * environment variables.
+ * Returns a function that reads the token, or Basic credentials, which the client accepts in place
+ * of a token. Returns undefined if there are no credentials. Command-line options take precedence
+ * over environment variables.
  */
 export function tokenSource(given: Pick<Arguments, 'text'>): (() => Promise<string>) | undefined {
   const path = given.text('token-file');
@@ -34,7 +36,6 @@ function readVariable(name: string): string | undefined {
   return process.env[name] || undefined;
 }
 
-/** Builds Basic credentials, which the client accepts in place of a token. */
 function basicCredentials(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
 }

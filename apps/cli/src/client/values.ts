@@ -1,4 +1,8 @@
-/** Values on a command line: literal text, `-` for standard input, `@FILE` for a file, `@@…` for a text that begins with @. */
+/**
+ * Values on a command line: literal text, `-` for standard input, `@FILE` for a file, `@@…` for a
+ * text that begins with @. Also validates JSON arguments, and decompresses stored values for
+ * output.
+ */
 import { UsageError } from '@kvstore/config';
 import { CommandError } from '../command-error.ts';
 import { createReadStream } from 'node:fs';
@@ -96,8 +100,9 @@ export async function decompressedBytes(entry: Entry): Promise<Uint8Array> {
 }
 
 /**
- * Like `decompressedBytes`, but streams a value of any size in parts. If the reply omitted the value as
- * too large, it is fetched from the store.
+ * Like `decompressedBytes`, but yields parts, so the decompressed size is unlimited. Only the
+ * compressed bytes are read whole. If the reply omitted the value as too large, it is fetched from
+ * the store.
  */
 export async function* decompressedStream(entry: Entry): AsyncGenerator<Uint8Array, void> {
   const stream = entry.stream() as unknown as AsyncIterable<Buffer, void>;

@@ -7,7 +7,8 @@
  *   secrets/tls/                   the certificate authority, and a client certificate
  *   10.0.0.1/                      the files for /etc/kvstore on that machine
  *
- * The code for a cluster without NATS is in the folder `secure`.
+ * That is the output for a cluster on NATS, which this file writes. `--secure` chooses the other
+ * kind of cluster, without NATS. Its code is in the folder `secure`.
  */
 import { join } from 'node:path';
 import {

@@ -16,7 +16,9 @@ export interface NatsPlan {
   readonly natsPort: number;
   /** The port on which the nats-servers connect to each other. */
   readonly routePort: number;
-  /** The founding nodes. The list never changes. */
+  /**
+   * The founding nodes. The list is empty in a new plan. The first assignments fill it for good.
+   */
   readonly founders: readonly string[];
   /** The address of each node, in the order in which they were added. */
   readonly nodes: Readonly<Record<string, string>>;
@@ -54,9 +56,9 @@ const INITIAL_SIZES: readonly number[] = [1, 3, 5, 7];
  * Applies assignments such as `node-4=10.0.0.4`. Throws a one-line `UsageError` that says what to
  * correct.
  */
-export function withAssignments(machines: NatsPlan, words: readonly string[]): NatsPlan {
-  const nodes = { ...machines.nodes };
-  const gateways = { ...machines.gateways };
+export function withAssignments(plan: NatsPlan, words: readonly string[]): NatsPlan {
+  const nodes = { ...plan.nodes };
+  const gateways = { ...plan.gateways };
   for (const word of words) {
     const [name = '', address = '', ...more] = word.split('=');
     const kind = PROCESS_NAME.exec(name)?.[1];
@@ -66,7 +68,7 @@ export function withAssignments(machines: NatsPlan, words: readonly string[]): N
     if (words.some((other) => other !== word && other.startsWith(`${name}=`))) {
       throw new UsageError(`${name} is named twice, with different addresses`);
     }
-    if (machines.gone.includes(name)) {
+    if (plan.gone.includes(name)) {
       throw new UsageError(
         `${name} has left the cluster permanently: give the new node a new name`,
       );
@@ -74,29 +76,29 @@ export function withAssignments(machines: NatsPlan, words: readonly string[]): N
     if (kind === 'node') nodes[name] = address;
     else gateways[name] = address;
   }
-  const isNew = machines.founders.length === 0;
-  const founders = isNew ? Object.keys(nodes) : machines.founders;
+  const isNew = plan.founders.length === 0;
+  const founders = isNew ? Object.keys(nodes) : plan.founders;
   if (!INITIAL_SIZES.includes(founders.length)) {
     throw new UsageError(`a cluster begins with 1, 3, 5 or 7 nodes, not ${founders.length}`);
   }
-  return validated({ ...machines, founders, nodes, gateways });
+  return validated({ ...plan, founders, nodes, gateways });
 }
 
 /** Removes the named nodes and gateways. */
-export function withoutMachines(machines: NatsPlan, names: readonly string[]): NatsPlan {
-  const known = [...Object.keys(machines.nodes), ...Object.keys(machines.gateways)];
+export function withoutMachines(plan: NatsPlan, names: readonly string[]): NatsPlan {
+  const known = [...Object.keys(plan.nodes), ...Object.keys(plan.gateways)];
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
     throw new UsageError(`there is no ${unknown}; the cluster has ${known.join(', ')}`);
   }
   const remaining = (all: Readonly<Record<string, string>>) =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !names.includes(name)));
-  const gone = names.filter((name) => name in machines.nodes);
+  const gone = names.filter((name) => name in plan.nodes);
   return {
-    ...machines,
-    nodes: remaining(machines.nodes),
-    gateways: remaining(machines.gateways),
-    gone: [...machines.gone, ...gone],
+    ...plan,
+    nodes: remaining(plan.nodes),
+    gateways: remaining(plan.gateways),
+    gone: [...plan.gone, ...gone],
   };
 }
 
@@ -120,9 +122,9 @@ export function machinesOf({ nodes, gateways, backup }: NatsPlan): readonly Mach
   }));
 }
 
-function validated(machines: NatsPlan): NatsPlan {
-  const all = machinesOf(machines);
-  const { backup, natsPort, routePort } = machines;
+function validated(plan: NatsPlan): NatsPlan {
+  const all = machinesOf(plan);
+  const { backup, natsPort, routePort } = plan;
   if (natsPort === routePort) {
     throw new UsageError(`--nats-port and --route-port are both ${natsPort}: they must differ`);
   }
@@ -143,5 +145,5 @@ function validated(machines: NatsPlan): NatsPlan {
       );
     }
   }
-  return machines;
+  return plan;
 }

@@ -1,6 +1,9 @@
 /**
  * `audit verify`: checks audit files against the audit key, and against the anchors (checkpoints of
  * each record chain) saved in the store.
+ *
+ * A gateway without an audit key uses the cluster secret. `kvstore recover` replaces that secret
+ * and saves the former one next to it, so such files are used as keys too.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -88,8 +91,8 @@ async function printVerdict(verdict: Verdict, { output }: Session): Promise<void
 
 function keyFilesOf(given: Arguments): readonly string[] {
   if (given.has('audit-key-file')) return given.all('audit-key-file');
-  const keyPaths = process.env['KVSTORE_AUDIT_KEY_FILE'];
-  if (keyPaths) return [keyPaths];
+  const keyPath = process.env['KVSTORE_AUDIT_KEY_FILE'];
+  if (keyPath) return [keyPath];
   throw new UsageError(
     '--audit-key-file is missing: pass audit.key_file or, if that is not set, the cluster secret, such as data/cluster-secret',
   );

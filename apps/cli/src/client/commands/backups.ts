@@ -2,7 +2,9 @@
  * Backup commands. The service works asynchronously, so they poll for the result.
  *
  * The service's status describes the primary destination. The status's field `copy` describes the
- * second destination, if there is one. A `trouble` is an error with its remedy.
+ * second destination, if there is one. A `trouble` is an error with its remedy. Each destination
+ * has two places for one: its own `trouble`, and the one in its `health`, which holds the results
+ * of verifying that destination.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandError } from '../../command-error.ts';
@@ -100,6 +102,7 @@ const verify: ClientCommand = {
       session,
       (entries) =>
         entries.find((each) => each.id === id && each.verified_at !== previouslyVerifiedAt),
+      // A failed verification starts a repair, which may clear the error before the next poll.
       (after) => damageRepairedSince(health, after),
     );
     await session.output.printRows([rowOf(verified)]);

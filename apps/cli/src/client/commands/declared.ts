@@ -1,8 +1,8 @@
 /**
  * Generates a CLI command for each API operation that has no hand-written command: `MemberAdd`
  * becomes `kvstore member add NODE`. Request fields that are required or appear in the REST path
- * become positional arguments, and all other fields become options. The help text comes from the
- * comments on the operation's declaration in `proto/`.
+ * become positional arguments, and the others become options, except those that the client sets
+ * itself. The help text comes from the comments on the operation's declaration in `proto/`.
  */
 import { enumChoices, type FieldSchema, type Operation, operationOf } from '@kvstore/api';
 import type { OperationName } from '@kvstore/client';

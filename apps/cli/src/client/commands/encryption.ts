@@ -1,6 +1,9 @@
 /**
  * Commands for encryption at rest. The members reseal (re-encrypt their data with the current
  * master key) in the background, so `reseal` polls for the result.
+ *
+ * The status lists each process (`part` is consensus or storage). A process that did not answer is
+ * listed without `plaintext_bytes`, and its master key is unknown.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sizeText } from '@kvstore/std';
@@ -67,8 +70,6 @@ export const encryptionCommands: readonly ClientCommand[] = [status, reseal];
 
 async function show({ output }: Session, state: Encryption): Promise<void> {
   if (output.isJson) return output.printJson(state);
-  // One row per process, where `part` is consensus or storage. A process without `plaintext_bytes`
-  // did not answer, so its master key is unknown.
   await output.printRows(
     state.processes.map(({ node, part, master_key, plaintext_bytes, encrypted = [], ...more }) => ({
       node,
@@ -90,7 +91,6 @@ async function show({ output }: Session, state: Encryption): Promise<void> {
 
 function verdictOf({ enabled, complete, processes }: Encryption): string {
   if (enabled !== true) return 'Encryption at rest is off.';
-  // A process that did not answer is listed without `plaintext_bytes`.
   const answered = processes.filter(({ plaintext_bytes }) => plaintext_bytes !== undefined);
   if (answered.some(({ master_key }) => master_key === undefined)) {
     return 'A member has no master key, and stores data in plain text: restart it with the key, then run `kvstore encryption reseal`.';

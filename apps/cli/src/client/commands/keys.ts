@@ -67,8 +67,9 @@ const get: ClientCommand = {
       }
       return;
     }
-    // JSON output includes large values, because the keys were requested by name. A table shows
-    // only their size.
+    // JSON output includes large values, because the keys were requested by name. Other output
+    // omits them here: a table shows only their size, and the value of a single key is streamed
+    // below.
     const entries = await kv.getMany(given.words, { ...options, omitLarge: !output.isJson });
     const found = entries.filter((entry) => entry !== undefined);
     const [first] = found;
@@ -137,7 +138,7 @@ const put: ClientCommand = {
       }),
     );
     // The keys whose values look like JSON but were written without a content type. The writes
-    // below collect them, so that the hint is printed only once.
+    // below collect them, so that one hint about --json is printed for all of them.
     const jsonLikeKeys: string[] = [];
     const written = await Promise.allSettled(
       keys.map(async (key, i): Promise<Row> => {

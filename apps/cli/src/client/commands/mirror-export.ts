@@ -2,6 +2,9 @@
  * Produces the lines of `mirror export`. After a failover, the former primary (the demoted region)
  * may hold writes that never reached its standby. The command prints that region's last writes. A
  * demoted region serves only past revisions, so every read here specifies a revision.
+ *
+ * The writes come from the change feed. Its pages omit large values, so each of those takes a
+ * second request.
  */
 import { type KvClient, KvError, type ReplyOf } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
@@ -34,8 +37,8 @@ export async function* changesFrom(kv: KvClient, from: number): AsyncGenerator<R
 }
 
 /**
- * The change feed omits large values. This function fetches the value if it was omitted. `after` is
- * the feed's cursor just before the change.
+ * Fetches the value if the feed's page omitted it: from a listing, or by asking the feed for that
+ * one change with `large_value`. `after` is the feed's cursor just before the change.
  */
 async function withLargeValue(kv: KvClient, change: Change, after: string): Promise<Row> {
   const { omitted_bytes: omitted, ...others } = change;

@@ -1,4 +1,7 @@
-/** Commands that show and change the mirror role of a store. */
+/**
+ * Commands that show and change the mirror role of a store, and export the writes that a demoted
+ * store may lose.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvError, type ReplyOf } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
@@ -12,7 +15,10 @@ import { changesFrom } from './mirror-export.ts';
 type Mirror = NonNullable<ReplyOf<'MirrorStatus'>['mirror']>;
 
 const POLL_MS = 250;
-/** The status fields that are left out when the output format is a table. */
+/**
+ * The status fields that are left out when the output format is a table. `printMirror` prints
+ * `detail` and `plan` separately.
+ */
 const HIDDEN_FIELDS = new Set([
   'detail',
   'plan',

@@ -57,8 +57,8 @@ const list: ClientCommand = {
   },
 };
 
-const singleSinkCommand = (name: string, operation: 'SinkGet' | 'SinkPause'): ClientCommand => ({
-  name,
+const singleSinkCommand = (command: string, operation: 'SinkGet' | 'SinkPause'): ClientCommand => ({
+  name: command,
   usage: 'NAME',
   operations: [operation],
   async run(session, { words: [name = ''] }) {

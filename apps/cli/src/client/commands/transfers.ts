@@ -1,4 +1,15 @@
-/** Export and import of keys, including dumps of other stores. */
+/**
+ * Export and import of keys, including dumps of other stores.
+ *
+ * An import reads one of two kinds of input:
+ *   - a dump, which lists keys with their values (`addFromDump`)
+ *   - CSV rows or JSON objects, each stored under the key in its `--key-column` (`addByKeyColumn`)
+ *
+ * The whole input is validated before the first write, except for a dump from a pipe.
+ *
+ * Times to live are measured by `StoreClock`. If that cannot get the store's time, it uses this
+ * machine's (`isLocal`).
+ */
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import type { Entry } from '@kvstore/client';
@@ -49,6 +60,8 @@ const exportKeys: ClientCommand = {
     const progress = new Progress('keys', args.has('progress'));
     let leasedCount = 0;
     const clock = new StoreClock(kv);
+    // The store lists no expired keys at its current revision. So if a key looks expired by this
+    // machine's clock, that clock is ahead.
     let sawExpiredKey = false;
     const readOptions = revision === undefined ? {} : { revision };
     const verifiedUtf8Keys = new Set<string>();
@@ -77,8 +90,6 @@ const exportKeys: ClientCommand = {
     await output.printJsonLines(exportLines(), (line) => line);
     progress.end();
     if (leasedCount > 0) notice(`left out ${leasedCount} keys with a lease`);
-    // The store lists no expired keys at its current revision. If this machine's clock had to stand
-    // in for the store's, and a key looks expired by it, that clock is ahead.
     if (sawExpiredKey && clock.isLocal && revision === undefined) notice(CLOCK_AHEAD_NOTICE);
   },
 };
@@ -161,7 +172,7 @@ const importKeys: ClientCommand = {
   async run({ kv, output, namespace }, args) {
     const [path = ''] = args.words;
     // The options for an import by `--key-column`, or undefined if the file is a dump of keys.
-    const records = recordOptionsOf(args);
+    const keyColumnOptions = recordOptionsOf(args);
     const format = choiceOf(args, 'format', FORMATS);
     const clock = new StoreClock(args.has('dry-run') ? undefined : kv);
     const target = {
@@ -171,9 +182,9 @@ const importKeys: ClientCommand = {
       isNamespaceGiven: args.has('namespace') || Boolean(process.env['KVSTORE_NAMESPACE']),
     };
     const readInto = (receiver: RecordReceiver): Promise<void> =>
-      records === undefined
+      keyColumnOptions === undefined
         ? addFromDump(path, format, target, receiver)
-        : addByKeyColumn(path, records, target, receiver);
+        : addByKeyColumn(path, keyColumnOptions, target, receiver);
     if (args.has('dry-run')) {
       const dryRun = new DryRun();
       await readInto(dryRun);
@@ -219,7 +230,8 @@ async function addFromDump(
   try {
     for await (const record of validateRecords(file.records(), target)) await writer.add(record);
   } catch (error) {
-    // In a line-based format, the lines before the bad one are still written.
+    // A pipe had no first pass, so a bad record shows only here. In a line-based format, the lines
+    // before the bad one are still written.
     if (file.isLineBased) await writer.flush?.();
     throw error;
   }

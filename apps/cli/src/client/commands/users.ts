@@ -10,7 +10,7 @@ import type { Row } from '../output.ts';
 import { readText } from '../store-token.ts';
 import { namespaceArgument } from './quotas.ts';
 
-const LIMIT_OPTIONS = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
+const USER_LIMIT_OPTIONS = ['requests-per-second', 'bytes-per-second', 'watches'] as const;
 
 /** The namespace is a positional argument, like a user name. The default is `--namespace`. */
 const setLimit: ClientCommand = {
@@ -82,7 +82,7 @@ const setUser: ClientCommand = {
     if (file !== undefined && method !== 'password') {
       throw conflictingOptionsError('--new-password-file', `--method ${method}`);
     }
-    const limits = LIMIT_OPTIONS.map((name) => [
+    const limits = USER_LIMIT_OPTIONS.map((name) => [
       name.replaceAll('-', '_'),
       given.number(name) ?? 0,
     ]);

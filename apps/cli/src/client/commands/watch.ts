@@ -1,4 +1,8 @@
-/** `kvstore watch`: prints each change, or starts a program for it. */
+/**
+ * `kvstore watch`: prints each change, or starts a program for it.
+ *
+ * The command that watches an index query shares `DELIVERY_OPTIONS` and `createWatchRunner`.
+ */
 import type { KeyRange, KvClient, WatchEvent, WatchOptions } from '@kvstore/client';
 import type { Arguments, Options } from '@kvstore/config';
 import { notice } from '../../terminal.ts';

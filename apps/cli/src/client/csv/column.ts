@@ -1,10 +1,11 @@
 /**
- * One column of a CSV file. The column has a single JSON type: number if all its cells are numbers,
- * boolean if all are booleans, and otherwise text.
+ * One column of a CSV file. The column has a single JSON type. Unless an option gives it, the type
+ * is number if all its cells are numbers, boolean if all are booleans, and otherwise text.
  *
  * The file is therefore read twice. The first pass calls `examineRow` to detect the type, and the
- * second calls `toJsonMember`. The detection is a guess, so the warnings name a doubtful cell and
- * the option that settles the doubt.
+ * second calls `toJsonMember`. The detection is cautious: a cell such as `007` can be read as a
+ * number (`isNumber`), but is detected as text (`typeOf`). The type is still a guess, so the
+ * warnings name a doubtful cell and the option that settles the doubt.
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';
@@ -24,7 +25,7 @@ import { formatOption, type CsvOptions, type DecimalMark } from './options.ts';
 
 export interface CellOptions extends CsvOptions {
   readonly separator: string;
-  /** Cells that count as empty. */
+  /** Cells that count as empty. In a column of numbers, so does any equal number. */
   readonly missing?: readonly string[] | undefined;
   /** Units, such as `kg`, that are stripped from cells so that they can be read as numbers. */
   readonly units?: readonly string[] | undefined;

@@ -2,6 +2,9 @@
  * Reads the rows of a CSV file, a chunk at a time. The start of the file can be previewed with each
  * candidate separator, so that the caller can detect the separator and the line on which the table
  * begins. Empty rows are skipped, and spaces outside of quotes are trimmed.
+ *
+ * After `CsvFile` come the helpers with which callers examine rows: they check a row's width,
+ * recognize headers and borders, and find columns.
  */
 import { Limits } from '@kvstore/contract';
 import { CsvError, type Options, parse } from 'csv-parse';
@@ -115,7 +118,7 @@ export class CsvFile {
   async *#parse(
     separator: string,
     firstLine: number,
-    options: Options,
+    parserOptions: Options,
     quoteTracker?: QuoteTracker,
   ): AsyncGenerator<readonly Row[], void> {
     const { quote, cellsMax, skipFooter = 0 } = this.#csvOptions;
@@ -124,7 +127,7 @@ export class CsvFile {
     const takeRows = () => rows.splice(0, rows.length - skipFooter);
     let line = firstLine;
     const parser = parse({
-      ...options,
+      ...parserOptions,
       delimiter: separator,
       quote: hasQuoting(this.#csvOptions) ? '"' : null,
       escape: quote === 'backslash' ? '\\' : '"',

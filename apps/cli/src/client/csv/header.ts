@@ -1,4 +1,12 @@
-/** Finds the header row of a CSV file, or builds the header from the options. */
+/**
+ * Finds the header row of a CSV file, or builds the header from the options. The header is
+ * recognized by the name of the key column, since titles may precede it. Finding it also decides
+ * the separator.
+ *
+ * A header may leave its first column unnamed, with an empty cell or with one cell fewer than the
+ * rows. `--first-column` names that column. If it is the key column, the header is recognized by
+ * that gap instead.
+ */
 import { UsageError } from '@kvstore/config';
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';

@@ -1,6 +1,6 @@
 /**
  * Parses numbers with a decimal point or a decimal comma. The decimal mark is detected for a whole
- * column.
+ * column. Also recognizes units, and the markers that stand for a missing number.
  */
 import { Unreadable } from '../import/imported.ts';
 import { quoted } from '../json-scanner.ts';

@@ -1,4 +1,10 @@
-/** Writes changes to the store in order, in transactions that fit the store's limits. */
+/**
+ * Writes changes to the store in order, in transactions that fit the store's limits.
+ *
+ * A batch keeps only the last change of each key, and all its changes share one revision. That does
+ * not suit a "contender", a key that queues for an etcd lock or election, because its create
+ * revision is its place in the queue. So a contender ends its batch.
+ */
 import { RequestTooLargeError } from './connection.ts';
 import { type Change, isContender, keyBytes } from './keys.ts';
 import type { LeaseCopies } from './leases.ts';
@@ -27,10 +33,9 @@ export class BatchWriter {
     if (problem !== undefined) throw limitExceededError(problem);
     const bytes = key.length + (entry?.value.length ?? 0);
     const isFull = this.#batch.size === BATCH.keys || this.#bytes + bytes > BATCH.bytes;
-    // A contender is a key that queues for an etcd lock or election. Its create revision is its
-    // place in the queue. If a contender is deleted and then put again, the delete must be flushed
-    // first, because the batch keeps only the last change of each key. Without the delete, the key
-    // would keep its old create revision, and so its old place.
+    // If a contender is deleted and then put again, the delete must be flushed first, because the
+    // batch keeps only the last change of each key. Without the delete, the key would keep its old
+    // create revision, and so its old place.
     const isLockContender = entry !== undefined && isContender(entry);
     if (isFull || (isLockContender && this.#batch.has(key))) await this.flush();
     // Copy the value, because it is a view that would keep a whole response in memory.

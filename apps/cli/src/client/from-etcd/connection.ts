@@ -2,6 +2,9 @@
  * A gRPC client of etcd's API, for either side of an import: the source etcd, or the etcd port of
  * the target store. A call that fails for a transient reason is retried at the next endpoint, so
  * every call must be safe to repeat.
+ *
+ * Until a first call has succeeded, the addresses may be wrong, so each endpoint is tried only
+ * once. After that, calls are retried until their timeout.
  */
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -162,8 +165,6 @@ export class Connection {
         return result;
       } catch (error) {
         if (!isGrpcError(error)) throw error;
-        // If this side has never answered, its address may be wrong, so try each endpoint only
-        // once. Otherwise retry until the timeout.
         const mayRetry = this.#hasAnswered
           ? performance.now() - progressAt < this.#options.timeoutMs
           : failures < this.#clients.length;

@@ -46,8 +46,9 @@ export class EtcdCopy {
     report: Report,
   ): Promise<EtcdCopy> {
     const { source, target } = sides;
-    // This call changes nothing. Only KVStore implements it, so the import fails here if the user
-    // has swapped the addresses of source and target.
+    // `CheckImport` changes nothing. It is called three times: without arguments, for the revision,
+    // and for the size. Only KVStore implements it, so the import fails here if the user has
+    // swapped the addresses of source and target.
     await target.call('CheckImport', {});
     const { cluster, revision, marker: markerInSource } = await currentState(source);
     if (await isKvStore(source)) {
@@ -152,8 +153,8 @@ export class EtcdCopy {
   }
 
   /**
-   * Compacts the history to hide the intermediate states of the copy, and removes the marker.
-   * Returns the revision of the store.
+   * Compacts the store's history to hide the intermediate states of the copy, and removes the
+   * marker. Returns the revision of the store.
    */
   async finish(): Promise<number> {
     const { revision } = await currentState(this.#target);

@@ -2,6 +2,8 @@
  * Replays etcd's changes through a watch, up to its current revision. Every etcd revision has at
  * least one change, so a watch on all keys is sure to receive events of the current revision. They
  * mark the end of the replay.
+ *
+ * `findWrittenKey` uses a replay to check whether clients have written to etcd since a revision.
  */
 import { EventType } from '@kvstore/features/etcd/api';
 import type { Connection } from './connection.ts';
@@ -14,7 +16,7 @@ interface Replay {
   readonly after: number;
   /**
    * Whether to fetch each key's state before the change. If false, `onChange` always gets
-   * `NO_LEASE` as `previousLease`.
+   * 0 (no lease) as `previousLease`.
    */
   readonly withPrevious: boolean;
   /** After a reconnect, this callback may receive the first changes of a revision again. */

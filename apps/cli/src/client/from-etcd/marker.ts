@@ -1,6 +1,7 @@
 /**
  * The marker is a key in KVStore that exists while an import from etcd is unfinished. Every
- * transaction of the import checks the marker's revision and rewrites the marker.
+ * transaction of the import checks the marker's revision and rewrites the marker. Its value is the
+ * etcd cluster's id, a space, and a random part that differs for each write.
  *
  * Invariants
  *   1. A write that is retried or delayed is applied at most once, and never after a later one.

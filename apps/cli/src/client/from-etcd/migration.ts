@@ -1,7 +1,8 @@
 /**
  * Moves the keys of a running etcd to KVStore (the two "sides"), in three phases:
- *   1. Copy all keys. `#withCompleteCopy` does that before the first step, and again whenever
- *      history that a step needs has been compacted.
+ *   1. Copy all keys. This phase has no public method. Each step of the other two phases runs in
+ *      `#withCompleteCopy`, which copies before the first step, and again whenever history that a
+ *      step needs has been compacted.
  *   2. `follow` (optional): copy changes until the user has stopped the programs that use etcd.
  *   3. `handOver`: check that both sides are equal, so that the programs can switch.
  */

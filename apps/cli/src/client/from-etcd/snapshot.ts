@@ -2,6 +2,9 @@
  * Reads the keys of etcd or of the store at one revision, in bounded memory. etcd limits a page by
  * its number of keys, not by its size. So keys are listed without values, and values are read in
  * pages whose key count adapts to the size of the values.
+ *
+ * The steps are: `list` yields the keys, `inGroups` divides them into groups, and `read` fetches
+ * the values of one group, in as many pages as needed.
  */
 import { type Connection, PageTooLargeError } from './connection.ts';
 import { type Entry, entryOf, keyBytes, MARKER_KEY } from './keys.ts';

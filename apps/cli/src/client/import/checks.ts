@@ -77,6 +77,7 @@ function isOlderVersion(record: Imported, other: Imported): boolean {
 
 function limitViolationOf(record: Imported): Failure | undefined {
   const { place, key, value, contentType, contentEncoding, tags = {} } = record;
+  // A few records can be written only in a transaction, which has a lower limit for values.
   const max = needsTransaction(record) ? Limits.inlineBytesMax : Limits.valueBytesMax;
   if (value.length > max) {
     return failure('VALUE_TOO_LARGE', `The value has ${value.length} bytes, the limit is ${max}.`);

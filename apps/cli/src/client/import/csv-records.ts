@@ -197,8 +197,8 @@ function defaultColumnIndexes(header: Row, { cellsMax }: RecordOptions): readonl
 }
 
 /**
- * Returns the index of the key column, which is given by name or position. Throws if a later column
- * has the same name.
+ * Returns the index of the key column, which is given by name or position. `requireColumn` would
+ * refuse a repeated name too, but the error thrown here has the remedy that suits an import.
  */
 function keyColumnOf(header: Row, name: string): number {
   const column = indexOfColumn(header, name);

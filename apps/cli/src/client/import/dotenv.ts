@@ -10,7 +10,7 @@ import { LastAssignments } from './last-assignments.ts';
  * Matches the rest of a line if it has only white space or a comment. `[^\S\n]` is any white space
  * except a line break.
  */
-const BLANK_LINE = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
+const BLANK_TO_LINE_END = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /**
  * Matches `NAME=` or `NAME: `, optionally after `export`. Captures the name, and the colon if there
  * is one.
@@ -67,7 +67,7 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
   let line = options.firstLine;
   while (at < text.length) {
     const start = at;
-    if (matchAt(BLANK_LINE, text, at) === null) {
+    if (matchAt(BLANK_TO_LINE_END, text, at) === null) {
       const place = `line ${line}`;
       const { key, valueStart } = readName(text, at, place, isFirst, options);
       const rawValue = rawValueAt(text, valueStart);
@@ -79,7 +79,7 @@ function* assignments(text: string, options: DotenvOptions): Generator<Assignmen
       isFirst = false;
     }
     // Skip the blank line, or the rest of the assignment's line.
-    at += matchAt(BLANK_LINE, text, at)?.[0].length ?? 0;
+    at += matchAt(BLANK_TO_LINE_END, text, at)?.[0].length ?? 0;
     // Count the line breaks just passed, because a quoted value may span several lines.
     line += positionAfter(text.slice(start, at)).line - 1;
   }
@@ -134,7 +134,7 @@ function quotedValueAt(text: string, start: number): string | undefined {
   if (!QUOTES.has(quote)) return undefined;
   let found: string | undefined;
   for (let end = text.indexOf(quote, start + 1); end !== -1; end = text.indexOf(quote, end + 1)) {
-    const endsLine = matchAt(BLANK_LINE, text, end + 1) !== null;
+    const endsLine = matchAt(BLANK_TO_LINE_END, text, end + 1) !== null;
     if (endsLine) found = text.slice(start, end + 1);
     const isEscaped = text[end - 1] === '\\';
     if (!isEscaped) return found;

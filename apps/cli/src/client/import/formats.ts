@@ -1,9 +1,9 @@
 /**
  * The formats that `kvstore import` reads, and how it detects them. `export` is KVStore's own
- * format, with one JSON record per line. `consul` and `etcd` are the JSON dumps of those stores,
- * and `env` is a `.env` file. `object` is one JSON object, of which each member becomes a key.
- * Every key of the file is yielded, in file order. A file that is incomplete, or matches two
- * formats, is rejected with the line number and the cause.
+ * format, with one JSON record per line, or those records in an array. `consul` and `etcd` are the
+ * JSON dumps of those stores, and `env` is a `.env` file. `object` is one JSON object, of which
+ * each member becomes a key. Every key of the file is yielded, in file order. A file that is
+ * incomplete, or matches two formats, is rejected with the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
 import { minifyJson, JsonScanner, quoted } from '../json-scanner.ts';
@@ -159,6 +159,7 @@ export class ImportFile {
     }
     if (format === undefined && (await this.#isExport(preview, line))) {
       if (preview.chars > RECORD_CHARS_MAX) throw recordTooLargeError(line);
+      // The preview has consumed the export's first line.
       yield kvstoreRecord(preview.members, `line ${line}`);
       return yield* this.#readExportLines();
     }
@@ -254,15 +255,15 @@ export class ImportFile {
   async *#etcdRecords(): AsyncGenerator<Imported, number> {
     const buffered: Imported[] = [];
     let count = 0;
-    let hasValues = this.#options.format === 'etcd';
+    let mayYield = this.#options.format === 'etcd';
     for await (const itemNumber of this.#input.elements(ARRAY_BRACKETS)) {
       count = itemNumber;
       const place = `line ${this.#input.line}, item ${count} of kvs`;
       const record = etcdRecord(await this.#readRecord(place), place);
-      hasValues ||= record.value.length > 0;
+      mayYield ||= record.value.length > 0;
       buffered.push(record);
       if (buffered.length > EMPTY_VALUES_MAX) throw keysOnlyError(this.#input.line);
-      if (hasValues) yield* buffered.splice(0);
+      if (mayYield) yield* buffered.splice(0);
     }
     // Records are still buffered only if every value was empty. That is harmless if all of them
     // have a lease, because the import skips keys with a lease.
@@ -324,6 +325,7 @@ async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator
   const names = new Set<string>();
   for await (const { name: key, source, line } of members) {
     const place = `line ${line}`;
+    // The preview ended before this `kvs` array, so the file was not recognized as an etcd dump.
     if (source === undefined) {
       throw new Unreadable(place, '"kvs" is a field of etcd; --format object reads it as a key');
     }

@@ -1,6 +1,7 @@
 /**
- * The text of an import, read on demand: UTF-8, or UTF-16 with a byte-order mark. Only one JSON
- * value is in memory at a time, so a file may have any size. An error is thrown when the reader
+ * The text of an import, read on demand: UTF-8, or UTF-16 with a byte-order mark. The caller walks
+ * the outer arrays and objects, and reads one record (a JSON value) at a time. Only that record and
+ * some read-ahead are in memory, so a file may have any size. An error is thrown when the reader
  * reaches it, after everything before it has been read.
  */
 import { Limits } from '@kvstore/contract';
@@ -117,7 +118,10 @@ export class JsonInput {
     return consumed;
   }
 
-  /** Reads more text into the buffer. Returns false at the end of the input. */
+  /**
+   * Appends more text to `#unread`, the buffer. Returns false at the end of the input. Throws if
+   * the buffer has already reached the limits of a record.
+   */
   async #readMore(): Promise<boolean> {
     const lengthBefore = this.#unread.length;
     const contentLength = contentChars(this.#unread);
@@ -206,7 +210,7 @@ function scanValue(text: string): Scan {
 }
 
 /**
- * Yields the text up to the first invalid byte, and then throws `InvalidTextError`. Without
+ * Yields the text up to the first invalid byte or NUL, and then throws `InvalidTextError`. Without
  * `encoding`, the first two bytes decide between UTF-16 and UTF-8.
  */
 export async function* decodeChunks(

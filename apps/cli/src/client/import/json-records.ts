@@ -11,6 +11,7 @@ export interface JsonRecord {
   readonly text: string;
 }
 
+/** `leavesOf` treats an object at this depth as one value. */
 const LEAF_DEPTH_MAX = 4;
 
 /**

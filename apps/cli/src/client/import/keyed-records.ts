@@ -1,7 +1,7 @@
 /**
  * Records with a key column: the rows of CSV, or the objects of a JSON array or of JSON lines. Each
  * record becomes a JSON value. A first pass detects the column types, and hashes the keys, so that
- * duplicates can be rejected.
+ * later passes can reject duplicates.
  */
 import { UsageError } from '@kvstore/config';
 import { formatOption } from '../csv/options.ts';
@@ -24,9 +24,8 @@ import type { Source } from './source.ts';
 const STRING_OR_NUMBER = /^["\d-]/;
 
 /**
- * Reads the file in a first pass, which records the key hashes in `repeats`. Returns a function
- * that reads the file again on each call, and yields the records. Both passes can throw
- * `Unreadable`, the second one also for an empty or duplicate key.
+ * Makes the first pass. Returns a function that reads the file again on each call, and yields the
+ * records. Every pass can throw `Unreadable`, and that function also for an empty or duplicate key.
  */
 export async function keyedRecords(source: Source, options: RecordOptions): Promise<Records> {
   const repeats = new DuplicateFinder<string>();

@@ -9,7 +9,10 @@ import { JsonScanner, quoted } from '../json-scanner.ts';
 import { Fields, type JsonMember } from './fields.ts';
 import { type Imported, Unreadable, utf8Of } from './imported.ts';
 
-/** The target store assigns these fields itself. */
+/**
+ * The target store assigns these fields itself. Only `mod_revision` is passed on, as a description
+ * of the key in the source store.
+ */
 const COUNTERS = ['version', 'create_revision', 'mod_revision', 'revision'] as const;
 const TIMES = ['created_at', 'updated_at'] as const;
 
@@ -42,8 +45,8 @@ export function kvstoreRecord(members: Iterable<JsonMember>, place: string): Imp
   const fields: KvstoreFields = new Fields(members, KVSTORE_FIELDS, place);
   const key = fields.text('key') ?? fields.refuseMissing('key');
   requireStoredValue(fields, key);
-  // The counters and times are read here only to validate them. Every accessor of `fields` throws
-  // if its field is malformed.
+  // The counters and times are read in these loops only to validate them. Every accessor of
+  // `fields` throws if its field is malformed.
   for (const name of COUNTERS) fields.integer(name);
   for (const name of TIMES) timeOf(fields, name);
   const [contentType, contentEncoding] = [

@@ -1,4 +1,7 @@
-/** The bytes of a file or of standard input, which is `-`. */
+/**
+ * The bytes of a file or of standard input, which is `-`. `bytesOf` reads them once. `withSource`
+ * lets them be read repeatedly, even from a pipe.
+ */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { type FileHandle, open, stat, unlink } from 'node:fs/promises';

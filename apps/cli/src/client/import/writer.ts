@@ -1,4 +1,8 @@
-/** Writes the keys of an import in batches. If a key occurs twice, the last value wins. */
+/**
+ * Writes the keys of an import in batches. If a key occurs twice, the last value wins, or the first
+ * with `ifAbsent`. A batch is a set of concurrent puts, which the client library combines into a
+ * few requests.
+ */
 import { type KvClient, KvError } from '@kvstore/client';
 import { CommandError } from '../../command-error.ts';
 import { quoted } from '../json-scanner.ts';
@@ -112,7 +116,8 @@ export class ImportWriter {
       this.expiredCount++;
       return;
     }
-    // Round to whole seconds, as an export does, because only whole seconds can be sent in a batch.
+    // Round to whole seconds, as an export does, because only whole seconds can be sent in a
+    // combined request.
     const ttl = remainingMs === undefined ? ttlMs && ttlMs / 1_000 : Math.ceil(remainingMs / 1_000);
     const options = {
       contentType,

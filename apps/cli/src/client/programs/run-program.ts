@@ -1,7 +1,11 @@
 /**
  * Runs a child program with the same terminal, signals and exit code as if it had been started
- * directly. The program stays in our process group, so terminal signals reach it directly. All
- * other signals are forwarded.
+ * directly. The program stays in our process group, so terminal signals reach it directly. Signals
+ * that are sent only to this process are forwarded. Most kinds of signal can arrive either way, so
+ * this is decided each time one arrives.
+ *
+ * With the option `guard`, this process also tracks the descendants of the program, and can
+ * terminate them all.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -20,7 +24,7 @@ const TERMINATING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', '
  */
 const SUSPENDING: readonly NodeJS.Signals[] = ['SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
 /** All catchable signals, except those about this process's own children, pipes and faults. */
-const FORWARDED: readonly NodeJS.Signals[] = (
+const CAUGHT: readonly NodeJS.Signals[] = (
   [
     ...TERMINATING,
     ...SUSPENDING,
@@ -95,7 +99,7 @@ export async function runProgram(
   };
   // Listen before spawning, or a signal that arrives during startup would terminate only this
   // process.
-  for (const signal of FORWARDED) process.on(signal, listener);
+  for (const signal of CAUGHT) process.on(signal, listener);
   try {
     const exited = new Promise<readonly [number | null, NodeJS.Signals | null]>(
       (resolve, reject) => {
@@ -123,7 +127,7 @@ export async function runProgram(
     return { exitCode, wasAskedToExit };
   } finally {
     guard?.lost.removeEventListener('abort', terminateTree);
-    for (const signal of FORWARDED) process.off(signal, listener);
+    for (const signal of CAUGHT) process.off(signal, listener);
   }
 }
 

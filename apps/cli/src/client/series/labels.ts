@@ -35,8 +35,14 @@ const LABEL_CHARS_MAX = 256;
  */
 const LABEL_COLUMN_NAME =
   /[ _./-]id$|(?:sensor|device|station|channel|node|host|meter|room|site|entity|name|field|label|cpu)[ _]?(?:id|no|nr|number)?$/i;
-/** A number such as `21.5`, which is never a label, whatever its column is called. */
+/**
+ * A number such as `21.5`, which is never reported as an overlooked label, whatever its column is
+ * called.
+ */
 const FRACTION = /^-?\d+[.,]\d+$/;
+/**
+ * Columns that only number the rows. No warning names them, even if they match `LABEL_COLUMN_NAME`.
+ */
 const ROW_NUMBER_NAME = /^(?:entry|row|record|event|sample)[ _]?id$/i;
 
 export class Labels {
@@ -149,9 +155,9 @@ export class Labels {
   }
 
   /**
-   * Guesses whether a cell is a label. Overlong cells and missing values are never labels.
-   * Integers, times and measurements are labels only if the column's name suggests labels. Anything
-   * else is a label.
+   * Guesses whether a cell is a label. The caller has already ruled out a `FRACTION`. Overlong
+   * cells and missing values are never labels. Integers, times and measurements are labels only if
+   * the column's name suggests labels. Anything else is a label.
    */
   #isLabel(cell: string, column: number): boolean {
     if (/^\d{1,20}$/.test(cell)) return this.#isNamedLikeLabelColumn(column);

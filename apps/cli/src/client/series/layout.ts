@@ -8,8 +8,11 @@
  *
  * The steps: `chooseSeparator`, then `findTable` for the rows, and `layoutOfTable` for the columns.
  *
- * Invariant: only rows above the header are ignored. Without a header, every row that may be a
- * sample is kept.
+ * Several tests tell how much a row looks like a sample. `isSample` needs both a possible time and
+ * a value. `hasNumberOrDate` is the loose test, which a malformed sample passes too.
+ *
+ * Invariant: only a title is ignored. That is the rows above the header or, without a header, above
+ * the first row that may be a sample.
  */
 import {
   indexOfColumn,

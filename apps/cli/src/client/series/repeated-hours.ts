@@ -5,7 +5,8 @@
  * example, in 02:00, 02:30, 02:00, 02:30, the jump is at the third row.
  *
  * A file may also be in descending order, as in 02:30, 02:00, 02:30, 02:00. The jump then goes
- * forward, and the rows before it belong to the second occurrence.
+ * forward, and the rows before it belong to the second occurrence. The rows just before and after
+ * the hour show which order the file has.
  *
  * Invariant: an hour is resolved only if its rows are consecutive within their series, and have
  * exactly one jump.

@@ -4,6 +4,12 @@
  *   1. Check the times, and find the decimal mark (point or comma).
  *   2. Check the values, and look for duplicate times.
  *   3. Yield the appends.
+ *
+ * The first pass also collects what the second needs:
+ *   - The order of the rows. At the end of summer time, one local hour occurs twice, so a time in
+ *     it stands for two instants. The order decides between them, but only after the first pass.
+ *   - A hash of each row's series and time. Equal hashes are suspected duplicates. If there are too
+ *     many suspects to hold in memory, extra passes narrow them down before the second.
  */
 import type { Sample } from '@kvstore/client';
 import { UsageError } from '@kvstore/config';
@@ -36,7 +42,10 @@ export interface SampleOptions extends LayoutOptions, LabelOptions, TimeOptions 
   /** `--missing`: markers for missing data, such as `-999`. Rows with such a value are left out. */
   readonly missing?: readonly string[];
   readonly valueUnit?: string | undefined;
-  /** `--keep-last`: of several samples with the same time, the last one is kept without a warning. */
+  /**
+   * `--keep-last`: of several samples with the same time, the last one is kept, without a warning
+   * or an error.
+   */
   readonly keepsLast?: boolean;
 }
 
@@ -92,10 +101,6 @@ class SampleFile {
   readonly #timeReader: TimeReader;
   /** Determines the series to which a row belongs. */
   readonly #labels: Labels;
-  /**
-   * At the end of summer time, one local hour occurs twice. This object tells the two apart by the
-   * order of the rows.
-   */
   readonly #repeatedHours = new RepeatedHours();
   readonly #duplicateTimes = new DuplicateFinder<number>();
   /** The first line whose time was resolved by `#repeatedHours`. */
@@ -187,8 +192,6 @@ class SampleFile {
   async #checkValues(decimalMark: DecimalMark): Promise<number> {
     let count = 0;
     let seeksDuplicate = this.#options.keepsLast !== true;
-    // The first pass recorded only hashes, so its duplicates are only suspects. If there are too
-    // many to hold in memory, `narrowSuspects` rereads the file to reduce them.
     if (seeksDuplicate)
       await this.#duplicateTimes.narrowSuspects(() => this.#identities(decimalMark));
     for await (const rows of this.#readRowsWithValue(decimalMark)) {
@@ -299,7 +302,10 @@ class SampleFile {
     throw new Unreadable(`line ${line}`, 'a part of the time is empty: complete or remove the row');
   }
 
-  /** Returns undefined if the row is skipped. */
+  /**
+   * Returns undefined if the row is skipped. Compares the `--missing` markers only as text, because
+   * the first pass does not know the decimal mark.
+   */
   #valueTextOf({ cells }: Row): string | undefined {
     const { skipsEmpty = false, missing = [], valueUnit } = this.#options;
     const cell = cells[this.#table.layout.valueIndex] ?? '';

@@ -2,6 +2,9 @@
  * Finds the time columns of a CSV file that is imported as a time series. A timestamp may be spread
  * over several columns: the date, the time of day, and AM or PM, as in `12/27/2026,9:30,PM`.
  *
+ * `findTimePartColumns` chooses the columns to read, and takes only clear cases. `checkTimeParts`
+ * then tests the remaining columns more loosely, and reports one that may have been overlooked.
+ *
  * Invariant: a column that looks like such a part is either read or reported.
  */
 import { usedCellCount } from '../csv/csv-file.ts';

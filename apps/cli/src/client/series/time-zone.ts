@@ -40,6 +40,8 @@ export class TimeZone {
     const instants = this.#offsetsAround(Math.floor(local / DAY_MS)).map(
       (offset) => local - offset,
     );
+    // Two candidates mean that the clocks change near this day. Keep those whose offset is really
+    // in force at that instant.
     return instants.length === 1
       ? instants
       : instants.filter((time) => time + this.#offsetAt(time) === local);

@@ -1,4 +1,8 @@
-/** Parses times in common formats. Never guesses a time zone, or the order of day and month. */
+/**
+ * Parses times in common formats. A plain number is milliseconds since 1970, unless `--time-unit`
+ * says otherwise. A local time needs `--time-zone`. A date such as 01/02/2026 needs `--date-order`,
+ * but with dots (01.02.2026) the day is first by default.
+ */
 import { UsageError } from '@kvstore/config';
 import { Limits } from '@kvstore/contract';
 import { parseTime } from '@kvstore/options';
@@ -6,6 +10,7 @@ import { quoted } from '../json-scanner.ts';
 import { normalizeTimestamp } from './time-spellings.ts';
 import { offsetMs, type TimeZone } from './time-zone.ts';
 
+/** `date` reads a number as YYYYMMDD, and `excel` as the day count of a spreadsheet. */
 export const TIME_UNITS = ['s', 'ms', 'us', 'ns', 'date', 'excel'] as const;
 export const DATE_ORDERS = ['dmy', 'mdy'] as const;
 export const OCCURRENCES = ['first', 'second'] as const;
@@ -14,7 +19,7 @@ export const OCCURRENCES = ['first', 'second'] as const;
  * The Unix times, in milliseconds, that a text may mean. There are two if a local time occurs twice
  * because the clocks were set back.
  */
-export type Instants = readonly [first: number, second?: number | undefined];
+export type Instants = readonly [earlier: number, later?: number | undefined];
 
 export interface TimeOptions {
   readonly unit?: (typeof TIME_UNITS)[number] | undefined;
@@ -92,12 +97,12 @@ export class TimeReader {
   }
 
   /** Decides between two instants by `--repeated-hour`. Throws `UsageError` without it. */
-  chooseInstant([first, second]: Instants, text: string, inputLabel: string): number {
-    if (second === undefined) return first;
+  chooseInstant([earlier, later]: Instants, text: string, inputLabel: string): number {
+    if (later === undefined) return earlier;
     const occurrence = this.#useOption('repeatedHour');
-    if (occurrence !== undefined) return occurrence === 'first' ? first : second;
+    if (occurrence !== undefined) return occurrence === 'first' ? earlier : later;
     throw new UsageError(
-      `${inputLabel} is ${quoted(text)}: the clocks of that zone repeat this time, so add --repeated-hour first for ${isoOf(first)}, or --repeated-hour second for ${isoOf(second)}`,
+      `${inputLabel} is ${quoted(text)}: the clocks of that zone repeat this time, so add --repeated-hour first for ${isoOf(earlier)}, or --repeated-hour second for ${isoOf(later)}`,
     );
   }
 
@@ -272,8 +277,9 @@ function isoOf(time: number): string {
 }
 
 /**
- * Guesses the unit of a present-day timestamp from its number of digits. Returns the unit with a
- * leading space, for appending to a message, or '' if no unit fits.
+ * For a number that was refused as a time: guesses the unit of a present-day timestamp from its
+ * number of digits. Returns the unit with a leading space, for appending to a message, or '' if no
+ * unit fits.
  */
 function likelyUnitSuffix({ length }: string): string {
   const unit = ({ 5: 'excel', 10: 's', 13: 'ms', 16: 'us', 19: 'ns' } as const)[length];
@@ -281,9 +287,9 @@ function likelyUnitSuffix({ length }: string): string {
 }
 
 /**
- * Suggests a unit for a number that does not look like milliseconds. Ten digits may be either
- * YYYYMMDDhh or Unix seconds. Spreadsheet dates from 2009 to 2036 have five digits, and begin with
- * 4.
+ * Suggests a unit for a number that is valid as milliseconds, but probably not meant so. Ten digits
+ * may be either YYYYMMDDhh or Unix seconds. Spreadsheet dates from 2009 to 2036 have five digits,
+ * and begin with 4.
  */
 function unitAdvice(number: string): string {
   if (number.length === 10 && COMPACT_DATE.test(number)) {

@@ -2,6 +2,9 @@
  * Writes the folders of `kvstore configure --secure`: nodes of `kvstore start` with TLS, an administrator, encryption at
  * rest and encrypted backups.
  *
+ * The output has one folder for each machine, and a folder `secrets` that the administrator keeps.
+ * For an existing cluster (`isNew` is false), the certificates and options are written again.
+ *
  * Invariants
  *   1. No machine's folder has the authority's key or the administrator's password.
  *   2. Secrets are generated only for a new cluster. A new secret would not match the data, the
@@ -38,6 +41,7 @@ const COMMON_NAME_LENGTH_MAX = 64;
 /** Returns the text to print. Throws `CommandError`. */
 export function writeFolders(outputFolder: string, plan: SecurePlan, isNew: boolean): string {
   const secrets = join(outputFolder, 'secrets');
+  // The calls below create any secret that is missing, which would break invariant 2.
   if (!isNew) requireSecrets(secrets);
   const passwordHash = passwordHashOf(join(secrets, PASSWORD));
   const shared = Object.entries(SHARED_SECRETS).map(
