@@ -1,6 +1,6 @@
 /**
  * The control plane of a consensus service: answers requests about its identity, its state and the
- * cluster's members.
+ * cluster's members. The status request also carries reports and commands, which `status` lists.
  */
 import { hostname } from 'node:os';
 import {
@@ -27,7 +27,7 @@ export class ConsensusControl {
   readonly #clock: Clock;
   /**
    * The two boards collect what each gateway reports about itself in its status requests, and pass
-   * it on in the replies.
+   * it on in the replies. `#protectionBoard` handles only the field `protection`.
    */
   readonly #gatewayBoard = new GatewayBoard();
   readonly #protectionBoard = new ProtectionBoard(systemClock);

@@ -1,4 +1,7 @@
-/** Metrics of the sequencer. They are read at each scrape. */
+/**
+ * Metrics of the sequencer. They are read at each scrape, except for the latencies, which are
+ * recorded as they occur. The latencies also go into a usage report.
+ */
 import type { ConsensusUsage } from '@kvstore/contract';
 import {
   HourHistory,
@@ -228,8 +231,8 @@ function observeDurations(
   sequencer.commits.onCommitted = commits.record;
   const latencies = () => ({ commitP99Us: commits.p99Us(), syncP99Us: syncs.p99Us() });
   const hourHistory = new HourHistory(Date.now(), latencies);
-  // The window samples the counter periodically. Its timer also drives `hourHistory`, which keeps the
-  // latencies of each minute of the last hour.
+  // The window samples `electionsWon` periodically. Its timer also drives `hourHistory`, which
+  // keeps the latencies of each minute of the last hour.
   const minuteWindow = new MinuteWindow(
     () => ({ electionsWon: sequencer.counters.electionsWon }),
     () => hourHistory.tick(Date.now()),

@@ -1,6 +1,7 @@
 /**
  * The consensus service of this process. Its files are opened at startup, and its sequencer is
- * created once the member belongs to a cluster.
+ * created once the member belongs to a cluster. The class also holds the state that the startup
+ * code and the request handlers share, such as the progress of founding.
  *
  * Invariant: the Raft core is created only after the list of the cluster's founders is stored
  * durably. On a founder, that list is the initial set of voters. Any other member starts with no
@@ -48,6 +49,7 @@ import { assert, crash, type NodeId } from '@kvstore/std';
 import { LogEncryption } from './log-encryption.ts';
 import { logSequencerNotice } from './logging/sequencer-logging.ts';
 
+/** The files of this member. In contrast, "another store" below means another cluster. */
 interface Stores {
   readonly log: SegmentedLog;
   readonly hardStates: HardStateStore;
@@ -55,6 +57,7 @@ interface Stores {
   readonly backupHold: BackupHoldStore;
 }
 
+/** The size of the random token that identifies one start of this member. */
 const TOKEN_BYTES = 8;
 /**
  * The data directory check keeps each pinned file open, and notices if a different file appears at
@@ -117,7 +120,7 @@ export class Consensus {
   readonly #stores: Stores;
   readonly #logger: KvLogger;
   #sequencer: Sequencer | undefined;
-  /** The log line about a lost majority, while `#logNotice` delays it. */
+  /** Pending while the log line about a lost majority waits for the answer of `askIfRemoved`. */
   #pendingMajorityLostNotice: Promise<void> = Promise.resolve();
 
   private constructor(
@@ -315,9 +318,10 @@ async function openStores(context: NodeContext, logger: KvLogger): Promise<Store
       await context.directoryCheck?.pin(join(context.dataPath, directory, file));
     }
     const savedHold = await openBackupHold(disk, directory);
-    // The backup hold keeps log entries until a backup service has archived them. If `wasHeld` was
-    // never saved, the sequencer cautiously assumes that a service may be waiting for entries.
-    // Where that is impossible, `wasHeld` defaults to false.
+    // The backup hold keeps log entries until a backup service has archived them. `wasHeld` records
+    // whether a service held the log before this start. If `wasHeld` was never saved, the sequencer
+    // cautiously assumes that a service may be waiting for entries. Where that is impossible,
+    // `wasHeld` defaults to false.
     const canServiceBeWaiting =
       mayHaveBackupService(context, isAlone) && log.recovered.last.index > 0;
     const backupHold = canServiceBeWaiting

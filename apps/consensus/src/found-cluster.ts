@@ -1,18 +1,20 @@
 /**
  * Decides whether this member may take part in the cluster. That is allowed in three cases:
- *   - The member's data directory already belongs to the cluster.
+ *   - The member's data directory already belongs to the cluster. The other nodes are asked to
+ *     confirm that only if this member is a founder, and the configured members differ from the
+ *     recorded founders.
  *   - The member founds the cluster now, with all other initial members.
  *   - An existing cluster has admitted the member.
  *
  * Otherwise the member waits without a timeout, and reports why. Its name may have been used with
  * another disk, and voting too early could contradict that disk's votes and acknowledgements.
  *
- * Before founding, a member needs an answer from every known node, because some of them may already
- * form a cluster. If none has reported a cluster after `PEERS_WAIT_MS`, answers from the initial
- * members (`context.nodes`) are enough.
+ * Before founding, a member first waits for an answer from every known node, even those that are
+ * not initial members, because some of them may already form a cluster. If none has reported a
+ * cluster after `PEERS_WAIT_MS`, answers from the initial members (`context.nodes`) are enough.
  *
- * With `wait_for_init`, all known nodes must answer, and a cluster is founded only while `kvstore
- * init` requests it.
+ * With `wait_for_init`, that wait has no limit, and a cluster is founded only while `kvstore init`
+ * requests it.
  */
 import {
   type Bus,
@@ -57,7 +59,10 @@ export interface FoundingOptions {
 
 const REPLY_TIMEOUT_MS = 500;
 const POLL_MS = 100;
-/** How often a waiting member logs why it waits, if the reason has changed. */
+/**
+ * The interval at which a reason for waiting that is normal at startup may be logged. Other reasons
+ * are logged at once. An unchanged reason is not repeated.
+ */
 const NOTICE_INTERVAL_MS = 10_000;
 /**
  * The delay of the first notice with `wait_for_init`, where waiting is normal at first: Compose and
@@ -162,9 +167,7 @@ async function decide(
     if (decision.kind === 'found') options.consensus.foundedBy = init;
     return decision;
   }
-  // The data directory already belongs to a cluster. First try to decide without any answers. The
-  // other nodes are asked only if this member is a founder, and the configured members differ from
-  // the recorded founders.
+  // The data directory already belongs to a cluster. First try to decide without any answers.
   const localDecision = decideRejoin(node, identity, nodes, new Map());
   if (localDecision.kind === 'ours') return localDecision;
   return decideRejoin(node, identity, nodes, await askOthers(options, nodes));

@@ -1,18 +1,21 @@
 /**
  * Encryption at rest of the log and of its archive. This file decides when encryption begins, and
  * reports which data is under which key. It also runs a reseal, after which all data is under the
- * current master key.
+ * current master key. A reseal does not rewrite old entries: it deletes the archive's old streams,
+ * and compacts the log's old files away.
  *
  * Invariants
  *   1. The directory is marked as encrypted before its first encrypted byte. A process that finds
  *      the directory marked encrypts the log from its first append.
  *   2. An existing directory is encrypted only once the feature level reaches `ENCRYPTION_LEVEL`. A
  *      new one is encrypted from its first entry, because writes may arrive before the level rises,
- *      and no older version has to open it.
- *   3. Below that level, the archive is never encrypted, because other processes read it, and they
- *      may run a version that cannot decrypt it. Archiving pauses while the level is unknown, and
- *      while it would copy an encrypted log into plain text.
- *   4. A reseal removes no entry that a backup service may still need, unless the operator allows it.
+ *      and no older version has to open it. Its encryption waits until the master key is known to
+ *      be the cluster's, but that check ends before the first append.
+ *   3. Below `ENCRYPTION_LEVEL`, the archive is never encrypted, because other processes read it,
+ *      and they may run a version that cannot decrypt it. Archiving pauses while the level is
+ *      unknown, and while it would copy an encrypted log into plain text.
+ *   4. A reseal removes no entry that a backup service may still need, unless the operator allows
+ *      it.
  *
  * Consensus does not decode commands, so it asks the storages for the feature level until
  * `ENCRYPTION_LEVEL` is reached.
@@ -79,10 +82,9 @@ export class LogEncryption implements SealedData {
   }
 
   /**
-   * Called before the first append. Resumes encryption in an encrypted directory. A new directory
-   * normally stays unencrypted until the master key is known to be the cluster's (see
-   * `encryptIfNew`). A cluster's only founder need not wait, because no other member can have a
-   * different key.
+   * Called at startup. Resumes encryption in an encrypted directory. For a new directory, the
+   * caller first checks the master key, and then calls `encryptIfNew`. A cluster's only founder
+   * starts encrypting here, because no other member can have a different key.
    */
   async open(): Promise<void> {
     const { keyring, directory, node, nodes } = this.#context;
@@ -183,7 +185,7 @@ export class LogEncryption implements SealedData {
     const reasonToKeep = sequencer.awaitsBackup() ? NOT_ARCHIVED : undefined;
     const archiveObstacle = await this.archive?.keys.deleteStale(reasonToKeep);
 
-    // Old log files are not rewritten, but removed by compaction. `encrypt` returns:
+    // The log is already encrypting. `encrypt` is called again to find its old files. It returns:
     //   - 'none' if no old file remains
     //   - 'new-segment' if a new file must be started first, and there is no space for it
     //   - otherwise the index up to which the log must be compacted to remove all old files
@@ -251,6 +253,7 @@ export class LogEncryption implements SealedData {
     this.#featureLevel = level;
   }
 
+  /** Serves two purposes: reads a storage's feature level, or carries `flushTo` to the leader. */
   #requestStatus<Answer>(
     role: SenderRole,
     node: string,

@@ -8,7 +8,8 @@
  * good.
  *
  * Invariants
- *   1. A store yields only if it has one member, holds no key, and has not been in use.
+ *   1. A store yields only if it has one member, and is unused: it holds no key, and its revision
+ *      is at most 2 (`isUnusedStore`).
  *   2. Nothing is acknowledged between that check and the stop.
  *   3. A store that has yielded never takes part again, and none of its data is deleted.
  */
@@ -52,7 +53,10 @@ export class OtherStoreMonitor {
   readonly #options: OtherStoreMonitorOptions;
   #nextCheckMs = Number.NEGATIVE_INFINITY;
   #isChecking = false;
-  /** True once no further check is needed: this store has yielded, or has been in use and so never will. */
+  /**
+   * True once no further check is needed: this store has yielded, or its revision is too high for
+   * it ever to yield.
+   */
   #isDoneChecking = false;
 
   constructor(options: OtherStoreMonitorOptions) {
@@ -108,6 +112,7 @@ export class OtherStoreMonitor {
     this.#isDoneChecking = isUsedEvenWithoutKeys;
     // The storage must have applied the whole log, because a pending entry may be a write.
     const hasAppliedWholeLog = storage.appliedIndex === sequencer.status().lastIndex;
+    // Check the members again, because one may have been added during the requests.
     if (!isUnusedStore(storage) || !hasAppliedWholeLog || !this.#isOnlyMember) return;
     this.#isDoneChecking = true;
     await Promise.all([this.#options.stop(), directory.recordYieldedTo(other)]);

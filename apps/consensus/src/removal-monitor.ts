@@ -34,7 +34,10 @@ export interface RemovalMonitorOptions {
 const PERIOD_MS = 5_000;
 const REPLY_TIMEOUT_MS = 500;
 
-/** The returned function checks immediately, and resolves with whether this member was removed. */
+/**
+ * Starts the periodic check. The returned function checks on demand, even if there is a leader, and
+ * resolves with whether this member was removed.
+ */
 export function monitorRemoval(options: RemovalMonitorOptions): () => Promise<boolean> {
   const { sequencer, node, log, shutdown, periodMs = PERIOD_MS } = options;
   let isRemoved = false;

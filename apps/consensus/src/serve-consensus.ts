@@ -1,7 +1,8 @@
 /**
  * Starts the consensus service of a member, in five steps that are numbered below. The sequencer
  * may vote, so it starts only once the member's name, cluster and disk have been checked. Parts are
- * stopped in the reverse order.
+ * stopped in the reverse order. A member that has given up a store that was founded by mistake
+ * never gets past step 2.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Lanes, type LeaseBoard, MARK_LISTEN_MS, type StorageLanes } from '@kvstore/contract';
@@ -144,6 +145,7 @@ export async function serveConsensus(
     ...plainLinks.peers().map((peer) => `links with ${peer}, until it is upgraded`),
   ];
   const { self } = control;
+  // Step 5 adds the sequencer's codec to this array.
   const monitoredCodecs = [frames];
   const labels = { group: GROUP };
   monitorFrames({ codecs: monitoredCodecs, metrics, part: ROLE, labels, log, shutdown });
@@ -176,6 +178,7 @@ export async function serveConsensus(
   const isSoleFounder = foundingNodes.every((each) => each === name);
   if (discovery !== undefined && isSoleFounder) await pause(MARK_LISTEN_MS);
   const furtherNodes = nats ? (discovery?.nodes ?? []) : peerNodes(config);
+  // These are the nodes known so far. `discovery` is passed on too, for those that it finds later.
   const knownNodes = [...new Set([...foundingNodes, ...furtherNodes])];
   const clusterId = await foundOrJoinCluster({
     ...peerOptions,

@@ -8,7 +8,8 @@
  * may just be a torn write (`DESIGN.md`, "Crash points").
  *
  * Invariants
- *   1. The mark may lag behind the log, but is never ahead.
+ *   1. The mark may lag behind the log, but is never ahead. So a truncation of the log below the
+ *      mark must lower it (`reset`).
  *   2. Saves alternate between the two slots, so a torn save leaves the previous mark intact.
  *   3. Opening rewrites the newest slot with the same bytes. That slot may have been only in the
  *      page cache, and must be durable before the other one is overwritten.

@@ -4,9 +4,9 @@
  * or below the number was written completely, so if it is unreadable, it was damaged later.
  *
  * A second file, the durable mark (`durable-mark.ts`), serves the same purpose. The mark is synced
- * and the note is not, so the note can be written more often. If the process is killed, the note
- * survives in the page cache. After a power cut the note may be missing, old or torn, and recovery
- * relies on the mark.
+ * at each write and the note is not, so the note can be written more often. If the process is
+ * killed, the note survives in the page cache. After a power cut the note may be missing, old or
+ * torn, and recovery relies on the mark.
  *
  * The note names a record only after that record was synced, so it is never ahead of the log. But
  * the note may lag, because it is written at most every 20 ms. Writing it more often would be
@@ -75,8 +75,9 @@ export class DurableNote {
   }
 
   /**
-   * Lowers the note to `sequence`, after durable records were truncated from the log. Must be
-   * called before any `write`. Unlike `write`, this method syncs the file.
+   * Lowers the note to `sequence`, after durable records were truncated from the log. May be called
+   * only before the first `write`. Unlike `write`, this method syncs the file, so that a power cut
+   * cannot bring back a note that is ahead of the log.
    */
   async reset(sequence: number): Promise<void> {
     await this.#file?.write(0, encodeNote(sequence));

@@ -1,12 +1,13 @@
 /**
  * A sparse index of the log in memory: one seek point (a record's file location) per 64 KiB of
- * records. The index also holds the terms of the entries, and the log's last position.
+ * records, and one wherever the records are not contiguous. The index also holds the terms of the
+ * entries, the configuration entries, and the log's last position.
  *
  * Invariants
  *   1. Seek points are sorted by strictly increasing log index. The records from one seek point up
  *      to the next are contiguous in one file, and have consecutive indexes.
- *   2. An entry at or below the last index replaces the old entry there, and cuts off everything
- *      after it.
+ *   2. An entry added at or below the last index replaces the old entry there, and cuts off
+ *      everything after it.
  *   3. Entries at or below the base are not found. No seek point is in a segment that was deleted.
  */
 import { assert, LOG_START, logIndex } from '@kvstore/std';

@@ -14,25 +14,29 @@ import { RecordWindow } from './record-window.ts';
  * The bytes to read in addition to the wanted entries. A read starts at the nearest known file
  * offset, which may be about 64 KiB (`SEEK_POINT_SPACING_BYTES`) before the first of them.
  */
-const CHUNK_BYTES_MIN = 72 << 10;
+const CHUNK_EXTRA_BYTES = 72 << 10;
 const CHUNK_BYTES_MAX = 1 << 20;
 
 /**
  * Reads entries `from` to `to`, in order. The first entry is always returned, and `maxBytes` limits
- * the total body size of the others. `index.removalCount` counts truncations of the log: if it changes
- * during the read, the caller must discard the result. The bodies belong to the caller.
+ * the total body size of the others. `entryIndex.removalCount` counts truncations of the log: if it
+ * changes during the read, the caller must discard the result. The bodies belong to the caller.
  */
 export async function readEntries(
   disk: Disk,
-  index: EntryIndex,
+  entryIndex: EntryIndex,
   from: LogIndex,
   to: LogIndex,
   maxBytes: number,
 ): Promise<EntryCollector> {
   const collected = new EntryCollector(from, maxBytes);
-  const { removalCount } = index;
-  while (!collected.isFull && collected.nextIndex <= to && index.removalCount === removalCount) {
-    await readRun(disk, index.locate(collected.nextIndex), to, collected);
+  const { removalCount } = entryIndex;
+  while (
+    !collected.isFull &&
+    collected.nextIndex <= to &&
+    entryIndex.removalCount === removalCount
+  ) {
+    await readRun(disk, entryIndex.locate(collected.nextIndex), to, collected);
   }
   return collected;
 }
@@ -81,7 +85,7 @@ async function readRun(
 ): Promise<void> {
   const { segment } = start;
   const last = Math.min(endIndex - 1, to);
-  const chunkBytes = Math.min(bytesMax, CHUNK_BYTES_MAX, CHUNK_BYTES_MIN + collected.bytesLeft);
+  const chunkBytes = Math.min(bytesMax, CHUNK_BYTES_MAX, CHUNK_EXTRA_BYTES + collected.bytesLeft);
   const file = await disk.open(segment.path);
   try {
     const window = new RecordWindow(file, segment.fingerprint, chunkBytes);

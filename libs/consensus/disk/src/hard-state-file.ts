@@ -1,5 +1,10 @@
 /**
  * Stores a replica's term and vote as two checksummed copies (slots) in one file (`slot-file.ts`).
+ * A generation counter in each slot shows which is newer.
+ *
+ * The file also records two kinds of loss in the log: the term in which a repair began
+ * (`repairTerm`), and how far a truncated end may have reached (`tornTail`). Both are recorded
+ * during startup, before the Raft core saves any state.
  *
  * A replica that forgets its vote can vote twice in a term, and a replica that forgets its term can
  * accept an old leader. So recovery from a damaged copy must never return a state older than the
@@ -93,8 +98,7 @@ export class HardStateFile implements HardStateStore {
   /** The newest state, whose save may still be in progress. */
   #state: HardState;
   /**
-   * A counter that is stored in each slot, so that opening can tell which slot is newer. A new file
-   * starts at 1, and each save adds one.
+   * A new file starts at 1, and each save adds one.
    */
   #generation: number;
   #failure: LogError | undefined;
@@ -180,7 +184,8 @@ export class HardStateFile implements HardStateStore {
 
   /**
    * Writes the recovered state into both slots (invariant 3). The slot that it was read from is
-   * written first, with identical bytes. A crash during that write is harmless:
+   * written first, even if that is slot 1, and with identical bytes. A crash during that write is
+   * harmless:
    *   - If the bytes were already on disk, a partial write changes nothing.
    *   - If they were only in the page cache, their save never completed. The other slot is then
    *     intact, and has the last completed save.

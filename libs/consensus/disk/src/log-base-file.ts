@@ -1,5 +1,5 @@
 /**
- * Stores where the log begins after its start has been compacted away, or cut:
+ * Stores where the log begins after a cut, which compacts its first entries away:
  *   - The base: the position before the first remaining entry.
  *   - The sequence number of the first remaining record. Records are numbered as they are written,
  *     so this number differs from the log index once entries have been replaced.
@@ -43,8 +43,8 @@ export interface StoredBase {
    */
   readonly firstSequence: number;
   /**
-   * Set if the log is encrypted. On disk, the base's chain hash is then stored only in the seal,
-   * and the plain field holds `NO_CHAIN`.
+   * Set if the base was saved with encryption. On disk, the base's chain hash is then stored only
+   * in the seal, and the plain field holds `NO_CHAIN`.
    */
   readonly seal?: Seal | undefined;
 }

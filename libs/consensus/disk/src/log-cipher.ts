@@ -1,8 +1,10 @@
 /**
- * Encryption of one file of the log. Both the entry bodies and the chains (running hashes of the
- * log) are encrypted. A chain needs no key to compute, so with readable chains an attacker could
- * hash a guessed body and see whether it matches. The headers are not encrypted, so their chain
- * fields hold zero.
+ * Encryption of one file of the log: a segment, which has a record for each entry, or the base
+ * file, which has no records.
+ *
+ * Both the entry bodies and the chains (running hashes of the log) are encrypted. A chain needs no
+ * key to compute, so with readable chains an attacker could hash a guessed body and see whether it
+ * matches. The headers are not encrypted, so their chain fields hold zero.
  *
  * The seal is the encryption metadata of a file. (The methods `seal` and `open` of `FileCipher`
  * simply mean encrypt and decrypt.) Below, `·` means "followed by", and sizes are in
@@ -15,8 +17,8 @@
  * the encrypted bytes, so damage and a wrong key are never confused.
  *
  * A nonce must never repeat under one key. A record's sequence number would repeat, after a torn
- * tail is truncated. So a nonce is 8 random bytes, drawn when the file is opened, and a counter
- * from 1.
+ * tail is truncated. So a record's nonce is 8 random bytes, drawn when the file is opened, and a
+ * counter from 1. The seal can use a fixed nonce, because the salt gives each file its own key.
  */
 import { randomBytes } from 'node:crypto';
 import {

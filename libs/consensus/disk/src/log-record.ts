@@ -20,8 +20,8 @@
  * log before the segment, so a client cannot predict it. A client therefore cannot store a value
  * whose bytes recovery would mistake for a record.
  *
- * The header has its own checksum. So a length is checked before it is used, and testing whether a
- * record begins at some offset costs 64 bytes.
+ * A record's header has its own checksum. So a length is checked before it is used, and testing
+ * whether a record begins at some offset costs 64 bytes.
  */
 import { chain, crc32c, logIndex, term } from '@kvstore/std';
 import type { LogIndex } from '@kvstore/std';

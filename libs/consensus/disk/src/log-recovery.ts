@@ -14,6 +14,7 @@
  *
  * Then each record is accepted if its checksums match, and its sequence, index, term and chain
  * continue the log. Any of these proves that the first rejected record is damage:
+ *   - Its checksums match, so it was written whole.
  *   - A later segment exists. A segment is started only when everything before it is durable.
  *   - A later header in the file has a `synced` at or above the rejected record's sequence. Records
  *     from the same write prove nothing, because the blocks of one write reach the disk in any
@@ -22,14 +23,16 @@
  *   - The last accepted record has an `acknowledged` above its own index.
  *
  * Damage makes the open fail with LOG_CORRUPT, unless the caller accepts the loss (`damage.ts`).
- * Then everything after the last good record is truncated.
+ * Then everything after the last good record is truncated. Segment files have a fixed size, so to
+ * truncate one is to overwrite its end with zeros.
  *
  * Without such proof, the tail is truncated as a torn write. The tail might still be damage, and
  * hold entries that this member has acknowledged. So before the truncation, the highest index that
  * the tail could contain is reported to the caller.
  *
- * Finally, the last records are rewritten and synced. They may have been only in the page cache. A
- * sync alone is not enough, because after a failed sync the kernel may treat such pages as clean.
+ * In every case, the accepted records of the last write are rewritten and synced, unless they are
+ * known to be durable. They may have been only in the page cache. A sync alone is not enough,
+ * because after a failed sync the kernel may treat such pages as clean.
  */
 import { logIndex, nextChain } from '@kvstore/std';
 import type { Disk, DiskFile, LogIndex, LogPosition } from '@kvstore/std';
@@ -171,6 +174,7 @@ class LogRecovery {
     }
   }
 
+  /** Catches a log whose segments are all missing. Otherwise the last `readSegment` checks this. */
   checkDurableSequenceReached(): void {
     if (this.#nextSequence <= this.#durableSequence) {
       throw this.#corruptionError(this.#directory, this.#endsTooEarlyMessage());
@@ -335,7 +339,8 @@ class LogRecovery {
 
   /**
    * Examines the bytes after the last good record of the last segment. Throws if anything proves
-   * that a durable record is lost. Otherwise zeroes them as a torn write.
+   * that a durable record is lost. Otherwise rewrites the last group, and zeroes those bytes as a
+   * torn write.
    */
   async #finishTail(
     segment: LogSegment,

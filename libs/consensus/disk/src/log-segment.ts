@@ -2,7 +2,7 @@
  * Starts new segment files of the Raft log, and finds the segment boundaries at which the log can
  * be compacted.
  *
- * The log is append-only: after a Raft conflict, a new record replaces an entry by repeating its
+ * The files are append-only: after a Raft conflict, a new record replaces an entry by repeating its
  * index. Since indexes can repeat, each record also has a unique sequence number. A segment is
  * named after the sequence number of its first record.
  *

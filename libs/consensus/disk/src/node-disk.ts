@@ -198,7 +198,10 @@ class NodeFile implements DiskFile {
     return this.#write(this.#descriptor, offset, bytes);
   }
 
-  /** Writes and syncs in one trip through the thread pool instead of two. */
+  /**
+   * Writes and syncs, if possible in one trip through the thread pool instead of two. A failure of
+   * that combined write counts as a failed sync (invariant 2).
+   */
   async writeDurably(offset: number, bytes: Uint8Array): Promise<void> {
     this.#durableDescriptor ??= this.#openDurable();
     const descriptor = await this.#durableDescriptor;

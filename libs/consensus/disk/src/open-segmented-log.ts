@@ -1,6 +1,6 @@
 /**
  * Opens a `SegmentedLog`: unwraps its keys, opens the metadata files next to the segments, recovers
- * the records, and repairs any damage.
+ * the records, and cuts off any damage, if the caller accepts the loss.
  */
 import { assert } from '@kvstore/std';
 import { LogError } from '@kvstore/sequencer';

@@ -1,7 +1,10 @@
 /**
- * Decodes the records of one segment file from large chunks. A forward scan reads no byte twice,
- * except for a record that crosses the end of a chunk. Memory: one chunk, or one record if that is
- * larger.
+ * Decodes the records of one segment file from large chunks. Reading the records in order reads no
+ * byte twice, except for a record that crosses the end of a chunk. Memory: one chunk, or one record
+ * if that is larger.
+ *
+ * `scanHeaders` searches the rest of a file after a bad record, where the offsets of records are
+ * unknown.
  */
 import type { DiskFile } from '@kvstore/std';
 import { decodeRecord, findHeader, RECORD_ALIGNMENT } from './log-record.ts';

@@ -1,11 +1,13 @@
 /**
  * The files of a log: its segments, oldest first, and its base (the position up to which the log
- * has been compacted). To "cut" the log means to compact it. Segments before the base are deleted
- * only after the base is durable.
+ * has been compacted). The base moves in two ways: `cut` compacts the log up to the start of a
+ * segment, and `install` replaces the whole log. Segments before the base are deleted only after
+ * the base is durable.
  *
  * Records have sequence numbers, in write order, and a segment is named after the number of its
- * first record. A segment's `previous` is the position at which the log ended when the segment was
- * created. An encrypted file has a `seal`, which holds its data key, wrapped by a master key.
+ * first record. So an empty segment has the same number as the segment that would follow it. A
+ * segment's `previous` is the position at which the log ended when the segment was created. An
+ * encrypted file has a `seal`, which holds its data key, wrapped by a master key.
  */
 import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
@@ -170,8 +172,8 @@ export class SegmentFiles {
     nextSequence: number,
     onDurable: (firstSequence: number) => void,
   ): Promise<void> {
-    // A segment is named after its first sequence number. If an empty old segment already has the
-    // next number, skip that number, so that the new segment gets a different name.
+    // Unlike in `add`, an empty old segment is not replaced. Skip its number, so that it is deleted
+    // with the others and the new segment gets a different name.
     const isNewestEmpty = this.newest?.firstSequence === nextSequence;
     const firstSequence = isNewestEmpty ? nextSequence + 1 : nextSequence;
     await this.#saveBase(base, firstSequence);

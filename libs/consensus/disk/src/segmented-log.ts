@@ -7,16 +7,22 @@
  *   - An installation replaces the whole log by a base.
  *   - The spare is the next segment file, allocated in advance.
  *
+ * Two activities run beside each other. The write loop writes the queued appends, and is the only
+ * code that begins a segment. Changes of the base (cuts, installations and its encryption) run one
+ * at a time, in `#runExclusively`. Reads also see the entries that are still queued.
+ *
  * Invariants
  *   1. No record is overwritten. Records that replace a conflicting suffix are written after it. Of
  *      two records with the same index, the later one counts.
  *   2. Groups are written one by one: one write, one sync, then `#entryTable` is updated, then the
  *      promises resolve in order. So everything before a group is durable when the group is
- *      written, and its records say so (`synced`).
+ *      written, and each record names the last durable one (`synced`).
  *   3. A group lies within one segment. A segment is begun only when everything before it is
  *      durable.
  *   4. Bytes that `roomBytes` counts are allocated blocks of zeros.
- *   5. After a write or sync has failed, nothing more is written and no promise resolves.
+ *   5. After a write or sync has failed, nothing more is written and no append resolves. A lack of
+ *      space, or a brief lack of resources, is no such failure: `#spaceRetry` repeats the
+ *      operation.
  *   6. A file is deleted only when a base at or above all of its entries is durable.
  *   7. Once a file of the log is encrypted, every later one is.
  *
@@ -129,7 +135,10 @@ export class SegmentedLog implements LogStore {
   /** Resolves when all work queued by `#runExclusively` has ended. */
   #exclusiveWork: Promise<void> = Promise.resolve();
   #isEncrypting: boolean;
-  /** Callers that wait for a new segment, although the active one has room. */
+  /**
+   * The calls of `encrypt` that wait for a new segment under the current key, although the active
+   * one has room.
+   */
   #segmentWaiters: (() => void)[] = [];
   #failure: unknown;
   #closing: Promise<void> | undefined;
@@ -262,7 +271,10 @@ export class SegmentedLog implements LogStore {
     return this.#isEncrypting ? this.#options.keyring?.current() : undefined;
   }
 
-  /** Tries again to create the next segment. Resolves when that is done or has been refused. */
+  /**
+   * Tries now to create the spare, if it is missing. Resolves when that is done or has been
+   * refused.
+   */
   async requestSpace(): Promise<void> {
     if (this.#closing !== undefined || this.#failure !== undefined) return;
     this.#spaceRetry.retryNow();
@@ -414,7 +426,10 @@ export class SegmentedLog implements LogStore {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Undefined if the log was compacted meanwhile: the file may be gone. */
+  /**
+   * Returns undefined if the read fails and entries were removed meanwhile: the file may be gone.
+   * `read` makes the same check for a read that succeeds.
+   */
   async #readStored(
     from: LogIndex,
     last: number,
@@ -578,7 +593,7 @@ export class SegmentedLog implements LogStore {
     return this.#active;
   }
 
-  /** Creates the next segment. A non-transient error fails the log. */
+  /** Creates the spare. A non-transient error fails the log. */
   async #prepareSpare(): Promise<void> {
     try {
       await this.#spare.prepare();

@@ -8,7 +8,13 @@
  * disk is copied during start 5, and restored after start 6. The others remember 6, but the disk
  * knows only 5.
  *
- * The file stores its content twice, in two checksummed slots. If the newer slot is damaged, the
+ * Starts and marks do not match one to one. If a start never takes part in Raft, the next start
+ * reuses its mark. A running member can also get a new mark (`advanceMark`, `advanceMarkPast`).
+ *
+ * The file also records whether the running member has found that its log lacks entries.
+ *
+ * The file stores its content twice, in two checksummed slots. A save writes one and then the
+ * other, so they differ only after an interrupted save. If the newer slot is then damaged, the
  * older slot is used, so this start may be announced under an older mark. The other members then
  * treat this disk as rolled back, which costs a repair but loses no data. If neither slot is
  * intact, or the file does not exist (as in directories of the first version), no start is known.

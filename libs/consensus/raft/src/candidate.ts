@@ -5,6 +5,7 @@
  *
  * Invariants
  *   1. The candidate's own vote counts once it is durable, and only then are the others asked.
+ *      A pre-vote is not stored, so a pre-candidate's own counts at once.
  *   2. Votes are counted against the quorum of the configuration in effect.
  */
 import { term, type NodeId } from '@kvstore/std';

@@ -2,9 +2,9 @@
  * The follower's role (thesis 3.5, 6.2, chapter 5): processes the leader's entries, heartbeats and
  * log bases (sent when the needed entries were compacted away), and acknowledges them.
  *
- * Invariant: an acceptance acknowledges only what the request covered, and only once those entries
- * and the term are durable here. An acceptance never simply reports the end of this log, because
- * entries beyond the request may differ from the leader's.
+ * Invariant: an acceptance (a positive response) acknowledges only what the request covered, and
+ * only once those entries and the term are durable here. An acceptance never simply reports the end
+ * of this log, because entries beyond the request may differ from the leader's.
  */
 import { assert, assertNever, logIndex, term, type LogIndex, type NodeId } from '@kvstore/std';
 import { appendEntries } from './log/append-entries.ts';
@@ -104,7 +104,10 @@ export class Follower {
     if (matchIndex === this.#pendingAcceptance) this.#pendingAcceptance = NONE_PENDING;
   }
 
-  /** Acknowledges exactly what the request covered, now or when that is durable. */
+  /**
+   * Acknowledges what the request covered: now if all of it is durable, and otherwise through
+   * `sendPendingAcceptance`. Waiting requests share one pending acceptance, at their highest index.
+   */
   #accept(leader: NodeId, matchIndex: LogIndex): void {
     const { hardState, log } = this.#state;
     if (hardState.isTermDurable && matchIndex <= log.durableIndex) {

@@ -50,8 +50,9 @@
  *
  *    a. The log has lost its last entries, or all of them. Raise the term in the hard state by one,
  *       clear the vote, and record the new term as `repairTerm`. Make that durable before the
- *       shortened log, and store `repairTerm` forever. The replica takes part in elections again
- *       once a leader of that term or a later one has sent it an entry.
+ *       shortened log, and store `repairTerm` forever. Until a leader of that term or a later one
+ *       has sent it an entry, the replica does not campaign, and votes only for candidates whose
+ *       log has reached that term.
  *    b. The log has a torn tail (a partly written end). Before truncating it, likewise raise the
  *       term and clear the vote. Make that durable together with `tornTail`, which says how far the
  *       tail may have reached.

@@ -3,6 +3,14 @@
  * the commit rule, heartbeats, check-quorum, reads, membership, transfers. A `Leader` is created on
  * election and dropped on stepping down, so no state from one term leaks into another.
  *
+ * Heartbeats go out in numbered rounds, periodically and whenever reads are waiting. Once a quorum
+ * has answered a round, the reads that waited for it are granted, and the lease is extended. The
+ * lease is a period in which no other leader can be elected.
+ *
+ * A transfer starts on request, or in `tick` if another voter has a higher priority or this leader
+ * is "reluctant". A reluctant voter should lead only as a last resort, for example because its disk
+ * is full. Once the target has the whole log, `timeout-now` makes it start an election.
+ *
  * Invariants
  *   1. Only an entry of this term is committed by counting replicas (thesis 3.6.2, figure 3.7).
  *   2. The leader counts itself only for what is durable on its own disk (thesis 10.2.1), and only while it is
@@ -46,6 +54,7 @@ export class Leader {
   readonly #replication: Replication;
   readonly #reads = new ReadRounds();
   readonly #lease: Lease;
+  /** Also knows whether an entry of this term is committed, which reads and the lease wait for. */
   readonly #membershipChanges: Steering;
   /** Chooses a voter that should lead instead of this replica. */
   readonly #leaderPreference: LeaderPreference;
@@ -145,7 +154,10 @@ export class Leader {
     return index <= log.commitIndex && !votesIn(configuration, config.id);
   }
 
-  /** Called before a dismissed leader steps down: asks the most up-to-date voter to take over at once. */
+  /**
+   * Called before a dismissed leader steps down: asks the best active voter to take over at once.
+   * Unlike a transfer, this does not wait for the voter to catch up.
+   */
   handOverToSuccessor(): void {
     const { membership } = this.#state;
     let best: Progress | undefined;
@@ -157,10 +169,7 @@ export class Leader {
     if (best !== undefined) this.#sendTimeoutNow(best.node);
   }
 
-  /**
-   * A "reluctant" voter should lead only as a last resort, for example because its disk is full. So
-   * a voter that is not reluctant is better. On a tie, the longer log wins.
-   */
+  /** A voter that is not reluctant is better. On a tie, the longer log wins. */
   #isBetterSuccessor(one: Progress, other: Progress): boolean {
     const { reluctant } = this.#state;
     const isReluctant = reluctant.has(one.node);

@@ -1,6 +1,7 @@
 /**
- * The messages between replicas, as the core sees them: no codec, no addresses. Every message
- * carries the sender's term, except pre-votes, which carry the term the sender would campaign in.
+ * The messages between replicas, as the core sees them: no codec, no network addresses. Every
+ * message carries the sender's term, except a pre-vote request and its grant. Those carry the term
+ * in which the requester would campaign.
  *
  * "Thesis" refers to Diego Ongaro's dissertation on Raft.
  */

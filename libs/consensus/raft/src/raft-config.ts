@@ -81,7 +81,8 @@ export interface RestoredState {
    * acknowledged entries.
    *
    * This field describes the most recent torn tail: the highest index that it may have held, and
-   * the replica's term when the tail was truncated. Undefined if the log was never torn.
+   * the replica's term when the tail was truncated. The replica then entered a later term.
+   * Undefined if the log was never torn.
    */
   readonly tornTail?: LogEnd | undefined;
   readonly base: LogBase;

@@ -1,7 +1,9 @@
 /**
  * The public interface of the Raft state machine (Ongaro's thesis, chapters 3, 4, 6.4, 9.6), for
- * one replica of one group. Its caller is known as the driver. The driver's manual is the header of
- * `index.ts`; terms and changes of role are in `roles.ts`.
+ * one replica of one group. This state machine is known as the core, and its caller as the driver.
+ * The core does no IO: what to write, send and load piles up until the driver takes it with
+ * `ready()`, as a `Ready`. The driver's manual is the header of `index.ts`; terms and changes of
+ * role are in `roles.ts`.
  *
  * Invariants
  *   1. Term and commit index never go down. There is one vote per term.

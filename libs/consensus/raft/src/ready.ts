@@ -1,7 +1,8 @@
 /**
  * A `Ready` is the work that the Raft core asks of its driver, the code that does the IO. The
- * numbers on its fields give the order. Each `Ready` is returned only once, so the driver has to
- * carry out all of it.
+ * numbers on its fields give the order in which the steps begin. Steps 1 to 3 are disk writes,
+ * which step 4 does not wait for. Each `Ready` is returned only once, so the driver has to carry
+ * out all of it.
  */
 import type { LogIndex, NodeId, Term } from '@kvstore/std';
 import type { Entry } from './entry.ts';

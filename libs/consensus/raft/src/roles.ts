@@ -8,12 +8,17 @@
  *      vote request names it. Pre-vote requests, granted pre-votes and ignored vote requests do not
  *      change the term.
  *   2. A leader steps down only if it sees a later term, loses its majority, is no longer a voter,
- *      or `stepDown` is called. It never follows another leader in its own term.
+ *      or `stepDown` or `forceReelection` is called. It never follows another leader in its own
+ *      term.
  *   3. A voter that may still have a leader ignores candidates, unless the election is "forced",
  *      which means that the leader has asked for it.
  *   4. A replica does not campaign while its log is under repair, or while it may lack acknowledged
  *      entries because of a torn tail. A torn tail is an unreadable end of the log that was cut off
  *      at startup (`torn-tail.ts`).
+ *
+ * Pre-vote requests have a second purpose: they say where the sender's log ends. A voter with a
+ * torn tail may need the log end of every other voter before an election can succeed. So even a
+ * replica that must not campaign sends them, and ignores the responses (`#reportLogEnd`).
  */
 import { assert, assertNever, term as asTerm, type NodeId, type Term } from '@kvstore/std';
 import { Candidate, requestPreVotes } from './candidate.ts';
@@ -81,8 +86,9 @@ export class Roles {
 
   /**
    * Advances the election timer. A leader checks that it still has a majority. Any other replica
-   * campaigns when the timer expires, if it is allowed to. If a torn tail keeps a voter from
-   * campaigning, the voter reports its log end instead.
+   * campaigns when the timer expires, if it is allowed to. One that was always the only voter does
+   * not wait for the timer. If a torn tail keeps a voter from campaigning, the voter reports its
+   * log end instead.
    */
   tick(nowMs: number): void {
     const { timer } = this.#state;
@@ -259,7 +265,7 @@ export class Roles {
   }
 
   /**
-   * Called when the election timeout expires. A sole voter needs no pre-vote; others first ask
+   * Starts an election. A sole voter needs no pre-vote; others first ask
    * whether they could win. A candidate whose own vote is not durable yet has sent no requests and
    * keeps waiting: another term would only queue another write behind a slow disk.
    */
@@ -270,11 +276,8 @@ export class Roles {
   }
 
   /**
-   * Tells the other voters, and `requesters`, where this log ends. A voter with a torn tail may
-   * need the log end of every other voter before an election can succeed.
-   *
-   * The log end travels in pre-vote requests. So even a replica that is not allowed to campaign
-   * sends these requests, once per election timeout, and ignores the responses.
+   * Tells the other voters, and `requesters`, where this log ends. Resetting the timer limits this
+   * to once per election timeout.
    */
   #reportLogEnd(requesters: readonly NodeId[]): void {
     requestPreVotes(this.#state, new Set([...otherVotersOf(this.#state), ...requesters]));

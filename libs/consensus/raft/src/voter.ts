@@ -1,9 +1,10 @@
 /**
- * Responds to vote and pre-vote requests (thesis 3.4, 3.6.1, 9.6). The responses do not depend on
- * this replica's role or configuration, because the candidate may know a newer configuration in
- * which this replica is a voter.
+ * Responds to vote and pre-vote requests (thesis 3.4, 3.6.1, 9.6). This replica responds whatever
+ * its role, and even if its own configuration does not make it a voter, because the candidate may
+ * know a newer configuration in which this replica is a voter.
  *
- * Invariant: a grant is sent only when the vote is durable, and never after the term has moved on.
+ * Invariant: the grant of a vote is sent only when the vote is durable, and never after the term
+ * has moved on. A pre-vote stores nothing, and is answered at once.
  */
 import type { NodeId, Term } from '@kvstore/std';
 import type { PreVoteRequest, VoteRequest } from './message.ts';

@@ -1,14 +1,20 @@
 /**
  * The sequencer drives the Raft core of one group on one node. It proposes the batches of gateways
- * (`proposer.ts`), and executes the core's effects in order. When an entry is committed, the
- * sequencer broadcasts it to the storages and answers the gateways. Storages pull the entries that
- * they missed. All frames go through `wire.ts`.
+ * (`proposer.ts`), and executes the core's effects in order. When an entry is committed, the leader
+ * broadcasts it to the storages and answers the gateways. A follower with a storage in its process
+ * may instead get a commit notice, and then feeds that storage from its own log. Storages pull the
+ * entries that they missed. All frames go through `wire.ts`.
+ *
+ * The sequencer also answers read-index and membership requests, compacts the log, offers the
+ * committed log to the archiver, and runs the monitors that report faults.
  *
  * Terms
  *   - live lane: the broadcast of committed entries. It is not one of `options.lanes`, the two
  *     connections to the bus (`data` and `control`).
  *   - mark: the leader's periodic announcement of its commit index.
  *   - beacon: a storage's report of its state.
+ *   - pull: a request for committed entries. Two special forms are reports: a storage's pull from
+ *     index 0 says that it serves reads, and a backup service's pull of 0 bytes gives its position.
  *   - lease board: memory shared with this process's gateways, from which `lease` reads take the
  *     commit index.
  *   - cut: to compact the log by removing its oldest entries.
@@ -764,8 +770,8 @@ export class Sequencer {
   }
 
   /**
-   * A new leader publishes a mark with the commit index that it knows, even before it has committed
-   * in its own term.
+   * Publishes a mark, if this node leads. A new leader does so at its first commit. A heartbeat may
+   * cause a mark even earlier, with the commit index that the leader knows so far.
    */
   #publishMark(): void {
     if (this.#softState.role !== Role.leader || this.#commitIndex === 0) return;

@@ -2,14 +2,15 @@
  * Schedules a replica's Raft ticks, and slows them down while the cluster is idle.
  *
  * An idle leader "rests": it ticks only every `REST_MS` and says so in its heartbeats. A follower
- * that receives such a heartbeat delays its own ticks by the same time. So an idle cluster wakes
- * once a second instead of ten times. A gateway that gets no answer from the leader wakes the
- * followers, so that they replace a dead leader as fast as in a busy cluster (ADR 18).
+ * that receives such a heartbeat delays its own ticks by the same time, plus a margin. So an idle
+ * cluster wakes once a second instead of ten times. A gateway that gets no answer from the leader
+ * wakes the followers, so that they replace a dead leader as fast as in a busy cluster (ADR 18).
  *
  * Invariants
  *   1. Two ticks are never closer together than `tickMs` minus `TICK_EARLY_MS`: leases depend on
  *      it.
- *   2. A follower's ticks wait for no longer than its leader announced, plus two ticks.
+ *   2. A follower's ticks wait for no longer than its leader announced, plus twice `tickMs`: one as
+ *      the margin, and up to one of random jitter.
  */
 import { Alarm, type Clock, type Random, type Timers } from '@kvstore/std';
 

@@ -1,7 +1,8 @@
 /**
  * A follower's side of AppendEntries (thesis 3.5, figure 3.1): appends the leader's entries, or
  * reports the last index at which the two logs may still agree. The request must be well formed and
- * of the current term.
+ * of the current term. Its chains and configuration entries are checked here: a request that is
+ * inconsistent in itself is `corrupt`.
  *
  * Entries at or below the base of this log are compacted away, and cannot be compared. But they are
  * committed, so they are known to equal the leader's.
@@ -10,8 +11,9 @@
  * all entries stay, even those beyond the end of the request. The request may have been delayed,
  * and this follower may have acknowledged those entries meanwhile.
  *
- * Equal index and term with different chains, or a conflict at a committed entry, mean that
- * replicas have diverged. Divergence fails an assertion instead of producing a response.
+ * Replicas have diverged if the two logs have different chains at an equal index and term, or if
+ * they conflict at a committed entry. Divergence fails an assertion instead of producing a
+ * response.
  */
 import { assert, logIndex, nextChain, type LogIndex, type LogPosition } from '@kvstore/std';
 import { positionOf, type Entry } from '../entry.ts';

@@ -1,11 +1,11 @@
 /**
  * The log of one Raft node (thesis 3.5), as far as it is in memory: the base, the terms of all
  * later entries, and the newest entries in full (the tail). The driver, which is the code around
- * the Raft core, does the IO. An entry is "handed out" once a `take` method has returned it to the
- * driver.
+ * the Raft core, does the IO. An entry is "handed out" to the driver twice: by `takeAppend` to be
+ * written, and by `takeCommitted` once it is committed.
  *
- * An entry is "settled" once it is both durable and committed. A settled entry stays in the tail
- * only as a cache for followers.
+ * An entry is "settled" once it is both durable and committed. After it has been handed out as
+ * committed, a settled entry stays in the tail only as a cache for followers.
  *
  *   base | base+1 .. beforeTail | beforeTail+1 .. settled | settled+1 .. last
  *        | terms only           | in the tail, as a cache | in the tail, still needed
@@ -19,12 +19,13 @@
  *   3. Nothing at or below the commit index is ever truncated.
  *   4. The chain of an entry continues that of the entry before it; callers of `append` have
  *      checked that.
- *   5. After `evictSettledEntries`, settled entries in memory take at most `tailBytesMax`.
+ *   5. After `evictSettledEntries`, that cache takes at most `tailBytesMax`.
  *   6. `configurations` has the base's configuration, plus one per configuration entry still in the
  *      log.
  *
  * After a restart no entry is in memory, and the commit index is that of the base until a leader
- * reports more.
+ * reports more. Unlike in the picture, unsettled entries may then lie below the tail, on disk only.
+ * Those are never handed out.
  */
 import {
   assert,
@@ -131,7 +132,7 @@ export class RaftLog {
     return this.#termSpans.termAt(index);
   }
 
-  /** Index, term and chain of an entry, while it or the one after it is in memory. */
+  /** Index, term and chain of the base, an entry in the tail, or the entry just before the tail. */
   positionAt(index: LogIndex): LogPosition | undefined {
     if (index === this.#last.index) return this.#last;
     if (index === this.#beforeTail.index) return this.#beforeTail;

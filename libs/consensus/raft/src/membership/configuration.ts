@@ -4,8 +4,8 @@
  * Invariants
  *   1. No id is listed twice among voters, learners and joining. The outgoing voters of a joint configuration may be on
  *      those lists too.
- *   2. A removed id never becomes a voter or learner again. An id names one disk; a member that lost its disk comes back
- *      under another id.
+ *   2. A removed id never becomes a voter or learner again, as far as `removed` remembers it. An id
+ *      names one disk; a member that lost its disk comes back under another id.
  *   3. A configuration has voters, except that of a replica which waits to be admitted.
  *   4. The disk of a member never changes. Its record in `disks` is dropped when the member leaves.
  */

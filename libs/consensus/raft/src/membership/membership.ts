@@ -5,7 +5,8 @@
  * Storages matter here because a compacted entry survives only in them. Say that the logs are
  * compacted up to entry 100, which the storages of A and B hold, but not that of C. If an empty D
  * replaced A as a voter, only B would have that data. So the change waits until C or D has it too.
- *   - The cut point is the highest index up to which logs may be compacted.
+ *   - The cut point is the highest index up to which logs may be compacted. Only a leader publishes
+ *     its cut point, and each new leader computes it from scratch.
  *   - The change point is an upper bound for all cut points that any leader has published. Voters
  *     change only once a quorum of the new voters' storages holds everything up to it.
  *

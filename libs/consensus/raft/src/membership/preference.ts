@@ -8,8 +8,10 @@
  * at the previous tick. The preferred voter must keep up for `yieldTicks` ticks in a row. The count
  * restarts after each transfer attempt and under each new leader, so leadership cannot bounce.
  *
- * A reluctant leader does not wait that long: it transfers leadership to any voter that keeps up.
- * Such a transfer is called a handover here. If all voters are reluctant, the leader keeps leading.
+ * A reluctant leader does not wait that long: it transfers leadership to any voter that responds,
+ * is not reluctant, and has everything that is committed now. Such a transfer is called a handover
+ * here, and happens even if no priorities are set. If all voters are reluctant, the leader keeps
+ * leading.
  */
 import { logIndex, type NodeId } from '@kvstore/std';
 import type { ReplicaState } from '../replica-state.ts';
@@ -110,7 +112,7 @@ export class LeaderPreference {
 
   /**
    * Called when a transfer begins. Whatever its outcome, voters have to keep up for `yieldTicks`
-   * again before the next.
+   * again before the next transfer by priority.
    */
   resetKeepUpCounts(): void {
     this.#keepsUpSinceTick.clear();

@@ -5,7 +5,7 @@
  *
  * The log's progress is measured in rounds (Raft thesis 4.2.1). A round ends when the learner has
  * acknowledged all entries that the leader had when the round began. The log has caught up if a
- * round is short: under one election timeout.
+ * round is short: under one election timeout. The learner must also have answered recently.
  *
  * The storage has caught up when it durably holds everything up to the change point (see
  * `membership.ts`), the highest index up to which any member may have compacted its log. Without
@@ -33,7 +33,7 @@ export class Promotion {
     this.#tracker = tracker;
   }
 
-  /** Joining learners that may vote now. */
+  /** Advances the rounds, and returns the joining learners that may vote now. */
   findPromotable(tick: number): readonly NodeId[] {
     const { joining, learners } = this.#state.membership.configuration;
     const allLearners = [...joining, ...learners];

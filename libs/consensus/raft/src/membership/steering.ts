@@ -1,11 +1,15 @@
 /**
- * Carries out membership changes on the leader (thesis chapter 4).
+ * Carries out membership changes on the leader (thesis chapter 4). A change is either requested
+ * (`proposeChanges`), or is the automatic promotion of a learner that has caught up (`tick`). A
+ * change of voters takes two entries: a joint configuration of old and new voters, then the final
+ * one.
  *
  * Invariants
  *   1. Nothing changes before this leader has committed an entry of its own term.
  *   2. One change at a time: the next waits until the newest configuration is committed and not
  *      joint.
- *   3. The leader leaves a joint configuration as soon as it is committed, even if an earlier leader proposed it.
+ *   3. The leader leaves a joint configuration as soon as it is committed, even if an earlier
+ *      leader proposed it.
  *   4. Voters change only if a majority of the new voters' storages holds everything up to the
  *      change point (see `membership.ts`); otherwise the change is refused.
  */
@@ -46,6 +50,7 @@ export class Steering {
   proposeChanges(changes: readonly Change[]): MemberChangeResult {
     const { configuration } = this.#state.membership;
     const next = withChanges(configuration, changes);
+    // `next` is undefined if the changes are invalid, which `#propose` reports.
     const promotions = next === undefined ? [] : changes.filter(({ kind }) => kind === 'promote');
     for (const { node } of promotions) {
       const reason = this.#promotion.whyNotReady(node);

@@ -1,10 +1,11 @@
 /**
- * The leader's lease (thesis 6.4.1). While it is valid, no majority can have helped to elect another leader, so this
- * leader's commit index is the newest there is.
+ * The leader's lease (thesis 6.4.1). While it is valid, no majority can have helped to elect
+ * another leader, so this leader's commit index is the newest there is.
  *
  * A follower that answered heartbeats sent at time t ignores vote requests for one minimum election
- * timeout after t. The lease lasts 0.9 × (that timeout − one tick), which tolerates a 10%
- * difference in clock rates.
+ * timeout after t. The follower counts that timeout in whole ticks, and the first may come right
+ * after the heartbeat, so the timeout may end almost a tick early. The lease therefore lasts 0.9 ×
+ * (that timeout − one tick). The factor tolerates a 10% difference in clock rates.
  *
  * Invariants
  *   1. The lease is measured on the leader's monotonic clock, starting no later than when the
@@ -44,11 +45,6 @@ export class Lease {
   #time: LeaseTime | undefined;
   #isGivenUp = false;
 
-  /**
-   * The duration leaves out one tick, because a follower counts its election timeout in whole
-   * ticks. The first tick may come right after the leader's heartbeat, so the timeout may end
-   * almost a tick early.
-   */
   constructor(electionTicks: number, tickMs: number) {
     this.#durationMs = LEASE_SHARE * (electionTicks - 1) * tickMs;
   }

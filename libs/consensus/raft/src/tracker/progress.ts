@@ -36,6 +36,7 @@ export class Progress {
    */
   #loadingFrom: LogIndex | undefined;
   #contactTick: number;
+  /** The last tick in which a heartbeat response made an append due. -1: none yet. */
   #retriedAtTick = -1;
   #confirmedRound = 0;
 
@@ -121,6 +122,7 @@ export class Progress {
     // append, or one that is only partly durable.
     const probedIndex = this.#nextIndex - 1;
     if (this.#mode === 'probe' && match >= probedIndex) this.#becomeReplicate();
+    // A late acknowledgement can pass `next`, if a rejection has moved `next` back since.
     else if (match >= this.#nextIndex) this.#setNextIndex(logIndex(match + 1));
     return hasAdvanced;
   }

@@ -12,11 +12,15 @@
  * The majority's time is the latest time that a majority of the voters' wall clocks have reached.
  * With three voters, that is the time of the middle clock.
  *
+ * The monitor also reports members, gateways and backup services whose clocks differ from the
+ * majority's time (`#skew`, `#clientClocks`). That never affects log time.
+ *
  * Invariants
  *   1. After this leader's own clock has jumped ahead, no write is accepted until a majority has
  *      answered and the other voters have sent their time, or had half a second to do so.
  *   2. One wrong clock among several costs a round of requests, never an election.
- *   3. Clocks cause at most five elections in a row, and one a minute in the long run.
+ *   3. Clocks cause at most five elections in a row, and one a minute in the long run. Beyond that,
+ *      a jump is only reported, and writes continue.
  */
 import type { ClusterTime, ProcessClock, WrongClock } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
@@ -159,7 +163,7 @@ export class ClockMonitor {
   /**
    * Compares the clocks with log time, and returns whether writes have to wait. A difference counts
    * if it exceeds `JUMP_MS`:
-   *   - If the majority's time is ahead, an election is started.
+   *   - If the majority's time is ahead, an election is started, within the limit of invariant 3.
    *   - If the majority's time is behind, that is only reported.
    *   - If only the local clock has jumped ahead, the other voters are asked for their time.
    */

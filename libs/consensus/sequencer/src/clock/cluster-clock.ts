@@ -11,8 +11,8 @@
  *      in its log.
  *   2. Log time runs on the leader's monotonic clock, up to 10 % faster or slower ("slew") to
  *      approach the reference. So a wall clock that jumps has no sudden effect.
- *   3. Between two reads of the clock, log time moves by at most 33 s (`GAP_MS_MAX` plus 10 %),
- *      however long the process stalled.
+ *   3. Between two reads of the clock by one leader, log time moves by at most 33 s (`GAP_MS_MAX`
+ *      plus 10 %), however long the process stalled.
  *   4. Log time jumps only when a leader is elected, once and only forward. So `clock-monitor.ts`
  *      starts an election to let log time catch up after the wall clocks have jumped ahead.
  */
@@ -60,7 +60,7 @@ export class ClusterClock {
     this.#nowMs = Math.max(this.#lastStamp, this.#referenceMs() ?? 0);
   }
 
-  /** Returns the current log time without recording it as a stamp. */
+  /** Advances log time to the present and returns it, without recording it as a stamp. */
   now(): LogTimeMs {
     const readAt = this.#clock.monotonicMs();
     const elapsed = Math.min(readAt - this.#readAtMs, GAP_MS_MAX);

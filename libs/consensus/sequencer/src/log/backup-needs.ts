@@ -1,12 +1,13 @@
 /**
  * Tracks the first log entry that backup services still need. Each service reports its position to
  * every member every few seconds. After an hour of silence a service is *absent*: it may come back,
- * or backups may have been turned off. After an upgrade from 0.2.0, a member also assumes an absent
- * service, because that version did not store whether there is a service.
+ * or backups may have been turned off. An absent service does not hold the log. After an upgrade
+ * from 0.2.0, a member also assumes an absent service, because that version did not store whether
+ * there is a service.
  *
  * Invariants
  *   1. A service's hold on the log survives a restart. Its position is not stored, so the whole log
- *      is needed until a service reports its position.
+ *      is needed until a service reports its position, or becomes absent after an hour.
  *   2. The absent state never times out. Only a report or `release` ends it.
  */
 import { logIndex, type LogIndex } from '@kvstore/std';

@@ -1,5 +1,6 @@
 /**
- * Compacts ("cuts") the log by dropping its oldest entries.
+ * Compacts ("cuts") the log by dropping its oldest entries. Also reports when the log is full and
+ * cannot be cut.
  *
  * A reader is anything that may still need old entries: a lagging follower, a storage, the receiver
  * of a snapshot, the archiver or a backup service. Every node decides for itself where to cut. The
@@ -13,6 +14,9 @@
  *   absent    The service has been silent for an hour. It may come back, or backups may have been
  *             turned off. It is not a reader, but invariant 5 keeps entries for it.
  *   released  There is no service, or an absent one is certainly overtaken. Nothing is kept for it.
+ *
+ * `backupHold` stores whether a service is holding, so that a restarted node keeps the entries
+ * until the service reports again.
  *
  * Invariants
  *   1. No entry is dropped above the cut point that a leader has published, nor above this node's
@@ -79,13 +83,14 @@ export class LogCutter {
   constructor(options: LogCutterOptions, nowMs: number) {
     this.#options = options;
     const { backupHold, config } = options;
-    // Whether a backup service was holding the log before this process started.
+    // Whether a backup service was holding the log before this process started. Undefined if
+    // `backupHold` has no record of that.
     const wasHeld = backupHold === undefined ? false : backupHold.wasHeld;
     if (config.expectsBackups || wasHeld === true) {
       // The service's position is unknown until its first report.
       this.#backups.holdEverything(nowMs);
     } else if (wasHeld === undefined) {
-      // The answer was never stored, so a service may exist.
+      // A service may exist, so treat it like one that has gone silent.
       this.#backups.assumeAbsentService();
     }
   }
@@ -95,6 +100,7 @@ export class LogCutter {
     return this.#archiveFrom;
   }
 
+  /** The leader learns the position from the archiver. The others learn it in `recordMark`. */
   recordArchivePosition(from: LogIndex): void {
     this.#archiveFrom = from;
   }
@@ -184,9 +190,9 @@ export class LogCutter {
   }
 
   /**
-   * Stores whether entries are retained for a backup service. Called on each tick, so a save that
-   * failed on a full disk is retried. While the service is absent, the answer is unknown, so
-   * nothing is stored.
+   * Stores whether entries are retained for a backup service. Called at each check of `tick`, so a
+   * save that failed on a full disk is retried. While the service is absent, the answer is unknown,
+   * so nothing is stored.
    */
   #saveBackupHold(nowMs: number): void {
     if (this.#backups.isServiceAbsent(nowMs)) return;

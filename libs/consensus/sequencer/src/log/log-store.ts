@@ -1,6 +1,8 @@
 /**
  * The durable log of one group, as the sequencer uses it. Implemented by `disk` on append-only
  * segment files and by `testing` in memory; both pass the conformance suite in `testing`.
+ *
+ * `HardStateStore` is its companion, which holds the term and the vote.
  */
 import type { Chain, LogIndex, LogPosition, Term } from '@kvstore/std';
 import type { Entry, HardState, LogBase, LogEnd, TermSpan } from '@kvstore/raft';

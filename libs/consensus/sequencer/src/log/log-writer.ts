@@ -1,7 +1,7 @@
 /**
  * Persists the durable part of a `Ready` (the Raft core's pending effects) in the order that the
- * core requires: term and vote, then the base, then the entries. The core is notified when each is
- * durable. A disk error that is not transient is fatal: the process must stop.
+ * core requires: term and vote, then the base (`install`), then the entries. The core is notified
+ * when each is durable. Any error that a store passes on is fatal: the process must stop.
  *
  * Appends may overlap each other, so a `Ready` with only entries usually goes straight to the log.
  * But nothing may overtake the write of a hard state (term and vote) or of a base. A `Ready` with

@@ -1,16 +1,17 @@
 /**
- * Membership requests, answered by the leader.
+ * Membership requests, answered by the leader. A request lists the members, changes them, or
+ * transfers the leadership. Invariants 2 to 5 concern only changes.
  *
- * A request names a desired state, and is checked again after every event. It ends when that state
- * is committed, when the state proves impossible, or at its timeout. If another change is under
- * way, the request waits for it.
+ * A change or a transfer names a desired state, and is checked again after every event. It ends
+ * when that state is reached, when the state proves impossible, or at its timeout. If another
+ * change is under way, the request waits for it.
  *
  * Invariants
  *   1. A request is answered from a configuration only after this node was confirmed as leader by a
  *      heartbeat round that began after the request arrived.
  *   2. A change is answered with success only when the configuration in force is committed, not
  *      joint, and as requested.
- *   3. After a change was proposed the answer is never a refusal: it is success or "unsettled"
+ *   3. After a change was appended the answer is never a refusal: it is success or "unsettled"
  *      (outcome unknown).
  *   4. A new member is added under the disk id that its node reports. That disk must never have
  *      been used in a cluster, and the node must have checked the master key for encryption at
@@ -73,7 +74,10 @@ export class MemberRequests {
   #wakers: (() => void)[] = [];
   #waitingCount = 0;
   #stopped = false;
-  /** The number of requests that are waiting for storages to flush. */
+  /**
+   * The number of changes that are held up because too few of the new voters' storages have the
+   * required entries on disk. Meanwhile, the leader's marks ask the storages to flush.
+   */
   #awaitingStoragesCount = 0;
 
   constructor(sequencer: MemberSequencer) {
@@ -127,7 +131,7 @@ export class MemberRequests {
    *   1. Wait until no other change is under way.
    *   2. To add a node, fetch its disk id.
    *   3. Propose the change, until the Raft core appends it.
-   *   4. Wait for the outcome. The change is never proposed again (invariant 3).
+   *   4. Wait for the outcome. An appended change is never proposed again (invariant 3).
    */
   async #ensureRequestedState(request: ChangeRequest, deadlineMs: number): Promise<MemberReply> {
     let isAppended = false;
@@ -181,11 +185,7 @@ export class MemberRequests {
     }
   }
 
-  /**
-   * Used when a change is held up because too few of the new voters' storages have the required
-   * entries on disk. Waits for the next event. Meanwhile, the leader's marks (commit announcements)
-   * ask the storages to flush.
-   */
+  /** Waits for the next event, and counts as awaiting the storages until then. */
   async #waitForStorages(): Promise<void> {
     this.#awaitingStoragesCount += 1;
     await this.#waitForNextEvent();
@@ -218,8 +218,8 @@ export class MemberRequests {
   }
 
   /**
-   * Returns the node's disk id, the reason why the node cannot be added, or undefined if it is
-   * still starting.
+   * Returns the node's disk id, or the reason why the node cannot be added. Returns undefined while
+   * the node is still starting, and so has not checked the master key (invariant 4).
    */
   async #fetchDiskId(node: NodeId): Promise<string | Failure | undefined> {
     const hello = await this.#sequencer.requestHello(node);

@@ -1,9 +1,11 @@
 /**
- * Decides the next step of a membership request, or refuses it. Pure functions of the leader's
- * status.
+ * Decides the next step of a membership request, or refuses it. A request can be refused here first
+ * (`nextMemberStep`, `refusalToTransfer`), or by the Raft core when its change is proposed
+ * (`refusalOf`). `memberList` builds the reply to a successful request. All are pure functions of
+ * the leader's status.
  *
  * Invariant: no step leads to a configuration in which the voters that answer the leader are too
- * few for a majority.
+ * few for a majority. Adding a node needs no such check, because the node starts as a learner.
  */
 import {
   type Failure,
@@ -113,7 +115,10 @@ function checkMajority(
   );
 }
 
-/** Returns why leadership cannot be transferred to `targetNode`, or undefined if it can. */
+/**
+ * Returns why leadership cannot be transferred to `targetNode`, or undefined if it can.
+ * `canWriteLog` refers to the target.
+ */
 export function refusalToTransfer(
   targetNode: NodeId,
   { progress, configuration, leader }: RaftStatus,

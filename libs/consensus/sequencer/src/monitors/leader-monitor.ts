@@ -1,7 +1,10 @@
 /**
- * A leader's self-checks, once per tick: entries must get committed, and its own disk must make
- * progress. Otherwise it reconnects, and finally steps down. `CommitMonitor` and `DiskMonitor`
- * decide when.
+ * A leader's self-checks, once per tick:
+ *   - Entries must get committed. Otherwise the leader reconnects, and finally steps down.
+ *   - Its own disk must make progress. Otherwise the leader steps down.
+ *
+ * `CommitMonitor` and `DiskMonitor` decide when. A stall is tolerated if full disks would prevent
+ * any leader from committing: stepping down would only rotate leadership until space is freed.
  */
 import type { RaftNode } from '@kvstore/raft';
 import { CommitMonitor } from './commit-monitor.ts';
@@ -63,10 +66,7 @@ export class LeaderMonitor {
     else if (this.#hasOtherVoters) this.#checkDisk();
   }
 
-  /**
-   * Whether full disks would prevent any leader from committing. Stepping down would only rotate
-   * leadership until space is freed.
-   */
+  /** Whether no majority of the voters has room on its disks. */
   get #isBlockedByFullDisks(): boolean {
     const { progress } = this.#raft.status();
     // `isReluctant` marks a member whose disk is full or faulty.

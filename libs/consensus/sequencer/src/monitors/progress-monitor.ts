@@ -6,7 +6,7 @@
  * Invariants
  *   1. A log or storage is stuck only if it has lacked committed entries at every check and has not
  *      advanced. Slow progress does not count.
- *   2. The monitor counts checks, at most one a second, instead of elapsed time. So a pause of this
+ *   2. The monitor counts checks, about one a second, instead of elapsed time. So a pause of this
  *      process cannot make others look stuck.
  *   3. Each standstill is reported once, and so is the progress that ends it.
  */

@@ -4,8 +4,9 @@
  * consensus or storage.
  *
  * Invariants
- *   1. Each silence is reported once, and so is its end.
- *   2. Time during which this process was stalled does not count: messages that arrived meanwhile are still unread.
+ *   1. Within one leadership, each silence is reported once, and so is its end.
+ *   2. Time during which this process was stalled does not count: messages that arrived meanwhile
+ *      are still unread.
  */
 import { STORAGE_SILENT_MS } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';

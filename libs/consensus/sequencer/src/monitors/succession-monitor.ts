@@ -44,7 +44,7 @@ export class SuccessionMonitor {
     this.#onNotice = onNotice;
   }
 
-  /** Called when this node becomes leader. */
+  /** Called when this node becomes leader, and when the membership or a priority changes. */
   reset(): void {
     this.#configuration = undefined;
     this.#seen.clear();

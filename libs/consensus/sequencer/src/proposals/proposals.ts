@@ -55,7 +55,10 @@ export class Proposals {
     return this.#queue.length === 1;
   }
 
-  /** Empties the queue and returns its batches grouped into entries. A batch is never split. */
+  /**
+   * Empties the queue and returns its batches grouped into entries. A batch is never split. The
+   * caller must pass each entry to `recordAppended`, or answer its batches itself (invariant 1).
+   */
   drain(): readonly (readonly Proposal[])[] {
     const entries: (readonly Proposal[])[] = [];
     let rest: readonly Proposal[] = this.#queue;

@@ -2,7 +2,8 @@
  * Proposes what a leader puts into the log: the batches of gateways, clock entries (empty entries
  * that advance log time, so that keys expire), and entries that begin an epoch of the archived log.
  * Batches of one event-loop turn are grouped into one or a few entries, within the limits of
- * `countBatchesThatFit`. Commands stay opaque.
+ * `countBatchesThatFit`. Commands stay opaque. The queued batches wait longer while the log is
+ * about to get room, or while the other members' clocks are awaited.
  *
  * Invariants
  *   1. An entry is proposed only when the log certainly has room for it. So a full disk leads to a refusal, never to an
@@ -34,6 +35,7 @@ import type { Storages } from '../storages/storages.ts';
 
 /** Interval of checks while writes wait for room in the log or for the clocks of other members. */
 const HOLD_POLL_MS = 10;
+/** The interval of clock entries while no storage reports its next expiry. */
 const CLOCK_ENTRY_PERIOD_MS = 500;
 /**
  * The minimum interval between clock entries while there is a backlog of expirations. The pause
@@ -69,6 +71,7 @@ export class Proposer {
   #queuedAtMs = 0;
   #lastClockEntryIndex: LogIndex = logIndex(0);
   #lastClockEntryAtMs = 0;
+  /** Runs `tick` early when a storage's beacon shows that expirations are due. */
   readonly #clockEntryAlarm: Alarm;
   #stopped = false;
 
@@ -83,7 +86,7 @@ export class Proposer {
     });
   }
 
-  /** Queues a batch for the entry of this event-loop turn. */
+  /** Queues a batch, normally for the entry of this event-loop turn. */
   enqueue(request: Propose, respond: (reply: ProposeReply) => void): void {
     const { counters, clock, timers } = this.#sequencer;
     const answer = (reply: ProposeReply): void => {
@@ -139,7 +142,7 @@ export class Proposer {
     this.#proposals.refuseQueue(undefined);
   }
 
-  /** Once per tick of a leader: proposes a clock entry if one is due. */
+  /** Proposes a clock entry if one is due. Called at each tick of a leader, and by the alarm. */
   tick(): void {
     const { clock, clusterClock, storages } = this.#sequencer;
     const nowMs = clock.monotonicMs();

@@ -1,6 +1,8 @@
 /**
  * Publishes the leader's lease and commit index on this process's `LeaseBoard`, which lets a local
- * gateway serve reads without asking the consensus service.
+ * gateway serve reads without asking the consensus service. A lease starts at the tick whose
+ * heartbeats a majority has answered, which is known only later. So this class also remembers when
+ * its recent ticks happened.
  *
  * Invariant: `publish` is called before any output of the Raft core leaves the process. So a commit
  * index is on the board before any storage, gateway or member can learn of it, and a lease that the
@@ -22,8 +24,8 @@ export class LeaseKeeper {
   readonly #raft: Pick<RaftNode, 'lease'>;
   readonly #ticksMax: number;
   /**
-   * The most recent ticks. A lease starts at the tick whose heartbeats a majority has answered. If
-   * that tick is no longer in this list, the lease has expired.
+   * The most recent ticks. If the tick at which a lease started is no longer in this list, the
+   * lease has expired.
    */
   readonly #ticks: Tick[] = [];
   /** The lease that is currently published on the board, if any. */

@@ -3,10 +3,13 @@
  * Like an empty disk (`founding.ts`) it has forgotten the votes and acknowledgements given since,
  * but it does not look empty.
  *
- * Each start of a member has an id, called its start mark. In this file "mark" always means that
- * id, not the leader's announcement. Before taking part in Raft, the member announces the mark to
- * the others, which store it durably. If another member remembers a mark that this disk does not
- * know, the disk is an older copy.
+ * Each start of a member has an id, called its start mark (`StartRecord`). In this file "mark"
+ * always means that id, not the leader's announcement. A mark has a number `at`, which increases
+ * with each start on the same disk, and a `token`, which distinguishes starts with the same number.
+ *
+ * Before taking part in Raft, the member announces its new and its previous mark to the others,
+ * which store the new one durably. If another member remembers a start after that previous one, the
+ * disk has forgotten it, and is an older copy.
  *
  * Invariants
  *   1. A start in which the disk took part in Raft was announced to at least half of the other
@@ -65,7 +68,7 @@ export async function checkAndRecordStart(
 /**
  * Whether the announcing disk has forgotten the start `known`, which is the last one that this
  * member has recorded for it. `mark` is the disk's current start, and `after` is its previous
- * start. A mark's `at` increases with each start on the same disk.
+ * start.
  */
 function isForgotten(known: StartRecord, { mark, after }: OwnStart): boolean {
   if (isSame(known, mark)) return false;

@@ -113,8 +113,8 @@ export type RejoinDecision =
   | { readonly kind: 'foreign'; readonly reporter: NodeId };
 
 /**
- * Decides whether a disk that already belongs to a cluster may take part ('ours'). A founder's disk
- * may do so in any of these cases:
+ * Decides whether a disk that already belongs to a cluster may take part ('ours'). A disk that was
+ * admitted after the founding always may. A founder's disk may do so in any of these cases:
  *   - The configured nodes (`initial`) are exactly the founders of its cluster.
  *   - Another node confirms that it is in the same cluster.
  *   - All other nodes answer that they are in no cluster.

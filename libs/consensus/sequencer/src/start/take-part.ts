@@ -2,13 +2,17 @@
  * The startup handshake, which detects that this member's disk was restored from an older copy.
  * Such a disk has forgotten the votes and acknowledgements given after the copy was made. So before
  * it votes or acknowledges anything, a member announces its start to the others. If one of them
- * remembers a start that this disk does not know, the disk is an older copy (`disk-starts.ts`).
- * `StartStore` calls the id of a start a "mark", which is unrelated to the leader's marks.
+ * remembers a start that this disk does not know, the disk is an older copy (`disk-starts.ts`). The
+ * disk also counts as one if an earlier run found that its log lacks acknowledged entries
+ * (`hasLostEntries`). `StartStore` calls the id of a start a "mark", which is unrelated to the
+ * leader's marks.
  *
  * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member must
  * move to a term above the highest one in which it took part. Some other member has reached that
- * term too, but it is unknown which. A repair therefore asks all members for their terms, and waits
- * for every answer.
+ * term too, but it is unknown which. So the handshake takes one of two paths:
+ *   - Normally, answers from half of the other voters are enough.
+ *   - An older copy waits for the terms of all members, and begins the repair. It then announces
+ *     its start again, on the normal path. A sole voter skips the repair.
  */
 import {
   type Bus,
@@ -102,8 +106,8 @@ async function announceStart(
 }
 
 /**
- * Resolves when the replica may begin. That takes answers from half of the other voters. There is
- * no timeout, because with fewer this member could not be part of a majority anyway.
+ * Resolves when the replica may begin. That takes answers from at least half of the other voters.
+ * There is no timeout, because with fewer this member could not be part of a majority anyway.
  */
 export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;

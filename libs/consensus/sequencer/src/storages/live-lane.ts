@@ -1,13 +1,14 @@
 /**
  * Delivers a leader's committed entries to the storages of other nodes (ADRs 27 and 34).
  *
- * A follower has each entry from Raft already, so it gets only a commit notice, and feeds its
- * storage from its own log (`storage-feed.ts`). While some follower cannot do that, the entries
+ * A follower normally has each entry from Raft already, so it gets only a commit notice, and feeds
+ * its storage from its own log (`storage-feed.ts`). While some follower cannot do that, the entries
  * themselves are published on the `live` subject.
  *
  * Entries are buffered for a pause of a few milliseconds, because every message wakes two threads
  * at a follower, which takes longer than applying one entry. The pause is short while a storage
- * reports that it is being read, and longer otherwise.
+ * reports that it is being read, and longer otherwise. The pause counts from the last flush, so an
+ * entry after a quiet period is not delayed.
  *
  * Invariants
  *   1. Buffering never delays an entry that a gateway waits for. An entry with a gateway's writes

@@ -3,6 +3,10 @@
  * committed. The follower then passes these entries from its own log to this process's storage. The
  * entries need not be durable here, because a majority has them on disk.
  *
+ * The entries are normally still in the Raft core's memory. But an append or heartbeat can deliver
+ * the commit index before the notice arrives, and the core may evict large committed entries in
+ * between. Those are read from disk.
+ *
  * Invariant: an entry is passed only when the core has committed it. A notice that does not match this log has no effect,
  * like a lost one: the storage pulls what it misses.
  */
@@ -53,11 +57,7 @@ export class StorageFeed {
     return notice.lastIndex + 1;
   }
 
-  /**
-   * Reads from disk the entries that are no longer in memory. An append or heartbeat can deliver
-   * the commit index before the notice arrives, and the core may evict large committed entries in
-   * between.
-   */
+  /** Delivers the rest of the notice, reading the entries that are no longer in memory. */
   async #deliverFromDisk(notice: CommitNotice, from: number): Promise<void> {
     const { log, onError } = this.#options;
     this.#diskReadCount += 1;

@@ -2,7 +2,9 @@
  * Tracks the last beacon (periodic status message) of each member's storage. The leader learns from
  * the beacons:
  *   - when to propose a clock entry, an empty entry that triggers expirations;
- *   - whether storages lag so far that proposals must wait.
+ *   - whether storages lag so far that proposals must wait;
+ *   - which entries the log must keep for each storage. While a storage receives a snapshot, its
+ *     beacon has the field `needs`: the first entry that it will need afterwards.
  *
  * This class also tracks each node's wall clock, as reported by the node's consensus and storage,
  * and computes the time that a majority has reached. The Raft core, not this class, computes how
@@ -88,10 +90,7 @@ export class Storages {
     }
   }
 
-  /**
-   * Starts, renews or ends a storage's hold. A beacon has `needs` only while its storage receives a
-   * snapshot.
-   */
+  /** Starts, renews or ends a storage's hold. */
   #updateHold(node: NodeId, needs: LogIndex | undefined, nowMs: number): void {
     if (needs === undefined) {
       this.#holds.delete(node);
@@ -106,9 +105,9 @@ export class Storages {
   }
 
   /**
-   * For each member's storage, the first entry that it still has to read; undefined if it has sent
-   * no beacon. Storages that do not serve are left out: they fetch a snapshot, and `snapshotHolds` lists
-   * them.
+   * For each member's storage, the first entry that it does not hold durably; undefined if it has
+   * sent no beacon. Storages that do not serve are left out: they fetch a snapshot, and
+   * `snapshotHolds` lists them.
    */
   *neededIndexes(): Generator<readonly [NodeId, LogIndex | undefined]> {
     for (const member of this.#members.all) {

@@ -7,8 +7,8 @@
  *   u16 disks × (u8+id · u8+name), absent in format 1
  *
  * Here `u8+id` is a node id prefixed by its length, and `u16 items ×` is a count followed by that
- * many items. In a log entry, the common entry header comes first. Decoding throws `DecodeError` if
- * the bytes are malformed or the configuration is not valid.
+ * many items. In a log entry, the common entry header comes first. `decodeConfiguration` throws
+ * `DecodeError` if the bytes are malformed or the configuration is not valid.
  */
 import { decodeConfigurationBody, encodeConfigurationBody } from '@kvstore/contract';
 import type { EntryHeader } from '@kvstore/contract';

@@ -4,7 +4,12 @@
  *
  * So a leader sends without delay only to the followers that recently answered fastest. The others
  * are "spare": they get several appends in one message, and a heartbeat only if the quorum's
- * answers are late (hedged requests: Dean and Barroso, "The Tail at Scale").
+ * answers are late (hedged requests: Dean and Barroso, "The Tail at Scale"). The periodic
+ * heartbeats of a Raft tick still reach every follower, because the caller then calls `flush`.
+ *
+ * The quorum's answers are late after `holdMs`, a multiple of their average response time. For a
+ * buffered append, that time counts from the last append sent to its follower. The count restarts
+ * whenever the quorum is seen to have committed all earlier entries.
  *
  * For Raft this is a network that delays messages and loses heartbeats, so safety does not depend on it.
  *
@@ -55,7 +60,8 @@ export class QuorumFirst {
   #configuration: Configuration | undefined;
   /**
    * Appends and heartbeats are ranked separately, because a follower with a slow disk still answers
-   * heartbeats quickly.
+   * heartbeats quickly. A ranking's `reached` is the log index or heartbeat round that a quorum has
+   * answered.
    */
   #appendRanking = new Ranking([], 0);
   #heartbeatRanking = new Ranking([], 0);
@@ -141,8 +147,8 @@ export class QuorumFirst {
   }
 
   /**
-   * Sends all buffered messages, and discards the rankings. Called when the term or the
-   * configuration has changed.
+   * Sends all buffered messages, and starts new rankings, in which no follower is spare yet. Called
+   * when the term or the configuration has changed.
    */
   reset(): void {
     this.flush();
@@ -159,7 +165,8 @@ export class QuorumFirst {
 
   /**
    * Takes the follower's buffered append, and returns it merged with `next`. If the two cannot be
-   * merged, sends the buffered one and returns `next`.
+   * merged, sends the buffered one and returns `next`. A merge also records whether the quorum
+   * keeps up.
    */
   #mergeWithBuffered(next: Append, nowMs: number): Append {
     const buffered = this.#bufferedAppends.get(next.to);

@@ -1,7 +1,9 @@
 /**
  * Raft messages on the wire. A message has, in this order: u64 cluster tag, u64 wall clock, u8
  * format, u16 `restMs`, u8 kind, sender, receiver, u64 term, and the fields of its kind. Sender and
- * receiver are each prefixed with a u8 length. Log entries use the common entry encoding.
+ * receiver are each prefixed with a u8 length. Log entries use the common entry encoding. `restMs`
+ * announces how long an idle leader will be silent. In a response, that field holds a status code
+ * instead.
  *
  * The tag distinguishes clusters that have the same name and secret but were founded separately.
  * The wall clock is the sender's. A new leader has received votes from a majority, so it knows

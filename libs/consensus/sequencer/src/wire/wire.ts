@@ -1,11 +1,18 @@
 /**
  * Connects a member's sequencer to the bus: verifies and decodes incoming frames, and signs
- * outgoing frames, which carry its term. Frames hold Raft messages, and also marks (the leader's
- * commit announcements) and beacons (status messages of storages). Each lane, `data` or `control`,
- * is a separate connection.
+ * outgoing frames, which carry its term. Each lane, `data` or `control`, is a separate connection.
+ * The frames are:
+ *   - Requests, which get a reply: proposals, read-index requests, and pulls of entries.
+ *   - Raft messages.
+ *   - Marks (the leader's commit announcements) and beacons (status messages of storages).
+ *   - Committed entries for storages. A follower that feeds its storage from its own log gets a
+ *     commit notice instead, which names the indexes.
+ *
+ * For proposals, their replies and committed entries, `frames.wrap` encodes and signs a frame only
+ * if it leaves this thread. All other frames are signed at once.
  *
  * Invariant: a message from a separately founded cluster, or a Raft message from an earlier start
- * of its sender, is dropped and counted.
+ * of its sender, is dropped and counted. Requests name no founded cluster, so they are exempt.
  */
 import {
   type Beacon,
@@ -71,8 +78,8 @@ export interface ReceivedEnvelope extends Omit<Envelope, 'clusterTag'> {
   readonly disk: DiskState | undefined;
   /**
    * Whether the sender passes committed entries from its own log to the storage of its process. The
-   * leader then need not send those entries again, and sends only a commit notice, which names
-   * their indexes. Undefined except in append and heartbeat responses.
+   * leader then sends a commit notice, instead of those entries a second time. Undefined except in
+   * append and heartbeat responses.
    */
   readonly feedsStorage: boolean | undefined;
 }
@@ -336,10 +343,6 @@ export class Wire {
     this.#options.lanes[lane].publish(subject, this.#signedFrame(kind, body));
   }
 
-  /**
-   * Builds a signed frame at once. In contrast, `frames.wrap` encodes and signs a frame only if it
-   * leaves this thread.
-   */
   #signedFrame(kind: FrameKind, body: Uint8Array): Uint8Array {
     return this.frames.seal(kind, this.#currentTerm(), body);
   }
