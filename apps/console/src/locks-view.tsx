@@ -36,6 +36,7 @@ export function LocksView({ session: { kv, access } }: { session: Session }) {
   const action = useAction(found.reload);
   const result = found.error === undefined ? found.value : undefined;
   const { namespace = '', entries, leases, searched = 0, next } = result ?? {};
+  // The table of leases needs no such check: without this permission, no lease can be read.
   const mayWrite = hasPermission(access, 'kvstore:write');
   const release = async ({ key: name, lease = 0 }: Entry): Promise<string> => {
     const { existed } = await kv.call('LockRelease', { namespace, name, lease });

@@ -29,7 +29,7 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
   const action = useAction(list.reload);
   const { leader, members } = list.value?.members ?? {};
   const mayChange = hasPermission(access, 'cluster:write');
-  const change = (call: () => Promise<unknown>, notice: string): void =>
+  const runChange = (call: () => Promise<unknown>, notice: string): void =>
     action.run(() => call().then(() => notice));
   const stateOf = (node?: string) => memberStates?.find((each) => each.node === node);
   const checkCanStop = (node: string): void =>
@@ -94,7 +94,7 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
                     label="Remove"
                     question={`Remove ${node} permanently? It cannot rejoin under this name.`}
                     onConfirm={() =>
-                      change(
+                      runChange(
                         () => kv.call('MemberRemove', { node }, CHANGE_OPTIONS),
                         `${node} is no longer a member. Stop its processes.`,
                       )
@@ -104,7 +104,7 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
                     <button
                       aria-label={`Make leader: ${node}`}
                       onClick={() =>
-                        change(
+                        runChange(
                           () => kv.call('LeaderTransfer', { node }, CHANGE_OPTIONS),
                           `${node} leads.`,
                         )
@@ -127,7 +127,7 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
           </p>
           <Form
             onSubmit={({ node = '', priority }) =>
-              change(
+              runChange(
                 () => kv.call('MemberPriority', { node, priority: Number(priority) }),
                 `The priority of ${node} is ${priority}.`,
               )
@@ -149,7 +149,7 @@ export function MembersView({ session: { kv, access } }: { session: Session }) {
           </p>
           <Form
             onSubmit={({ added: node = '' }) =>
-              change(
+              runChange(
                 () => kv.call('MemberAdd', { node }, CHANGE_OPTIONS),
                 `${node} was added. It becomes a voter once it has caught up.`,
               )

@@ -1,4 +1,9 @@
-/** Decides which actions the console offers a user. Only the store enforces permissions. */
+/**
+ * Decides which actions the console offers a user. Only the store enforces permissions.
+ *
+ * A permission has the form `service:verb:pattern`. The pattern is a key, or a prefix followed by
+ * `*`. Without a pattern, the permission covers all keys.
+ */
 
 interface UserAccess {
   readonly everything_allowed?: boolean | undefined;
@@ -49,9 +54,7 @@ export function listablePrefixes(access: UserAccess): readonly string[] {
 }
 
 /**
- * Returns the key patterns for which the user has the permission `needed`. A permission has the
- * form `service:verb:pattern`. The pattern is a key, or a prefix followed by `*`. Without a
- * pattern, the permission covers all keys.
+ * Returns the key patterns for which the user has the permission `needed`.
  */
 function keyPatternsFor({ permissions = [] }: UserAccess, needed: string): readonly string[] {
   return permissions.flatMap((permission) => {

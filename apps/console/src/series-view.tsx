@@ -1,4 +1,7 @@
-/** Plots one time series. The URL holds the series name and the time range. */
+/**
+ * Lists the time series of a namespace, and plots the chosen one. The URL holds the series name and
+ * the time range.
+ */
 import type { KvClient, SeriesReadOptions } from '@kvstore/client';
 import { Field, Form, ErrorNotice, Select } from './parts/controls.tsx';
 import { formatTime } from './parts/format.ts';

@@ -3,7 +3,8 @@
  *
  * Invariant: a draft is dropped only when it is saved, or after the user confirms. It survives
  * navigation and an expired login, and the browser asks before leaving the page. A draft is visible
- * only to its author. Drafts typed before any login belong to the first user who logs in.
+ * only to its author; other users learn only who has drafts. Drafts typed before any login belong
+ * to the first user who logs in.
  */
 import type { Entry } from '@kvstore/client';
 import { useLayoutEffect, useState } from 'preact/hooks';

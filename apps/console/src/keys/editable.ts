@@ -1,8 +1,10 @@
 /**
- * Converts values to and from the text of an editor.
+ * Converts values to and from the text of an editor, and builds the options of the write that saves
+ * an edit.
  *
  * Invariant: parts that the user has not edited are written back unchanged. If that cannot be
- * guaranteed, the value is not editable.
+ * guaranteed, the value is not editable. The one exception is one-line JSON, which loses the spaces
+ * between its tokens when it is edited.
  */
 import type { Duration, Entry, PutOptions } from '@kvstore/client';
 import { formatBytes } from '../parts/format.ts';

@@ -111,6 +111,7 @@ export function useEditing({ session, place, onChanged }: KeyProps, initial: Key
     if (ttl === '' && needsTtl(versions)) {
       throw new Error('The time to live of this key cannot be kept. Enter one, or "none".');
     }
+    // `replaceOptions` makes the write conditional on `base`.
     const putOptions = { ...replaceOptions(versions, ttl), ...options };
     const { version, revision } = await kv.putStream(place.key, value, putOptions);
     return `Saved as version ${version}, at revision ${revision}.`;

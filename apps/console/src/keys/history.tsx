@@ -22,7 +22,7 @@ export function History({ session, place, onRestore }: HistoryProps) {
   const [chosen, setChosen] = useState<{ from?: Entry; to?: Entry }>({});
   const action = useAction();
   const { entries, cursor } = mergedPages ?? firstPage.value ?? {};
-  // Versions come newest first, so the default compares the last two.
+  // Versions come newest first, so the default compares the newest two.
   const { from = entries?.[1], to = entries?.[0] } = chosen;
   const radioButton = (side: 'from' | 'to', entry: Entry) => (
     <input

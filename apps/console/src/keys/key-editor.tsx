@@ -59,8 +59,7 @@ type Confirmation = Omit<Parameters<typeof ConfirmDialog>[0], 'onClose'>;
 
 /**
  * The form for a loaded key. `first` holds the entry with which editing starts, and `module` is the
- * lazily loaded code editor. Syntax and schema errors are hidden while a new key's text is still
- * empty.
+ * lazily loaded code editor.
  */
 function Editor({
   first,
@@ -85,6 +84,7 @@ function Editor({
   );
   const languageByContent = storedAsText?.isJson ? 'JSON' : undefined;
   const language = hasSchema ? 'JSON' : (languageOf(contentType, place.key) ?? languageByContent);
+  // Syntax and schema errors are hidden while a new key's text is still empty.
   const isNewAndEmpty = entry === undefined && text === '';
   const syntaxProblem = useMemo(
     () => storedAsText && syntaxError(module, language, text),
@@ -231,10 +231,10 @@ function Conflict({ with: theirs, text }: { with: Entry | undefined; text: strin
 }
 
 /**
- * Summarizes the entry's metadata. With `isFormShown`, omits the content type and tags, because the
- * form shows them.
+ * Summarizes the entry's metadata. With `hasEditFields`, omits the content type and tags, because
+ * the form then has fields for them.
  */
-function metadataLine(entry: Entry, isFormShown: boolean): string {
+function metadataLine(entry: Entry, hasEditFields: boolean): string {
   const { version, revision, size, updatedAt, expiresAt, lease, contentType, tags } = entry;
   return [
     `version ${version}, revision ${revision}`,
@@ -242,7 +242,7 @@ function metadataLine(entry: Entry, isFormShown: boolean): string {
     `written ${formatTime(updatedAt)}`,
     expiresAt && `expires ${formatTime(expiresAt)}`,
     lease && `lease ${lease}`,
-    ...(isFormShown ? [] : [contentType, ...Object.entries(tags).map((tag) => tag.join('='))]),
+    ...(hasEditFields ? [] : [contentType, ...Object.entries(tags).map((tag) => tag.join('='))]),
   ]
     .filter(Boolean)
     .join(' · ');

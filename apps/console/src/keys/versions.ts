@@ -1,4 +1,7 @@
-/** The history of a key, a page at a time. */
+/**
+ * The history of a key, a page at a time. The history is read over REST, except for keys that a URL
+ * path cannot express, such as `.` and `..`. Those use GraphQL, which sends the key in the body.
+ */
 import { Entry, KvError, type KvErrorCode } from '@kvstore/client';
 import { authorizationOf, newRequestId, type Session, STORE_URL } from '../session.ts';
 import { isUrlSafeKey } from './editable.ts';
@@ -38,8 +41,6 @@ export async function fetchVersions(
   place: KeyLocation,
   cursor?: string,
 ): Promise<Versions> {
-  // The REST route has the key in its URL path, which cannot express `.` and `..`. GraphQL sends
-  // the key in the body.
   if (!isUrlSafeKey(place.key)) return fetchViaGraphql(session, place, cursor);
   const page = await session.kv.call('History', {
     ...place,

@@ -35,6 +35,7 @@ const formatPrecise = (value: number): string => String(Number(value.toPrecision
 const formatCompact = (value: number): string =>
   value.toLocaleString('en', { notation: 'compact', maximumSignificantDigits: 6 });
 
+/** The axes for `isUserSeries`. They replace the default axes, which show only the time of day. */
 const USER_AXES: UPlot.Axis[] = [
   {
     ...AXIS,

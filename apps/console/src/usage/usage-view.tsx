@@ -87,6 +87,7 @@ function Sizes({
   if (usage === undefined)
     return error ? <ErrorNotice of={error} /> : <p class="faint">Counting…</p>;
   const rows = [...usage.groups, ...othersOf(usage)].map(({ name, folder, ...size }) => {
+    // `othersOf` sums the groups beyond `GROUPS_MAX` into one group without a name.
     const isOthers = name === '';
     const label = isOthers ? '(others)' : name.slice(prefix.length) || name;
     const browserTarget = isOthers ? { prefix } : { key: name };
