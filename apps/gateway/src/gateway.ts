@@ -1,6 +1,6 @@
 /**
- * Serves one `Service` over all protocols, each on its port. `open-gateway.ts` creates a `Gateway`
- * from the configuration.
+ * Serves one `Service` over all protocols, each on its port. With TLS, the HTTP port serves gRPC
+ * too. `open-gateway.ts` creates a `Gateway` from the configuration.
  *
  * Normally `listen` binds the ports, and this thread serves them. A node with several gateway
  * threads (ADR 41) has a `Gateway` in each. The main thread's sets `threads` before `listen`. The
@@ -56,7 +56,10 @@ export class Gateway {
   readonly #options: GatewayOptions;
   readonly #grpc: GrpcServer;
   readonly #webSockets: WebSockets;
-  /** Finds the store's gateways that require no credentials ("open" gateways). */
+  /**
+   * Finds the store's gateways that require no credentials. These are called "open" gateways, which
+   * is unrelated to `open-gateway.ts`.
+   */
   readonly #openGateways: OpenGateways | undefined;
   #etcd: EtcdServer | undefined;
 

@@ -2,6 +2,9 @@
  * The single place where a gateway is assembled from the configuration. The gateway process, a node
  * and the standalone node all call `openGateway`, start their other services, and then call
  * `listen`. Optional parts, such as audit, sinks and regions, are imported only if configured.
+ *
+ * If a node has several gateway threads, each of them calls `openGateway` too. Node-wide duties,
+ * such as alarms and the control plane, run only on the main thread, which also starts the others.
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
 import { type Config, hasEncryption } from '@kvstore/config';
@@ -109,8 +112,7 @@ export async function openGateway(
     throw new StartError('CONFIGURATION', optionConflict.message, optionConflict.remedy);
   // True for a standalone node, whose cluster has no other process.
   const isAlone = hostProcess.cluster.isAlone === true;
-  // `thread` is set only if the node has several gateway threads. Node-wide duties, such as alarms
-  // and the control plane, run only on the main thread.
+  // `thread` is set only if the node has several gateway threads.
   const isMainThread = (thread?.index ?? 0) === 0;
   const hasClusterDuties = isMainThread && !isAlone;
   const role = SenderRole.gateway;

@@ -1,7 +1,7 @@
 /**
  * The HTTP port of a node that has no store yet. The server reports live but not ready, handles
- * `kvstore init`, and refuses every other request with the reason. It uses the same TLS settings
- * and token as the gateway that later replaces it.
+ * `kvstore init`, and refuses every other request. If a token is configured, only callers with it
+ * get the reason. It uses the same TLS settings and token as the gateway that later replaces it.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -24,8 +24,8 @@ export interface WaitingServerHandlers {
 
 const INIT_ROUTE = '/api/v1/admin/init';
 /**
- * The response for callers without the token, who must not see the full reason because it names
- * other nodes.
+ * The response of `/readyz`, and for callers with a password or a JWT. Without the token, they must
+ * not see the full reason because it names other nodes.
  */
 const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
 /** Matches an `Authorization` header with a password or a JWT. */

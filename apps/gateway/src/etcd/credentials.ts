@@ -39,7 +39,8 @@ export function credentialsOf(
 
 /**
  * Converts an authentication failure to the error that an etcd client should see. Other failures
- * are returned unchanged.
+ * are returned unchanged. By now, the caller has replaced the exchange's `credentials` with the
+ * result of `credentialsOf`.
  */
 export function toEtcdAuthFailure(
   name: MethodName,

@@ -1,6 +1,10 @@
 /**
  * The etcd port: gRPC and JSON on one listener, distinguished by ALPN or by the preface of HTTP/2.
  * This folder is loaded only if `etcd_port` is set.
+ *
+ * A starting gateway cannot serve writes yet. A gRPC client spreads its calls over all open
+ * connections, and does not retry failed writes, so some of its writes would fail here. gRPC
+ * connections are therefore refused during startup.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -50,7 +54,8 @@ export class EtcdServer {
   readonly #grpc: RpcServer;
   /**
    * Serves JSON, and also owns the listening socket for both protocols, because node:http enforces
-   * its timeouts only while it listens.
+   * its timeouts only after its 'listening' event. On a thread without a listening socket,
+   * `createAcceptor` emits that event.
    */
   readonly #http: Server;
   readonly #sockets = new Set<Socket>();
@@ -178,9 +183,6 @@ export class EtcdServer {
     const serve = (socket: Socket, protocol: Protocol): void => {
       proxies?.registerIfTrusted(socket);
       isStarting &&= client.notReadyReason !== undefined && performance.now() < startupDeadlineMs;
-      // A starting gateway cannot serve writes yet. A gRPC client spreads its calls over all open
-      // connections, and does not retry failed writes, so some of its writes would fail here. gRPC
-      // connections are therefore refused during startup.
       if (protocol === 'h2' && isStarting) socket.destroy();
       else if (protocol === 'h2') this.#grpc.accept(socket);
       else for (const listener of httpListeners) Reflect.apply(listener, http, [socket]);

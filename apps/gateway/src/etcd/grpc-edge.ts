@@ -1,4 +1,7 @@
-/** etcd's API over gRPC. */
+/**
+ * etcd's API over gRPC. The routes are independent of the protocol: they read a request from an
+ * "exchange", and write the response to it. This file wraps each gRPC call in such an exchange.
+ */
 import type { Duplex } from 'node:stream';
 import { type Failure, Limits } from '@kvstore/contract';
 import {

@@ -1,4 +1,9 @@
-/** etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring. */
+/**
+ * etcd's JSON gateway at `/v3/`. Other paths are pages for monitoring.
+ *
+ * The body of a request is normally read whole, within the `BODY_…` limits and a memory budget. The
+ * body of a bidirectional stream is read message by message, and only each message is limited.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { failure, type Failure, FailureException, GrpcStatus, Limits } from '@kvstore/contract';
 import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';

@@ -1,6 +1,7 @@
 /**
- * One call of etcd's API as JSON over HTTP, which etcd calls its JSON gateway. A stream is a
- * chunked response with one line for each message.
+ * One call of etcd's API as JSON over HTTP, which etcd calls its JSON gateway. A unary call has one
+ * response (`answer`, or `answerInParts` if it is large). A stream is a chunked response with one
+ * line for each message (`send`).
  */
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -120,8 +121,8 @@ export class JsonExchange implements StreamExchange, UnaryExchange {
   }
 
   /**
-   * Streams a large response. On a failure the connection is closed without the final chunk, so the
-   * client can tell that the response is incomplete.
+   * Sends one large response in chunks. On a failure the connection is closed without the final
+   * chunk, so the client can tell that the response is incomplete.
    */
   answerInParts(layout: Layout, message: Message): Promise<void> {
     const response = this.#httpResponse.writeHead(200, JSON_HEADERS);

@@ -1,5 +1,7 @@
 /**
- * An open stream on the etcd port, as its handler sees it.
+ * An open stream on the etcd port, as its handler sees it. The transport passes in the client's
+ * requests (`Inbox`). They are queued here for the receiver, which the handler supplies with
+ * `deliverTo`.
  *
  * Invariants
  *   1. The receiver gets the requests in order, one at a time, and none after the end.
@@ -24,7 +26,7 @@ const OVERHEAD_BYTES = 256;
 export interface OpenStreamOptions {
   readonly request: Layout;
   readonly response: Layout;
-  /** Maps an exception to the error for the client. */
+  /** Maps an exception to the error for the client, and logs it if it is unexpected. */
   failureOf(error: unknown, requestId: string): Failure;
 }
 

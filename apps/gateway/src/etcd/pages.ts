@@ -17,8 +17,9 @@ export interface PageSources {
 }
 
 /**
- * etcd's names for the checks of each probe. `data_corruption` needs no test of its own: a damaged
- * storage serves no reads, so the read check covers it.
+ * etcd's names for the checks of each probe. The check of `livez` is only listed, and never run.
+ * `data_corruption` needs no test of its own: a damaged storage serves no reads, so the read check
+ * covers it.
  */
 const CHECKS = new Map([
   ['livez', ['serializable_read']],
@@ -50,7 +51,6 @@ export async function servePage(
   if (selected.length === 0)
     return answerError(response, { code: GrpcStatus.notFound, message: 'Not Found' });
   const checks = selected.filter((name) => !query.getAll('exclude').includes(name));
-  // `livez` always passes. Its check is listed, but never run.
   const reason = probe === 'livez' ? undefined : await runReadinessChecks(checks, sources);
   const passed = query.has('verbose') ? checks.map((name) => `[+]${name} ok\n`).join('') : '';
   response.writeHead(reason === undefined ? 200 : 503, { 'content-type': 'text/plain' });

@@ -6,6 +6,10 @@
  * `bidiStream`. Each becomes a `Route` in `byMethod`. A route serves an `Exchange`: one call of a
  * client, over gRPC or JSON. A `Layout` describes the fields of a message, for encoding and
  * decoding.
+ *
+ * For a stream, the pipeline covers only the opening. A handler can run later requests of the
+ * stream as separate calls (`streamRequestRunner`). A blocking unary call, such as Lock, is served
+ * as a stream whose opening lasts until its one response.
  */
 import { type Failure, FailureException, isFailure, Limits } from '@kvstore/contract';
 import {
@@ -46,8 +50,8 @@ import type { OpenStreams } from './open-streams.ts';
 export type Route =
   | { readonly kind: 'unary'; serve(exchange: UnaryExchange): void }
   /**
-   * 'waiting' and 'server-stream' calls both take a single request. A 'waiting' call, such as Lock,
-   * may block for a long time before its single response.
+   * 'waiting' and 'server-stream' calls both take a single request. A 'waiting' call
+   * (`blockingUnary`) may block for a long time before its single response.
    */
   | { readonly kind: 'waiting' | 'server-stream'; serve(exchange: StreamExchange): void }
   | { readonly kind: 'bidi-stream'; serve(exchange: StreamExchange): Inbox };
@@ -65,6 +69,7 @@ interface RouteParts extends Pick<
   readonly streams: OpenStreams;
 }
 
+/** Stands in where the pipeline needs a request or a result, and a stream has none. */
 const EMPTY_MESSAGE = {};
 
 export class EtcdRoutes implements EtcdRegistry {
@@ -239,7 +244,8 @@ export class EtcdRoutes implements EtcdRegistry {
     const runPipeline = this.#endpoint(name, handler, {
       decode: (exchange: Exchange) =>
         this.#admitAndDecode(exchange, hasRequest ? streamParts.request : undefined),
-      // Responses are sent through the stream, so the handler's result is not encoded.
+      // Responses are sent through the stream, so the handler's result is not encoded. A failure
+      // still goes to `fail`.
       encode: () => undefined,
       fail: (exchange, why) =>
         streamByCall.get(exchange)?.end(toEtcdAuthFailure(name, exchange, why)),

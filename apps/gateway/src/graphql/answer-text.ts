@@ -1,9 +1,13 @@
 /**
- * Builds the JSON text of one HTTP answer within that answer's memory budget.
+ * Keeps the JSON text of one HTTP answer within that answer's memory budget. The executor writes
+ * the text, and reports its size here.
  *
  * GraphQL aliases and JSON escapes can make the text far larger than the data that was read, so its
- * size is counted while it is written. Most stored values are deferred: the text holds only a
- * placeholder, which is replaced with the value piece by piece while the answer is sent.
+ * size is counted while it is written. Long stored values, after the first few KiB, are deferred:
+ * the text holds only a placeholder, which is replaced with the value piece by piece while the
+ * answer is sent.
+ *
+ * Slow work on a large value (`runLongStep`) takes its temporary memory from the same budget.
  */
 import { SLICE_BYTES, stringParts } from '@kvstore/api';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -34,6 +38,7 @@ const CHARACTER_BYTES = 3;
 const RESERVATION_BYTES_MIN = 96 * 1024;
 
 export class AnswerText implements TextMeter {
+  /** Whether the budget had no room for the text counted so far. `waitForRoom` resets it. */
   isFull = false;
   /**
    * Set once a mutation has begun. An error for lack of memory must then not claim that nothing was

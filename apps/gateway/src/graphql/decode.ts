@@ -1,6 +1,8 @@
 /**
  * Decodes a GraphQL request over HTTP (graphql.github.io/graphql-over-http): JSON in a POST, or a
- * query in the URL of a GET. The JSON may be a batch: a list of calls.
+ * query in the URL of a GET. The JSON may be a batch: a list of calls. Decoding has two steps:
+ * `decodeRequest` parses the JSON, and `decodeCall` later validates each call in it. To save
+ * memory, the first step may leave the variables of a large body as text.
  *
  * To prevent cross-site request forgery, a POST must be JSON and a GET may only read. Browsers let
  * a page of any origin send a GET or a form POST without a CORS preflight, so neither must be able

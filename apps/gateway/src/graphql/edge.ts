@@ -4,7 +4,11 @@
  *
  * A request that is refused before it runs has the HTTP status of its error. Once a document runs,
  * the status is 200, and `errors` lists the fields that failed. The status is also 200 for an event
- * stream, and for a batch, which has one answer per request.
+ * stream, for a batch, which has one answer per request, and for an unknown hash of a persisted
+ * query.
+ *
+ * There are three entry points: `answer` for JSON, `answerWithEvents` for server-sent events, and
+ * `handlerFactory` for WebSockets.
  */
 import { failure, FailureException, refuse } from '@kvstore/contract';
 import type { RequestCode } from '@kvstore/metrics';

@@ -1,7 +1,7 @@
 /**
- * Formats the errors of a GraphQL response. Each error's `extensions` holds the members of a REST
- * problem document: the code, title and status from the error table, the request id, and extras
- * such as the actual revision.
+ * Formats the errors of a GraphQL response, and joins them with its data (`resultJson`). Each
+ * error's `extensions` holds the members of a REST problem document: the code, title and status
+ * from the error table, the request id, and extras such as the actual revision.
  */
 import { type ErrorCode, type Failure, failure, FailureException } from '@kvstore/contract';
 import { problemOf } from '@kvstore/nest-kit';

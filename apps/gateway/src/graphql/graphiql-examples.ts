@@ -1,6 +1,7 @@
 /**
  * The examples that GraphiQL opens with. They use a prefix and a namespace that the user can
- * access, and leave out what the user may not run.
+ * access, and leave out what the user may not run. In the templates, `KEYS` is a placeholder for
+ * the arguments that select those keys.
  */
 
 const HINT = `# Ctrl+Enter runs the operation at the cursor.

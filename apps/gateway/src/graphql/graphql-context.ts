@@ -1,4 +1,10 @@
-/** The context of one GraphQL document (a request) while it runs. Resolvers use it to call the store. */
+/**
+ * The context of one GraphQL document (a request) while it runs. Resolvers use it to call the
+ * store.
+ *
+ * Two limits apply to the answer: `AnswerMemory` draws on the memory that all answers of the
+ * gateway share, and `ValueRoom` caps the size of this answer's values.
+ */
 import type { OperationName, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import {

@@ -1,9 +1,13 @@
 /**
- * Finds inputs of a mutation that are valid but probably mistakes, such as a condition whose variable has no value.
+ * Finds inputs of a mutation that are valid but probably mistakes, such as a condition whose
+ * variable has no value.
  *
  * GraphQL removes an input member whose variable has no value before a resolver sees it. So this
- * file reads the input from the document's syntax tree. A member that the document never names gets
- * no warning.
+ * file reads the input from the document's syntax tree. A condition or bound that the document
+ * never names gets no warning.
+ *
+ * Two other mistakes are found too: an addition or comparison without its operand, and JSON that
+ * was passed as a string.
  */
 import { valueFromASTUntyped } from 'graphql';
 import type { PreparedOperation } from './execution/execute.ts';

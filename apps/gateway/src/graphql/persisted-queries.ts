@@ -1,7 +1,8 @@
 /**
  * Automatic persisted queries, as Apollo Client and urql send them: a request carries only the
  * SHA-256 of its query text. If this gateway does not know the hash, the client repeats the request
- * with the text.
+ * with the text. Each thread of a gateway has its own cache, and asks the other threads before it
+ * gives up.
  *
  * Invariant: a text is kept only under its own hash, so no client can change what another one runs.
  */

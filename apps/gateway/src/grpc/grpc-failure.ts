@@ -65,7 +65,9 @@ function statusBytes(failure: Failure, requestId: string): Buffer {
   return status.finish();
 }
 
-/** Appends one google.protobuf.Any to `Status.details`. */
+/**
+ * Appends one google.protobuf.Any to `Status.details`, which is unrelated to a failure's `detail`.
+ */
 function appendStatusDetail(
   status: ProtoWriter,
   type: string,

@@ -120,7 +120,9 @@ export class GrpcServer {
   }
 
   /**
-   * Refuses a call with invalid credentials before its method runs. Health checks are exempt.
+   * An early check of the credentials, before the call's method runs and authenticates the call
+   * itself. Refuses only credentials that can be found invalid synchronously. Health checks are
+   * exempt.
    *
    * If authentication is asynchronous, the call is let through, and its method awaits the result.
    * Reflection skips that wait, which is harmless because the API's definition is public.
@@ -128,7 +130,7 @@ export class GrpcServer {
   #credentialsRefusalOf(metadata: Metadata, socket: Duplex): Status | undefined {
     const identity = identityOfCall({ metadata, socket });
     const caller = this.#service.calls.authenticate(identity.credentials);
-    // If the check fails, the method reports the error.
+    // If the promise rejects, the method reports the error.
     if (caller instanceof Promise) return void caller.catch(() => undefined);
     if (caller.kind === 'caller') return undefined;
     const target = metadata.get(':path');

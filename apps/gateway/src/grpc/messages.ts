@@ -1,8 +1,8 @@
 /**
- * Decodes the messages of `proto/kvstore/v1/kvstore.proto`. Fields keep their declared names, and
- * defaults are filled in. A key is checked to be UTF-8, but stays bytes. 64-bit integers are
- * numbers; they are inexact above 2^53, so callers check them. Enums are numbers. The field `value`
- * is a view into the message's buffer.
+ * Decodes the Put, Get and Delete requests of `proto/kvstore/v1/kvstore.proto`. Fields keep their
+ * declared names, and defaults are filled in. A key is checked to be UTF-8, but stays bytes. 64-bit
+ * integers are numbers; they are inexact above 2^53, so callers check them. Enums are numbers. The
+ * field `value` is a view into the message's buffer.
  *
  * Decoded by hand, so that keys stay bytes, text is checked once, and nothing unnecessary is
  * created (ADR 11). Throws `DecodeError`. If a field occurs more than once, the last scalar wins,

@@ -24,11 +24,11 @@ const { request: requestSchema, reply } = streamOf('Watch');
 export function watchMethod({ calls, watches }: Service): StreamHandler {
   const begin = async (message: Buffer, call: StreamCall, output: StreamOutput): Promise<void> => {
     const sender = { ...identityOfCall(call), requestId: output.requestId, socket: call.socket };
+    // The credentials are checked twice. This first check does any asynchronous work, such as
+    // reading the access rules, and only an outage is handled here. `watches.watch` checks them
+    // again, and reports and audits any other failure.
     const caller = await calls.authenticateWatcher(sender.credentials);
     if (call.isEnded) return;
-    // Authentication may need asynchronous work, such as reading the access rules, so it runs
-    // before the watch starts. Only an outage is handled here. `watches.watch` checks the
-    // credentials again, and reports and audits any other failure.
     if (isFailure(caller) && isOutage(caller)) return output.end(caller, undefined);
     const watching = watches.watch('grpc', sender, decodeMessage(requestSchema, message), output);
     call.onDrain = () => watching.resume();
@@ -66,8 +66,8 @@ class StreamOutput implements WatchOutput, WatchConnection {
   }
 
   /**
-   * Returns false to pause the watch until the stream drains. `renderCached` caches the encoded message for
-   * all watchers.
+   * Returns false to pause the watch until the stream drains. `renderCached` caches the encoded
+   * message for all watchers.
    */
   changes(revision: WatchedRevision): boolean {
     return this.#call.write(revision.renderCached(encodeRevisionProtobuf));

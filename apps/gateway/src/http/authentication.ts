@@ -1,6 +1,10 @@
 /**
- * Decides which HTTP requests are served without credentials. Everything else is refused before its
- * route is looked up, so a new route is protected by default.
+ * Authenticates every HTTP request before its route runs, so a new route is protected by default.
+ * Permissions are left to each route's operation. There are three exceptions:
+ * - Public requests (`isPublic`) need no credentials.
+ * - `/readyz?verbose` lists the members without running an operation, so its permission is checked
+ *   here.
+ * - An event stream is let through if an outage prevents its authentication.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -47,10 +51,8 @@ export async function refusalBeforeRoute(
   if (isPublic(request)) return undefined;
   const identity = identityOfRequest(request);
   const caller = await calls.authenticate(identity.credentials);
-  // An authenticated caller may proceed, because each route's operation checks the permissions. The
-  // exception is `/readyz?verbose`, which lists the members without running an operation. (Plain
-  // `/readyz` is public, and was let through above.) For that request, `refusalOfStatus` below
-  // checks that the caller may read the cluster's status.
+  // Plain `/readyz` was let through above, so here that route stands for `/readyz?verbose`. Its
+  // caller must be allowed to read the cluster's status (`refusalOfStatus`).
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const refusal = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
   if (refusal === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
  * Reads the body of a PUT: the value, byte for byte. A small body is read whole. A body that is
  * large, or of unknown length, is streamed in parts, and not read faster than it is stored.
+ * Requests with a JSON body use `readSmallBody` directly, and are never streamed.
  *
  * A body that is too large is refused as soon as that is known. The rest is read and dropped, within
  * the server's time limit for a request, so that the client can read the answer.
@@ -13,7 +14,7 @@ import { verifiedByTrailers } from './digests.ts';
 
 const EMPTY = new Uint8Array(0);
 
-/** A client that sends nothing for this long is treated as disconnected. */
+/** A client that sends nothing for this long during a streamed body gets REQUEST_TIMEOUT. */
 const STALLED_MS = 30_000;
 
 export type BodyReadResult = Uint8Array | IncomingValue | Failure;
@@ -33,7 +34,10 @@ export function readValue(request: IncomingMessage): Promise<BodyReadResult> | B
   return { bytes, parts: isChunked ? verifiedByTrailers(parts, request) : parts };
 }
 
-/** Reads a whole body of at most `Limits.inlineBytesMax` bytes. */
+/**
+ * Reads a whole body of at most `Limits.inlineBytesMax` bytes. Checks the headers itself, because a
+ * JSON body has not passed through `readValue`, and may be chunked or too large.
+ */
 export function readSmallBody(
   request: IncomingMessage,
 ): Promise<Uint8Array | Failure> | Uint8Array | Failure {

@@ -34,7 +34,7 @@ export function codingOf(field: string | undefined): string | undefined {
   refuse(`Content-Encoding must be one of ${CONTENT_CODINGS.join(', ')} and identity.`);
 }
 
-/** JSON bodies must not be compressed. */
+/** For a body that is a JSON request, and not a value. Such a body must not be compressed. */
 export function refuseCoding(field: string | undefined): void {
   if (field === undefined || field.toLowerCase() === 'identity') return;
   refuse('Content-Encoding is not supported: send the JSON uncompressed.');
@@ -42,7 +42,8 @@ export function refuseCoding(field: string | undefined): void {
 
 /**
  * Whether a client with this `Accept-Encoding` needs the value decompressed. Throws
- * `FailureException` if the value is too large for that.
+ * `FailureException` if even the compressed size exceeds the limit for that. The decompressed size
+ * is checked later, by `decompressedFor`.
  */
 export function needsDecompression(accepted: string | undefined, entry: KvEntry): boolean {
   const { contentEncoding: coding } = entry;

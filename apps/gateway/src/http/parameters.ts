@@ -17,8 +17,8 @@ export function timeoutOf(query: Query): number {
 }
 
 /**
- * Reads the timeout of a request that has not been decoded yet. The route rejects an invalid
- * timeout later.
+ * Like `timeoutOf`, for a request that has not been decoded yet. Never throws, because the route
+ * rejects an invalid timeout later.
  */
 export function peekTimeoutMs(target: string): number {
   const given = parseDuration(new URLSearchParams(queryOf(target)).get('timeout') ?? '');

@@ -7,6 +7,9 @@
  *
  * URL parsers and proxies resolve the segments `.` and `..`, however they are encoded. So the keys
  * `.` and `..` may be passed in the query instead: `/api/v1/keys/?key=..`.
+ *
+ * Other routes whose path ends in a key are parsed in the same way, by counting the slashes before
+ * the key.
  */
 import { failure, type Failure } from '@kvstore/contract';
 import { percentDecode } from './percent.ts';

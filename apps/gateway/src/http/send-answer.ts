@@ -1,14 +1,18 @@
 /**
  * Sends answers within their memory budget, through Fastify or the hot edge (the fast path that
- * bypasses Fastify). These functions resolve when the socket has accepted the whole answer, whose
- * memory stays reserved until then.
+ * bypasses Fastify). A small answer is written at once. For any other, these functions return a
+ * promise that resolves when the socket has accepted the whole answer, whose memory stays reserved
+ * until then.
  *
- * A large JSON document would take too much memory as a whole. So it is encoded twice: first to
- * measure its `Content-Length`, and again piece by piece, as fast as the client reads.
+ * A JSON document is encoded in pieces, and its `Content-Length` must be known first:
+ *   - A document of one short piece is sent like any bytes.
+ *   - A medium one is measured, and its pieces are kept for sending, if there is memory for them.
+ *   - A large one would take too much memory as a whole. So it is encoded twice: first to measure
+ *     it, and again piece by piece, as fast as the client reads.
  *
- * All answers reserve memory from one budget. One part of the budget is shared. The rest is
- * available to only one growing answer at a time. An answer calls `memory.finishGrowing()` when it
- * needs no more, so that another answer can have its turn.
+ * All but the smallest answers reserve memory from one budget. One part of the budget is shared.
+ * The rest is available to only one growing answer at a time. An answer calls
+ * `memory.finishGrowing()` when it needs no more, so that another answer can grow.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { PIECE_BYTES_MAX, PIECE_BYTES_MIN } from '@kvstore/api';

@@ -1,7 +1,7 @@
 /**
  * The main thread's side of the gateway threads (ADR 41): it starts them, passes connections to
- * them, answers their requests, and stops them. A single-threaded gateway loads nothing from this
- * folder.
+ * them, answers their requests, relays their bus traffic, and stops them. A single-threaded gateway
+ * loads nothing from this folder.
  */
 import type { Transferable } from 'node:worker_threads';
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';

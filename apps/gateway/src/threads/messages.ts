@@ -1,4 +1,7 @@
-/** The messages between the main thread and a gateway thread, apart from the bus. */
+/**
+ * The messages between the main thread and a gateway thread, apart from the bus. A request that
+ * gets a reply has a `Topic`, and a one-way message is a `ToGatewayThread`.
+ */
 import type { Socket } from 'node:net';
 import type { PortEnd } from '@kvstore/bus';
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
@@ -25,6 +28,7 @@ export const Topic = {
   serve: 'serve',
   /** The reply proves that a thread is running, and arrives after all its earlier messages. */
   ping: 'ping',
+  /** From any thread to all others: the feature level that its client has learned. */
   featureLevel: 'feature-level',
 } as const;
 
@@ -45,9 +49,9 @@ export interface GatewayThreadData extends ThreadData<FeatureConfig> {
 }
 
 /**
- * Messages from the main thread to a gateway thread. The request to stop the thread uses the same
- * `MessagePort`, and therefore cannot overtake these messages. `nats` passes on the status of the
- * NATS connection. `leave` tells the thread to report not ready ahead of a shutdown.
+ * One-way messages from the main thread to a gateway thread. The request to stop the thread uses
+ * the same `MessagePort`, and therefore cannot overtake these messages. `nats` passes on the status
+ * of the NATS connection. `leave` tells the thread to report not ready ahead of a shutdown.
  */
 export type ToGatewayThread =
   | { readonly kind: 'connection'; readonly port: PortName; readonly socket: Socket }

@@ -1,4 +1,8 @@
-/** A gateway as a thread of a node. `GatewayThreads` starts it, and passes connections to it. */
+/**
+ * A gateway as a thread of a node. `GatewayThreads` starts it, and passes connections to it. Its
+ * bus connections and health checks go through the main thread, which also tells it when to
+ * connect, serve and stop.
+ */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import { PortBus } from '@kvstore/bus';

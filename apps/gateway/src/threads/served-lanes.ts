@@ -2,6 +2,9 @@
  * Shares the main thread's lanes (its `data` and `control` bus connections) with the gateway
  * threads. The cluster sees the threads as one gateway with several sessions, so all write outcomes
  * arrive on one subject, and are routed to the threads by session.
+ *
+ * The threads' ReadIndex requests are merged here. Each control message also refreshes what the
+ * threads know of the main thread's state.
  */
 import { openPort, type PortEnd, PortServer } from '@kvstore/bus';
 import type { ClusterClientOptions } from '@kvstore/cluster-client';

@@ -1,7 +1,8 @@
 /**
  * Merges the ReadIndex requests of busy gateway threads into one request to the leader. A thread is
  * busy if it serves many concurrent reads. The leader merges the requests of gateways in the same
- * way (ADR 33).
+ * way (ADR 33). Requests of other threads are merged with them, but only busy threads are waited
+ * for.
  *
  * Invariant: a thread never joins a request that is already in flight, because the reply could be
  * stale.

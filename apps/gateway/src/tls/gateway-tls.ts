@@ -1,4 +1,9 @@
-/** Sets up TLS on the public ports of a gateway from its configuration. */
+/**
+ * Sets up TLS on the public ports of a gateway from its configuration.
+ *
+ * An `Identity` is the content of the certificate, key and CA files. The files are polled, and all
+ * listeners switch to a new identity without a restart. Refused handshakes are counted and logged.
+ */
 import type { TLSSocket } from 'node:tls';
 import type { Config } from '@kvstore/config';
 import { type GatewayThread, type Shutdown, StartError } from '@kvstore/lifecycle';
@@ -57,9 +62,9 @@ export class GatewayTls {
     this.#config = config;
     this.#identity = identity;
     const countRefusal = observeTls(metrics, () => this.#identity.validToMs);
-    const logRefusal = createRefusalReporter(log, countRefusal);
+    const reportRefusal = createRefusalReporter(log, countRefusal);
     this.#onRefused = (refusal) => {
-      logRefusal(refusal);
+      reportRefusal(refusal);
       const { cause, address } = refusal;
       if (cause === 'certificate' || cause === 'no-certificate')
         audit?.recordRefusedHandshake(address, cause);
@@ -138,13 +143,15 @@ export class GatewayTls {
     return this.#config.tlsClientAuth === 'require_and_verify_client_cert';
   }
 
+  /**
+   * `buildRefusal` builds the response for an HTTP/1.1 client whose certificate is missing or
+   * refused.
+   */
   createListener(
     protocols: readonly Protocol[],
     onSecure: (socket: TLSSocket, protocol: Protocol) => void,
     buildRefusal?: TlsListenerOptions['buildRefusalResponse'],
   ): TlsListener {
-    // `buildRefusal` builds the response for an HTTP/1.1 client whose certificate is missing or
-    // refused.
     const listener = new TlsListener({
       identity: this.#identity,
       clientAuth: CLIENT_AUTH[this.#config.tlsClientAuth],

@@ -4,8 +4,8 @@
  * HMAC), saved in the store. Someone who can only edit the audit file cannot change the anchor, so
  * truncation is detected.
  *
- * The store has one document for each gateway, with its latest chains. A gateway merges what it knows into
- * what is stored, so its anchors survive even if the store goes back to an older state.
+ * The store has one document for each gateway, with its latest chains. A gateway merges what it
+ * knows into what is stored, so its anchors survive even if the store goes back to an older state.
  *
  * Invariant: the store keeps the anchors of at most `GATEWAYS_MAX` gateways, and `CHAINS_MAX`
  * chains per gateway. Eviction never depends on a gateway's clock.
@@ -68,9 +68,9 @@ export class Anchors {
 }
 
 /**
- * Returns one anchor per chain: the one with the highest sequence number. `running` has the heads
- * of the chains being written now. They go last, because only the last `CHAINS_MAX` anchors are
- * kept.
+ * Returns one anchor per chain. Among the `earlier` ones, the highest sequence number wins.
+ * `running` has the heads of the chains being written now. They always win, and go last, because
+ * only the last `CHAINS_MAX` anchors are kept.
  */
 function mergeAnchors(earlier: readonly Anchor[], running: readonly Anchor[]): readonly Anchor[] {
   const highestByChain = new Map<string, Anchor>();

@@ -2,6 +2,9 @@
  * The audit log of one gateway. It passes each audit entry to every destination, where the records
  * form an HMAC chain. It also anchors the chains periodically: their latest HMACs are saved in the
  * store, so that truncation can be detected.
+ *
+ * Only one thread of a gateway has the `AuditLog`. The others encode their entries and pass them to
+ * that thread, which calls the `recordEncoded…` methods.
  */
 import { once } from 'node:events';
 import type { EventLog } from '@kvstore/lifecycle/logs';

@@ -3,6 +3,10 @@
  * record when it is chained, which gives it a sequence number and an HMAC. Entries are chained a
  * batch at a time, just before they are sent.
  *
+ * A destination has accepted a batch when its `write` resolves. A syslog server may still refuse
+ * the lines afterwards. The destination itself then keeps them, reports a `refusal`, and resends
+ * them with the next write.
+ *
  * Invariants
  *   1. `add` never waits. An entry for which the queue has no room is dropped and counted.
  *   2. A chain has no gaps: dropped entries never get a sequence number, and a later record has
@@ -60,8 +64,7 @@ export class Delivery {
     this.#queueBytesMax = configured.queueBytesMax;
     this.#chainer = new Chainer(key, this.name);
     this.#log = log;
-    // A syslog server may refuse lines after their write seemed to succeed. The destination keeps
-    // those lines, and resends them with the next write.
+    // Schedule a write, so that the destination resends the lines that were refused late.
     this.#destination.onRefused?.(() => {
       this.#logFailureChange();
       if (!this.#isSending) this.#scheduleSend(BATCH_RETRY.pauseMsMin);
@@ -179,7 +182,7 @@ export class Delivery {
     );
     this.#isSending = false;
     const isFlushWaiting = this.#flushWaiters.size > 0;
-    // The destination has refused the batch, so a smaller one is tried at once.
+    // The write has failed in a way that a smaller batch may avoid, so one is tried at once.
     if (outcome.kind === 'split') return this.#scheduleSend(0);
     this.#writeFailure = outcome.kind === 'failed' ? outcome.reason : undefined;
     this.#logFailureChange();

@@ -12,7 +12,7 @@ import type { Config } from '@kvstore/config';
 
 export type AuditEvent = Config['auditEvents'][number];
 
-/** An event to record. Fields that are undefined are left out. */
+/** An event to record. Callers add further fields. Fields that are undefined are left out. */
 export interface AuditEntry {
   /** `audit` marks events about the audit log itself. */
   readonly event: AuditEvent | 'audit';

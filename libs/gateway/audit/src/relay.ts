@@ -3,10 +3,13 @@
  * only one thread writes the audit log. A gateway then has a single HMAC chain of records, and each
  * destination has a single file. Each worker thread encodes its own entries.
  *
+ * Two kinds of entry are sent at once, right after the pending batch: an important one, which
+ * records an administrative change, and one that the caller awaits (`recordAndWait`).
+ *
  * Invariants
  *   1. The entries of one thread keep their order.
  *   2. While the main thread lags, entries beyond a bound are dropped, and the audit log records
- *      how many.
+ *      how many. The bound does not apply to awaited entries.
  */
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
@@ -30,10 +33,7 @@ const AWAITED_ENTRY_TOPIC = 'awaited audit entry';
 const BATCH_DELAY_MS = 10;
 /** The limit on entries whose receipt the main thread has not confirmed yet. */
 const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
-/**
- * Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for important entries
- * (`isImportant`): those of administrative changes.
- */
+/** Extra buffer space beyond `UNCONFIRMED_BYTES_MAX`, reserved for important entries. */
 const RESERVE_BYTES = 256 * 1024;
 
 /** Receives the entries of the worker threads. Must be called on the main thread. */

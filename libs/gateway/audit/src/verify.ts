@@ -7,11 +7,15 @@
  *   run      records of one chain that follow each other in one file, with consecutive numbers
  *   series   all chains of one gateway and destination
  *
- * A file that a gateway wrote itself must be exact. The log of a receiving server, such as syslog,
- * may also have duplicates, and the server's own text in front of each record.
+ * A file that a gateway wrote itself must be exact, except that a crash may cut a line short. The
+ * log of a receiving server, such as syslog, may also have the server's own text in front of each
+ * record. And it may have duplicates, because a batch is sent again if its answer was lost. A
+ * duplicate within the current run is skipped at once. Any other begins a new run, and is judged
+ * when the runs are joined.
  *
  * Each record is checked as it is read. Then the runs of each chain must fit together, and reach
- * the chain's anchor. Memory is needed for each run, not for each record.
+ * the chain's anchor. Finally, no chain of a series, and no gateway, may be missing. Memory is
+ * needed for each run, not for each record.
  *
  * Two kinds of removal are not reported as faults: removing the oldest whole files, as rotation
  * does, and removing records after the last anchor. The verdict says where each chain begins, and
@@ -195,6 +199,7 @@ class Verifier {
     if (key.mac(text.slice(0, -unsignedTail.length)) === mac) {
       const record = JSON.parse(text) as SignedRecord;
       const mayHaveHeader = !isFileDestination(record);
+      // In a gateway's own file, text in front of a record counts as a change.
       if (headerLength === 0 || mayHaveHeader) return record;
     }
     this.#addFault(`${place}: the record was changed`);
@@ -248,7 +253,6 @@ class Verifier {
     const run = runs.get(chain);
     const isAlreadyInRun = run !== undefined && seq <= run.last.seq && seq >= run.first.seq;
     if (isAlreadyInRun && !isFileDestination(record)) {
-      // A server may receive a record twice, because a batch is sent again if its answer was lost.
       // A gateway signs only one record for each number, so this one is a copy.
       return this.#addNote(`${place}: record ${seq} has arrived twice`);
     }

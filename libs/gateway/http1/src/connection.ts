@@ -6,16 +6,20 @@
  *   open ── unusual request ──► leaving ── all answered ───────► gone: handed over
  *     ├──── drain(), and the last response is written ─────────► ending ──► gone: closed
  *     └──── the peer closes, or never sends a byte ────────────► ending
+ * A socket error, or the timeout of an idle or stalled connection, leads straight to `gone`.
+ *
  *
  * Invariants
  *   1. Bytes are parsed once and in order, either here or by the server that takes over.
  *   2. A handover happens at the start of a request, after all earlier responses are written.
  *   3. Responses are sent in request order. Those ready at the end of an event-loop turn share one
- *      write.
+ *      write, unless their bodies are large or streamed.
  *   4. Unanswered requests, partial requests and unsent responses are bounded. Above a limit, the
  *      socket is not read.
  *   5. While a response is being streamed in parts, no other response is written.
  *   6. No request is accepted after a response that closes the connection (RFC 9112, 9.6).
+ *   7. A pipelined GET or HEAD waits until earlier requests of other methods are answered, and vice
+ *      versa. The socket is not read meanwhile.
  */
 import type { Socket } from 'node:net';
 import { assert, crash } from '@kvstore/std';
@@ -160,7 +164,8 @@ export class Http1Connection implements AnswerSink {
 
   /**
    * Parses a chunk at once, unless it continues an incomplete request. Such chunks are collected up
-   * to the expected size. A request that arrives in too many chunks starts the handover.
+   * to the expected size. Too many chunks start the handover: this method counts those of a body,
+   * and `#keepPartialHead` those of a head.
    */
   readonly #onData = (chunk: Buffer): void => {
     if (this.#state === 'ending') return;
@@ -248,9 +253,9 @@ export class Http1Connection implements AnswerSink {
   }
 
   /**
-   * Whether a pipelined request must wait. A read waits for earlier writes, whose effects it must
-   * see, and a write waits for earlier reads (RFC 9112, 9.3.2). So the unanswered requests are
-   * either all reads or all writes, and it is enough to check the last.
+   * Whether a pipelined request must wait (invariant 7). A read waits for earlier writes, whose
+   * effects it must see, and a write waits for earlier reads (RFC 9112, 9.3.2). So the unanswered
+   * requests are either all reads or all writes, and it is enough to check the last.
    */
   #mustWait(method: string): boolean {
     return (

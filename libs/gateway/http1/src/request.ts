@@ -1,6 +1,9 @@
 /**
  * A fully received request, with the methods to respond to it. The handler may keep references to
  * the request's properties, such as `body`.
+ *
+ * The object also holds its response. Responses must leave in the order of their requests, so
+ * `respond` only stores the response in public fields, from which the connection writes it.
  */
 import type { Socket } from 'node:net';
 import { assert } from '@kvstore/std';

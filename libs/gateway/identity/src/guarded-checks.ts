@@ -2,7 +2,8 @@
  * Limits password checks of any kind, because they are expensive and an attacker can request many.
  *
  * Invariants: only a few checks run concurrently, and the queue is bounded. A username gets at most
- * five failed attempts per minute; a check in progress counts as failed until it succeeds.
+ * five failed attempts per minute; a check in progress counts as failed until it succeeds. Only
+ * rechecks of credentials that were correct before are exempt from that limit.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { systemClock } from '@kvstore/lifecycle';

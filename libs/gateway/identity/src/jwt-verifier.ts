@@ -1,8 +1,11 @@
 /**
- * Verifies a token signed by an identity provider (JWT, RFC 7519), and returns its user.
+ * Verifies a token signed by an identity provider (JWT, RFC 7519), and returns its user. The
+ * provider's keys come from a file or a URL, and are kept current. The library jose checks the
+ * signature, the issuer and the expiry, and this file checks the other claims.
  *
  * Invariant: a username is returned only if a key of the provider has signed the token, for this
- * audience, and the token has not expired. Whatever cannot be checked is a `Failure`.
+ * audience, and the token has not expired, allowing for `CLOCK_TOLERANCE_S`. Whatever cannot be
+ * checked is a `Failure`.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
@@ -43,7 +46,7 @@ export interface JwtOptions {
   readonly userClaim: string;
   /** The claim that has the groups or roles of the user. Use dots for nested claims. */
   readonly groupsClaim?: string | undefined;
-  /** Returns the wall-clock time in milliseconds. */
+  /** Returns the wall-clock time in milliseconds, against which a token's times are checked. */
   readonly clock?: () => number;
   /** The CAs to trust for the JWKS server, instead of the public ones. */
   readonly tls?: ReadTls | undefined;
@@ -61,7 +64,7 @@ export interface JwtParts {
    * verified again.
    */
   readonly onKeysChanged?: () => void;
-  /** Replaces the system clock and timers in tests. */
+  /** In tests, replaces the clock and timers that schedule the fetching of keys. */
   readonly time?: Clock & Timers;
 }
 

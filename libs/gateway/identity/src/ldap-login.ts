@@ -1,8 +1,9 @@
 /**
- * Verifies a password against an LDAP directory by binding as the user (RFC 4513).
+ * Verifies a password against an LDAP directory by binding as the user (RFC 4513). The same
+ * connection can then look up the user's groups.
  *
  * Invariant: a login succeeds only if the server accepts the user's bind. A bind that the server
- * refuses means a wrong password. Any other error is a `Failure`.
+ * refuses with one of `LOGIN_REFUSAL_CODES` means a wrong password. Any other error is a `Failure`.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { errorCode, StartError } from '@kvstore/lifecycle';

@@ -1,6 +1,7 @@
 /**
  * The stored form of passwords: `scrypt$N$r$p$salt$hash`, with the last two in base64url. The
  * parameters are in the text, so that the cost can be raised later while old hashes still verify.
+ * Only `N` and `p` may vary: `r` is always 8.
  */
 import { randomBytes, scrypt, scryptSync, timingSafeEqual } from 'node:crypto';
 

@@ -1,6 +1,7 @@
 /**
- * Schedules the fetching of a provider's keys: at startup, every hour, and when a token names a key
- * that is not known. Such tokens may be forged, so they cause at most one request every 30 s.
+ * Schedules the fetching of a provider's keys: at startup, every hour, and when a token fits no
+ * known key. Such tokens may be forged, so they cause at most one request every 30 s. A failed
+ * fetch is retried after 30 s, or after 5 s while no keys are known.
  *
  * Invariant: a failed fetch leaves the known keys unchanged.
  */

@@ -27,7 +27,7 @@ export interface ApiFeature extends StatusSource {
   readonly docs: FeatureDocs;
   /** Properties that change how the pipeline treats an operation, such as being long-running. */
   readonly traits?: TraitsByOperation;
-  /** Called once for each gateway. */
+  /** Called once for each thread of a gateway. */
   open?(gateway: GatewayParts): ApiHooks;
 }
 
@@ -53,7 +53,7 @@ export interface GatewayParts {
   readonly client: KvClient & FeedSource;
   readonly identity: GatewayIdentity;
   readonly metrics: MetricRegistry;
-  /** Undefined if the gateway has one thread. Otherwise each thread opens the feature. */
+  /** Undefined if the gateway has one thread. */
   readonly thread?: GatewayThread | undefined;
   /** The objects that do the gateway's background work, looked up by class: `workers.find(RegionWorker)`. */
   readonly workers: Instances;

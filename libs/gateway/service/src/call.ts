@@ -1,14 +1,18 @@
 /**
- * The pipeline of every call in every protocol: trace → authenticate → authorize → decode → run →
+ * The pipeline of every call in every protocol: trace → authenticate → rate limit → decode → run →
  * encode, then map errors, record and audit. A protocol supplies a `Call` and a `Codec`, and this
- * pipeline does the rest.
+ * pipeline does the rest. Authorization happens while the handler runs (invariant 1).
+ *
+ * `Calls` also offers single steps, such as authentication, for what is not a call: a connection,
+ * or a request that was refused early.
  *
  * Invariants
  *   1. A handler reaches the cluster only through the `Store` of its caller, which checks every
- *      command and query against the access rules. The exception is the handlers of sinks, which
- *      read the change feed directly once that `Store` has authorized the query.
+ *      command and query against the access rules. The exception is handlers, such as those of
+ *      sinks, that use `context.gateway` directly once that `Store` has authorized the request.
  *   2. Every call is answered once and recorded once, whatever is thrown.
- *   3. Only the handler is always awaited. Other steps return a promise only if they have to wait.
+ *   3. The handler is always awaited. To save time, other steps return a promise only if they have
+ *      to wait.
  *   4. The memory of an answer is released when it is sent, however the call ends.
  */
 import { FieldError, operationOf } from '@kvstore/api';
@@ -259,7 +263,8 @@ export class Calls {
     try {
       // Some operations accept a ticket (a token in the input) instead of credentials. The call
       // then runs as anonymous, and its handler verifies the ticket. Such input is decoded early,
-      // without a principal, to look for the ticket.
+      // without a principal, to look for the ticket. Without the trait, `?.` skips this decoding
+      // and its `await`.
       const hasTicket = traits.hasTicket?.(await codec.decode(call, ''));
       const authentication = hasTicket ? ANONYMOUS : this.authenticate(call.credentials);
       const caller = authentication instanceof Promise ? await authentication : authentication;

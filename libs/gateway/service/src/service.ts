@@ -42,7 +42,10 @@ export class Service {
   readonly calls: Calls;
   readonly watches: Watches;
   readonly stores: Stores;
-  /** An API without access checks. Use it for the gateway's health checks, never for a request. */
+  /**
+   * An API without access checks. Use it for the gateway's health checks, never for a request.
+   * The callers' APIs in `stores` share only its limits on large values.
+   */
   readonly kv: KvApi;
   readonly identity: GatewayIdentity;
   readonly storeIdentity: StoreIdentity;
@@ -71,10 +74,11 @@ export class Service {
     const hooks = parts.features.flatMap((each) => each.open?.(featureContext) ?? []);
     // A feature may replace the cluster client that serves the callers' requests.
     const callersClient = soleHook(hooks, 'callersClient') ?? client;
-    // Every caller's write passes this gate after its access check, for example to be validated
-    // against a schema.
+    // If a feature provides a gate, every caller's write passes it after its access check, for
+    // example to be validated against a schema.
     const gate = soleHook(hooks, 'openWriteGate')?.(callersClient);
     const states = hooks.flatMap(({ state }) => state ?? []);
+    // Handlers can look up the gate in `featureState` too.
     if (gate !== undefined) states.push(gate);
     const featureState = new Instances([...workers, ...states]);
     this.featureState = featureState;

@@ -1,7 +1,9 @@
 /**
- * Checks the size and complexity of a document before it is executed. One walk counts everything.
- * Each fragment is measured once, however often it is used, so the check costs no more than
- * parsing.
+ * Checks the size and complexity of a document before it is executed. There are three stages:
+ *   1. Before parsing: the length of the text, and the nesting of its brackets.
+ *   2. The numbers of operations and selections, as they are written.
+ *   3. The depth, aliases and complexity of each operation, with its fragments expanded. Each
+ *      fragment is measured once, however often it is used, so this costs no more than parsing.
  *
  * Complexity estimates the number of fields in the answer. A field counts 1. Fields below a listing
  * (a root field that returns several entries, such as `keys`) are multiplied by the number of

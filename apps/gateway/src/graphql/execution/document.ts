@@ -1,6 +1,9 @@
 /**
- * A GraphQL document that is valid and within the limits. Caches a plan (the compiled tree of
- * fields to answer) for each operation that is run.
+ * A valid GraphQL document, which is parsed once and then serves many requests. Some limits depend
+ * on the variables, so they are checked again for each request.
+ *
+ * The document caches a plan (the compiled tree of fields to answer) for each operation that is
+ * run, and for each combination of its `@skip` and `@include` conditions.
  */
 import {
   type DocumentNode,
@@ -69,10 +72,7 @@ export class Document {
     this.bytes = DOCUMENT_BYTES + textBytes(text) + countTokens(syntax) * TOKEN_BYTES;
   }
 
-  /**
-   * Returns the plan and the coerced variables for one request. The limits depend on the variables,
-   * so they are checked for every request. Throws as the constructor does.
-   */
+  /** Returns the plan and the coerced variables for one request. Throws as the constructor does. */
   prepare(operationName: string | undefined, given: Variables): PreparedOperation {
     const operation = this.#operation(operationName);
     const definitions = operation.variableDefinitions ?? [];

@@ -4,9 +4,11 @@
  *
  * Invariants
  *   1. Data and errors match those of graphql-js, which a seeded test checks.
- *   2. No promise is made unless a resolver returns one or the execution pauses.
+ *   2. No promise is made unless a resolver returns one, the execution pauses, or the operation is
+ *      a mutation.
  *   3. Lists pause after `FIELDS_PER_TURN` fields, so that other requests are served.
- *   4. No field or item begins while the `TextMeter` is full.
+ *   4. No field or item begins while the `TextMeter`, which limits the answer's memory, is full.
+ *      The items of an `EncodableList` may be written in one step.
  */
 import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
 import { assertNever } from '@kvstore/std';

@@ -82,8 +82,8 @@ type ObjectShape =
  */
 type FieldNodesByName = ReadonlyMap<string, readonly FieldNode[]>;
 
-/** An error with its stack counts as this many fields in the plan size. */
-const ERROR_SIZE = 8;
+/** An error with its stack counts as this many fields in `Plan.fieldCount`. */
+const FIELDS_PER_ERROR = 8;
 
 const META_FIELDS = new Map(
   [SchemaMetaFieldDef, TypeMetaFieldDef, TypeNameMetaFieldDef].map((field) => [field.name, field]),
@@ -92,8 +92,8 @@ const META_FIELDS = new Map(
 /**
  * Builds the plan of an operation, which must be valid. The inner functions recurse from the root
  * type: `objectOf` collects the selected fields of an object, `fieldsOf` plans each field, and
- * `shapeOf` follows the field's type to a leaf or the next object. They add up `size` along the
- * way.
+ * `shapeOf` follows the field's type to a leaf or the next object. They add up `fieldCount` along
+ * the way.
  */
 export function planOf(
   schema: GraphQLSchema,
@@ -101,10 +101,10 @@ export function planOf(
   fragments: Fragments,
   variables: Variables,
 ): Plan {
-  let size = 0;
+  let fieldCount = 0;
 
   function fieldsOf(parentType: GraphQLObjectType, collected: FieldNodesByName): PlannedField[] {
-    size += collected.size;
+    fieldCount += collected.size;
     return Array.from(collected, ([name, fieldNodes], at) => {
       const fieldName = (fieldNodes[0] as FieldNode).name.value;
       const definition = META_FIELDS.get(fieldName) ?? parentType.getFields()[fieldName];
@@ -144,7 +144,7 @@ export function planOf(
     try {
       collected = collect();
     } catch (error) {
-      size += ERROR_SIZE;
+      fieldCount += FIELDS_PER_ERROR;
       return { kind: 'invalid', isNullable, error };
     }
     return { kind: 'object', isNullable, fields: fieldsOf(type, collected) };
@@ -155,5 +155,5 @@ export function planOf(
   const root = objectOf(rootType, /* isNullable */ true, () =>
     collectFields(schema, fragments, variables, rootType, operation.selectionSet),
   );
-  return { operation: operation.operation, root, fieldCount: size };
+  return { operation: operation.operation, root, fieldCount };
 }

@@ -14,10 +14,10 @@ export interface Page {
   /** The store's cursor for the next page, if there is a next page. */
   readonly nextCursor: string | null | undefined;
   /**
-   * If true, `endCursor` points right after this page's last entry. Otherwise `endCursor` is
-   * `nextCursor`, which may point further ahead. Suppose the page ends with the key `b`, and
-   * `nextCursor` points at `f`. If the next page is read at a later revision, continuing at `f`
-   * would skip a newly created `d`.
+   * If true, `endCursor` points right after this page's last entry. Otherwise, if there is a next
+   * page, `endCursor` is `nextCursor`, which may point further ahead. Suppose the page ends with
+   * the key `b`, and `nextCursor` points at `f`. If the next page is read at a later revision,
+   * continuing at `f` would skip a newly created `d`.
    */
   readonly endsAtLastEntry?: boolean;
 }

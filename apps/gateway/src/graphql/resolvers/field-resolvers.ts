@@ -17,7 +17,7 @@ import { asPastVersion, entryId, type KeyLocation, readWrittenEntry } from './en
  */
 type ValueContext = Pick<ValueRoom, 'countValue'> & Partial<Pick<GraphqlContext, 'text'>>;
 
-/** Longer values are parsed in their own event loop turn. */
+/** Longer values are parsed in their own event loop turn, except in subscription events. */
 const QUICK_JSON_BYTES_MAX = 32 * 1024;
 /** The memory of one parsed array, object or member. */
 const JSON_NODE_BYTES = 64;
@@ -98,7 +98,7 @@ const valueFields = {
 
 /** An estimate of the memory that parsing takes: the text, its strings, and its nodes. */
 function parsedBytesOf(json: Uint8Array): number {
-  // Skip counting the nodes of a small value, because the memory budget has enough slack for them.
+  // Up to this size, the memory budget has enough slack for the nodes, so they are not counted.
   if (json.length <= Limits.inlineBytesMax) return 2 * json.length;
   let nodes = 0;
   for (let at = 0; at < json.length; at++) {

@@ -2,6 +2,9 @@
  * The GraphQL scalar `JSON`. Numbers keep their full precision in literals, variables and answers.
  * A number that a double cannot represent is held as an `ExactNumber`, which `JSON.stringify`
  * writes verbatim.
+ *
+ * A request is parsed before the types of its variables are known. So variables of other types must
+ * be converted back to plain values, which `toPlainVariables` does.
  */
 import { FieldError, JsonSource, nestingDepthOf, NESTING_MAX, storedJson } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
@@ -97,7 +100,7 @@ function objectText(members: readonly (readonly [string, string | undefined])[])
 /**
  * Prepares variables for scalars other than `JSON`, which expect plain values.
  *
- * A request is parsed before the types of its variables are known. So any variable may contain an
+ * Any variable may contain an
  * `ExactNumber` or a `JsonSource` (JSON text that is not parsed yet). This function converts both
  * to plain values, except in inputs of the type `JSON`.
  */

@@ -23,8 +23,9 @@ type FieldWriter = (item: RangeItemCursor, namespace: string) => number | undefi
 type ValueCounter = Pick<GraphqlContext, 'valueBytes' | 'countValue'>;
 
 /**
- * This fast path copies every value, so it is used only for answers up to this size. Larger answers
- * go through the resolvers, which avoid the copies (see `AnswerText`).
+ * This fast path copies every value, so it is used only if the stored records, plus the values
+ * already in the answer, are within this size. The JSON may grow to twice that. Larger answers go
+ * through the resolvers, which avoid the copies (see `AnswerText`).
  */
 const BYTES_MAX = 64 * 1024;
 const FIRST_OBJECT = literal('{');

@@ -39,8 +39,8 @@ export class GraphqlStream implements Subscriber {
     // store.
     this.#response.write(':\n\n');
     if (this.sender.hasDisconnected() || this.sender.method === 'HEAD') return this.#response.end();
-    // If authentication failed because of an outage, ask the client to reconnect. Invalid
-    // credentials are reported later, by `subscription.start`.
+    // If authentication failed because of an outage, ask the client to reconnect. That is the only
+    // use of `caller`. Invalid credentials are reported later, by `subscription.start`.
     if (isFailure(caller) && isOutage(caller)) return this.askToReconnect(caller);
     this.sender.reply.raw
       .on('drain', () => this.outbox.flush())

@@ -8,6 +8,8 @@
  *
  * For example, the selection `{ key a: text b: text }` makes one copy of the names, and two of the
  * values. A count can be a fraction: `value` is base64, and so counts as 4/3 copies.
+ *
+ * The same counts decide whether subscribers with equal selections can share one encoded result.
  */
 import { type MessageFormat, parseJsonPointer } from '@kvstore/service';
 import { argumentsOf } from '../execution/execute.ts';

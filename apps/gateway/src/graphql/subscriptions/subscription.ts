@@ -9,9 +9,9 @@
  *
  * Invariants
  *   1. Changes are sent in order. The watch pauses while a change is queued here.
- *   2. When the watch ends, for example because its caller loses a permission, the queued changes
- *      are dropped and nothing more is sent. A client gets those changes if it resumes from the
- *      last revision that it received.
+ *   2. When the watch ends, for example because its caller loses a permission, the results that are
+ *      already batched are still sent, but the queued changes are dropped. A client gets those
+ *      changes if it resumes from the last revision that it received.
  */
 import { WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, FailureException, refuse } from '@kvstore/contract';
@@ -64,7 +64,7 @@ const PROGRESS_MS = 30_000;
 export class Subscription implements WatchOutput, OutboxSender {
   readonly format: MessageFormat;
   readonly connection: WatchConnection;
-  readonly #parts: SubscriptionDependencies;
+  readonly #dependencies: SubscriptionDependencies;
   readonly #subscriber: Subscriber;
   readonly #field: PlannedField;
   readonly #selection: SubscriptionSelection;
@@ -82,11 +82,11 @@ export class Subscription implements WatchOutput, OutboxSender {
 
   /** Throws if the operation selects no watch. */
   constructor(
-    parts: SubscriptionDependencies,
+    dependencies: SubscriptionDependencies,
     { plan, variables }: PreparedOperation,
     subscriber: Subscriber,
   ) {
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#subscriber = subscriber;
     this.#field = rootFieldOf(plan);
     const fingerprint = fingerprintOf(this.#field, variables);
@@ -110,7 +110,7 @@ export class Subscription implements WatchOutput, OutboxSender {
         // Lets the watch refuse an empty key, which in `message` looks like a missing one.
         hasEmptyKey: args['key'] === '',
       };
-      const { watches } = this.#parts.service;
+      const { watches } = this.#dependencies.service;
       this.#watch = watches.watch('graphql', this.#subscriber.sender, request, this);
     } catch (error) {
       if (error instanceof FailureException && isOutage(error.failure)) this.end(error.failure);
@@ -165,7 +165,7 @@ export class Subscription implements WatchOutput, OutboxSender {
     const [change] = this.#queue;
     if (change === undefined) return undefined;
     try {
-      const result = this.#parts.encoder.encode(change, this.#selection);
+      const result = this.#dependencies.encoder.encode(change, this.#selection);
       if (result instanceof Promise)
         return result
           .then((encoded) => this.#send(encoded))
@@ -207,7 +207,7 @@ export class Subscription implements WatchOutput, OutboxSender {
   }
 
   #stopOnError(error: unknown): void {
-    const why = this.#parts.service.calls.handleException(error, this.#selection.requestId);
+    const why = this.#dependencies.service.calls.handleException(error, this.#selection.requestId);
     this.#watch?.endAtCurrentPosition(why);
   }
 }

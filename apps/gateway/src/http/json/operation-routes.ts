@@ -1,6 +1,7 @@
 /**
  * The public operations over HTTP with JSON: one route of a Nest controller for each declared
- * route. `KeyRoutes` serves the values of single keys, because their bodies are raw.
+ * route. There are two exceptions: `KeyRoutes` serves Put, Get and Delete, because their bodies are
+ * raw values, and SetTtl shares the route of Patch.
  */
 import type { Calls, DeclaredName, Endpoint } from '@kvstore/service';
 import { Controller, Delete, Get, Patch, Post, Put, Req, Res, type Type } from '@nestjs/common';

@@ -1,8 +1,9 @@
 /**
- * Decides which request fields of a route are query parameters: those that are neither in the path
- * nor in the body. A field that ends in `_seconds` is a duration, and its parameter omits that
- * suffix. The idempotency key and conditions other than `if_version` are sent as headers, as on the
- * single-key routes. Throws `FailureException`.
+ * Parses the request fields of a route that are query parameters: those that are neither in the
+ * path nor in the body. A few fields are in the query even if the body is the whole message. A
+ * field that ends in `_seconds` is a duration, and its parameter omits that suffix. Unless they are
+ * in the body, the idempotency key and conditions other than `if_version` are sent as headers, as
+ * on the single-key routes. Throws `FailureException`.
  */
 import {
   enumChoices,

@@ -2,6 +2,9 @@
  * Converts an HTTP request to the request message of its method, from path, query, header fields
  * and JSON body. Unknown parameters and fields are rejected. Throws `FieldError` for an invalid
  * JSON body, and `FailureException` for other problems.
+ *
+ * There are two decoders: `requestDecoder` for requests that come through Fastify, and
+ * `hotRequestDecoder` for the hot edge (the fast path that bypasses Fastify).
  */
 import { isUtf8 } from 'node:buffer';
 import {
@@ -60,26 +63,27 @@ export function requestDecoder<Message>(
     const query = orThrow(
       parseQuery(wildcard?.query ?? queryOf(call.target), queryReader.table, pathFieldNames),
     );
-    const nonBodyFields: MessageFields = {
+    // The fields that are set here, and do not go through `decodeBody`.
+    const presetFields: MessageFields = {
       ...pathValues(request, schema, pathFieldNames, wildcard),
       ...queryReader.read(query),
       ...headerValues(call, schema, query),
     };
     if (route.body === 'patch')
-      nonBodyFields['patch'] = patchIn(call, await readVerifiedBody(request));
+      presetFields['patch'] = patchIn(call, await readVerifiedBody(request));
     const message =
       route.body === '*'
-        ? decodeBody(await readVerifiedBody(request), schema, nonBodyFields)
+        ? decodeBody(await readVerifiedBody(request), schema, presetFields)
         : newMessage(schema);
     call.valueForm = valueFormOf(query.get('values'));
     call.timeoutMs = timeoutOf(query);
-    return Object.assign(message as MessageFields, nonBodyFields) as Message;
+    return Object.assign(message as MessageFields, presetFields) as Message;
   };
 }
 
 /**
- * Like `requestDecoder`, for the hot edge (the fast path that bypasses Fastify), where the body has
- * already arrived. The caller reads the fields of the path.
+ * Like `requestDecoder`, but synchronous, because the body has already arrived. The caller reads
+ * the fields of the path.
  */
 export function hotRequestDecoder<Message>(
   schema: MessageSchema,
@@ -89,17 +93,17 @@ export function hotRequestDecoder<Message>(
   const queryReader = queryFields(schema, route);
   return (exchange) => {
     const query = orThrow(parseQuery(queryOf(exchange.target), queryReader.table, pathFieldNames));
-    const nonBodyFields = Object.assign(
+    const presetFields = Object.assign(
       queryReader.read(query),
       headerValues(exchange, schema, query),
     );
     const message =
       route.body === '*'
-        ? decodeBody(bufferedBody(exchange), schema, nonBodyFields)
+        ? decodeBody(bufferedBody(exchange), schema, presetFields)
         : newMessage(schema);
     exchange.valueForm = valueFormOf(query.get('values'));
     exchange.timeoutMs = timeoutOf(query);
-    return Object.assign(message as MessageFields, nonBodyFields) as Message;
+    return Object.assign(message as MessageFields, presetFields) as Message;
   };
 }
 
@@ -219,15 +223,11 @@ function bufferedBody(exchange: HotExchange): Uint8Array {
 }
 
 /**
- * Decodes the body. `nonBodyFields` holds the fields already read from the path, query and headers.
+ * Decodes the body. `presetFields` holds the fields already read from the path, query and headers.
  * Only their names are used here: the caller adds their values to the result.
  */
-function decodeBody(
-  body: Uint8Array,
-  schema: MessageSchema,
-  nonBodyFields: MessageFields,
-): unknown {
-  const names = Object.keys(nonBodyFields);
+function decodeBody(body: Uint8Array, schema: MessageSchema, presetFields: MessageFields): unknown {
+  const names = Object.keys(presetFields);
   const parsed = normalizeBody(schema, readJson(body));
   return decodeJson(schema, parsed, names.length === 0 ? undefined : new Set(names));
 }

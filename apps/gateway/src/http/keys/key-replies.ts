@@ -1,9 +1,10 @@
 /**
  * Encodes the results of single-key operations as HTTP responses. Headers are built as one string,
- * which the hot edge (the fast path that bypasses Fastify) sends unchanged.
+ * which the hot edge (the fast path that bypasses Fastify) sends unchanged. That string is named
+ * `fields` or `lines`.
  *
  * Invariant: no header value contains a line break. Numbers, times and encoded text cannot contain
- * one, the request id was validated earlier, and stored text is validated here.
+ * one, the request id was validated earlier, and stored text is validated here (`expectSendable`).
  */
 import { type Entry, jsonParts, type MessageSchema, operationOf, piecesOf } from '@kvstore/api';
 import { checkTags, type Failure } from '@kvstore/contract';
@@ -107,7 +108,7 @@ function encodingHeaderLines(coding: string | undefined): string {
 
 /**
  * Sends a value that is stored compressed. The value in `found` is already in an encoding that the
- * client accepts.
+ * client accepts. That may differ from the stored encoding, so the checksum is computed here.
  */
 export function answerValueWithEncoding(
   exchange: KeyExchange,

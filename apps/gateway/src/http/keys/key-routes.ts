@@ -2,6 +2,10 @@
  * The request decoders and response encoders of `/api/v1/keys/{key}`, independent of any framework.
  * `KeysController` calls them for requests that come through Nest, and `Gateway` calls them for the
  * hot routes, which bypass Nest.
+ *
+ * Encoding a GET does more than format the result. It evaluates the conditional headers, reads the
+ * chunks of a large value, and decompresses a stored value whose encoding the client does not
+ * accept.
  */
 import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';

@@ -3,7 +3,8 @@
  * from the tables that the routes use, so it describes what is really served.
  *
  * Invariant: an operation's id is the name of its gRPC method, and a component's name is that of
- * its message. Generated clients use these names.
+ * its message. Generated clients use these names. A method's further routes get a number after the
+ * name, and the HEAD form of `Get` has the id `Head`.
  *
  * One case is special. OpenAPI allows only one operation per route, but the gRPC method `Patch` has
  * two routes, and shares the first with the method `SetTtl`:
@@ -270,13 +271,13 @@ function errorStatusesOf(
   // exist.
   const canBeNotFound = /\{(key|lease|name)\b/.test(path) || name === 'Transaction';
   const hasConditions = body !== WHOLE_REQUEST && (byName.has('conditions') || name === 'Get');
-  const changesMembers = path.startsWith('/api/v1/admin/') && method !== 'GET';
+  const isAdminChange = path.startsWith('/api/v1/admin/') && method !== 'GET';
   const candidates: readonly (readonly [ProblemStatus, boolean])[] = [
     [400, true],
     [404, canBeNotFound],
     [409, name === 'Transaction' || name === 'Patch' || name === 'LockAcquire'],
     [410, byName.has('revision')],
-    [412, hasConditions || changesMembers || name === 'LockRelease'],
+    [412, hasConditions || isAdminChange || name === 'LockRelease'],
     [413, body !== NO_BODY],
     [422, byName.has('idempotency_key')],
   ];

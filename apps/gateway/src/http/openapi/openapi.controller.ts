@@ -50,12 +50,12 @@ export class OpenApiController {
       throw new FailureException(failure('ROUTE_NOT_FOUND', 'There is no such route.'));
     }
     const bytes = await readFile(new URL(`${name}.gz`, ASSETS_DIR));
-    const isGzipped = acceptsToken(request.raw.headers['accept-encoding'], 'gzip');
-    answer(request, reply, isGzipped ? bytes : await promisify(gunzip)(bytes), {
+    const acceptsGzip = acceptsToken(request.raw.headers['accept-encoding'], 'gzip');
+    answer(request, reply, acceptsGzip ? bytes : await promisify(gunzip)(bytes), {
       'content-type': type,
       'cache-control': 'public, max-age=86400',
       vary: 'Accept-Encoding',
-      ...(isGzipped && { 'content-encoding': 'gzip' }),
+      ...(acceptsGzip && { 'content-encoding': 'gzip' }),
     });
   }
 }

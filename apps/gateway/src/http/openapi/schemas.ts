@@ -1,6 +1,9 @@
 /**
  * JSON Schemas of the declared messages, as they appear in HTTP requests and responses. Each schema
  * becomes an OpenAPI component that is named after its message.
+ *
+ * The JSON form also has properties that the messages do not declare: `json` as an alternative to
+ * `value`, `encoding` for binary fields, and a lease's `ttl`.
  */
 import {
   declarationTexts,
@@ -18,8 +21,8 @@ export type Schema = Readonly<Record<string, unknown>>;
 type Side = 'request' | 'answer';
 
 /**
- * In a response, every field is present unless the declaration calls it optional. The messages
- * below are exceptions: only the listed fields are required.
+ * In a response, a field is normally required unless it is a map or is declared optional. The
+ * messages below are exceptions: only the listed fields are required.
  */
 const REQUIRED_OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   // An entry has no value in a `keys_only` listing, or if it records a removal in a key's history.
@@ -32,7 +35,10 @@ const REQUIRED_OVERRIDES: Readonly<Record<string, readonly string[]>> = {
   UserDeleteResponse: ['access_revision', 'existed'],
 };
 
-/** Responses that show unknown values as null instead of leaving them out. */
+/**
+ * Responses that show unknown values as null instead of leaving them out. So even their optional
+ * fields are required.
+ */
 const RESPONSES_WITH_NULLS: ReadonlySet<string> = new Set([
   'StatusResponse',
   'GroupStatus',

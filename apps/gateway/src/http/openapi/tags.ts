@@ -25,8 +25,8 @@ const CORE_TAGS = {
 } as const;
 
 /**
- * The operations in `TAG_OF`. The operation `Changes` belongs to a feature, but is listed so that
- * it appears next to `Watch`.
+ * The operations whose group is set in this file: those of the core, and one exception. `Changes`
+ * belongs to a feature, but is listed here so that it appears next to `Watch`.
  */
 type TaggedOperationName = Extract<OperationName, CoreHandlerName> | 'Watch' | 'Changes';
 

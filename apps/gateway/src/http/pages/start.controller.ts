@@ -2,6 +2,8 @@
  * `/`: the entry point for new users. A browser gets the console, and a program that asks for JSON
  * gets links. All others get ROUTE_NOT_FOUND, because probes written for earlier releases expect
  * that error.
+ *
+ * The controller also serves the console's two separate scripts, under `/console`.
  */
 import { type GatewayIdentity, Service } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';

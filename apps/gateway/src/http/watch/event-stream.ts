@@ -1,7 +1,10 @@
 /**
  * Streams a watch as server-sent events (HTML, 9.2): `open`, then `change` for each revision, and
- * `progress` while idle. Each event's id is its revision, so a browser that reconnects resumes
- * where it left off.
+ * `progress` while idle. The id of these events is their revision, so a browser that reconnects
+ * resumes where it left off. A watch that fails ends with `compacted` or `failed`.
+ *
+ * The HTTP response begins with the first write. Until then, the request can still be refused with
+ * an error status.
  *
  * A watch with the option `current` starts with a snapshot of the existing keys. For such a watch,
  * `hasStoreInIds` is set, and event ids have the form `REVISION@STORE`. A client that reconnects to

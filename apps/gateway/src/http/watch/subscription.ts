@@ -1,6 +1,9 @@
 /**
  * One of the watches on a WebSocket. While the socket's send buffer is full, the next revision
  * waits here. That revision is encoded only when there is room.
+ *
+ * The watch calls the methods of `WatchOutput` (`open`, `changes`, `progress`, `end`), which write
+ * to the client. The owner of the socket calls the others, which control the watch.
  */
 import type { ValueForm } from '@kvstore/api';
 import type { WatchedRevision } from '@kvstore/cluster-client';

@@ -1,5 +1,6 @@
 /**
- * `/api/v1/watch`: many watches on one WebSocket. The client gives each of them an id.
+ * `/api/v1/watch`: many watches ("subscriptions") on one WebSocket. The client gives each of them
+ * an id.
  *
  * An `error` with an id means that this watch has ended or never began. An `error` without an id
  * reports an invalid message, and ends no watch.

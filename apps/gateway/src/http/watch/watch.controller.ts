@@ -1,4 +1,9 @@
-/** `GET /api/v1/watch/{prefix}`: changes as server-sent events. */
+/**
+ * `GET /api/v1/watch/{prefix}`: changes as server-sent events.
+ *
+ * A refused watch normally gets an HTTP error. But a browser's EventSource stops reconnecting after
+ * one, so some temporary refusals are sent as an event instead (`shouldReconnect`).
+ */
 import { isOutage, isStoreId, Service, type WatchCall } from '@kvstore/service';
 import { Controller, Get, Inject, Req, Res } from '@nestjs/common';
 import { type Route, type StreamRequestOf, streamOf } from '@kvstore/api';
@@ -77,9 +82,8 @@ export class WatchController {
 /**
  * Whether to report a refusal as an event of the stream, instead of as an HTTP error.
  *
- * A browser's EventSource stops reconnecting after an HTTP error, but keeps retrying after an
- * event. So during an outage, a client that is resuming or has asked for a snapshot gets an event.
- * Other clients need the HTTP status, for example to try another gateway.
+ * During an outage, a client that is resuming or has asked for a snapshot gets an event. Other
+ * clients need the HTTP status, for example to try another gateway.
  */
 function shouldReconnect(refusal: Failure, isResuming: boolean, wantsSnapshot: boolean): boolean {
   if (isOutage(refusal)) return isResuming || wantsSnapshot;

@@ -2,8 +2,8 @@
  * One WebSocket, for any subprotocol. If the peer stops reading, the gateway stops reading from it,
  * so that answers do not pile up.
  *
- * The owner calls `tick` every 20 s. A peer counts as gone if it has neither sent nor read anything
- * for `SILENT_TICKS_MAX` ticks.
+ * The owner calls `tick` every 20 s, which sends a ping. The socket is closed if the peer has
+ * neither sent nor read anything for `SILENT_TICKS_MAX` ticks, or has long had no subscription.
  */
 import type { Duplex } from 'node:stream';
 import type { Sender, WatchConnection } from '@kvstore/service';
@@ -26,7 +26,10 @@ export interface SocketHandler {
 /** The close code for an outage. Clients reconnect after it. */
 export const TRY_AGAIN_LATER = 1013;
 
-/** Sending pauses while the peer has more unread bytes than this. */
+/**
+ * Above this many bytes that the peer has not read, the socket `isFull`. The handler should then
+ * stop sending, because the send methods do not check the limit.
+ */
 const UNREAD_BYTES_MAX = 256 * 1024;
 const OPEN = 1;
 /** RFC 6455, 7.4.1: the peer has violated a policy. */

@@ -3,8 +3,11 @@
  * them; 64-bit numbers, times in ISO 8601. Undefined fields are omitted, and null is
  * written as null.
  *
- * A page can have a thousand entries with a dozen members each, so the writer of each member is
- * built only once for each schema.
+ * Two paths write the same text:
+ *   - `encodeJson` returns one string. A page can have a thousand entries with a dozen members
+ *     each, so `objectWriter` builds the writers of the members only once for each schema.
+ *   - `jsonParts` yields parts. It walks the outer message itself, and any list item with a long
+ *     value. All other nested messages take the first path.
  */
 import { assert } from '@kvstore/std';
 import type { Draft } from '../draft.ts';

@@ -1,9 +1,11 @@
 /**
  * A lazily parsed object or array in a request: it stays text until `open` is called. Parsed JSON
  * with many tiny elements takes many times the memory of its text, and a value that is only stored
- * need not be parsed.
+ * need not be parsed. `JsonSource.parse` reads a request: it parses the ordinary fields at once,
+ * and leaves such values as text.
  *
- * Invariant: at most `ITEMS_MAX` values of one request are ever opened.
+ * Invariant: `parse` and `open` together parse at most `ITEMS_MAX` members and array items of one
+ * request.
  */
 import {
   parseExactJson,

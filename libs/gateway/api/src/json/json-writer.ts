@@ -1,7 +1,8 @@
 /**
- * Writes JSON as UTF-8, byte for byte like `JSON.stringify`, without intermediate strings. One
- * document at a time goes into a reused scratch buffer; `finish` hands out a copy, or the buffer
- * itself when it has become large. The caller writes the punctuation, as `literal`s.
+ * Writes JSON as UTF-8, byte for byte like `JSON.stringify`, without intermediate strings for
+ * integers, UTF-8 bytes and short plain text. One document at a time goes into a reused scratch
+ * buffer; `finish` hands out a copy, or the buffer itself when it has become large. The caller
+ * writes the punctuation, as `literal`s.
  */
 import { isUtf8 } from 'node:buffer';
 import { type Literal, LITERAL_SLACK_BYTES, putLiteral, viewOf } from '../literal.ts';

@@ -14,7 +14,7 @@ export const JSON_MEMBER = 'json';
 /**
  * Many tiny items take far more memory as a parsed tree than as text. A text of at least `charsMin`
  * characters counts as dense if it has more than `items` items, or fewer than `charsPerItem`
- * characters per item.
+ * characters per item. A text that is nested deeper than `NESTING_MAX` never counts as dense.
  */
 const DENSE = { charsMin: 16 * 1024, items: 50_000, charsPerItem: 8 } as const;
 

@@ -1,7 +1,7 @@
 /**
  * Writes varints and times in protobuf's encoding, into space that the caller has reserved. Each
- * `put…` function returns the end offset. Varints are stored four bytes at a time, so up to three
- * bytes after that offset may be overwritten. The `…_BYTES_MAX` sizes allow for this.
+ * `put…` function returns the end offset. Non-negative varints are stored four bytes at a time, so
+ * up to three bytes after that offset may be overwritten. The `…_BYTES_MAX` sizes allow for this.
  *
  * A varint holds 7 bits in each byte, the lowest bits first. The top bit of a byte, the
  * continuation bit, says that another byte follows. For example, 300 (0x12c) is `ac 02`.

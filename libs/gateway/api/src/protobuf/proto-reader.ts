@@ -3,7 +3,8 @@
  * strict: malformed input, including invalid UTF-8, throws `DecodeError`. The caller uses `skip`
  * for unknown fields, and `matchOrSkip` for known ones, whose wire type may be wrong.
  *
- * 64-bit integers are read as JavaScript numbers: exact up to 2^53, and rounded above that.
+ * 64-bit integers are read as JavaScript numbers: exact up to 2^53, and rounded above that. Only
+ * `bigInt64` is always exact.
  */
 import { isUtf8 } from 'node:buffer';
 import { DecodeError } from '@kvstore/std';

@@ -1,7 +1,7 @@
 /**
  * Writes proto3 messages, omitting default values. The `entry…` methods write a value even if it is
- * the default. Messages are written one at a time into a reused scratch buffer; `finish` returns a
- * copy, or the buffer itself if it has grown large.
+ * the default. Nested messages are always written. Messages are written one at a time into a reused
+ * scratch buffer; `finish` returns a copy, or the buffer itself if it has grown large.
  *
  * A nested message is preceded by its length, a varint whose size is known only afterwards. So the
  * writer leaves a gap of `prefixBytes`, writes the message, and moves it if the gap does not fit.

@@ -1,9 +1,11 @@
 /**
- * Appends to a file, and rotates it by size: `audit.log` becomes `audit.log.1`, and so on.
+ * Appends to a file, and rotates it by size: `audit.log` becomes `audit.log.1`, and so on. An
+ * operator may also move, delete or empty the file at any time. The file is then opened again, and
+ * any loss of records is reported.
  *
  * Invariants
  *   1. Only one process writes a file: the one that holds the lock `.audit.log.lock` beside it.
- *   2. A failed write is rolled back completely.
+ *   2. A failed write is rolled back completely. Only a crash can leave a part of a line.
  */
 import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';

@@ -13,7 +13,8 @@ const KEEP_ALIVE_MS = 10_000;
  * A server may refuse a client just by disconnecting, without a TLS alert. So a disconnect counts
  * as a possible refusal while the connection is younger than these limits. A reset suggests that
  * the server left data unread, and gets the longer limit. An orderly close gets the shorter one,
- * because servers and proxies also close idle connections that way.
+ * because servers and proxies also close idle connections that way. Without TLS, an orderly close
+ * never counts as a refusal.
  */
 export const REFUSAL_AGE_MS_MAX = { reset: 300_000, close: 20_000 } as const;
 

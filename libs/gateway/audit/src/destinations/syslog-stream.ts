@@ -7,8 +7,8 @@
  * messages) of a successful write may still be lost, and may have to be sent again.
  *
  * Invariants
- *   1. The frames of successful writes are kept until their connection has proven itself: it has
- *      carried more than socket buffers hold, or it has closed without a sign of refusal.
+ *   1. The frames of successful writes are kept until their connection has carried more than socket
+ *      buffers hold (`PROOF_BYTES`), or has closed without a sign of refusal.
  *   2. A new connection sends the kept frames first, in their order.
  *
  * A connection goes through three stages:
@@ -26,6 +26,7 @@ import { REFUSAL_AGE_MS_MAX, SyslogConnection, type ClockAndTimers } from './sys
 /**
  * How long a new connection must stay open before its first write succeeds. An administrative
  * change or a shutdown waits only one second for its record, so `usual` is well below that.
+ * `afterRefusal` is not, and applies only until a probation succeeds again.
  */
 const PROBATION_MS = { usual: 400, afterRefusal: 3_000 } as const;
 /**
@@ -36,8 +37,8 @@ const PROOF_BYTES = 16 * 1024 * 1024;
 
 export class SyslogStream {
   /**
-   * Called after a refusal. The listener should schedule another `write`, because only a write
-   * reconnects and resends the kept frames.
+   * Called after a suspected refusal of an unproven connection. The listener should schedule
+   * another `write`, because only a write reconnects and resends the kept frames.
    */
   onRefused: (() => void) | undefined;
   readonly #dial: () => Socket;
@@ -45,6 +46,7 @@ export class SyslogStream {
   #connection: SyslogConnection | undefined;
   #stage: 'probation' | 'unproven' | 'proven' = 'probation';
   #keptFrames = '';
+  /** Settles when a new connection has written the kept frames. */
   #keptFramesResent = Promise.resolve();
   /** Set by a failed probation or a TLS alert. Cleared when a probation succeeds. */
   #needsLongProbation = false;

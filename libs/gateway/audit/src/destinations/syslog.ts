@@ -3,8 +3,8 @@
  * length in front over TCP and TLS (RFC 6587, RFC 5425).
  *
  * Syslog has no acknowledgements. A record counts as accepted when the operating system has taken
- * it, and the server has not refused the connection. `SyslogStream` resends the record if the
- * server refuses later.
+ * it, and the server has not refused the connection. Over TCP and TLS, `SyslogStream` resends the
+ * record if the server refuses later.
  */
 import { createSocket, type Socket as Datagrams } from 'node:dgram';
 import { once } from 'node:events';

@@ -1,14 +1,16 @@
 /**
- * Decompresses messages (gRPC, compression.md): gzip and deflate, with a limit on the
- * decompressed size.
+ * Decompresses messages (gRPC, compression.md): gzip and deflate, with a limit on the decompressed
+ * size.
  *
- * Messages that expand to at most 64 KiB are decompressed synchronously. Larger ones go to the
- * thread pool, one after another for the whole server. This limits the working memory to twice the
- * message size limit, without blocking the event loop.
+ * The decompressed size is not known in advance. So every message is first tried synchronously, up
+ * to 64 KiB of output. A message that fits is "small". Large ones start over in the thread pool,
+ * one after another for the whole server. This limits the working memory to twice the message size
+ * limit, without blocking the event loop.
  *
  * Invariant: small and large messages have separate budgets of `heldBytesMax` each. The
  * decompressed messages that gRPC calls hold exceed a budget by at most one message. Further
- * messages wait in their compressed form.
+ * messages wait in their compressed form, in one queue. From there even a small message goes to the
+ * thread pool.
  */
 import { gunzip, gunzipSync, inflate, inflateSync } from 'node:zlib';
 import { assert } from '@kvstore/std';
@@ -94,10 +96,10 @@ export class Decompressor {
     if (call === undefined) return;
     this.#waiting.delete(call);
     this.#isRunning = true;
-    this.#decompress(call);
+    this.#decompressInPool(call);
   }
 
-  #decompress(call: CompressedCall): void {
+  #decompressInPool(call: CompressedCall): void {
     const { compressed = EMPTY, coding = '' } = call;
     const decoder = DECODERS.get(coding);
     assert(decoder !== undefined, 'a queued call must have a known coding');

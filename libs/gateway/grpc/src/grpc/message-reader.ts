@@ -4,7 +4,8 @@
  * A message within one chunk is delivered as a view of that chunk. In three cases a message is
  * collected in a buffer instead: it must wait for the end of its request, it arrives in parts, or
  * it is compressed. The buffer grows with the received bytes, never with the length that the prefix
- * claims. All calls of the server share a budget for these buffers. `release` gives the bytes back.
+ * claims. All calls of the server share a budget for these buffers. A delivered message still
+ * counts against it, until `MessageReader.release` is called.
  */
 import { PREFIX_BYTES } from './response.ts';
 import { StatusCode, type Status } from './status.ts';
@@ -116,7 +117,10 @@ export class MessageReader {
     this.#reservedBytes = 0;
   }
 
-  /** Reads the prefix, and the message too if it is complete. Returns the offset of the first unread byte. */
+  /**
+   * Reads the prefix, and delivers the message too if it needs no collecting. Returns the offset of
+   * the first unread byte.
+   */
   #beginMessage(bytes: Buffer, start: number, end: number): number {
     const count = Math.min(PREFIX_BYTES - this.#prefixBytesReceived, end - start);
     bytes.copy(this.#prefix, this.#prefixBytesReceived, start, start + count);

@@ -3,7 +3,8 @@
  * before it listens.
  *
  * Methods are `unary` (one request, one response), `serverStream` (one request, many responses) or
- * `bidiStream` (many of each).
+ * `bidiStream` (many of each). Internally there are only two kinds: a `serverStream` begins as a
+ * unary call, and `bidiStream` is a shorthand for the more general `duplexStream`.
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -155,7 +156,8 @@ export class RpcServer implements RequestHandler<CallHead<Method>> {
     if (refusal !== undefined) return refuseStream(stream, onlyTrailers(refusal));
     const { kind, handler } = head.method;
     if (kind === 'unary') return new UnaryCall(stream, head, handler, this.#limits);
-    // A closing server still serves unary calls, but starts no streaming call.
+    // A closing server still serves unary calls, but starts no streaming call. `serverStream`
+    // checks this itself, because its calls pass here as unary ones.
     if (this.#closing) return refuseStream(stream, onlyTrailers(CLOSING));
     return new BidiCall(stream, head, handler, this.#limits);
   }

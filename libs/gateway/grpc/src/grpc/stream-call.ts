@@ -1,15 +1,19 @@
 /**
  * A call that is answered by a stream of messages, with flow control: the writer is notified when to
- * wait and when to continue. A message costs one copy into the connection's buffer, and no promise,
- * timer or emitter.
+ * wait and when to continue. A message costs at most one copy into the connection's buffer, and no
+ * promise, timer or emitter.
+ *
+ * The class has two further uses. `writeInParts` sends a single large message piece by piece. And
+ * `BidiCall` extends it with a stream of requests; without that, the whole request has arrived
+ * before the call is created.
  *
  * Invariants
  *   1. A writer that waits after `write` returns false is never cut off because of unsent bytes. At
  *      most `HIGH_WATER_BYTES` plus one message are queued here.
  *   2. A writer that does not wait is cut off if it writes while more than `CUT_OFF_BYTES` are
- *      queued.
- *   3. `onEnd` is called once, unless `end` was called before. Afterwards nothing is called or
- *      sent.
+ *      queued, or earlier if the whole connection has too much queued.
+ *   3. `onEnd` is called once, unless the handler has called `end` before. Afterwards nothing is
+ *      called, and no new message is sent.
  */
 import type { Duplex } from 'node:stream';
 import { assert } from '@kvstore/std';

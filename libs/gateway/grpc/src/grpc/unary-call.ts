@@ -1,8 +1,10 @@
 /**
- * A call with one request message and one response message. This is the fast path. If the request
- * message arrives in one piece with the end of the stream, the handler gets a view of the received
+ * A call with one request message and one response message. On the fast path, the request message
+ * arrives in one piece with the end of the stream, and the handler gets a view of the received
  * chunk, without a copy. The response is written together with its headers and trailers. No
  * promise, emitter or stream is created.
+ *
+ * A call with a streamed response also begins here, and is handed over by `startStream`.
  *
  * Invariants
  *   1. The handler is called at most once, when the whole request has arrived.
@@ -242,7 +244,10 @@ export class UnaryCall implements StreamReceiver, MessageSink, CompressedCall {
     // Nothing to do: a single answer never waits for room.
   }
 
-  /** Called by the `MessageReader` with a complete request message. */
+  /**
+   * Called by the `MessageReader` with a complete request message. The check for a second message
+   * is repeated, because a message that needs no collecting skips `onLengthAnnounced`.
+   */
   onMessage(bytes: Buffer): void {
     if (this.#requestMessage === undefined) this.#requestMessage = bytes;
     else this.refuse(WRONG_MESSAGE_COUNT);

@@ -6,8 +6,11 @@
  * one-octet index may expand to 4 KiB. A block over the limit is still decoded to its end, so that
  * the table stays in sync with the peer. But its fields are dropped, and `tooLarge` is set.
  *
- * An invalid block throws `HpackError`, and the decoder cannot be used afterwards. For a block in
- * parts, `SplitBlock` calls `begin`, then `decodePart` and `skipField` as needed, then `finish`.
+ * An invalid block throws `HpackError`, and the decoder cannot be used afterwards.
+ *
+ * A whole block goes to `decode`. For a block in parts, `SplitBlock` calls `begin`, then
+ * `decodePart` and `skipField` as needed, then `finish`. A part may end within a field, so
+ * `decodePart` does not treat `BlockEndsError` as a failure.
  */
 import { DynamicTable } from './dynamic-table.ts';
 import { BlockEndsError, HpackError } from './hpack-error.ts';
@@ -30,7 +33,7 @@ const FIELD_OVERHEAD = 32;
 const INDEXED_FIELD = 0b1000_0000;
 const LITERAL_FOR_TABLE = 0b0100_0000;
 const TABLE_SIZE_UPDATE = 0b0010_0000;
-let scratch = Buffer.allocUnsafeSlow(1_024);
+let huffmanOutput = Buffer.allocUnsafeSlow(1_024);
 
 export class HeaderDecoder {
   readonly #table: DynamicTable;
@@ -166,8 +169,9 @@ export class HeaderDecoder {
     if (!isHuffmanCoded) return bytes.toString('latin1', from, to);
     // The shortest Huffman code has 5 bits, which bounds the decoded length.
     const decodedBytesMax = Math.ceil((length * 8) / 5);
-    if (scratch.length < decodedBytesMax) scratch = Buffer.allocUnsafeSlow(decodedBytesMax);
-    return scratch.toString('latin1', 0, decodeHuffman(bytes, from, to, scratch));
+    if (huffmanOutput.length < decodedBytesMax)
+      huffmanOutput = Buffer.allocUnsafeSlow(decodedBytesMax);
+    return huffmanOutput.toString('latin1', 0, decodeHuffman(bytes, from, to, huffmanOutput));
   }
 
   #addField(field: HeaderField): void {

@@ -3,9 +3,10 @@
  * this lib sends is short and mostly precomputed.
  *
  * The code is canonical, so the lengths define it completely. The decoder is an automaton that
- * processes four bits per step. The shortest code has five bits, so a step gives at most one
- * symbol. Padding must be shorter than an octet and consist of ones, which is how the code of the
- * end-of-string symbol (EOS) begins. EOS itself is an error.
+ * processes four bits (a nibble) per step. Its states are the inner nodes of the code's tree, plus
+ * `FAILED`. The shortest code has five bits, so a step gives at most one symbol. Padding must be
+ * shorter than an octet and consist of ones, which is how the code of the end-of-string symbol
+ * (EOS) begins. EOS itself is an error.
  */
 import { HpackError } from './hpack-error.ts';
 
@@ -37,11 +38,11 @@ const ROOT = 0;
 /** 0 is free for this use, because the root is never a child. */
 const NO_CHILD = 0;
 
+// `endsWell[state]` is 1 if the input may end in that state.
 const { children, endsWell } = buildTree();
 /**
- * The transition table, indexed by `(state << 4) | nibble`. A state is an inner node of the tree.
- * Each element has the decoded symbol or `NO_SYMBOL` in its low 9 bits, and the next state above
- * them.
+ * The transition table, indexed by `(state << 4) | nibble`. Each element has the decoded symbol or
+ * `NO_SYMBOL` in its low 9 bits, and the next state above them.
  */
 const transitions = buildTransitions();
 

@@ -1,7 +1,9 @@
 /**
  * The server's side of one HTTP/2 connection (RFC 9113): the effect of each frame, the states of
- * streams, and both kinds of errors. `Sender` does the flow control for outgoing data, `Output`
- * holds outgoing bytes, and `Http2Session` has the socket and the time limits.
+ * streams, the flow control for incoming data, and errors. `Sender` does the flow control for
+ * outgoing data, `Output` holds outgoing bytes, and `Http2Session` has the socket and the clock. A
+ * stream is `alive` until it is closed, and `remoteOpen` while the peer is still sending its
+ * request.
  *
  * Invariants
  *   1. `#streams` holds the open streams. Ids only increase, and a closed stream is never reopened.
@@ -9,8 +11,9 @@
  *      counts differ because a handler may keep running after its stream was reset.
  *
  * A connection error is thrown (`ConnectionError`, `HpackError`) and leads to GOAWAY. A stream
- * error leads to RST_STREAM at once. Two token buckets stop floods. One limits the resets that the
- * peer causes. The other limits useless frames: those that advance no request.
+ * error leads to RST_STREAM at once. Two token buckets ("budgets") stop floods. One limits the
+ * resets that the peer causes. The other limits useless frames: those that advance no request. Both
+ * refill with time and with real requests, and an empty one is a connection error.
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';

@@ -1,5 +1,6 @@
 /**
- * Splits the data of a client into the preface and frames of at most 16 KiB.
+ * Splits the data of a client into the preface and frames of at most 16 KiB. A frame's head has 3
+ * bytes of payload length, 1 of type, 1 of flags and 4 of stream id.
  *
  * A frame within one chunk is delivered as a view of it. Only a frame that crosses chunks is copied
  * into its own buffer. Views stay valid while they are referenced, so chunks must not be
@@ -64,10 +65,7 @@ export class FrameParser {
     return count;
   }
 
-  /**
-   * Passes on the frame that begins at `at`. A frame's head has 3 bytes of payload length, 1 of
-   * type, 1 of flags and 4 of stream id.
-   */
+  /** Passes on the frame that begins at `at`. */
   #deliver(bytes: Buffer, at: number, length: number): void {
     const id =
       (((bytes[at + 5] as number) << 24) |

@@ -14,7 +14,10 @@ export interface Http2Limits {
    */
   readonly headerBlockBytesMax: number;
   readonly continuationsMax: number;
-  /** The receive window that a stream gets when its request outgrows `FIRST_WINDOW_BYTES`. */
+  /**
+   * The receive window that a stream gets when its request outgrows the smaller initial window
+   * (`FIRST_WINDOW_BYTES`).
+   */
   readonly streamWindowBytes: number;
   readonly connectionWindowBytes: number;
   /** Reading from the connection pauses while more output bytes than this are waiting to be sent. */

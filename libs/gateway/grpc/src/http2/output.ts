@@ -1,6 +1,6 @@
 /**
- * Collects what a connection sends. Frames are appended to one buffer, which is written at the end
- * of the event-loop turn, so that many responses share one write.
+ * Collects what a connection sends. Frames are appended to one buffer, which is written when it is
+ * full or at the end of the event-loop turn, so that many responses share one write.
  *
  * Buffers come from a pool. A buffer may be reused only when the socket no longer refers to it. A
  * `net.Socket` (or TLS over one) is done with the buffer if its write queue is empty when `write`

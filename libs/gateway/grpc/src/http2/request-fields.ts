@@ -3,7 +3,8 @@
  * 8.1.1). Pseudo-fields must be known, unique and first. Names must be in lower case.
  * Connection-specific fields and control octets are not allowed. Some clients send spaces around a
  * value. The spaces are not part of the value (RFC 9110, section 5.5), so callers remove them with
- * `trimValues` before the check, which refuses any that remain.
+ * `trimValues` before the check, which refuses any that remain. They remain around pseudo-fields,
+ * which are not trimmed.
  */
 import type { HeaderField } from '../hpack/static-table.ts';
 

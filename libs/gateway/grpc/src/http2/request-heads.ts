@@ -7,6 +7,9 @@
  * entries of that table, so the cached result is valid only until the table changes. All requests
  * with the same block share the result of `interpret`. So that result must be immutable and depend
  * only on the fields.
+ *
+ * Trailers, and blocks that arrive in parts, are also decoded here, because they use the same
+ * table. They are never cached.
  */
 import { HeaderDecoder, type HeaderList } from '../hpack/header-decoder.ts';
 import { SplitBlock } from '../hpack/split-block.ts';

@@ -2,17 +2,21 @@
  * The sending side of one connection: flow-control windows, and the streams that wait for them (RFC
  * 9113, section 5.2).
  *
+ * DATA goes straight to the connection's shared output buffer, or waits in its stream's queue.
+ * A message is queued if it does not fit the windows or one frame, and also in these cases:
+ *   - A streamed message (`sendMessage`) is queued behind earlier ones, and while the socket
+ *     applies backpressure (`isBlocked`).
+ *   - A whole response (`sendResponse`) is queued only if it is large and the connection has many
+ *     unsent bytes (`isBackedUp`). A small one is written even under backpressure.
+ *
  * Invariants
  *   1. DATA never exceeds the connection's window, the stream's window, or the smallest maximum
  *      frame size.
  *   2. A stream is in `#queuedStreams` exactly while it has a queue. After it has sent a frame, it
  *      moves behind the others.
- *   3. While the socket applies backpressure, DATA stays in the queues. Their size is limited by
+ *   3. While the socket applies backpressure, queued DATA stays queued. The queues are limited by
  *      the windows and the number of streams.
  *   4. `queuedBytes` is the sum over all queues.
- *
- * A small response that fits needs no queue: its three frames (headers, DATA and trailers) are
- * written at once, even under backpressure. This is the exception to invariant 3.
  */
 import type { Duplex } from 'node:stream';
 import {
@@ -42,7 +46,10 @@ export interface SenderHost {
   resetStream(stream: Http2Stream, code: ErrorCode): void;
 }
 
-/** A `sendRoomThreshold` that no queue can shrink to. */
+/**
+ * A stream's handler is notified when its queue shrinks to `sendRoomThreshold` bytes. No queue can
+ * shrink to this value.
+ */
 const NEVER_NOTIFY = -1;
 const COPY_BY_LOOP_MAX = 48;
 const BACKLOG_BYTES = 256 * 1024;

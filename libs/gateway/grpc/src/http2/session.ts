@@ -1,16 +1,19 @@
 /**
- * An HTTP/2 session, that is, one connection with its socket: reading, pauses, time limits, and the
- * two ways in which it can end.
+ * An HTTP/2 session, that is, one connection with its socket: reading, pauses, time limits, and how
+ * it ends.
  *
  *   open ── drain() ──► draining ── nothing left ──► ended ── socket closed ──► closed
- *     └─── an error of the peer, or a time limit ────┘
+ *     └───────────────── an error ───────────────────┘
+ *
+ * An idle session drains. A session whose peer misses the time limit of the handshake or of a
+ * keepalive PING has its socket destroyed, and so goes straight to `closed`.
  *
  * Draining follows RFC 9113, section 6.8. A first GOAWAY asks the peer to open no more streams, but
  * refuses none, because some may be in transit. A PING follows. By the time the peer answers the
  * PING, those streams have arrived, and a final GOAWAY names the last accepted stream.
  *
- * In the state `ended`, data from the peer is read and dropped for a moment. Closing at once would
- * reset the connection before the peer has read GOAWAY.
+ * In the state `ended`, data from the peer is read and dropped for a moment (lingering). Closing at
+ * once would reset the connection before the peer has read GOAWAY.
  */
 import type { Duplex } from 'node:stream';
 import { HpackError } from '../hpack/hpack-error.ts';
@@ -60,6 +63,7 @@ export class Http2Session {
   #drainStartedMs = 0;
   #hasSentFinalGoaway = false;
   #endedMs = 0;
+  /** Reading pauses while too much output waits, because further requests would add to it. */
   #isReadingPaused = false;
 
   constructor(

@@ -2,9 +2,10 @@
  * One request and its response (RFC 9113, section 5.1). A stream is open from its HEADERS until
  * both sides have ended it or one side has reset it.
  *
- * The fields without `#` are managed by the connection. The stream's handler (`StreamReceiver`)
- * uses the methods. They are safe to call at any time, because they send nothing if the stream no
- * longer exists.
+ * Most fields without `#` are managed by the connection. The stream's handler (`StreamReceiver`)
+ * sets only `receiver`, `isPaused`, `onQueueEnd` and `sendRoomThreshold`, and otherwise uses the
+ * methods. Those are safe to call at any time, because they send nothing if the stream no longer
+ * exists.
  */
 
 import type { Duplex } from 'node:stream';

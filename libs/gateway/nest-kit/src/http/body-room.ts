@@ -46,9 +46,9 @@ export class BodyMemoryLimiter {
   }
 
   /**
-   * Reserves memory for the body, and calls `callback` once, unless the client disconnects.
-   * `hasRoom` is false if the queue is full or the wait times out. The memory is released when
-   * `response` closes.
+   * Reserves memory for the body, and calls `callback` once. `hasRoom` is false if the queue is
+   * full or the wait times out. If the client disconnects first, `callback` gets false or is not
+   * called. The memory is released when `response` closes.
    */
   reserve(
     request: IncomingMessage,

@@ -1,6 +1,8 @@
 /**
- * Handles input that Node's parser rejects before a request object exists. The answer is written to
- * the socket by hand, as a complete problem document, and the connection is closed.
+ * Handles input that Node's parser rejects, and requests that do not arrive in time. If the fault
+ * is in the body, a handler may already be running. Otherwise there is no request or response
+ * object. In both cases the answer is written to the socket by hand, as a complete problem
+ * document, and the connection is closed.
  *
  * Invariant: earlier complete requests get their responses first, so the error response lines up
  * with the rejected request.
@@ -89,7 +91,10 @@ function failureOf(error: Error): Failure {
   }
 }
 
-/** Returns the response that currently owns the socket. Node assigns the socket to one response at a time. */
+/**
+ * Returns the response that currently owns the socket. Node assigns the socket to one response at a
+ * time.
+ */
 function activeResponse(socket: Duplex): ServerResponse | undefined {
   const message: unknown = Reflect.get(socket, '_httpMessage');
   return message instanceof ServerResponse ? message : undefined;

@@ -6,8 +6,8 @@
  * itself.
  *
  * In the list of allowed origins, `*` stands for every origin, and `https://*.example.com` for
- * subdomains. Wildcards do not apply to administrative routes, because any matching page that an
- * operator opens could then change the cluster.
+ * subdomains. These wildcards do not apply to administrative routes, because any matching page that
+ * an operator opens could then change the cluster.
  */
 import {
   ServerResponse,
@@ -22,8 +22,8 @@ const SUBDOMAIN = /^[a-z0-9_-][a-z0-9_.-]*$/;
 const ADMIN = '/api/v1/admin';
 
 const METHODS = 'GET, HEAD, PUT, POST, PATCH, DELETE';
-// Names are listed as well as `*`, because the wildcard does not cover Authorization, and older
-// browsers do not support it.
+// Here `*` means any header. Names are listed as well, because `*` does not cover Authorization,
+// and older browsers do not support it.
 const ALLOWED_HEADERS =
   '*, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, KV-Retry-Age, KV-Store-Id, Last-Event-ID, X-Request-Id';
 const EXPOSED_HEADERS =

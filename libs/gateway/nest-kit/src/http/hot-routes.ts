@@ -1,8 +1,9 @@
 /**
  * Puts an `Http1Edge`, our fast HTTP/1 server for the busiest ("hot") routes, in front of a
  * `node:http` server. Every connection starts at the edge, and is handed to the server at its first
- * request outside the hot routes. The `node:http` server still owns the only listening socket. It
- * also counts all connections, including those at the edge, and waits for them to close.
+ * request that is outside the hot routes, or that needs a check which only the server makes. The
+ * `node:http` server still owns the only listening socket. It also counts all connections,
+ * including those at the edge, and waits for them to close.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';

@@ -6,6 +6,10 @@
  * Bodies of the methods in `rawBodyMethods` are left to the handler (`request.raw`). The store must
  * accept any Content-Type, but Fastify would answer one that it cannot parse with 415, before any
  * handler runs. Other bodies arrive as one Buffer.
+ *
+ * Two kinds of traffic share the port but bypass Nest and Fastify: the hot (busiest) routes, and
+ * WebSockets. Setup calls go in this order: `create`; optionally `serveHot`, `onConnection` and
+ * `setFrontListener`; then `listen`, or `createAcceptor` if connections are accepted elsewhere.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -43,9 +47,9 @@ export interface HttpAppOptions {
   /** Origins whose pages may use the routes, or `*`; by default none. */
   readonly corsOrigins?: readonly string[];
   /**
-   * Checks each request, on any route. Returns the failure with which the request is refused, or
-   * undefined to serve it. Not called for hot routes, WebSockets or CORS preflights. `route` is the
-   * declared path of the matching route, or undefined if none matches.
+   * Checks each request that reaches Fastify. Returns the failure with which the request is
+   * refused, or undefined to serve it. Not called for hot routes, WebSockets or CORS preflights.
+   * `route` is the declared path of the matching route, or undefined if none matches.
    */
   readonly refusalOf?: (
     request: IncomingMessage,
@@ -256,8 +260,8 @@ function fastifyAdapter(
 }
 
 /**
- * Turns off Fastify's body parsing, and adds the hooks for pipelining, the Host header, the memory
- * budget of bodies, and the request id.
+ * Makes Fastify pass bodies on unparsed, fills `routes`, and adds the hooks for pipelining, the
+ * Host header, the memory budget of bodies, and the request id.
  */
 function configureRequestHandling(
   adapter: FastifyAdapter,

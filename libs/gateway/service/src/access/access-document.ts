@@ -1,5 +1,5 @@
 /**
- * Roles and users, as administrators write them and as the store keeps them (JSON).
+ * Roles, users and rate limits, as administrators write them and as the store keeps them (JSON).
  *
  * Invariant: in a valid document, every role of a user exists.
  */

@@ -3,6 +3,12 @@
  * responses from the store carry the revision of the rules, and a response with a newer revision is
  * held back until those rules are loaded (`AccessView`). So no response is released under outdated
  * rules.
+ *
+ * This class also seeds the store. The rules from the configuration apply, as revision 0, until the
+ * store has rules, and are written to a store that has none.
+ *
+ * Each gateway thread has its own copy. `loadRevisionOnAllThreads` updates them all at once,
+ * without waiting for each thread's next response.
  */
 import {
   type AccessView,
@@ -49,10 +55,7 @@ export class Access implements AccessView {
   #runningCatchUp: Promise<void> | undefined;
   #stopped = false;
 
-  /**
-   * `initial` holds the rules from the configuration. They apply until the store has rules, and are
-   * written to a store that has none.
-   */
+  /** `initial` holds the rules from the configuration. */
   constructor(log: EventLog, initial?: AccessDocument, thread?: GatewayThread) {
     this.#log = log;
     this.#threadChannel = thread?.channel<number>('access rules', (revision) =>

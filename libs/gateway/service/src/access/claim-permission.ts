@@ -1,6 +1,7 @@
 /**
  * Permissions with placeholders for a caller's claims, such as `kvstore:*:users/${sub}/*`. A claim
- * is an attribute of the caller's identity. The escape `$${` stands for a literal `${`.
+ * is an attribute of the caller's identity, and may have several values. The escape `$${` stands
+ * for a literal `${`.
  *
  * Invariants
  *   1. A claim is followed by a separator, or ends an exact key. Values contain no separator

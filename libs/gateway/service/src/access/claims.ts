@@ -8,6 +8,9 @@
  *   2. A usable value contains no separator. Otherwise the user `ann/x` would get `users/ann/x/`,
  *      which lies within the keys of the user `ann`.
  *   3. Distinct usable values encode to distinct bytes.
+ *
+ * A value is usable if it may be put into a key in this way. Otherwise it has a `fault`: the
+ * reason, worded to follow the claim's name.
  */
 import type { Claim, Claims } from '@kvstore/identity';
 import { foldUsername, isUsername, USERNAME_FORM } from '@kvstore/std';

@@ -1,7 +1,8 @@
 /**
- * A cluster client that enforces one caller's permissions. Every protocol and operation reaches the
- * store through it. The members named `refusalOf…` return the failure to answer with, or undefined
- * if the caller may proceed.
+ * A cluster client that enforces one caller's permissions. The client also charges rate limits, and
+ * removes from results what the caller may not see. An operation either reaches the store through
+ * this client, or first asks one of the members named `refusalOf…`. These return the failure to
+ * answer with, or undefined if the caller may proceed.
  *
  * The rules may change between an authorization and its effect. So a command carries the revision
  * of the rules that allowed it. If that revision is outdated, the store rejects the command, which
@@ -11,13 +12,18 @@
  *   - `#cachedRefusal` uses that copy, and is synchronous.
  *   - `#authorize` reloads the rules before it denies. Reads and writes use it.
  *   - `#authorizeByLatestRules` also reloads before it allows, for requests that reach no storage.
+ *     For other requests, the storage's answer reveals that the copy is outdated.
  *   - `#runWithLeaderlessAuthorization` is for reports that must work without a leader.
  *
  * Each takes a function `needsOf…`, which lists the required permissions, and its argument
  * (undefined if it takes none).
  *
- * Throughout, an undefined `user` means an unrestricted caller. An isolated user is a guest, or one
- * confined by permissions that refer to the claims in its token.
+ * While the cached rules have no users, a caller's credentials stay unchecked. If the store turns
+ * out to have users, `#authorize` checks them then (`Caller.verify`), and replaces the caller.
+ *
+ * Once a request is authorized, an undefined `user` means an unrestricted caller: the owner
+ * (`isOwner`), to whom no rules apply, or any caller of a store without users. An isolated user is
+ * a guest, or one confined by permissions that refer to the claims in its token.
  *
  * Invariant: every write and every read is allowed by the rules in force when it takes effect.
  */
@@ -139,11 +145,7 @@ export class GuardedClient implements KvClient {
     this.#caller = caller;
   }
 
-  /**
-   * The caller's name, which may change during a request. While the cached rules have no users, the
-   * caller is anonymous. If newer rules turn out to have users, the credentials are verified then
-   * (`Caller.verify`).
-   */
+  /** The caller's name. The name changes if the credentials are checked late. */
   get principal(): string {
     return this.#caller.principal;
   }
@@ -309,8 +311,8 @@ export class GuardedClient implements KvClient {
     const lateRefusal = await this.#authorize(needsOfQuery, query);
     if (lateRefusal !== undefined) return lateRefusal;
     if (isFailure(answer)) return answer;
-    // The required permissions depend on the prefix that the index covers, which is known only from
-    // the answer.
+    // An index query needs a further check. Its permissions depend on the prefix that the index
+    // covers, which is known only from the answer.
     if (query.kind === 'index') {
       const needs = () => needsOfIndex(query, answer.result as IndexResult);
       return this.#cachedRefusal(needs, undefined) ?? answer;
@@ -528,10 +530,7 @@ export class GuardedClient implements KvClient {
     return this.#cachedRefusal(needsOf, subject);
   }
 
-  /**
-   * Authorizes by the latest rules. Normally a storage's answer reveals that the cached rules are
-   * outdated. Some requests reach no storage, so this method checks for newer rules explicitly.
-   */
+  /** Like `#authorize`, but also checks for newer rules before it allows. */
   async #authorizeByLatestRules<Subject>(
     needsOf: NeedsOf<Subject>,
     subject: Subject,

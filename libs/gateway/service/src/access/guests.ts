@@ -4,7 +4,9 @@
  * All guests share one principal, so the store cannot tell them apart. That affects everything that
  * belongs to a principal:
  *   - Guests get no leases (`own-leases.ts`).
- *   - Their idempotency keys must be long, and are hashed with the command to avoid collisions.
+ *   - Their idempotency keys are hashed with the command, so that different commands do not
+ *     collide. The keys must also be long, so that equal commands of two guests do not collide
+ *     either.
  *   - Uploads are safe, because an upload's id is known only to the request that started it.
  */
 import { hash } from 'node:crypto';

@@ -1,6 +1,10 @@
 /**
  * Resolves a caller's roles to its permissions. A permission may refer to a claim (an attribute of
  * the caller's identity), as in `${sub}`. The caller's values are substituted for such references.
+ *
+ * A claim value is unusable if it contains a separator: `/`, or a character that follows a claim in
+ * some permission. Such a value could reach the keys of another user. For example, under the prefix
+ * `home/${sub}/`, the user `ann/x` would get keys that belong to `ann`.
  */
 import type { Claims } from '@kvstore/identity';
 import type { Role, User, UserLimits } from './access-document.ts';
@@ -31,8 +35,8 @@ export interface KnownUser extends UserLimits {
   readonly namespaces: readonly string[] | undefined;
   readonly isGuest: boolean;
   /**
-   * The user's values for the claims that its roles refer to. Unusable values, such as those that
-   * contain a separator, are left out (see `RoleTable`). Undefined if the roles refer to no claim.
+   * The user's values for the claims that its roles refer to. Unusable values are left out.
+   * Undefined if the roles refer to no claim.
    */
   readonly claimValues: Readonly<Record<string, readonly string[]>> | undefined;
   /**
@@ -60,10 +64,6 @@ export class RoleTable {
   constructor(roles: readonly Role[]) {
     this.#roles = new Map(roles.map((role) => [role.name, parseRole(role)]));
     const withClaims = [...this.#roles.values()].flatMap((role) => role.withClaims);
-    // The separators are `/` and every character that follows a claim in some permission. A claim
-    // value that contains one is unusable, because it could reach the keys of another user. For
-    // example, under the prefix `home/${sub}/`, the user `ann/x` would get keys that belong to
-    // `ann`.
     this.#separators = [...new Set(['/', ...withClaims.flatMap(separatorsOf)])];
   }
 

@@ -3,11 +3,11 @@
  * are deleted and its locks are released. That can affect other users, who may have attached keys
  * or locks to the lease.
  *
- *   - The lease's owner and administrators may do both.
+ *   - If the lease has an owner, the owner and administrators may do both.
  *   - Another user must be allowed to write all of its keys, and the lease must have at least one
  *     key. A user who may write the whole namespace may keep even an empty lease alive.
  *   - A lease without an owner may be kept alive by every writer of its namespace, and revoked by a
- *     user who may write all of its keys.
+ *     user who may write all of its keys. Administrators have no special right to such a lease.
  *
  * A revocation also deletes keys that were attached after the check. This race is accepted, because
  * their writers chose this lease.

@@ -1,6 +1,8 @@
 /**
  * The rate limits of users and namespaces at this gateway. After an idle period, a burst of one
- * second's allowance is admitted.
+ * second's allowance is admitted. Requests and written bytes are limited per user and per
+ * namespace, and open watches per user. A request is charged to its user's request rate by
+ * `chargeRequest`, and to the other rates by `chargeRead` or `chargeWrite`.
  *
  * A request may make several cluster calls, such as for the chunks of an upload. Only the first
  * call can be refused. If a later call (`isFollowUp`) could be refused, a large request would use

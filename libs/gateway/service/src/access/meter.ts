@@ -1,5 +1,6 @@
 /**
- * Tracks how much of its limits one user or namespace has used.
+ * Tracks how much of its limits one user or namespace has used: two rates, and the number of open
+ * watches.
  *
  * Each rate is a leaky bucket: usage adds to a "debt", which drains at the allowed rate. A meter
  * keeps its state in a few elements ("cells") of a `Float64Array`.
@@ -9,8 +10,9 @@ export type Rate = 'requests_per_second' | 'bytes_per_second';
 export interface Meter {
   /**
    * Charges `count` requests or bytes against the limit `perSecond`, and returns 0. If the limit is
-   * exceeded, charges nothing and returns the milliseconds to wait before a retry. Set `cannotBeRefused`
-   * for a later step of a request that is already running.
+   * exceeded, charges nothing and returns the milliseconds to wait before a retry.
+   * `cannotBeRefused` charges even then, and is for a later step of a request that is already
+   * running.
    */
   charge(rate: Rate, perSecond: number, count: number, cannotBeRefused: boolean): number;
   /** Counts a watch, unless `max` are open. */

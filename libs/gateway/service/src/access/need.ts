@@ -2,6 +2,10 @@
  * The permissions that a request needs. They are derived from the command or query that is sent to
  * the cluster, so no protocol can forget them, and they cover exactly the keys that are read or
  * written.
+ *
+ * Some permissions depend on stored data, such as the owner of a lease or the prefix of an index.
+ * Such a request needs little or nothing at first. It is checked separately, or its answer is
+ * checked or filtered, as noted at each case.
  */
 import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-client';
 import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';

@@ -5,7 +5,7 @@
  * owner's lease. Guests have no leases. `lease-access.ts` has the rules for all other users.
  *
  * Invariant: the checks of one caller complete in the order in which they began, which pipelined
- * writes require.
+ * writes require. Only the refusal of a guest is immediate.
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';

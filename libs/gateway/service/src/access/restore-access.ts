@@ -1,6 +1,9 @@
 /**
  * Determines who can log in after a restore. The backup service cannot determine this, because it
  * depends on the configuration of the gateway.
+ *
+ * A caller without credentials may be locked out as soon as its restore brings back users. So it
+ * gets a ticket when it starts the restore, with which it can still follow the progress here.
  */
 import type { KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure, type RestoreState } from '@kvstore/contract';
@@ -36,9 +39,8 @@ export class RestoreAccess {
   }
 
   /**
-   * Returns the state of the restore that a ticket was issued for. A caller without credentials may
-   * be locked out as soon as its restore brings back users. So it gets a ticket when it starts the
-   * restore, with which it can still follow the progress. A ticket gives access to nothing else.
+   * Returns the state of the restore that a ticket was issued for. A ticket gives access to nothing
+   * else.
    */
   async restoreStateOfTicket(ticket: string, timeoutMs: number): Promise<RestoreState | Failure> {
     const state = await restoreOfTicket(this.#parts.client, ticket, timeoutMs);

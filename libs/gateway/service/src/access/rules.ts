@@ -1,8 +1,10 @@
 /**
- * The access rules of the store, prepared for authorizing requests. Immutable.
+ * The access rules of the store, prepared for authorizing requests. Immutable, apart from caches.
  *
- * Invariant: a request is refused unless a role allows it. A document that this build cannot read
- * allows nothing.
+ * A grant is one permission of a user, and a need is what a request requires.
+ *
+ * Invariant: once the store has users, a request is refused unless a role allows it. A document
+ * that this build cannot read allows nothing.
  */
 import type { Claims } from '@kvstore/identity';
 import { foldUsername } from '@kvstore/std';

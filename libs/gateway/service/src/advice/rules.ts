@@ -4,8 +4,9 @@
  *
  * Invariants
  *   1. A rule skips any node that did not report the figures that it needs.
- *   2. An `Advice` recommends a `value` for an `option`. That value uses the option's syntax, and
- *      differs from the current one.
+ *   2. An `Advice` recommends a `value` for an `option`. That value differs from the current one,
+ *      and uses the option's syntax. The exceptions are `slow-fsync`, which describes the value in
+ *      words, and `hot-key`, whose advice is for clients.
  *   3. A node that is short of memory is not advised to use more of it.
  */
 import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';

@@ -11,13 +11,15 @@
  * Each gateway thread of a node has an equal part of that shared third. The threads publish their
  * usage and pass the priority on through an `AnswerLedger` in shared memory.
  *
- * Small answers (`isSmall`) are not counted, because a socket takes them at once. That does not
- * hold for a connection that is "backed up", which means that earlier answers on it are unsent.
+ * Small answers (`isSmall`) are not counted, because a socket takes them at once. A connection is
+ * "backed up" if earlier answers on it are unsent. On such a connection, only tiny answers count as
+ * small, and no answer gets priority.
  *
  * Invariants
- *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget.
+ *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget. Only
+ *      `resize` can.
  *   2. The answer with priority waits only for answers that have stopped growing.
- *   3. A small answer never waits, unless its own connection is backed up.
+ *   3. A small answer never waits.
  *   4. Every wait ends: with a grant, at its deadline, or when its client disconnects.
  */
 import { type Failure, failure } from '@kvstore/contract';
@@ -73,7 +75,9 @@ const BUSY = failure(
 );
 
 export class AnswerBudget {
-  /** The whole budget divided by the number of threads. The answer with priority may exceed this. */
+  /**
+   * The whole budget divided by the number of threads. Grants are not checked against this figure.
+   */
   readonly bytesPerThread: number;
   /** The most that one answer may hold. */
   readonly answerBytesMax: number;

@@ -1,7 +1,11 @@
 /**
  * One answer's share of the `AnswerBudget`, which limits the memory of all answers together. The
- * code that builds the answer reserves memory as the answer grows. That code calls `finishGrowing`
- * before it waits for the client, and `close` when the answer has been written to the socket.
+ * code that builds the answer reserves memory as the answer grows. Memory that exists already is
+ * counted even beyond the limit.
+ *
+ * Once the shared part of the budget is used up, only one answer at a time may keep growing. So the
+ * code calls `finishGrowing` before it waits for the client. It calls `close` when the answer has
+ * been written to the socket.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Account, AnswerBudget, Recipient } from './answer-budget.ts';
@@ -106,9 +110,8 @@ export class AnswerMemory {
   }
 
   /**
-   * Declares that the answer has stopped growing. Once the shared part of the budget is used up,
-   * only one answer at a time may keep growing. If this answer had that turn, another answer now
-   * gets it.
+   * Declares that the answer has stopped growing. If it was the one answer that may keep growing,
+   * another answer takes its place.
    */
   finishGrowing(): void {
     this.budget.yieldPriority(this.#account);

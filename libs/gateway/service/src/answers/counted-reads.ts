@@ -2,6 +2,9 @@
  * Reads that reserve memory for their results, from the gateway's budget for answers. If the budget
  * has no room, keeping the result while waiting would use that memory anyway. So the result is
  * dropped, and is read again once there is room.
+ *
+ * A chunked value is read only once: its size is known from its entry, so its memory is reserved
+ * before its chunks are read.
  */
 import type { GetRequest } from '@kvstore/cluster-client';
 import { type Failure, isFailure, Limits } from '@kvstore/contract';

@@ -1,9 +1,11 @@
 /**
- * Turns calls, watches and refusals of every protocol into entries of the audit log.
+ * Turns calls, watches and refusals of every protocol into entries of the audit log. Each entry
+ * belongs to an event, such as `data_access` or `authentication_failure`. Only the events that the
+ * configuration enables are recorded.
  *
  * Invariants
- *   1. A request has one entry, with its result. An administrative change gets an additional entry
- *      before it runs.
+ *   1. A recorded request has one entry, with its result. An administrative change gets another
+ *      entry before it runs. A stream is recorded when it opens, and again if it loses its access.
  *   2. An entry contains no credentials, no URL query string, and only the request fields that
  *      `subject.ts` selects.
  */
@@ -46,7 +48,7 @@ interface Operation {
   readonly isAuditedAdminChange: boolean;
   /**
    * Selects the request fields to record, such as namespace and keys. Default: `subjectOf` of
-   * `subject.ts`.
+   * `subject.ts`. Not used for administrative operations.
    */
   readonly subjectOf?: ((input: object, output?: object) => Subject) | undefined;
 }
@@ -188,7 +190,7 @@ class AuditedRequest {
   }
 
   /**
-   * Records the decoded request. `client` is kept instead of a copy of its principal, because the
+   * Keeps the decoded request. `client` is kept instead of a copy of its principal, because the
    * principal can still change. That happens if the cached access rules had no users, so the caller
    * began as anonymous, and newer rules then require authentication.
    */

@@ -2,6 +2,9 @@
  * Builds the subject of an audit record: the namespace, keys and parameters in an operation's
  * input. Fields are selected by name, so text in a field that is added to the API later is not
  * recorded until it is listed here.
+ *
+ * `subjectOf` serves the operations on keys, leases and locks, and `administrativeSubjectOf` the
+ * administrative ones. `deniedKeysOf` reads a batch's output instead of its input.
  */
 import type { DefinitionKinds } from '@kvstore/state-machine';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';

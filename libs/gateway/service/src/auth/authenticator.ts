@@ -2,6 +2,10 @@
  * Authentication: turns the credentials of a request into its caller, or into a refusal. Every
  * protocol uses an `Authenticator`, and no operation runs without a caller from it.
  *
+ * A request normally passes `Authenticator.verify`, which may be slow, and then `admit`. While the
+ * store has no users, credentials may be admitted unverified. Such a caller has a `verify` of its
+ * own, for use once users exist.
+ *
  * What a caller may do is not decided here, but by the access rules (`GuardedClient`).
  */
 import type { Failure } from '@kvstore/contract';
@@ -16,7 +20,7 @@ import type { LdapSessionStore } from './verifiers.ts';
  */
 export type Credentials = string | undefined;
 
-/** All requests with the same credentials share one `Caller` object, unless `Caller.verify` is set. */
+/** All requests with the same verified credentials share one `Caller` object. */
 export interface Caller {
   readonly kind: 'caller';
   /** Recorded in every command, and so in the log of the store. */
@@ -57,7 +61,10 @@ export interface Caller {
 export interface Authenticator {
   /** Whether requests without credentials may do everything. */
   readonly isOpen: boolean;
-  /** Whether the configuration requires credentials, even in a store without users. */
+  /**
+   * Whether the configuration requires credentials, even in a store without users. This is not the
+   * opposite of `isOpen`: both are false if only the store's users make credentials necessary.
+   */
   readonly isProtected: boolean;
   /**
    * Whether the token in `auth_token_file` is accepted. With that token, access can be regained

@@ -1,7 +1,8 @@
 /**
  * Builds and parses credentials, which are passed around as one string. That string is either an
  * `Authorization` header (`Basic` or `Bearer`), or an internal form for an identity that this
- * process has already verified, such as a client certificate.
+ * process has already verified, such as a client certificate. A `Basic` header may have the
+ * client's address appended.
  */
 import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
@@ -16,7 +17,7 @@ const LOGIN_PREFIX = `login ${randomUUID()} `;
 const LDAP_SESSION_PREFIX = `ldap-session ${randomUUID()} `;
 const SCHEME = /^(basic|bearer) +/i;
 const BASIC = /^basic /i;
-/** Separates a password from the address of the client that sent it. */
+/** Separates a `Basic` header from the address of the client that sent it. */
 const ADDRESS_SEPARATOR = '\0';
 
 /** The session that a token holds in place of an LDAP password: see `ldap-sessions.ts`. */

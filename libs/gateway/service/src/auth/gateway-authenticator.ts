@@ -2,6 +2,10 @@
  * The authenticator of a gateway. A token from `auth_token_file` grants full access. Other callers
  * are users of the access rules, members of external groups that the configuration maps to roles,
  * or guests. If none of these is configured, every request is served.
+ *
+ * This gateway's copy of the access rules may be outdated, so a store that appears to have no users
+ * may have some. Credentials that were sent are therefore never simply dropped: with a token file
+ * they are still checked as a login, and in an open store they are kept for a later check.
  */
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Access } from '../access/access.ts';
@@ -53,7 +57,7 @@ export class GatewayAuthenticator implements Authenticator {
     return !this.isProtected && !this.#access.rules.hasUsers;
   }
 
-  /** Whether the configuration requires credentials, even in a store without users. */
+  /** Whether the configuration restricts access, even in a store without users. */
   get isProtected(): boolean {
     return this.hasToken || this.#assignsRoles;
   }

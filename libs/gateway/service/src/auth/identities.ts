@@ -1,18 +1,23 @@
 /**
  * Resolves the credentials of a request to a user. The user is either a `StoredUser` of the access
- * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups.
+ * rules, or a `MappedUser`, whose roles come from its LDAP or JWT groups. Credentials are a
+ * password, a client certificate, a JWT, or a token that stands for an earlier password or LDAP
+ * login.
  *
- * Checking credentials may be slow, so its result is cached: for a password until it changes, for a
- * JWT until it expires. A request awaits `verify`, which fills the cache, and then gets its caller
- * from `admit`. A watch keeps its caller for a long time. To revoke a caller means to set its field
- * `revoked`, from which such watches learn that the login is no longer valid.
+ * Checking credentials may be slow, so its result is cached. A login by stored password or
+ * certificate lasts until the access rules invalidate it. A login by LDAP or JWT is also checked
+ * again, by its first request after `RECHECK_AFTER_MS`.
+ *
+ * A request awaits `verify`, which fills the cache, and then gets its caller from `admit`. A watch
+ * keeps its caller for a long time. To revoke a caller means to set its field `revoked`, from which
+ * such watches learn that the login is no longer valid.
  *
  * Invariants
- *   1. Before credentials are refused, the access rules are read again, because this gateway's copy
- *      may be outdated. If the rules have changed, the check is repeated. A refusal is cached for
- *      `REFUSAL_CACHE_MS`, or until this gateway sees new rules.
+ *   1. Before well-formed credentials are refused, the access rules are read again, because this
+ *      gateway's copy may be outdated. If the rules have changed, the check is repeated. A refusal
+ *      is cached for `REFUSAL_CACHE_MS`, or until this gateway sees new rules.
  *   2. A caller is revoked as soon as its password or method of authentication changes, its JWT
- *      expires, or its groups map to different roles.
+ *      expires, or a repeated check finds that its groups map to different roles.
  *   3. At most `ENTRIES_MAX` callers are cached, plus those that open watches have pinned. An
  *      evicted caller is revoked.
  *   4. Wrong credentials never evict a caller, however many are sent.
@@ -93,9 +98,10 @@ class CachedCaller implements Caller {
   /** The caller has authenticated as the user `principal`. */
   readonly isKnown = true;
   readonly principal: string;
-  /** The result of `fingerprintOf` when the user authenticated. */
+  /** Stands for the user's password, method and group mappings at the time of the login. */
   readonly fingerprint: string;
   readonly mapped: MappedUser | undefined;
+  /** Identifies the stored password. A token with this id is valid until the password changes. */
   readonly passwordId: string | undefined;
   readonly claims: Claims;
   readonly #onPinsChanged: () => void;
@@ -155,7 +161,11 @@ export class Identities {
   readonly #logins = new Map<string, CachedLogin>();
   /** The credentials of the entries that are not pinned, oldest first. */
   readonly #evictable = new Set<string>();
-  /** Keyed by credentials, oldest first. Separate from `#logins` because of invariant 4. */
+  /**
+   * Keyed by credentials, oldest first. Separate from `#logins` because of invariant 4. Credentials
+   * can be in both maps, if an outage has prevented a repeated check. New requests then get the
+   * refusal, while open watches continue.
+   */
   readonly #refusals = new Map<string, CachedRefusal>();
   readonly #pendingChecks = new Map<string, Promise<void>>();
   readonly #onRevoked: () => void;

@@ -9,8 +9,8 @@
  * sides can compute. These leases have no keys, and do not advance the revision.
  *   - The issuer creates a confirmation lease after each successful check. Other gateways look for
  *     that lease before they accept the token.
- *   - Other gateways renew a usage lease while the token is in use. The issuer keeps the session as
- *     long as that lease exists.
+ *   - Other gateways renew a usage lease while the token is in use. While that lease exists, the
+ *     issuer does not end the session as idle.
  *
  * Invariants
  *   1. The password is sent to the directory and nowhere else.
@@ -53,7 +53,10 @@ const CONFIRMATION_TTL_MS = 3 * MINUTE_MS;
  * two extra minutes are a margin, because uses are noticed only once a minute.
  */
 const IDLE_MS = 62 * MINUTE_MS;
-/** Less than a minute, so that a failed confirmation is retried within the same minute. */
+/**
+ * Less than a minute, so that a failed confirmation is retried within the same minute. A session
+ * that is confirmed for the current minute is skipped.
+ */
 const TICK_MS = 15_000;
 const TIMEOUT_MS = 2_000;
 /** Above this limit, the least recently used session is evicted. */

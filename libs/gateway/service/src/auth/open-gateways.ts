@@ -1,8 +1,12 @@
 /**
  * Finds "open" gateways, which accept unauthenticated requests while other gateways in the cluster
- * require credentials, for example after a restart without `auth_token_file`. They are reported in
- * the log, the status, `/readyz?verbose` and a metric. An open gateway keeps serving, because
- * gateways also differ legitimately while a token is being added or removed one gateway at a time.
+ * require credentials, for example after a restart without `auth_token_file`. Each gateway
+ * periodically reports to the consensus nodes whether it requires credentials, and gets all reports
+ * in return.
+ *
+ * Open gateways are shown in the log, the status, `/readyz?verbose` and a metric. An open gateway
+ * keeps serving, because gateways also differ legitimately while a token is being added or removed
+ * one gateway at a time.
  *
  * Users are kept in the store and apply at every gateway, so a store with users has no open
  * gateway.
@@ -33,10 +37,7 @@ interface Parts {
 }
 
 const EXCHANGE_TIMEOUT_MS = 1_000;
-/**
- * Gateways exchange their reports through the consensus nodes. The pause between reports starts
- * short, because none of those nodes may be reachable at first.
- */
+/** The pause between reports starts short, because no consensus node may be reachable at first. */
 const REPORT_BACKOFF = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
   'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';

@@ -3,6 +3,10 @@
  * every outcome to a result or a `Failure`. REST, gRPC and GraphQL only decode and encode, so they
  * cannot behave differently. This file knows no header, status code or framework.
  *
+ * `write` sends exactly one command, and refuses a value that is too large for it. `put`,
+ * `putParts` and `transact` upload such a value in chunks first. The class also passes on requests
+ * for status and members, and reports the gateway's readiness.
+ *
  * Invalid input never throws here. A rejected promise means a bug in the `KvClient`.
  */
 import type {
@@ -226,7 +230,7 @@ export class KvApi {
     this.#isStopping = true;
   }
 
-  /** Why requests cannot be served, in one line. Undefined if they can. */
+  /** Why the gateway reports itself as not ready, in one line. Undefined if it is ready. */
   get notReadyReason(): string | undefined {
     return this.#isStopping ? 'the gateway is about to stop' : this.#client.notReadyReason;
   }

@@ -48,8 +48,9 @@ export function clusterTracer(tracer: Tracer): CallTracer {
 
 /**
  * Adds the spans of one write. In `timing`, `queuedMs`, `answeredMs` and `sent` have times on the
- * gateway's clock. `commit` has the durations that the leader reported, and `apply` the duration
- * that the storage `home` reported. `committed` names the leader and the log index.
+ * gateway's clock. `commit` has the durations that the leader reported (its `commitMs` is the span
+ * `consensus quorum`, without the wait), and `apply` the duration that the storage `home` reported.
+ * `committed` names the leader and the log index.
  */
 export function addWriteSpans(trace: Pick<Trace, 'addSpan'>, timing: WriteTiming): void {
   const { queuedMs, answeredMs, sent, committed, home, commit, apply } = timing;

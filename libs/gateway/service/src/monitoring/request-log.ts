@@ -1,5 +1,7 @@
 /**
- * Logs one line per request, either for all requests or only for slow and failed ones.
+ * Logs one line per request, either for all requests or only for slow and failed ones. Only the
+ * second mode has a limit on lines per second. The caller asks `admitLine` first, and then calls
+ * `write`.
  *
  * Invariant: a line contains no stored value, credentials or query string. A REST line contains the
  * path, which includes the key's name.
@@ -77,7 +79,7 @@ export class RequestLog {
     this.#linesMax = Math.max(1, Math.floor(LINES_PER_SECOND_MAX / (options.threads ?? 1)));
   }
 
-  /** Returns whether to log the request, and counts it toward the limit of lines per second. */
+  /** Returns whether to log the request, and counts it toward the limit, if there is one. */
   admitLine(code: RequestCode, durationMs: number, isLongRunning: boolean): boolean {
     if (this.#options.which === 'all') return true;
     if (this.#warningOf(code, durationMs, isLongRunning) === undefined) return false;

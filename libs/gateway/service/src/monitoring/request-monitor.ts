@@ -38,7 +38,10 @@ export interface OperationMonitor {
   record(code: RequestCode, startedMs: number, facts: RequestFacts, trace?: Trace): void;
 }
 
-/** The console identifies its requests by a prefix in the request id. */
+/**
+ * The console identifies its requests by a prefix in the request id. The figures of the last minute
+ * count them separately from those of clients.
+ */
 export function isFromConsole({ requestId }: RequestFacts): boolean {
   return requestId.startsWith('kvstore-console-');
 }

@@ -1,4 +1,4 @@
-/** Converts a stored key to an entry of the API. */
+/** Converts stored data to its form in the API: entries, checksums, tags, and keys as text. */
 import type { Draft, Entry } from '@kvstore/api';
 import type { KvEntry } from '@kvstore/cluster-client';
 import { crc32c } from '@kvstore/std';

@@ -1,8 +1,8 @@
 /**
  * The types shared by the operations of the public API. An operation takes a request, asks the
- * cluster, and returns the reply. All protocols call the same operations, so operations know
- * nothing about headers or status codes. A protocol's `Codec` decodes before the operation and
- * encodes after it.
+ * cluster, and returns the reply. All protocols call the same operations, so operations do not
+ * parse headers or build responses. The few headers that matter to them go through optional members
+ * of `Call`. A protocol's `Codec` decodes before the operation and encodes after it.
  */
 import type { OperationName, ReplyOf, RequestOf, ValueForm } from '@kvstore/api';
 import type {

@@ -30,6 +30,7 @@ export class QueryRun {
     this.restartTimeout();
   }
 
+  /** Grants the whole time limit again, counted from now. */
   restartTimeout(): void {
     this.#endMs = performance.now() + this.#timeoutMs;
   }

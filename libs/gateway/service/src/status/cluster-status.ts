@@ -1,6 +1,6 @@
 /**
- * The status of the cluster, built only from the answers of its nodes. Fields that a node did not
- * report are null.
+ * The status of the cluster, built from the answers of its nodes and from what this gateway knows
+ * about itself. Fields that a node did not report are null.
  */
 import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
 import type {
@@ -16,6 +16,10 @@ import type {
 import type { NodeId } from '@kvstore/std';
 import { capacityStatus } from './capacity-status.ts';
 
+/**
+ * What the hosting process provides to the gateway. The optional members are not used in this file,
+ * but by the handlers of administrative operations.
+ */
 export interface GatewayIdentity {
   readonly cluster: string;
   readonly group: string;

@@ -9,8 +9,10 @@
  *
  * Invariants
  *   1. A set is read and written only under its lock, and no thread blocks while holding a lock.
- *   2. A name has at most one slot, and loses it only while its meter is idle.
- *   3. A name that finds no slot is refused, so a full table never lifts a limit.
+ *   2. A name has at most one slot, and loses it only while its meter is idle, which means that
+ *      dropping the meter loses no state.
+ *   3. A name that finds no slot is refused, so a full table never lifts a limit. Only a charge
+ *      that no limit could refuse (`cannotBeRefused`) passes, uncounted.
  */
 import { hash, randomFillSync } from 'node:crypto';
 import type { GatewayThread } from '@kvstore/lifecycle';
@@ -61,6 +63,7 @@ interface Table {
   readonly cells: Float64Array;
 }
 
+/** A stateless handle for one name. The meter itself is a `CellMeter` in the name's slot. */
 class SharedMeter implements Meter {
   readonly #table: Table;
   readonly #set: number;
@@ -95,7 +98,10 @@ class SharedMeter implements Meter {
     this.#withLockedMeter((meter) => meter.clear());
   }
 
-  /** Always true: the meter's state is in the shared table, so this handle can be dropped at any time. */
+  /**
+   * Always true, because the handle can be dropped at any time. The meter in the slot (invariant 2)
+   * has its own `isIdle`.
+   */
   isIdle(): boolean {
     return true;
   }
@@ -128,8 +134,7 @@ class SharedMeter implements Meter {
   }
 
   /**
-   * Takes the first slot whose meter is idle, which means that dropping the meter loses no state. A
-   * slot that was never used is idle too.
+   * Takes the first slot whose meter is idle. A slot that was never used is idle too.
    */
   #claimSlot(): Meter | undefined {
     const { cells } = this.#table;

@@ -1,7 +1,10 @@
 /**
  * The main thread checks the credentials of all threads. So a gateway has one count of wrong
- * passwords, one set of an issuer's keys, and one list of LDAP sessions. Each thread caches the
- * results, so only a login needs a message to the main thread, and later requests do not.
+ * passwords, one set of an issuer's keys, and one list of LDAP sessions.
+ *
+ * Results are cached at two levels. The callers in each thread cache their own, so only a login
+ * needs a message to the main thread. The main thread remembers the logins of all threads
+ * (`withLoginHistory`), so a password that one thread has accepted is not hashed again for another.
  */
 import type { Failure } from '@kvstore/contract';
 import type { VerifiedIdentity } from '@kvstore/identity';

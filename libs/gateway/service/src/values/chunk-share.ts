@@ -1,6 +1,7 @@
 /**
  * Keeps uploads from slowing down small writes. A large value is uploaded in chunks, and this class
- * decides how many chunks may be in flight at once. That limit is called the width.
+ * decides how many chunks may be in flight on average. That limit is called the width. A width
+ * below 1 means one chunk at a time, with pauses.
  *
  * The mean and the worst latency of small writes are measured in windows of `WINDOW_MS`, and
  * compared with the baseline: their values without chunks. The width grows by 4 % after a window
@@ -33,7 +34,7 @@ const BACK_OFF = 0.7;
 const WIDTH_MIN = 0.25;
 /** Weight of the latest window without chunks in the baseline, which is a moving average. */
 const SMOOTHING = 1 / 8;
-/** The limit is lifted after this time without small writes. */
+/** The width is at its maximum after this time without small writes (invariant 2). */
 const SILENCE_MS = 1_000;
 
 interface Latency {
@@ -56,7 +57,10 @@ export class ChunkShare {
   /** The most chunks that were in flight at once during this window. */
   #peakInFlight = 0;
   #window = { fromMs: -Infinity, writes: 0, sumMs: 0, slowestMs: 0 };
-  /** The latency of small writes while no chunks are in flight. */
+  /**
+   * The latency of small writes while no chunks are in flight. Its first estimate is the very first
+   * window, with or without chunks.
+   */
   #baseline: Latency | undefined;
   #lastWriteMs = -Infinity;
 
@@ -66,7 +70,6 @@ export class ChunkShare {
     this.#width = max;
   }
 
-  /** Average number of chunks that may be in flight. A value below 1 means one at a time, with pauses. */
   widthAt(nowMs: number): number {
     return nowMs - this.#lastWriteMs > SILENCE_MS ? this.#widthMax : this.#width;
   }
@@ -95,7 +98,7 @@ export class ChunkShare {
     window.sumMs += sumMs;
     window.slowestMs = Math.max(window.slowestMs, slowestMs);
     if (answeredMs - window.fromMs >= WINDOW_MS) {
-      this.#adjustWidth({ meanMs: window.sumMs / window.writes, slowestMs: window.slowestMs });
+      this.#evaluateWindow({ meanMs: window.sumMs / window.writes, slowestMs: window.slowestMs });
       this.#beginWindow(answeredMs);
     }
     this.onSmallWrite?.();
@@ -106,12 +109,8 @@ export class ChunkShare {
     this.#peakInFlight = this.#inFlight;
   }
 
-  /**
-   * Evaluates a finished window. The very first window sets the baseline, even if chunks were in
-   * flight. After that, a window without chunks updates the baseline, and a window with chunks
-   * changes the width.
-   */
-  #adjustWidth({ meanMs, slowestMs }: Latency): void {
+  /** A window without chunks updates the baseline, and a window with chunks changes the width. */
+  #evaluateWindow({ meanMs, slowestMs }: Latency): void {
     const baseline = this.#baseline;
     if (baseline === undefined) {
       this.#baseline = { meanMs, slowestMs };

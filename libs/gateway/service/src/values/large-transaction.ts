@@ -28,7 +28,11 @@ const PARALLEL_UPLOADS = 4;
 const UPLOAD_COUNT_BYTES = 2;
 const EMPTY_VALUE = new Uint8Array(0);
 
-/** Chooses the puts whose values to upload. Fails if the transaction is invalid even then. */
+/**
+ * Chooses the puts whose values to upload: all that are too large to be inline, and smaller ones if
+ * the command still does not fit. Each choice is checked on a draft: the transaction with
+ * placeholders for its uploads. Fails if the transaction is invalid even then.
+ */
 export function putsToUpload(request: TransactionRequest): readonly Put[] | Failure {
   const puts = putsOf(request).toSorted((a, b) => b.value.length - a.value.length);
   const largestBytes = puts[0]?.value.length ?? 0;

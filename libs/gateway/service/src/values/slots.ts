@@ -6,13 +6,15 @@
  *   - `#latencyWidth` keeps chunks from queueing behind each other. This width grows while their
  *     latency stays near its minimum (as in TCP Vegas, Brakmo and Peterson 1995).
  *   - `#shareWidth` protects the small writes, whose latency a `ChunkShare` measures. This width
- *     can fall below 1, which means one chunk at a time, with pauses.
+ *     can fall below 1, which means one chunk at a time, with pauses. A pause is made by releasing
+ *     the slot late.
  *
- * After a pause, the next chunk starts when a small write has just been answered. At that moment no
+ * If possible, a pause ends when a small write has just been answered. At that moment no
  * write is in flight, and a client that writes periodically has the most time until its next write.
  *
  * Invariant: on average, the `ChunkShare` never slows an upload to less than one chunk per
- * `CHUNK_INTERVAL_MS_MAX`.
+ * `CHUNK_INTERVAL_MS_MAX`. This takes precedence over `#shareWidth`: when many chunks wait, pauses
+ * are shortened, and more slots are allowed.
  */
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import type { Clock, Timers } from '@kvstore/std';
@@ -24,8 +26,9 @@ export interface SlotsOptions {
   readonly timers?: Timers;
 }
 
+/** The factor by which the estimate of the minimum latency may rise with each chunk. */
 const BASE_LATENCY_DRIFT = 1.02;
-/** Weight of a chunk in the mean. */
+/** Weight of a chunk in the mean latency. */
 const SMOOTHING = 1 / 16;
 /** `#latencyWidth` shrinks when more than this many chunks are estimated to be queueing. */
 const QUEUED_MAX = 0.6;

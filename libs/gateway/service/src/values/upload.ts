@@ -1,7 +1,10 @@
 /**
  * Writes a value that is too large for one command. One command begins the upload, one stores each
  * chunk, and a final one makes the chunks the value of the key. Only the final command carries the
- * attributes and makes the authoritative check of the conditions.
+ * attributes and makes the authoritative check of the conditions. `upload` does all of this.
+ * `stage` stops before the final command, for callers that make their own, such as a transaction.
+ *
+ * Chunks are stored only in order. One that overtakes its predecessor is ignored, and sent again.
  *
  * All uploads share a limit on the chunks in flight (`Slots`). A lone upload keeps several chunks
  * in flight. When there are many uploads, each has one chunk in flight while it reads the next from
@@ -46,6 +49,7 @@ type Write<Kind extends WriteRequest['kind']> = Extract<WriteRequest, { kind: Ki
 
 /** Sends the commands of a request that has been validated. */
 export interface UploadSteps {
+  /** Sends one of the commands that leave the key unchanged. */
   readonly stage: (
     command: Write<'upload-begin' | 'upload-chunk' | 'upload-discard'>,
     timeoutMs: number,
@@ -97,6 +101,7 @@ export async function upload(
     chunks,
     checksum,
   } as const;
+  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
   const result = await context.steps.put({ ...finalPut, isFollowUp: true }, context.timeoutMs);
   if (shouldDiscardUploads(result, idempotencyKey)) discard();
   return result;
@@ -122,7 +127,7 @@ export async function stage(
   parts: AsyncIterable<Uint8Array>,
   announcedBytes: number | undefined,
 ): Promise<StagedUpload | Failure> {
-  // `isFollowUp` exempts a command from rate limits, so that an upload is not stopped halfway.
+  // Follow-up commands are exempt from rate limits.
   const commonFields = { namespace, principal, idempotencyKey: undefined, isFollowUp: true };
   const beginCommand = {
     kind: 'upload-begin',

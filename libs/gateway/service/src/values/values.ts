@@ -1,10 +1,13 @@
 /**
  * Reads and writes values of any size. Up to 320 KiB, a value is one command and one record. A
  * larger one is written and read in chunks, so a gateway does not have to hold it all in memory.
+ * Writing in chunks is an "upload". A transaction that is too large for one command also uploads
+ * its values.
  *
- * At most four chunks are read at a time, and at most four are written (fewer while there are small
- * writes). Further chunks wait. At most 128 uploads and 256 reads of large values run at once.
- * Further requests are refused. A reader reserves its memory in the `AnswerBudget`.
+ * Each thread reads at most four chunks at a time. The other limits are shared by a gateway's
+ * threads. At most four chunks are written at a time (fewer while there are small writes). Further
+ * chunks wait. At most 128 uploads and 256 reads of large values run at once. Further requests are
+ * refused. The caller of a read reserves its memory in the `AnswerBudget`.
  */
 import {
   followUpOptions,

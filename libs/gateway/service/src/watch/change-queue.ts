@@ -3,22 +3,27 @@
  * with unsent changes, so all watches share a budget. A `Hold` is a reservation in that budget,
  * which may have to wait before it is granted.
  *
- * A small revision goes straight through. Any other revision takes these steps:
+ * There are two kinds of output. One with a `format` has its messages built and reserved here. One
+ * without has its own queue and reserves the memory of its messages itself, so it skips step 2
+ * below.
+ *
+ * A small revision goes straight through without any reservation, if nothing is ahead of it and the
+ * client keeps up. Any other revision takes these steps:
  *   1. `#admit` reserves memory for the revision, which then waits in the queue.
  *   2. When the output has room, `#buildAndWrite` reserves memory for the message, and builds it.
  *   3. After `#write`, the holds go to `backlogs`, which tracks what each client has yet to read.
  *
  * `watched.renderCached(f)` returns `f(watched)`, computed once for all watches of the revision.
  *
- * An output with a `format` has its messages built and reserved here. An output without one has its
- * own queue, and reserves the memory of its messages itself.
+ * A watch may begin with a snapshot of the existing keys, whose pages are passed on like revisions.
  *
  * Invariants
  *   1. Revisions are passed on in order, each once and whole.
- *   2. Every queued revision has reserved memory, except one tiny revision. A revision without
- *      memory is declined: the watch keeps only its position, and reads it again from history once
- *      the memory is granted.
- *   3. A message's memory is reserved from before it is built until the client has read it.
+ *   2. Every queued revision has reserved memory, except one tiny revision. If the memory is not
+ *      granted at once, the revision is declined: the watch keeps only its position, and reads it
+ *      again from history once the memory is granted.
+ *   3. The memory of a message built in step 2 is reserved from before it is built until the client
+ *      has read it.
  */
 import {
   type Delivered,
@@ -62,8 +67,9 @@ export const SMALL_MESSAGE_BYTES = 16 * 1024;
  */
 const TINY_BYTES = 2 * 1024;
 /**
- * Revisions above this size are not copied out of the storage's reply buffers. They fill most of
- * those buffers, so a copy would free little.
+ * Keys and values are views into the storage's reply buffers. A revision is copied before it is
+ * queued (`detachedCopy`), so that it does not keep those buffers alive. Above this size it is not
+ * copied: it fills most of the buffers, so a copy would free little.
  */
 const COPIED_BYTES_MAX = 1024 * 1024;
 
@@ -360,8 +366,7 @@ export class ChangeQueue {
 }
 
 /**
- * Copies keys and values. They are views into a reply buffer, so a small queued revision would
- * otherwise keep the whole buffer alive.
+ * Copies keys and values out of their reply buffer, unless the revision is large.
  */
 function detachedCopy(watched: WatchedRevision): WatchedRevision {
   if (watched.renderCached(sizesOf).heapBytes > COPIED_BYTES_MAX) return watched;

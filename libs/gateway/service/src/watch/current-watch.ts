@@ -1,7 +1,8 @@
 /**
  * A watch with the option `current`: a snapshot of the range in pages, then the changes after it.
  * If the next changes are no longer in the history, the watch sends a new snapshot instead of
- * ending. In this file, "sink" means the watch's consumer (`WatchSink`).
+ * ending. A watch that resumes from a revision normally skips the first snapshot. In this file,
+ * "sink" means the watch's consumer (`WatchSink`).
  *
  * Each of the two phases opens an ordinary watch of the cluster client, the "underlying watch". For
  * a snapshot, that watch supplies the current revision, and its changes are ignored. After the last
@@ -12,8 +13,8 @@
  *   2. Every page but the last is labelled with revision 0 (`INCOMPLETE`), and a watch from 0
  *      begins with a snapshot. So a client that resumes from the last revision it received never
  *      mistakes a partial snapshot for a complete one.
- *   3. A page is read only when the sink has room, and is not buffered here: a declined page is
- *      read again.
+ *   3. A page is read only when the sink has room, and is not buffered here: if the sink declines
+ *      the page after all, the page is read again.
  *   4. An underlying watch stays open during a snapshot too. It counts toward the watch limits, and
  *      ends when the caller loses a permission.
  */
@@ -63,7 +64,10 @@ export class CurrentWatch implements Watch {
   #isFollowing = false;
   #hasReportedOpen = false;
   #isFirstPage = true;
-  /** Ends the watch if the sink stays full for too long. Set only while the sink is full. */
+  /**
+   * Ends the watch if the sink stays full for too long. Set only while the sink is full, so it also
+   * serves as the flag for that.
+   */
   #stallTimer: NodeJS.Timeout | undefined;
   #onRoom: (() => void) | undefined;
 

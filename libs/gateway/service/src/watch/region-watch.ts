@@ -10,7 +10,8 @@
  * `RegionWatch` sits in the middle: it is the `WatchSink` of the underlying watch, and the `Watch`
  * of the consumer.
  *
- * Invariant: a revision that is held back does not count as delivered.
+ * Invariant: a revision that is held back does not count as delivered to the consumer, although the
+ * underlying watch has moved past it.
  */
 import type { Delivered, Watch, WatchedRevision, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';

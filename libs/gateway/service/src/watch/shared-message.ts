@@ -2,8 +2,8 @@
  * Builds the message for one revision, shared by all watches with the same range and format.
  * Watches may ask for each key's previous entry, as it was before the change. These entries are
  * read once for all watches, a few at a time. A previous value that does not fit into the message
- * is left out, and its entry reports only its size. Previous values above 320 KiB are always left
- * out.
+ * is left out, and its entry reports only its size. Values above 320 KiB are stored in chunks,
+ * which are not read here, so they are always left out.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {

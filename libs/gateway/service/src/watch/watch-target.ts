@@ -19,8 +19,8 @@ export type WatchCall = StreamRequestOf<'Watch'> & {
    */
   readonly from_store?: string | undefined;
   /**
-   * True if the request has a `key` field that is empty. Over gRPC, an empty field cannot be
-   * distinguished from an absent one.
+   * True if the request has a `key` field that is empty, which is refused. Never set over gRPC,
+   * where an empty field cannot be distinguished from an absent one.
    */
   readonly hasEmptyKey?: boolean;
 };

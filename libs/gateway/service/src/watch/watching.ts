@@ -4,7 +4,15 @@
  *
  * The changes come from an underlying watch on the store (`#underlying`), which calls this class's
  * `open`, `deliver` and `end`. Those methods form a `WatchSink`, which is unrelated to stored
- * sinks. The underlying watch may be replaced while the client stays connected.
+ * sinks. Changes pass through `#queue`, where they wait while the connection is full.
+ *
+ * Besides a plain watch on keys, there are these variants:
+ *   - `current` begins with a snapshot of the keys.
+ *   - A live query watches an index query, and has to look up the index first.
+ *   - A watch may keep a lease alive. With `leaseOnly`, it does nothing else.
+ *
+ * Where a plain watch would lose its position and end, a `current` or `leaseOnly` watch can start
+ * over: its underlying watch is replaced while the client stays connected.
  *
  * Invariants
  *   1. A client that reads gets a message at most `progressMs` after the last one.
@@ -168,9 +176,8 @@ export class Watching implements WatchSink {
   }
 
   /**
-   * Looks up the index if this is a live query (a watch on an index query), and starts renewing the
-   * lease if the watch keeps one alive. Returns false if there is an outage and the watch should
-   * retry.
+   * Looks up the index if this is a live query, and starts renewing the lease if the watch keeps
+   * one alive. Returns false if there is an outage and the watch should retry.
    */
   async #prepare(): Promise<boolean> {
     const { client, timeoutMs, resolveLiveQuery, renewal } = this.#dependencies;

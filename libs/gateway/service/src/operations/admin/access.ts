@@ -1,6 +1,9 @@
 /**
- * The operations on roles, users and rate limits. All of these form one stored document, which is
- * replaced by compare-and-swap. So no change is lost, and no partial change is ever in force.
+ * The operations on roles, users and rate limits. All of these form one stored document (the
+ * "rules"), which is replaced by compare-and-swap. So no change is lost, and no partial change is
+ * ever in force.
+ *
+ * `WhoAmI` is here too. That operation only describes the caller.
  */
 import type { Draft, RequestOf, User as ShownUser } from '@kvstore/api';
 import { LINEARIZABLE } from '@kvstore/cluster-client';
@@ -77,6 +80,7 @@ export const accessHandlers = {
     return editRulesAndGetRevision(context, ({ users, ...rest }) => {
       const { username } = request;
       const before = users.find((user) => user.username === username);
+      // A request without a password keeps the user's current one.
       const user = userOf(request, password_hash ?? before?.password_hash);
       return { ...rest, users: [...users.filter((each) => each !== before), user] };
     });
@@ -210,6 +214,7 @@ function conflictFailure(why: string): Failure {
   return failure('CONDITION_FAILED', `Nothing was changed: ${why}.`, { http: HTTP_CONFLICT });
 }
 
+/** Returns undefined if the request sets no password. Throws if the password is invalid. */
 async function validateAndHashPassword(password: string): Promise<string | undefined> {
   if (password === '') return undefined;
   // Loaded on demand: few requests need it.

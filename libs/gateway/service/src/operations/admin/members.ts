@@ -1,6 +1,7 @@
 /**
- * The membership operations. Each requests a desired state, and returns the member list once that
- * state is reached. `KvApi` validates the node names.
+ * The membership operations. Each change requests a desired state, and returns the member list once
+ * that state is reached. `MemberList` and `MemberCanStop` only read. `KvApi` validates the node
+ * names.
  */
 import type { Draft, Members } from '@kvstore/api';
 import { type Failure, isFailure, type MemberRequest } from '@kvstore/contract';

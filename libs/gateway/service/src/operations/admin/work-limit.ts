@@ -1,6 +1,9 @@
 /**
  * `WorkLimitGet` and `WorkLimitSet`. The work limit bounds the bytes needed to apply one atomic
  * change. Replies also report the highest limit that is safe for the member with the least memory.
+ *
+ * A request sets either an explicit limit, or an automatic one, which is derived from that safe
+ * limit. An explicit limit above the safe one is accepted with a warning.
  */
 import type { Draft, WorkLimit as Shown } from '@kvstore/api';
 import { type WorkLimitView, workLimitView } from '@kvstore/cluster-client';

@@ -69,8 +69,8 @@ export const leaseHandlers = {
 } satisfies Partial<Handlers>;
 
 /**
- * Reads the lease at `revision` or later, and returns LEASE_NOT_FOUND if it is gone. A failed read
- * is ignored.
+ * Used by locks. Reads the lease at `revision` or later, and returns
+ * LEASE_NOT_FOUND if it is gone. A failed read is ignored.
  */
 export async function checkLeaseExists(
   namespace: string,

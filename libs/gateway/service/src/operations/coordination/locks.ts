@@ -1,6 +1,9 @@
 /**
  * The API's lock methods. A lock is a key with its holder's lease attached. Each attempt to take or
- * release a lock is one transaction, called a step (`lock-steps.ts`).
+ * release a lock is one transaction, called a step (`lock-steps.ts`). Its result either says that
+ * it has changed the lock, or describes the existing key as `holder`. That may also be an ordinary
+ * key of the same name, without a lease: it blocks `LockAcquire`, although `LockGet` reports the
+ * lock as free.
  */
 import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { assert } from '@kvstore/std';

@@ -1,6 +1,7 @@
 /**
  * `BatchPut`, `BatchGet`, `BatchDelete`: many single operations in one request. Each has its own
- * result, in the same order. If one fails, the others are not affected.
+ * result, in the same order. If one fails, the others are not affected. The request fails as a
+ * whole if it is invalid, if its answer would be too large, or if an outage lets no item succeed.
  */
 import type { BatchPutEntry } from '@kvstore/api';
 import type { PutRequest } from '@kvstore/cluster-client';
@@ -38,7 +39,7 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   const namespace = validatedNamespace(request);
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
-  // `summary` is passed only as an object that identifies this request (see `putOf`).
+  // `summary` doubles as `partOf`: an object by which the gateway groups the writes of a request.
   const puts = entries.map((entry, n) =>
     putOf(entry, namespace, principal, partKey(idempotencyKey, n), summary),
   );

@@ -1,8 +1,8 @@
 /**
  * Cursors: the position at which the next page of a listing begins, as text that only this API
- * reads. A digest ties a cursor to its listing. A cursor of another listing, or a modified one, is
- * CURSOR_INVALID and never gives a wrong page. The digest is not keyed, so a decoded position is
- * still untrusted input and must be validated.
+ * reads. A digest ties a cursor to its listing. A cursor of another listing, or a damaged one, is
+ * CURSOR_INVALID and never gives a wrong page. The digest is not keyed, so a client can forge it. A
+ * decoded position is therefore untrusted input and must be validated.
  *
  *   cursor = base64url(8-byte digest of listing and position, followed by the position)
  */

@@ -1,6 +1,8 @@
 /**
  * The answer to `List`. Its entries stay in the buffers that the storages sent, and are encoded
- * from there as JSON or protobuf.
+ * from there as JSON or protobuf. In JSON, an entry is decoded first if it is long, or if values
+ * are shown inline. `message` and `lazyMessage` return the entries as objects instead, and
+ * `jsonLinesOf` encodes a single storage answer as lines.
  *
  * Invariant: both encodings equal what the general codecs produce from `message()`.
  */

@@ -4,7 +4,10 @@
  *
  * All pages of a listing must show the same state. So the cursor of the next page holds the key at
  * which to continue (`resumeAt`), and also the read point (`at`): the revision and the log time at
- * which the first page was read.
+ * which the first page was read. The exception is an "unpinned" cursor, which has no read point,
+ * and continues at the current revision.
+ *
+ * A request can also ask for only the number of keys (`count_only`), or for a sample (`every`).
  */
 import type { ListRequest, ReplyOf } from '@kvstore/api';
 import { failure, FailureException, Limits } from '@kvstore/contract';

@@ -1,7 +1,10 @@
 /**
  * Shared by the operations that visit many keys for one answer. A scan reads one slice (the result
  * of one query to a storage) at a time, so other requests run in between. A scan ends at its
- * deadline, or when its client disconnects.
+ * deadline, or when its client disconnects. Slices that the caller keeps count against the
+ * request's memory.
+ *
+ * The functions after `Scan` handle the request fields and cursors that these operations share.
  */
 import { type ListRequest, newMessage, operationOf } from '@kvstore/api';
 import { failure, FailureException } from '@kvstore/contract';

@@ -2,9 +2,9 @@
  * `List` with `every`: the keys that split a range into parts of `every` keys each, for parallel
  * readers. This needs only range queries, so storages of any version can answer.
  *
- * Invariant: all pages read the same revision. Together they contain the keys at positions 0, N, 2N
- * … (N = `every`), wherever the page breaks fall. Keys that are not UTF-8 are left out: no request
- * can name them as the bound of a part.
+ * Invariant: all pages read the same revision, unless the cursor is unpinned (`unpinListCursor`).
+ * Together they contain the keys at positions 0, N, 2N … (N = `every`), wherever the page breaks
+ * fall. Keys that are not UTF-8 are left out: no request can name them as the bound of a part.
  *
  * A cursor holds a `Position`, encoded in this order:
  *

@@ -100,8 +100,9 @@ export class TransactionAnswer {
       if (result.kind === 'added') json.literal(NUMBER).int(result.value);
       if (entry !== undefined) {
         json.literal(ENTRY);
-        // The fast path writes only short values as text. `writeLongEntry` uses the general codec,
-        // which also handles the form `json` (JSON values shown inline) at any length.
+        // `writeEntryJson` handles only short values in the form `text`. `writeLongEntry` uses the
+        // general codec, so it also gets short values in the form `json` (JSON values shown
+        // inline).
         if (form === 'text' && entry.value.length <= SLICE_BYTES)
           writeEntryJson(json, this.#namespace, key, entry);
         else yield* writeLongEntry(json, entryOf(this.#namespace, key, entry), form);

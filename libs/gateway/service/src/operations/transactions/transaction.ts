@@ -1,7 +1,10 @@
 /**
  * `Transaction`: applies all of its changes or none. It has two forms. With `operations`, the
  * request fails unless all their conditions hold. With `compare`, either the `success` or the
- * `failure` branch runs, and the request succeeds in both cases.
+ * `failure` branch runs, and a comparison that does not hold is no error.
+ *
+ * Both forms become the same command. In the first, the conditions become its comparisons, and
+ * `operations` its `success` branch. In either form, the request fails if an operation is rejected.
  */
 import type { Compare as CompareMessage, TransactionOperation } from '@kvstore/api';
 import { failure, type Failure, isFailure } from '@kvstore/contract';

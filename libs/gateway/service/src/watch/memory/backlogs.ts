@@ -6,11 +6,13 @@
  *   up to 64 KiB   backed up: tracked, but needs no `Hold` (a reservation of watch memory)
  *   above that     backed up, and keeps the `Hold`s of its messages
  *
- * Invariant: while memory is short, a connection that stays backed up is closed. The timeout is
- * 3 s, plus 3 s for each 4 MiB of its backlog.
+ * Invariant: while memory is short, a connection that stays backed up and reads less than 100 KB/s
+ * is closed. The timeout starts at 3 s, plus 3 s for each 4 MiB of its backlog. Memory is short if
+ * something waits for a `Hold`, or if the unreserved bytes of all connections exceed their own
+ * limit.
  *
  * Many stalled clients could hold the memory one after another, each for the full timeout. So each
- * round of disconnects halves the timeout, until nothing is waiting for memory.
+ * round of disconnects halves the timeout, until memory is no longer short.
  */
 import type { WatchConnection } from '../watch-output.ts';
 import type { Hold } from './memory-pool.ts';

@@ -13,7 +13,7 @@ export class EventSizes {
   entries = 0;
   /** Bytes of names, values and attributes. */
   rawBytes = 0;
-  /** The JSON size of namespaces and keys, and of the fields `order` and `left`. */
+  /** The JSON size of namespaces and keys, and of a live query's extra field (see `add`). */
   nameJsonBytes = 0;
   valueJsonBytes = 0;
   /** Bytes of tags and content types in JSON. */

@@ -1,12 +1,15 @@
 /**
  * Reserves memory for the changes that watches are sending to clients. The pool has its own limit,
  * and also counts against the gateway's memory budget for all answers (`AnswerBudget`). A `Hold` is
- * a handle on a reservation, and holds with the same key share one reservation.
+ * a handle on a reservation, and holds with the same key share one reservation, and the value that
+ * is built in its memory.
  *
  * Invariants
  *   1. Reservations are granted in the order of their requests.
  *   2. A reservation waits until both the pool and the budget have room for it. But if the pool
  *      holds no memory, any size is granted, so that no reservation waits forever.
+ *   3. Only new reservations wait. `Hold.resize` and `adjustHeldBytes` take effect at once, so they
+ *      can overdraw the pool.
  */
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import { AnswerMemory } from '../../answers/answer-memory.ts';

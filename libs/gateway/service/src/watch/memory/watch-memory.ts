@@ -1,5 +1,7 @@
 /**
- * The memory of all watches of a gateway, as shares of its `AnswerBudget`.
+ * The memory of all watches of a gateway, as shares of its `AnswerBudget`. Memory is normally
+ * reserved before a message is written. A message written without a reservation is charged
+ * afterwards, to `largeMessages` whatever its size.
  *
  * Invariant: a watch takes memory from the pools in the order `revisions`, `messages`,
  * `largeMessages`, `copies`. A message that holds memory never waits for a pool earlier in that
@@ -16,8 +18,8 @@ import { type Hold, MemoryPool } from './memory-pool.ts';
 
 const MIB = 1024 ** 2;
 /**
- * The largest message that uses the pool `messages` rather than `largeMessages`. It has room for
- * one value whose every byte is escaped in JSON.
+ * The largest message that reserves memory in the pool `messages` rather than `largeMessages`. It
+ * has room for one value whose every byte is escaped in JSON.
  */
 const ORDINARY_BYTES_MAX = 2.5 * MIB;
 /**
@@ -40,6 +42,7 @@ export class WatchMemory {
    * anything waits for memory.
    */
   readonly backlogs: Backlogs;
+  /** The size limit of any message, including a large one. */
   readonly messageBytesMax: number;
   /** How many previous values of changed keys are read concurrently for one message. */
   readonly readsMax: number;
