@@ -1,11 +1,12 @@
 /**
- * Decides which node runs the backup service. Every node with a backup destination stands by, and
- * starts the service if no member is running it. A node that is removed from the cluster stops its
- * service.
+ * Decides which node runs the backup service. Any node with a backup destination starts the service
+ * if no member is running it, unless another member is designated for it. A node that is removed
+ * from the cluster stops its service.
  *
- * A node that cannot use its destination is "blocked". Such a node is the last choice, and hands
- * the service over to a node that is not blocked. Until the handover its service writes nothing,
- * but holds back log compaction and reports why the destination is unusable.
+ * A node that cannot use its destination or its disk, or whose service hangs, is "blocked". The
+ * other candidates are "standby" nodes. A blocked node is the last choice, and hands the service
+ * over to a standby node, unless it is the designated one. Until the handover its service writes
+ * nothing, but holds back log compaction and reports why the destination is unusable.
  *
  * This is not a consensus protocol: after a partition two services may run briefly, until the node
  * whose name sorts later steps down. Meanwhile the archive stays intact, because a service must
@@ -28,14 +29,15 @@ export interface RunningService {
  */
 export interface PeerBackupState extends BackupDuties {
   /**
-   * Whether some standby node has checked its destination, and can use it.
+   * Whether some standby node has checked its destination, and can use it. Only then is a handover
+   * worthwhile.
    */
   readonly hasCheckedStandby: boolean;
 }
 
 export interface BackupDutyOptions {
   readonly node: NodeId;
-  /** The option `backup_node`. While that node is a member, no other node runs the service. */
+  /** The option `backup_node`. While that node is a member, no other node starts the service. */
   readonly designatedNode: string | undefined;
   readonly cluster: { members(): readonly NodeId[]; isReady(): boolean };
   /** Fetches the backup state of the other processes. */

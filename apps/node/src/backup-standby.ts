@@ -1,6 +1,7 @@
 /**
  * Checks the backup destinations from a node that is not running the backup service, but stands by
- * to take it over. So a problem such as a missing mount is noticed before the takeover.
+ * to take it over. So a problem such as a missing mount is noticed before the takeover. There are
+ * up to two destinations: the primary one ("first"), and one for a copy ("second").
  */
 import type { DestinationProbe, ExpectedDestinations } from '@kvstore/backup/standby-check';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -31,8 +32,8 @@ interface Probes {
 const CHECK_INTERVAL_MS = 15_000;
 const CHECK_TIMEOUT_MS = 20_000;
 /**
- * How often a check includes a test write. Writes are rare, because a versioned bucket would keep
- * every one.
+ * How often a check includes a test write. Unless `checkIfDue` forces them, writes are rare,
+ * because a versioned bucket would keep every one.
  */
 const WRITE_INTERVAL_MS = 300_000;
 const STATUS_TIMEOUT_MS = 2_000;

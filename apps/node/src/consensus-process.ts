@@ -1,6 +1,9 @@
 /**
  * Controls the consensus thread from the main thread: starts it, exchanges messages with it, and
  * stops it last.
+ *
+ * The consensus thread also owns the node's connections to the other nodes and to NATS. So the main
+ * thread gets its bus, the archive and the nodes' addresses through this class.
  */
 import { JoinedBus, type LinkEndpoint, MemoryBus, openPort, PortBus } from '@kvstore/bus';
 import { type Lanes, LeaseBoard, type LogEntry, newLocalTag } from '@kvstore/contract';

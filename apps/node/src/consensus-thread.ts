@@ -13,7 +13,8 @@
  * Consensus and the main thread reach each other through one in-process bus. Each gets a
  * `JoinedBus` per lane (`data` and `control`), which combines that bus with the network.
  *
- * The main thread also sends requests outside the bus, such as for metrics (`thread-messages.ts`).
+ * The main thread also sends requests outside the bus, such as for metrics or archived entries
+ * (`thread-messages.ts`). This thread pings the main thread, and kills the process if that hangs.
  */
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';

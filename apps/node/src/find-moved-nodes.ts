@@ -49,9 +49,9 @@ export async function findMovedNodes(
         'info',
         `all nodes are reachable, so ${gateways.join(', ')} is not asked for addresses`,
       );
-    const join = gateways[attempts % gateways.length] as string;
-    const endpoints = await fetchEndpoints(config, join);
-    const logText = `asked ${join} where to find ${unreached.join(', ')}`;
+    const gateway = gateways[attempts % gateways.length] as string;
+    const endpoints = await fetchEndpoints(config, gateway);
+    const logText = `asked ${gateway} where to find ${unreached.join(', ')}`;
     if (typeof endpoints === 'string') {
       logOnce('warn', `${logText}: ${endpoints}`);
       continue;
@@ -65,9 +65,9 @@ export async function findMovedNodes(
 /** The addresses that the gateway knows, or why there are none. */
 async function fetchEndpoints(
   config: Config,
-  join: string,
+  gateway: string,
 ): Promise<ReadonlyMap<string, LinkEndpoint> | string> {
-  const url = new URL(ROUTE, join);
+  const url = new URL(ROUTE, gateway);
   const endpoints = new Map<string, LinkEndpoint>();
   try {
     const { status, body, problem } = await askGateway(config, url);

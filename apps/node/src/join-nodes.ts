@@ -1,6 +1,7 @@
 /**
- * Connects the consensus thread to the other nodes: over nats-servers, or directly if `peers` is
- * set.
+ * Connects the consensus thread to the other nodes: over nats-servers, or directly (a mesh) if
+ * `peers` is set. Only in a mesh does this node track the other nodes' addresses. With NATS, the
+ * functions for that do nothing.
  */
 import { join, resolve } from 'node:path';
 import type { LinkEndpoint } from '@kvstore/bus';
@@ -69,6 +70,7 @@ export async function joinNodes(
     };
     return {
       connection,
+      // These lanes already sign, because `connectToMesh` was given `localTag`.
       lanes: connection.lanes,
       nats: undefined,
       followMembership,

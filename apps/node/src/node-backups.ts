@@ -3,9 +3,12 @@
  * periodic review, each node decides whether to start or stop its service. A standby also checks
  * that it can use the destinations (the folders or buckets for backups), and so could take over.
  *
- * Each node with a destination can be asked whether it runs the service, on the subject
- * `backup.<node>.backup`. The main thread answers, so a busy service is not mistaken for a stopped
- * one.
+ * The service runs in a thread of its own. Each node with a destination can be asked whether it
+ * runs the service, on the subject `backup.<node>.backup`. The main thread answers, so a busy
+ * service is not mistaken for a stopped one.
+ *
+ * The answer also has the node's "trouble", which is the first of these that applies: its data
+ * directory is faulty, its service has hung, or a destination has a problem.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -40,9 +43,9 @@ export interface NodeBackupsOptions {
 }
 
 /**
- * The state of a node's backup destinations:
+ * A node's trouble:
  *   - an object describes a problem.
- *   - 'none' means that they work.
+ *   - 'none' means that there is no problem.
  *   - undefined means unknown: before the first check, and in answers from version 0.3.0.
  */
 type TroubleState = DestinationTrouble | 'none' | undefined;
@@ -84,7 +87,7 @@ export class NodeBackups {
   #duty: BackupDuty | undefined;
   #thread: BackupThread | undefined;
   /** The latest destination status, from the service or from the standby check. */
-  #reportedTrouble: TroubleState;
+  #destinationTrouble: TroubleState;
   /** The number of consecutive reviews in which the service has not answered. */
   #silentReviews = 0;
   readonly #standbyMetrics = new MetricRegistry();
@@ -152,7 +155,10 @@ export class NodeBackups {
     review().catch(context.onFatal);
   }
 
-  /** The service's metrics while it runs here and answers, and otherwise the standby's. */
+  /**
+   * The service's metrics while it runs here, and otherwise the standby's. The standby's are also
+   * used if the service gives no metrics and a trouble blocks backups.
+   */
   async families(): Promise<readonly MetricFamily[]> {
     if (this.#duty?.isRunning !== true) return this.#standbyMetrics.families();
     const serviceFamilies = (await this.#thread?.families()) ?? [];
@@ -172,7 +178,7 @@ export class NodeBackups {
     if (this.#options.context.probe?.fault !== undefined) return FAULTY_DISK_TROUBLE;
     return this.#silentReviews >= SILENT_REVIEWS_MAX
       ? SILENT_SERVICE_TROUBLE
-      : this.#reportedTrouble;
+      : this.#destinationTrouble;
   }
 
   #startThread(): BackupThread {
@@ -197,7 +203,7 @@ export class NodeBackups {
   async #pollServiceHealth(): Promise<void> {
     const thread = this.#duty?.isRunning === true ? this.#thread : undefined;
     const answer = await thread?.checkDestination();
-    this.#reportedTrouble = answer ?? this.#reportedTrouble;
+    this.#destinationTrouble = answer ?? this.#destinationTrouble;
     const isSilent = thread !== undefined && answer === undefined;
     this.#silentReviews = isSilent ? this.#silentReviews + 1 : 0;
   }
@@ -205,10 +211,10 @@ export class NodeBackups {
   #onStandbyChecked(result: DestinationTrouble | 'none'): void {
     if (this.#duty?.isRunning === true) return;
     const { log } = this.#options.start;
-    const previousTroubleCode = isTrouble(this.#reportedTrouble)
-      ? this.#reportedTrouble.code
+    const previousTroubleCode = isTrouble(this.#destinationTrouble)
+      ? this.#destinationTrouble.code
       : undefined;
-    this.#reportedTrouble = result;
+    this.#destinationTrouble = result;
     if (result === 'none') {
       if (previousTroubleCode !== undefined)
         log.event('info', 'this node can use its backup destinations again');

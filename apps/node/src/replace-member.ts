@@ -5,7 +5,8 @@
  *   1. Nothing is removed before this node is a voter, so the cluster never has fewer copies than
  *      before.
  *   2. A member that answers the leader is not removed.
- *   3. The option takes effect only during the run in which this node joined.
+ *   3. A member is removed only during the run in which this node joined. At a later start, a named
+ *      member that is still in the cluster only causes an error in the log.
  *
  * Invariant 3 makes it safe to leave the option set. At a later start, a member that looks lost may
  * only be restarting, or may have swapped addresses with this node.

@@ -1,7 +1,10 @@
 /**
  * Starts one node of a cluster in one process. Gateway and storage are on this thread; the
- * consensus has its own thread (`consensus-process.ts`), with the connections to the other nodes. A
- * backup service also has its own thread. Parts are stopped in the reverse order.
+ * consensus has its own thread (`consensus-process.ts`), with the connections to the other nodes.
+ * Parts are stopped in the reverse order of `shutdown.add`.
+ *
+ * With the option `peers`, nodes connect directly, and run the backup service themselves, in
+ * another thread. Otherwise they use NATS, and backup is a separate process.
  */
 import { resolve } from 'node:path';
 import type { ClusterClient } from '@kvstore/cluster-client';
@@ -94,8 +97,6 @@ export async function startNode(
   const frameCodecFor = (role: SenderRole, incarnation: number): FrameCodec =>
     new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
   const storageFrames = frameCodecFor(SenderRole.storage, context.incarnation);
-  // With `peers`, nodes connect directly and run the backup service themselves. Otherwise they use
-  // NATS, and backup is a separate process.
   const hasPeers = config.peers !== undefined;
   const { gateway, client, health, allMetrics, hasTls, threads, claimGatewayName } =
     await openGateway(start, {
@@ -149,6 +150,7 @@ export async function startNode(
     const hasNoStore = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
     health.addReadiness('store', () => (hasNoStore() ? NO_STORE : undefined));
   }
+  // The ports open now, but the gateway reports itself as not ready until `client.start()` below.
   await gateway.listen();
   observeStorage(metrics, replica, GROUP);
   const catchUp = new CatchUp(node, client, context.clock);
@@ -200,8 +202,9 @@ interface RunningNode {
 
 /**
  * Starts up to two background tasks:
- *   - Make this node a member, and then remove the member that it replaces, if any. This runs even
- *     without the option `join`: an earlier run with `join` may have exited before it was added.
+ *   - Make this node a member, and then remove the member that it replaces, if any. This runs under
+ *     `kvstore start`, or with `replace_member`. The option `join` is not required, because an
+ *     earlier run with `join` may have exited before the node was added.
  *   - With `join`, look for nodes whose addresses have changed.
  */
 function startMembershipTasks(
