@@ -55,6 +55,7 @@ export class ChartResources implements Resources {
       throw new Error(
         `The roster key of the ConfigMap ${name} is damaged. List each pod's node in the value nodeNames, upgrade, then remove that key.`,
       );
+    // `peers` and `nodes` are derived from the roster. It is published once all three are stored.
     const expected = this.#dataOf(roster);
     return {
       roster: { ...roster, clusterId },

@@ -12,15 +12,20 @@
  * `leaving` removes the node from the cluster. `retiring` then deletes its pod, claim and slot.
  * `clearing` deletes the claim and the pod too, but keeps the slot, under a new node name.
  *
+ * Planned changes begin one at a time (`beginChange`). Repairs do not wait for them, so several
+ * slots can be in a change at once. `repair` makes a node leave that is down and "unwanted": to be
+ * replaced, or surplus in a scale-down. `restartFailedPod` deletes a failed pod, without a phase.
+ *
  * Invariants
- *   1. A member is removed before its pod, and its volume claim is deleted last.
+ *   1. A node is removed from the cluster before its pod and its volume claim are given up.
  *   2. A running voter is disrupted only when all others have caught up, and one at a time. The
  *      leader is upgraded last, and transfers leadership first. Removing or restarting a node that
  *      is down does not count as a disruption. The pod of a running member is evicted, never
  *      deleted, so the disruption budget also holds against a drain at the same moment.
  *   3. Without a majority the operator only reports, and keeps a pod for every node.
  *   4. A change is recorded in the roster before it takes effect, and finishes before a new spec
- *      applies. Only a new node whose pod has not started can be cancelled.
+ *      applies. Only two changes can be cancelled: adding a node whose pod has not started, and
+ *      removing the only node.
  *   5. A step may be repeated or arrive late: it names a node, whose name is never reused, one pod,
  *      or one version of an object. So operators need no leader election.
  */

@@ -33,6 +33,7 @@ export class Operator {
   /** Runs forever. The process can safely be killed at any point. */
   async run(): Promise<never> {
     for (;;) {
+      // A conflict is not an error: a Kubernetes object has changed, and the next round reads it.
       const step = await this.#runRound().catch((error: unknown) =>
         error instanceof ConflictError
           ? undefined

@@ -15,7 +15,10 @@ import {
 } from './observation.ts';
 import type { Roster } from './roster.ts';
 
-/** The objects of one cluster in Kubernetes. A write rejects with `ConflictError` if its object has changed since it was read. */
+/**
+ * The objects of one cluster in Kubernetes. Every write but `evictPod` rejects with `ConflictError`
+ * if its object has changed since it was read.
+ */
 export interface Resources {
   readRoster(): Promise<StoredRoster>;
   writeRoster(roster: Roster, resourceVersion: string): Promise<void>;

@@ -1,6 +1,6 @@
 /**
- * Reads and changes the store's membership through its public API. Credentials and certificates are
- * read for each request, so they can be rotated.
+ * Reads and changes the store's membership through its public API. Each request gets a new client,
+ * which reads the credentials and certificates again, so they can be rotated.
  */
 import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:https';
@@ -40,7 +40,7 @@ export class RemoteStore implements Store {
 
   /** Rejects with `StartError` if a file cannot be used. */
   static async open(options: StoreOptions): Promise<RemoteStore> {
-    await connect(options);
+    await createClient(options);
     return new RemoteStore(options);
   }
 
@@ -100,8 +100,8 @@ export class RemoteStore implements Store {
   }
 
   /**
-   * Combines two requests. The member list is linearizable, and says who the members are. The
-   * status adds how far their storages have caught up.
+   * Combines two sources. The member list is linearizable, and says who the members are. The status
+   * adds how far their storages have caught up, and is read a second time if a member trails.
    */
   async #membership(): Promise<Membership> {
     const { leader, members = [] } = (await this.#call('MemberList', {})).members ?? {};
@@ -147,11 +147,11 @@ export class RemoteStore implements Store {
     name: Name,
     request: RequestOf<Name>,
   ): Promise<ReplyOf<Name>> {
-    return (await connect(this.#options)).call(name, request);
+    return (await createClient(this.#options)).call(name, request);
   }
 }
 
-async function connect(options: StoreOptions): Promise<KvClient> {
+async function createClient(options: StoreOptions): Promise<KvClient> {
   const { endpoint, user, secretFile } = options;
   const tls = await readTls(options);
   try {

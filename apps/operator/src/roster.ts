@@ -7,6 +7,11 @@
  *   shrink    member → leaving → retiring
  *   replace   member → leaving → clearing, under a new name → starting → joining → member
  *
+ * While `joining`, the node is added to the cluster, and catches up until it votes. While
+ * `leaving`, the node is removed from the cluster. Both `clearing` and `retiring` delete the old
+ * pod and its data. After `clearing` a new node starts in the slot, and after `retiring` the slot
+ * is removed.
+ *
  * Invariant: no name is assigned twice, although ordinals are reused (ADR 13).
  */
 import { isNodeId } from '@kvstore/std';
@@ -40,12 +45,6 @@ export interface Slot {
   readonly pod?: string | undefined;
 }
 
-/**
- * While `joining`, the node is added to the cluster, and catches up until it votes. While
- * `leaving`, the node is removed from the cluster. Both `clearing` and `retiring` delete the old
- * pod and its data. After `clearing` a new node starts in the slot, and after `retiring` the slot
- * is removed.
- */
 export type Phase = (typeof PHASES)[number];
 
 const PHASES = [
