@@ -59,6 +59,7 @@ export async function withCopiedStore<Result>(
   });
   const flushMonitor = monitorFlushes(store, fail);
   try {
+    // The surviving node had already fenced this data (marked it as untrustworthy).
     if (store.damage !== undefined) throw fencedError(folder, store.damage);
     const work = async (): Promise<Result> => {
       const result = await use(store);
@@ -70,8 +71,8 @@ export async function withCopiedStore<Result>(
     await store.close();
     return result;
   } catch (error) {
-    // Fence (disable) the store first, because closing it would retry the flush forever on a full
-    // disk. The copy is deleted anyway.
+    // Here a fence only serves to disable the store. Otherwise closing it would retry the flush
+    // forever on a full disk. The copy is deleted anyway.
     await store.fence(error as Error).catch(() => undefined);
     await store.close().catch(() => undefined);
     throw error;

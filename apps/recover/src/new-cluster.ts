@@ -56,8 +56,9 @@ export async function createSingleNodeCluster(
 }
 
 /**
- * Moves `identity.json` into `consensus` and `storage`, because in a cluster member each of these
- * folders has its own copy.
+ * `createSingleNodeCluster` writes one `identity.json`, as a standalone node needs it. For a
+ * cluster member, this function then moves it into `consensus` and `storage`, which each have their
+ * own copy.
  */
 export async function splitIdentity(root: string): Promise<void> {
   for (const part of ['consensus', 'storage']) {

@@ -5,8 +5,8 @@
  *   2. old files → before-recovery/      a copy of the old secret stays, to verify audit files
  *   3. recovery.ready → standalone, or the name of a member
  *
- * Invariant: once `recovery.ready` exists it is complete, and records where the old files belong.
- * So running the command again finishes an interrupted recovery.
+ * Invariant: once `recovery.ready` exists it is complete, and its note records where the old files
+ * belong. So running the command again finishes an interrupted recovery.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,8 +34,8 @@ export interface RecoveryNote {
 export type Move = (from: string, to: string) => void;
 
 /**
- * Writes the note into `recovery.new`, renames that folder to `recovery.ready` (`RECOVERED_FOLDER`), and
- * runs the remaining steps. `recovery.new` must be complete and durable.
+ * Writes the note into `recovery.new`, renames that folder to `recovery.ready`
+ * (`RECOVERED_FOLDER`), and runs the remaining steps. `recovery.new` must be complete and durable.
  */
 export async function putInPlace(
   dataDir: string,
@@ -54,7 +54,7 @@ export async function putInPlace(
   return finishRecovery(dataDir, move);
 }
 
-/** Runs steps 2 and 3. Safe to repeat after an interruption. `RECOVERED_FOLDER` is the folder `recovery.ready`. */
+/** Runs steps 2 and 3. Safe to repeat after an interruption. */
 export async function finishRecovery(
   dataDir: string,
   move: Move = renameSync,

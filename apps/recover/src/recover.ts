@@ -3,6 +3,8 @@
  * surviving node. The new cluster is built from copies, next to the old data. A run with `--yes`
  * then moves the result into place. A run without `--yes` does the same build and discards it, so
  * its preview reports exactly what a confirmed run would do.
+ *
+ * The result has the layout of a standalone node, or with `isMember`, that of a cluster's member.
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +35,8 @@ import { findSurvivor, lockedFolders, type Survivor } from './survivor.ts';
 
 /**
  * Resolves with the text to print. `move` replaces the function that renames files and folders.
- * Rejects with `StartError` or `DiskError`, leaving the existing files unchanged.
+ * Rejects with `StartError` or `DiskError`. The existing files are untouched until the final move,
+ * which a later run completes if it is interrupted.
  */
 export async function recover(options: RecoverOptions, move?: Move): Promise<string> {
   const { dataDir, from, isMember, isConfirmed } = options;
@@ -102,7 +105,7 @@ async function build(
         // Replay the entries that the storage had not applied yet, if there is a log.
         const replay = log && (await applyRemainingLog(log, store, machine));
         if (store.applied.index === 0) throw neverServedError(survivorDir);
-        const end = { revision: machine.revision, logTime: machine.logTime };
+        const afterReplay = { revision: machine.revision, logTime: machine.logTime };
         const voters = log === undefined ? founders : votersOf(log, survivor);
         const otherVoters = voters.filter((other) => other !== node).toSorted();
         // The voters are known for certain only if the data directory records `founders`, the nodes
@@ -117,7 +120,7 @@ async function build(
           survivor,
           beforeReplay,
           replay,
-          ...end,
+          ...afterReplay,
           position,
           otherVoters,
           hasAllWrites,

@@ -1,6 +1,7 @@
 /**
  * A step of `kvstore recover`, which makes a new cluster from the disk of one surviving member.
- * Applies the entries of that member's log that its storage has not applied yet.
+ * Applies the entries of that member's log that its storage has not applied yet. Then skips the
+ * revisions and ids that the lost members may have used beyond that log.
  *
  * All entries are applied, committed or not, because a replica does not store which entries are
  * committed. Any entry may have been acknowledged: this disk may have been part of a majority, and

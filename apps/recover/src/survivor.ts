@@ -1,6 +1,7 @@
 /**
  * Finds the surviving node's data in a data directory, without changing anything. A member's folder
- * is named after the node; a standalone node uses `standalone`.
+ * is named after the node; a standalone node uses `standalone`. Also lists what `kvstore recover`
+ * moves aside, and the folders that running processes lock.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';

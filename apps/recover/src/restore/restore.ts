@@ -5,8 +5,9 @@
  *
  * Invariants
  *   1. Everything is built in `restore.new`. Once durable, the result is renamed to `standalone`.
- *   2. No node starts in the data directory during a restore. After a crash, the directory either
- *      has the complete result, or cannot be served until the restore is run again.
+ *   2. No node starts in the data directory while `restore.new` exists. After a crash, the
+ *      directory either has the complete result, or cannot be served until the restore is run
+ *      again.
  *   3. Existing data is never changed.
  */
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
@@ -44,10 +45,10 @@ export async function restore(options: RestoreOptions): Promise<RestoredFiles> {
   if (created !== undefined) await sync(dirname(created));
   expectEmpty(dataDir);
   const workFolder = join(dataDir, RESTORING_FOLDER);
-  // No node starts while `restore.new` (`RESTORING_FOLDER`) exists. A failed restore usually removes that
-  // folder. But if an earlier, interrupted restore left the folder behind, it must stay until a
-  // restore succeeds. Otherwise a node could start with an empty store in place of the restored
-  // data.
+  // No node starts while `restore.new` (`RESTORING_FOLDER`) exists. A failed restore usually
+  // removes that folder. But if an earlier, interrupted restore left the folder behind, it must
+  // stay until a restore succeeds. Otherwise a node could start with an empty store in place of the
+  // restored data.
   let mayRemoveWorkFolder = !existsSync(workFolder);
   const newNodeFolder = join(workFolder, STANDALONE_FOLDER);
   const lock = acquireDirectoryLock(workFolder);
