@@ -2,6 +2,11 @@
  * Joins a cluster through a running node or gateway, and stores its reply, the invitation. An
  * invitation has this node's name, the cluster secret and the addresses of the other nodes. The
  * addresses go to `<data>/<node>/peers.json`.
+ *
+ * A join has these steps:
+ *   1. `checkJoin` refuses a directory that has data, or an address that others cannot reach.
+ *   2. Each attempt (`tryToJoin`) compares the master keys, requests an invitation, and stores it.
+ *   3. `acceptInvitation` repeats the attempt while the gateways are silent or unavailable.
  */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,8 +1,11 @@
 /**
  * One durable node in one process: the consensus, storage and gateway services of a cluster over
- * the in-process bus. This module opens the data directory, connects the services, and starts them
- * from the bottom layer up. They are stopped in the reverse order. The backup service has a thread
- * of its own.
+ * the in-process bus. This module opens the data directory, connects the services, starts them, and
+ * opens the ports last. The services stop in the reverse order of their `shutdown.add` calls. The
+ * backup service has a thread of its own.
+ *
+ * When another node asks to join, this node restarts as the first member of a cluster
+ * (`createJoinHandler`).
  */
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';

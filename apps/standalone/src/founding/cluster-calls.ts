@@ -5,7 +5,8 @@
  *
  * Calls cannot be authenticated, because the cluster secret may have been lost with the disk.
  * Anyone could fake one. So a call may keep this node from running an empty store, but never stops
- * a store that has data.
+ * a store that has data. The listener can therefore be open while the node runs a store of its own,
+ * alone.
  */
 import { randomBytes } from 'node:crypto';
 import { type LinkEndpoint, LinkListener, type LinkRefusal } from '@kvstore/bus';
@@ -36,7 +37,10 @@ const SECRET_BYTES = 32;
 const GROUP = 'g0';
 
 export class ClusterCallListener {
-  /** Whether the node listens only on loopback, with the default link port. */
+  /**
+   * Whether the node listens only on loopback, with the default link port. A cluster that expects
+   * the node is then assumed to be on this machine.
+   */
   readonly isLoopbackWithDefaultPort: boolean;
   readonly endpoint: LinkEndpoint;
   onCall: (call: ClusterCall) => void = () => undefined;

@@ -2,10 +2,11 @@
  * Decides what `kvstore start` does with a data directory that holds no cluster member.
  *
  * An empty directory may belong to a member that has lost its disk. The other members then keep
- * dialling this node's address. Below, "a cluster calls" refers to that.
+ * dialling this node's address. Below, "a cluster calls" refers to that. The "founder" is the node
+ * that received `kvstore init`.
  *
  *   the data directory                    what the node does
- *   holds a standalone store              runs alone
+ *   holds a standalone store              runs alone; `join` is an error, except on the founder
  *   empty, with `wait_for_init`           joins through `join`, or waits for `kvstore init`
  *   empty, with `join`                    joins
  *   empty, and a cluster called before    waits for `kvstore init`, or for a restart with `join`

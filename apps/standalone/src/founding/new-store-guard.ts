@@ -3,6 +3,10 @@
  * same address. The cluster's other members keep trying to connect to that address, which reveals
  * the mistake. In this file, a "call" is such a connection attempt.
  *
+ * Calls are checked in two places. `watchForCalls` handles each call as it arrives, even after the
+ * store has begun to serve. `untilSafeToServe` delays serving for an initial listening period, and
+ * handles a call that arrived before it was known whether the store is used.
+ *
  * Invariants
  *   1. An empty store serves only after it has listened for such calls.
  *   2. If a cluster calls, the store yields: it stops, its folder is set aside (renamed), and the
@@ -57,7 +61,10 @@ export class NewStoreGuard {
       setTimeout(() => void callListener.close().catch(crash), LOOPBACK_LISTEN_MS).unref();
   }
 
-  /** Must be called after the storage has started, and before the gateway listens. */
+  /**
+   * Must be called after the storage has started, and before the gateway listens. Calls that arrive
+   * during the log replay are left to `untilSafeToServe`.
+   */
   watchForCalls(storeUse: () => StoreUse, alarm: OtherStoreAlarm): void {
     this.#storeUse = storeUse;
     this.#start.shutdown.add('use of the store', async () => {

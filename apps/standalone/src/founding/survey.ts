@@ -1,4 +1,7 @@
-/** Asks the nodes listed in the `join` option whether they have a store. */
+/**
+ * Asks the nodes listed in the `join` option whether they have a store. Each node either has one
+ * (`store`), is waiting for one (`waiting`), or gives no usable answer (`silent`).
+ */
 import type { Config } from '@kvstore/config';
 import { askGateway } from '@kvstore/gateway';
 import { joinErrorForStatus } from '../accept-invitation.ts';

@@ -7,12 +7,16 @@
  * the real one. So the node waits if `join` or `wait_for_init` is set, or if it has had a "call": a
  * connection attempt by a cluster that expects one of its members at this address.
  *
- * `kvstore init` is answered only when the store exists:
+ * While it waits, the node polls ("surveys") the nodes listed in `join`, and asks any that has a
+ * store to admit it. Other waiting nodes poll this one too, and read its state from its refusal.
+ *
+ * If `kvstore init` makes this node found the store, it is answered only once the store exists:
  *   1. `#runInit` approves the request, and leaves it open.
  *   2. `run` stops polling, and returns an `OnFounded` callback.
  *   3. The caller creates the store and invokes the callback, which answers the request.
  *
- * Invariant: the node neither founds nor joins a store once data has arrived in its directory.
+ * Invariant: the node neither founds nor joins a store once a restore or a copy has put data ("late
+ * data") into its directory.
  */
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
@@ -49,7 +53,6 @@ export function waitForStore(
 class StoreWait {
   readonly #startContext: ServiceStart;
   readonly #callDetector: ClusterCallListener | undefined;
-  /** Detects data that a restore or a copy puts into the directory during the wait. */
   readonly #lateDataDetector: LateDataDetector;
   readonly #processId = randomUUID();
   /** Resolves when `kvstore init` has decided that this node creates the store, which ends the wait. */
