@@ -1,6 +1,10 @@
 /**
  * The storage service of a node: a replica of the Raft group g0 over the LSM engine with SQLite
  * segments, and its control plane. The module opens the engine and connects the parts.
+ *
+ * Damage can show at three points: when the store opens (`setsAside`), when the replica first reads
+ * its state (`openOrSetAside`), and later (`onStoreFailure`). With other nodes, the damaged data is
+ * moved aside and rebuilt from them.
  */
 import { join } from 'node:path';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
@@ -175,8 +179,8 @@ async function openReplica(
         store,
         entryMonitor,
         aheadBytesMax: memory.aheadBytes,
-        // A notice may mean that the feature level has risen, so `lockOutFirstRelease` checks the
-        // level after each one.
+        // The first release must be locked out once the feature level is too high for it. The level
+        // is checked at startup (below), and after each notice, which may mean a rise.
         onNotice: (notice) => {
           handleNotice(context, log, notice);
           lockOutFirstRelease(context, replica);
@@ -189,8 +193,8 @@ async function openReplica(
     // From now on, the check of the data directory reports a fault if the manifest is missing while
     // the replica is readable.
     context.directoryCheck?.requireWhileInUse(manifestPath, () => replica?.isReadable === true);
-    // `leftoversOf` lists the folders of old data that have been set aside, for example by a
-    // rebuild.
+    // "Sealed" means encrypted here. `leftoversOf` lists the folders of old data that have been set
+    // aside, for example by a rebuild.
     return { replica, encryptedFiles: new SealedStore(store, keyring, () => leftoversOf(context)) };
   } catch (error) {
     throw explainOpenError(error, dataPath);

@@ -26,6 +26,7 @@ export interface Usage {
   readonly nowMs: number;
 }
 
+/** The projected usage over time. `start` is its value today. */
 interface Curve {
   /** Bytes per month for storage, or the fractional increase per quarter for requests. */
   readonly growth: number;

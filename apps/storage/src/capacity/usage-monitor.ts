@@ -1,6 +1,9 @@
 /**
- * Measures a storage's resource usage, for the last-minute statistics and for the node's capacity
- * projection.
+ * Measures a storage's resource usage, over three spans:
+ *   - the last minute, for the statistics of `usage`;
+ *   - the last hour, as reads and writes per minute, also for `usage`;
+ *   - past days, as disk usage and peak request rate, from which `capacity` projects. Only this
+ *     history is saved to a file.
  */
 import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -64,14 +67,14 @@ export class UsageMonitor {
     // measurements need no timer of their own.
     this.#lastMinute = new MinuteWindow(counters, () => {
       this.#lastHour.tick(Date.now());
-      this.#measureDisk().catch(crash);
+      this.#measureDiskAndRecordDay().catch(crash);
     });
   }
 
   static async open(options: UsageMonitorOptions): Promise<UsageMonitor> {
     const history = await UsageHistory.open(join(options.directory, 'capacity.json'), options.log);
     const monitor = new UsageMonitor(options, history);
-    await monitor.#measureDisk();
+    await monitor.#measureDiskAndRecordDay();
     return monitor;
   }
 
@@ -113,7 +116,7 @@ export class UsageMonitor {
    * Measures the disk, and records the day's usage. Status requests read the cached result, so that
    * a stalled disk does not block them.
    */
-  async #measureDisk(): Promise<void> {
+  async #measureDiskAndRecordDay(): Promise<void> {
     if (this.#isMeasuring) return;
     this.#isMeasuring = true;
     try {

@@ -28,6 +28,7 @@ export class CursorEntry implements PlacedEntry {
   valueOffset = 0;
   valueLength = -1;
   isSeparated = false;
+  /** The segment that holds this entry, through which a separated value is loaded. */
   referrer: ReferringSegment | undefined;
 
   /** Keeps the first `kept` bytes of the key, and appends `bytes[at, at + length)`. */

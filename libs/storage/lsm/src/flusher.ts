@@ -5,7 +5,8 @@
  *
  * After a failure the memtable is kept, and the step is retried after 0.5 to 5 s, without limit.
  * Nothing is lost meanwhile, because the data is still in the Raft log and in memory. If a failure
- * leaves the disk in an unknown state, flushing stops, and `onFatal` is called once.
+ * leaves the disk in an unknown state, flushing stops, and `onFatal` is called once. After `stop`,
+ * any failure ends flushing.
  */
 import { InvariantError, type LogPosition, type Timers } from '@kvstore/std';
 import { Backoff } from './backoff.ts';
@@ -49,7 +50,9 @@ export interface FlusherOptions {
    * large and superseded values). For an empty memtable, `segments` is empty.
    */
   onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
-  /** Called once, when flushing has stopped permanently. */
+  /**
+   * Called once if a failure ends flushing: a fatal one (before `onFatal`), or any after `stop`.
+   */
   onEnd(error: Error): void;
   onFatal(error: Error): void;
 }
@@ -60,7 +63,10 @@ export class Flusher {
   readonly #queue: SealedMemtable[] = [];
   #flushLoop: Promise<void> | undefined;
   #error: Error | undefined;
-  /** Whether flushing skips its pauses until the queue is empty. See `hurry`. */
+  /**
+   * Whether flushing skips the pauses that leave CPU time for requests, until the queue is empty.
+   * The backoff after a failure is not affected.
+   */
   #isUrgent = false;
   /** Set by `stop`. The queue is still flushed, but a failure is no longer retried. */
   #stopping = false;

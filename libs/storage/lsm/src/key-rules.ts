@@ -4,7 +4,8 @@
  *
  * The rules say which prefix of a key the Bloom filters cover (its "filter prefix"), which
  * key-value pairs are historical versions, and where the owner stores the watermark below which
- * history may be dropped.
+ * history may be dropped. The owner's feature level is stored there too, and decides which file
+ * formats the engine may write.
  */
 
 export interface KeyRules {

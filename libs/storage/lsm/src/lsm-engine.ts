@@ -1,16 +1,22 @@
 /**
  * The engine: a log-structured merge tree (O'Neil et al. 1996). The replicated log is its
  * write-ahead log. Log entries are applied in order, and `endEntry` ends each one. Writes go to the
- * active memtable. Once full or old, that memtable is sealed: it becomes read-only, and is queued
- * to be flushed to segment files. After a crash `applied` equals `durable`, and the owner (the code
- * that uses the engine) applies the later entries again.
+ * active memtable. Once full or old, or after a burst of large values, that memtable is sealed: it
+ * becomes read-only, and is queued to be flushed to segment files. After a crash `applied` equals
+ * `durable`, and the owner (the code that uses the engine) applies the later entries again.
+ *
+ * The engine reads three settings from keys that the owner has stored (the "owner state"): the
+ * watermark (the oldest readable revision), the segment format, and whether encryption is allowed.
+ * They are read when a memtable is sealed, and apply to the live segments only once that memtable
+ * is on disk.
  *
  * Invariants
  *   1. A memtable holds whole entries: it is sealed between two entries.
  *   2. durable ≤ applied. Both only grow, and the manifest holds `durable` durably.
  *   3. Every write up to `durable` is in a live segment.
  *   4. At most `numMemtables` sealed memtables exist. At that limit, a full memtable stays active.
- *      If a large entry grows a memtable to n times its limit, it counts as n memtables.
+ *      If a large entry grows a memtable to n times its limit, it counts as n memtables. Only
+ *      `close` seals one more.
  *
  * Reads and writes are synchronous, for one writer. Flushing and compaction run in the background.
  */
@@ -485,11 +491,7 @@ export class LsmEngine {
     this.onDurable();
   }
 
-  /**
-   * Puts the settings from `#readOwnerState` into effect. The settings are read when a memtable is
-   * sealed, but must not take effect until that memtable is on disk. So this method runs after each
-   * flush, and when the engine is opened.
-   */
+  /** Puts a durable owner state into effect: after each flush, and when the engine is opened. */
   #applyOwnerState(durable: OwnerState): void {
     this.#liveSegments.watermark = durable.watermark;
     this.#liveSegments.mayEncrypt = durable.mayEncrypt;
@@ -501,10 +503,7 @@ export class LsmEngine {
     this.#settleWaiters();
   }
 
-  /**
-   * Reads the settings that follow from the owner's stored state: the watermark (the oldest
-   * readable revision), the segment format, and whether encryption is allowed.
-   */
+  /** Reads the current owner state, which may not be durable yet. */
   #readOwnerState(): OwnerState {
     const ownerSettings = ownerState(this.#options.keys, (key) => this.get(key));
     // Encryption and its segment format 2 normally wait for a feature level, so that older releases

@@ -1,4 +1,9 @@
-/** The statistics that the LSM engine reports. */
+/**
+ * The statistics that the LSM engine reports.
+ *
+ * Value files hold the large and superseded values that were moved out of segments. They are listed
+ * as segments of the pseudo-level `VALUE_LEVEL`, which lies beyond the real levels.
+ */
 import type { CompactionStatistics } from './compaction/compactor.ts';
 import type { WriteLimit } from './compaction/picker.ts';
 import { referencedBytes, valueBytesOf } from './compaction/value-wear.ts';
@@ -45,8 +50,7 @@ export function levelSizes(segments: readonly SegmentMetadata[]): readonly Level
   const sizes = Array.from({ length: LEVELS_MAX }, () => ({ segments: 0, bytes: 0 }));
   for (const { level, bytes } of segments) {
     const size = sizes[level];
-    // Skip value files. They are listed as segments of the pseudo-level `VALUE_LEVEL`, which lies
-    // beyond the real levels.
+    // Skip value files.
     if (size === undefined) continue;
     size.segments += 1;
     size.bytes += bytes;

@@ -4,16 +4,17 @@
  * an empty store. Each replacement discards the engine and opens a new one.
  *
  * Untrusted data is first fenced: a marker on disk says that it must not be served, even after a
- * restart. When it is replaced, it is set aside: kept in another folder, for an operator to
- * examine.
+ * restart. When it is replaced, it is set aside: moved or copied to another folder, for an operator
+ * to examine. The fence outlasts the replacement, until the owner calls `unfence`.
  *
  * Invariants
  *   1. The disk holds either the old state or the new one. One commit of the manifest makes all
  *      segments of a snapshot live, and the old files are deleted after it.
  *   2. A snapshot consists of durable files that never change. None of them is removed while the
- *      snapshot is held.
+ *      snapshot is held. A replacement first releases all held snapshots.
  *   3. Nothing reads or writes while the store is replaced. The owner must wait for `setAside` or
- *      `install`.
+ *      `ReceivedSnapshot.install`. But `whenWritable`, `flush` and `reseal` may be pending during a
+ *      replacement, and then ignore the old engine.
  */
 import { assert, DiskError, type LogPosition, type Timers } from '@kvstore/std';
 import type { Rewrap } from './compaction/reseal.ts';
@@ -97,7 +98,7 @@ export class LsmStore {
 
   /**
    * Why this data must not be served. Set by damage at open, by `fence`, or by a fence of an
-   * earlier process.
+   * earlier process. So the data need not be corrupt in the sense of `isDamage`.
    */
   get damage(): Error | undefined {
     return this.#distrustReason;

@@ -25,8 +25,8 @@ export interface ScanBounds extends KeyBounds {
   /** The pairs are read once, so their blocks are not worth a place in the block cache. */
   readonly isOnePass?: boolean;
   /**
-   * Called with each key that the scan has yielded, and returns a length n. The following pairs
-   * whose keys begin with the same n bytes are skipped. 0 skips nothing.
+   * Called with each key that the scan has yielded, and returns a length n. An ascending scan then
+   * skips the following pairs whose keys begin with the same n bytes. 0 skips nothing.
    */
   readonly unwantedAfter?: ((key: Uint8Array) => number) | undefined;
 }
@@ -85,7 +85,10 @@ export class PairCursor {
   }
 }
 
-/** The cursor is opened when the first pair is asked for. */
+/**
+ * `open` is called when the first pair is asked for. Its cursor must already be limited to
+ * `bounds`, of which only `unwantedAfter` is applied here.
+ */
 export function* pairsOf(open: () => PairCursor, bounds: ScanBounds): Generator<KeyValue> {
   const cursor = open();
   try {

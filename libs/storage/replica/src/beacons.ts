@@ -4,7 +4,9 @@
  * unchanged state is repeated after a longer interval, which is longest while the leader rests.
  *
  * Each `on…` method sends a beacon only if one is due. That normally happens on a mark, when all
- * processes are awake anyway. A timer sends the beacon if no mark arrives.
+ * processes are awake anyway. A timer sends the beacon if no mark arrives. The interval that these
+ * callers pass to `#publishIfDue` applies only to an unchanged state. `publish` sends a beacon
+ * whether or not one is due.
  */
 import {
   type Beacon,
@@ -85,10 +87,7 @@ export class Beacons {
     this.#publishIfDue(CHANGED_INTERVAL_MS);
   }
 
-  /**
-   * Called when the state may have changed between marks. `#publishIfDue` checks for a change, and
-   * applies the long interval only to an unchanged state.
-   */
+  /** Called when the state may have changed between marks. */
   onStateChanged(): void {
     this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }

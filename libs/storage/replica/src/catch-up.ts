@@ -6,6 +6,11 @@
  * the local node, those of the other nodes, and the archive. After a full round without success,
  * the next one waits for `RETRY_DELAY_MS`. After two such rounds, if consensus says that its log begins
  * above the needed entry, a snapshot is requested.
+ *
+ * The archive can be read only after a mark has named the archive's epoch.
+ *
+ * Apart from catching up, `oldestAvailableIndex` asks the same sources how far back their entries
+ * reach. That method applies nothing.
  */
 import { Limits, type LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
@@ -44,7 +49,10 @@ const ROUNDS_BEFORE_SNAPSHOT = 2;
 export class CatchUp {
   readonly #options: CatchUpOptions;
   #target: LogIndex = logIndex(0);
-  /** The applied index when the timer for `#pullIfStalled` was set. Undefined while no timer is pending. */
+  /**
+   * The applied index when the wait before a pull began, to detect progress during the wait.
+   * Undefined while no timer is pending.
+   */
   #appliedWhenScheduled: LogIndex | undefined;
   #isPulling = false;
   /**

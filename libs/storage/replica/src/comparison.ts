@@ -5,20 +5,22 @@
  *
  * The storage on the leader's node asks the others for their checksums ("sums") of a slice. If any
  * sum differs, the leader's storage sends the others a `look` message, which asks them to check
- * that slice. Each storage then repeats the comparison (a recheck), and decides only about itself:
- * it discards its data if that differs from the majority's. So a faulty storage cannot get a
- * correct one rebuilt.
+ * that slice. Each storage then compares the slice with the others itself (a recheck), and decides
+ * only about itself: it discards its data if that differs from the majority's. So a faulty storage
+ * cannot get a correct one rebuilt.
  *
  * If no majority has the same data, all storages stop serving. An operator then chooses whose data
- * to keep, by restarting that storage.
+ * to keep, by restarting that storage. A storage that has stopped serving keeps running, and
+ * answers 'no-majority' in place of a sum.
  *
  * Invariants
- *   1. A storage discards its data only after two consecutive rechecks of its own, the second at a
- *      later revision if there is one.
+ *   1. A storage discards its data only after two consecutive comparisons in its own recheck, the
+ *      second at a later revision if there is one.
  *   2. A silent member counts for neither side. While it could tip the result, no data is
  *      discarded.
- *   3. A storage that stopped for lack of a majority repeats its `look` for a while, so that the
- *      others stop too. These reminders do not stop a storage that was restarted since.
+ *   3. A storage that stopped serving for lack of a majority repeats its `look` for a while
+ *      ("reminders"), so that the others stop too. These reminders do not stop a storage that was
+ *      restarted since.
  *   4. At most one pass and one recheck run at a time. `SliceSums` limits their share of the
  *      thread.
  */
@@ -113,14 +115,14 @@ const PEER_TIMEOUT_FACTOR = 4;
 /** The number of attempts per slice before the pass skips it. */
 const TRIES_MAX = 5;
 /** The number of comparisons that must agree before a storage discards its data. */
-const RECHECKS = 2;
+const COMPARISONS_PER_RECHECK = 2;
 /**
  * How many reminders a storage sends to the others while there is no majority, and the pause
  * between them.
  */
 const REMINDERS = 20;
 const REMINDER_MS = 3_000;
-/** How long each recheck waits for a new revision. */
+/** How long each comparison of a recheck waits for a new revision. */
 const NEW_REVISION_WAIT_MS = 2_000;
 
 export class Comparison {
@@ -137,6 +139,7 @@ export class Comparison {
   #noMajorityFoundAtMs = 0;
   /** Callbacks that end the current pauses early. */
   readonly #endPauseCallbacks = new Set<() => void>();
+  /** Set by `stop`. A storage that only stops serving does not set this. */
   #stopped = false;
 
   constructor(options: ComparisonOptions) {
@@ -302,13 +305,13 @@ export class Comparison {
   }
 
   /**
-   * Compares the slice up to `RECHECKS` times. Returns 'minority' or 'no-majority' only if every
-   * comparison had one of these two results (invariant 1).
+   * Compares the slice up to `COMPARISONS_PER_RECHECK` times. Returns 'minority' or 'no-majority'
+   * only if every comparison had one of these two results (invariant 1).
    */
   async #confirmedStanding(from: Uint8Array, atRevision: Revision): Promise<Standing> {
     let standing: Standing = 'undecided';
     let comparedRevision = atRevision;
-    for (let rechecks = 0; rechecks < RECHECKS; rechecks++) {
+    for (let done = 0; done < COMPARISONS_PER_RECHECK; done++) {
       await this.#waitForRevisionAfter(comparedRevision);
       const result = await this.#compareOnce(from);
       if (result === undefined || this.#stopped) return 'undecided';
@@ -363,6 +366,7 @@ export class Comparison {
     };
   }
 
+  /** Returns undefined if this storage does not serve, or does not know its cluster yet. */
   async #pauseAndBuildRequest(from: Uint8Array): Promise<SumRequest | undefined> {
     const { served, clusterTag } = this.#options;
     const { index: indexBeforePause } = served.appliedPosition();
@@ -420,7 +424,7 @@ export class Comparison {
     }
   }
 
-  /** Waits for `ms`, or until this storage stops. */
+  /** Waits for `ms`, or until `stop` is called. */
   #pause(ms: number): Promise<void> {
     if (this.#stopped) return Promise.resolve();
     return new Promise((resolve) => {

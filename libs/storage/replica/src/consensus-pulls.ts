@@ -1,4 +1,7 @@
-/** Pulls committed entries from the consensus process of any member, one request at a time. */
+/**
+ * Pulls committed entries from the consensus process of any member, one request at a time. An empty
+ * pull has another purpose: it tells the leader that this storage has readers.
+ */
 import {
   type Bus,
   BusError,
@@ -15,8 +18,8 @@ import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
 
 export interface ConsensusPullsOptions {
   /**
-   * The initial nodes to pull from, the local one first. Replaced later by the members listed in
-   * the leader's marks (commit announcements).
+   * The initial nodes to pull from, the local one first. The others are later replaced by the
+   * members listed in the leader's marks (commit announcements).
    */
   readonly nodes: readonly NodeId[];
   readonly bus: Bus;

@@ -10,6 +10,8 @@
  * Reading ahead is used after a slow entry, and for a large entry if a few sampled keys are slow to
  * read. In both cases, slowness counts only if the store has read files meanwhile. Otherwise the
  * cause may be a busy machine, where reading ahead would only add load.
+ *
+ * For each entry, the replica calls `prepareToApply` until that returns true, and then `apply`.
  */
 import type { LogEntry } from '@kvstore/contract';
 import type { Chain, Clock, Timers } from '@kvstore/std';
@@ -22,8 +24,8 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * After a slow entry, a countdown starts at this value. Keys are read ahead until it reaches 0. An
- * entry normally lowers the countdown by 1.
+ * After a slow entry, a countdown starts at this value. The keys of every entry are read ahead
+ * until it reaches 0. Slow reading ahead restarts it too. An entry normally lowers it by 1.
  *
  * Reading ahead wastes up to 25% of the time if the keys are already cached. So an entry that
  * needed no file read lowers the countdown by its number of commands. Ten such entries of 100
@@ -31,7 +33,7 @@ const SLOW_COMMAND_MS = 0.1;
  */
 const COUNTDOWN_START = 1_000;
 
-/** An entry with fewer keys is not sampled: even from disk, it takes tens of milliseconds. */
+/** An entry with fewer keys is not sampled: even from disk, it takes only tens of milliseconds. */
 const MANY_KEYS = 100;
 /** An entry with fewer bytes cannot have `MANY_KEYS` keys, so it is not decoded for sampling. */
 const MANY_KEYS_BYTES = 4_096;
@@ -51,15 +53,16 @@ export class EntryPace {
   #readAheadCountdown = 0;
   #fileReadsAfterLastEntry = 0;
   /**
-   * The entry that is being read ahead, identified by its chain hash, and its keys that were not
-   * read yet.
+   * The entry that is being read ahead, and its keys that were not read yet. The entry is
+   * identified by its chain hash, because it may arrive as two objects, by broadcast and by a pull.
+   * A wrong match would only read the wrong keys ahead.
    */
   #pendingReadAhead: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
 
   /**
-   * The decoded content of the next entry, kept so that applying need not decode it again. The
-   * content is reused only for the very same entry object. An equal `chain` is not enough, because
-   * the sender's chain hash may be wrong.
+   * The decoded content of the next entry, kept so that applying need not decode it again. Here a
+   * wrong match would apply the wrong commands, and the sender's chain hash may be wrong. So the
+   * content is reused only for the very same entry object.
    */
   #decoded: { readonly entry: LogEntry; readonly content: EntryContent } | undefined;
 
@@ -138,8 +141,6 @@ export class EntryPace {
   /** The keys that are still to be read ahead. The first call for an entry chooses all or none. */
   #keysLeftToRead(entry: LogEntry, machine: StateMachine): UserKey[] {
     const { chain } = entry;
-    // The same entry may arrive as two objects, by broadcast and by a pull, so compare by chain.
-    // Unlike with `#decoded`, a wrong match is harmless here.
     if (this.#pendingReadAhead?.chain !== chain) {
       const content = decodeEntryContent(entry);
       this.#decoded = { entry, content };

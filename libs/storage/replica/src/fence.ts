@@ -10,7 +10,8 @@
  *   - Serve (`allowsServing`): reads, outcome queries and snapshot requests are answered, and
  *     beacons say healthy.
  *
- * `hasUntrustedData` is true while the store still holds the untrusted data.
+ * `hasUntrustedData` is true while the store still holds the untrusted data. To replace the store
+ * is to install a snapshot in it, or to empty it.
  *
  *   state     meaning                                        access                     pull   serve
  *   sound     the data is trusted                            yes                        yes    yes
@@ -22,7 +23,7 @@
  * Transitions
  *   any              ─► found      `fence`
  *   found            ─► asking     `startRecovery`
- *   asking           ─► pulling    `startPulling`, if there is no snapshot
+ *   asking           ─► pulling    `startPulling`, if there is no snapshot and the store is emptied
  *   asking, pulling  ─► sound      `onReplaced`, when a snapshot is installed
  *   pulling          ─► sound      `onCaughtUp`
  *

@@ -2,6 +2,9 @@
  * Answers queries, page by page. Reading one page could take as long as hundreds of other requests.
  * So that those requests are not held up, a page is cut short after `SLICE_MS`, and `AnswerQueue`
  * decides in which turn of the event loop each page is read.
+ *
+ * A query waits twice: until the replica has applied the position that the query asks for, and then
+ * in that queue.
  */
 import {
   beginQueryReply,

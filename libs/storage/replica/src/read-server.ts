@@ -1,12 +1,19 @@
 /**
- * Answers a gateway's reads, and its outcome queries, which ask for the results of write batches. A
- * request names a log index or a revision, and waits until the replica has applied it. An answer
+ * Receives three kinds of request from gateways:
+ *   - batches of single-key reads
+ *   - queries, such as for a range, which also arrive in `onRead` and are passed to `QueryServer`
+ *   - outcome queries, which ask for the results of write batches
+ *
+ * A request names a log index or a revision, and waits until the replica has applied it. An answer
  * never sees a partly applied entry.
  *
  * Reads that are not in a cache come from the disk, which blocks the thread. Each request therefore
  * has a time limit, so that it cannot hold up other work for long. The reply covers the reads done
  * by then, and the gateway asks again for the rest. Once an event-loop turn has used up its time
  * for answers, further requests wait for a later turn.
+ *
+ * The status `behind` means "ask again, or ask another storage". It is also sent for causes other
+ * than lag, such as a store that cannot be read.
  */
 import {
   AnswerKind,
@@ -42,7 +49,7 @@ export class ReadServer {
   readonly #waiters: Waiters;
   readonly #replica: Served;
   readonly #readers: QueryServerOptions['readers'];
-  readonly #queries: QueryServer;
+  readonly #queryServer: QueryServer;
   readonly #clock: Clock;
   readonly #queue: AnswerQueue;
   #keysReadCount = 0;
@@ -52,19 +59,19 @@ export class ReadServer {
     this.#waiters = options.waiters;
     this.#replica = options.served;
     this.#readers = options.readers;
-    this.#queries = new QueryServer(options);
+    this.#queryServer = new QueryServer(options);
     this.#clock = options.clock;
     this.#queue = new AnswerQueue(options.clock, options.timers);
   }
 
   /** Keys read and queries answered. */
   get answeredCount(): number {
-    return this.#keysReadCount + this.#queries.answeredCount;
+    return this.#keysReadCount + this.#queryServer.answeredCount;
   }
 
   onRead(message: BusMessage): void {
     if (claimedKind(message.payload) === FrameKind.query) {
-      this.#queries.onQuery(message);
+      this.#queryServer.onQuery(message);
       return;
     }
     const batch = this.#frames.unwrap(message.payload, READ)?.body;

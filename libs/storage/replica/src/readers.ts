@@ -32,8 +32,8 @@ export class Readers {
 
   /**
    * Called for each request, with the state that it waits for. A linearizable read waits for a log
-   * index. A session read waits only for a revision. An eventual read waits for nothing, so its
-   * index and revision are both 0.
+   * index. A session read or a watch waits only for a revision. An eventual read waits for nothing,
+   * so its index and revision are both 0.
    */
   recordRead(awaited: AwaitedPosition): void {
     const isLinearizable = awaited.index > 0;

@@ -77,7 +77,8 @@ export class Rebuild {
   /**
    * Tries each source in turn, after cancelling any running attempt. Resolves to true once a
    * snapshot at or above `minIndex` is installed. If every source fails, pauses and resolves to
-   * false. Rejects when the process must stop.
+   * false. A cancelled attempt resolves to false without the pause. Rejects when the process must
+   * stop.
    */
   attempt(minIndex: LogIndex): Promise<boolean> {
     this.#options.receiver.cancel();
@@ -105,6 +106,7 @@ export class Rebuild {
         this.#options.onInstalled(source);
         return true;
       }
+      // The attempt was cancelled, or the snapshot is no longer needed. The source has not failed.
       if (outcome === ReceiveOutcome.givenUp) return false;
       this.#failedAtMs.set(source, clock.monotonicMs());
       // The local disk is full, so another source would not help.

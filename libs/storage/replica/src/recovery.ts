@@ -9,10 +9,14 @@
  *   2. `asking`: the fence is persisted first, so that the data is not trusted again after a crash.
  *      Then the other storages are asked for a snapshot, which replaces the data.
  *   3. If there is no snapshot, and the log is available from its first entry, the store is emptied
- *      and the log is pulled instead.
+ *      and the log is pulled instead. A store without data has nothing to lose, and starts pulling
+ *      even if the log is incomplete.
  *
  * The old data stays in the store until a snapshot or the log can replace it: it is mostly
  * readable, and may be the only copy of some entries. `fence.hasUntrustedData` is true meanwhile.
+ *
+ * If no majority of the storages agrees on the data (`NoMajorityError`), the fence is persisted,
+ * but nothing is rebuilt.
  */
 import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';

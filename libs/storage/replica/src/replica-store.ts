@@ -2,6 +2,10 @@
  * The storage engine as a replica sees it: an `OrderedStore` that persists the effects of whole log
  * entries, in order. The LSM engine implements this interface, and the `testing` library has an
  * in-memory implementation. Both pass the conformance suite in `testing`.
+ *
+ * The store also supports its own rebuild. Data that cannot be trusted is fenced, and then
+ * replaced: by a snapshot from another storage (`snapshot` there, `receive` here), or by emptying
+ * the store (`setAside`) and applying the log again.
  */
 import type { LogPosition } from '@kvstore/std';
 import type { OrderedStore } from '@kvstore/state-machine';
@@ -74,7 +78,7 @@ export interface StoreSnapshot {
 
 /**
  * A snapshot that is being received from another storage. If the transfer is abandoned, the
- * received pieces stay.
+ * received pieces stay for a later attempt, until `dropIncoming`.
  */
 export interface IncomingSnapshot {
   readonly position: LogPosition;

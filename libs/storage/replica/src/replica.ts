@@ -5,21 +5,31 @@
  * broadcast), and lost entries are pulled. The leader announces its commit index in "marks", and
  * storages report their state in "beacons". The replica sends write outcomes to the gateways that
  * chose it as their "home". For that, a live entry comes with "routes", which name the gateway and
- * the home of each batch.
+ * the home of each batch. A pulled entry has no routes, so its outcomes are kept in case the live
+ * message still arrives.
  *
  * The replica serves reads and outcome queries once it has applied the entries that they depend on.
- * It acknowledges nothing and decides nothing. While its data cannot be trusted, `Fence` says what
- * it may do, and `Recovery` replaces the data.
+ * It also sends snapshots to other storages, and compares its data with theirs (`Comparison`). It
+ * has no say in what is committed. While its data cannot be trusted, `Fence` says what it may do,
+ * and `Recovery` replaces the data.
+ *
+ * There are three degrees of readiness, each of which implies the one before:
+ *   - `#acceptsEntries`: entries are applied, as they are while a rebuilt store catches up.
+ *   - `#isServing`: reads are answered too.
+ *   - `#isAvailable`: the data lane is connected too, so beacons report the storage as healthy.
  *
  * Invariants
  *   1. Entries are applied in log order, each once. Entries already applied are dropped; those
  *      after a gap are buffered.
- *   2. A read is answered from one state between two entries, at or above the index and revision that it waits for.
+ *   2. A read is answered from one state between two entries, at or above the index and revision
+ *      that it waits for.
  *   3. A replica whose hash chain differs from the leader's, or whose store is damaged, serves
- *      nothing until it is rebuilt from the others. If there are no others, it stops.
+ *      nothing until it is rebuilt from the others. If there are no others, it stops. A single
+ *      entry that does not continue the chain does not prove a difference, and is pulled again
+ *      first.
  *   4. The data belongs to one founded cluster. Before the replica knows which one, it accepts no
- *      entries. If it receives marks of another cluster that has its node as a member, it serves
- *      nothing.
+ *      entries. If it receives marks of another cluster that has its node as a member, while its
+ *      own cluster is silent, it serves nothing.
  */
 import {
   type ApplyTimes,
@@ -145,7 +155,7 @@ export class Replica {
    */
   #hasForeignData = false;
   #isWaitingForStore = false;
-  #flushing = false;
+  #isFlushingForMark = false;
   #started = false;
   /** A failure that was found before the start. */
   #earlyFailure: unknown;
@@ -298,7 +308,8 @@ export class Replica {
 
   /**
    * Called when the store has failed or this replica has diverged from the log. The replica fences
-   * itself if it can be rebuilt from others. Otherwise the process stops.
+   * itself if its data is damaged or has diverged, and can be rebuilt from others. Otherwise the
+   * process stops.
    */
   handleFailure(error: unknown): void {
     const { store } = this.#options;
@@ -357,7 +368,7 @@ export class Replica {
     return this.#stateMachine.table(type);
   }
 
-  /** Whether the store may be read. While false, do not call table methods that read from the store. */
+  /** While false, callers of `table` must not use methods that read from the store. */
   get isReadable(): boolean {
     return this.#isServing;
   }
@@ -406,8 +417,7 @@ export class Replica {
     const { applied } = this.#options.store;
     if (live.entry.index <= applied.index) {
       // The entry is applied already, perhaps because it was pulled before this live message
-      // arrived. A pulled entry has no routes, so its outcomes could not be sent and were kept.
-      // Send them now.
+      // arrived. If so, send the outcomes that were kept for lack of routes.
       const keptOutcomes = this.#pulledOutcomes.take(live.entry);
       if (keptOutcomes !== undefined) this.#sendOutcomes(live.routes, keptOutcomes);
       return;
@@ -474,7 +484,7 @@ export class Replica {
     if (!this.#isFromOwnCluster(received.body.clusterTag)) return;
     this.#recovery.recordBeacon(node, received.body);
     // Another storage that is unhealthy is looking for a snapshot source, so answer it with a
-    // beacon. This storage also receives its own beacons, and ignores them.
+    // beacon. This storage also receives its own beacons, and does not answer those.
     const isOther = node !== this.#options.node;
     if (isOther && !received.body.healthy && this.#isServing) this.#beacons.onSnapshotSearch();
   }
@@ -494,14 +504,14 @@ export class Replica {
   /** Makes entries up to `index` durable: a change of members waits for them. */
   #flushTo(index: LogIndex): void {
     const { applied, durable } = this.#options.store;
-    if (!this.#isServing || this.#flushing) return;
+    if (!this.#isServing || this.#isFlushingForMark) return;
     if (index <= durable.index || applied.index < index) return;
-    this.#flushing = true;
+    this.#isFlushingForMark = true;
     this.#options.store
       .flush()
       .then(() => this.#beacons.publish())
       .catch((error: unknown) => this.handleFailure(error))
-      .finally(() => (this.#flushing = false));
+      .finally(() => (this.#isFlushingForMark = false));
   }
 
   get #isServing(): boolean {
@@ -829,7 +839,7 @@ export class Replica {
   /**
    * Handles an error from reading the store. A temporary lack of memory or file descriptors is
    * ignored, because the read has changed nothing and can be retried. Any other error counts as a
-   * failure of the store.
+   * failure of the store. Errors that `tryConfineError` has accepted do not get here.
    */
   #onReadError(error: unknown): void {
     if (!(error instanceof DiskError && error.retryable)) this.handleFailure(error);

@@ -45,7 +45,10 @@ export class SliceSums {
     this.#options = options;
   }
 
-  /** Returns undefined if this storage does not serve, lags, or is too far ahead. Never rejects. */
+  /**
+   * Returns undefined if this storage does not serve, has `SUMS_MAX` checksums running, lags, or is
+   * too far ahead. Never rejects.
+   */
   async sumOf(request: SumRequest): Promise<StateSum | undefined> {
     if (this.#running >= SUMS_MAX) return undefined;
     this.#running += 1;
@@ -61,6 +64,8 @@ export class SliceSums {
 
   async #computeInSteps(request: SumRequest): Promise<StateSum | undefined> {
     const { served, clock } = this.#options;
+    // The callback runs before any further entry is applied. So a slice without history is summed
+    // whole in it. For any other slice, the sum is only created there, and the loop below runs it.
     const started = await this.#whenApplied(request, () => {
       const machine = served.stateMachine();
       if (!this.#canSum(request, machine)) return undefined;

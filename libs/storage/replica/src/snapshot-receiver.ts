@@ -2,6 +2,9 @@
  * Fetches a snapshot from one other storage and installs it. A snapshot's "chain" is the hash over
  * all log entries that it covers.
  *
+ * One call of `receive` is an "attempt". An attempt has one or more "rounds" (invariant 4). Each
+ * round opens a "transfer" at the source, and fetches one snapshot through it, piece by piece.
+ *
  * Invariants
  *   1. A snapshot is installed only if it ends above what this storage has applied, and consensus
  *      has confirmed the snapshot's chain.
@@ -10,7 +13,8 @@
  *   4. A large snapshot is not installed if the log entries after it were compacted away during the
  *      transfer. Instead, the same source is asked for a newer snapshot, and only the additional
  *      files are fetched. Installing first would mean fetching everything again, because a transfer
- *      cannot reuse installed files.
+ *      cannot reuse installed files. Only in round `ROUNDS_MAX` is the snapshot installed
+ *      regardless.
  */
 import {
   type Bus,
@@ -121,7 +125,7 @@ type ReadPiece = (fileNumber: number, offset: number, length: number) => Promise
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
-  /** Incremented to cancel the running transfer, which checks the value at each step. */
+  /** Incremented to cancel the running attempt, which checks the value at each step. */
   #generation = 0;
   /** Bytes of files received. */
   receivedBytes = 0;
@@ -130,14 +134,14 @@ export class SnapshotReceiver {
     this.#options = options;
   }
 
-  /** Cancels the running transfer at its next step. */
+  /** Cancels the running attempt at its next step. */
   cancel(): void {
     this.#generation += 1;
   }
 
   /**
-   * Makes one attempt. Each round of the attempt opens a transfer and fetches one snapshot. Another
-   * round follows only if the log was compacted past that snapshot meanwhile (invariant 4).
+   * Makes one attempt. A further round follows only if the log was compacted past the round's
+   * snapshot meanwhile (invariant 4).
    *
    * The snapshot must reach `minIndex`, because the log begins after that index. The promise
    * rejects only on an error after which the process must stop.
@@ -185,6 +189,7 @@ export class SnapshotReceiver {
     return files.reduce((sum, { bytes }) => sum + bytes, 0) >= largeBytes;
   }
 
+  /** Repeated between the steps: during each, the storage may catch up or cancel the attempt. */
   #abortIfObsolete({ index }: LogPosition, generation: number): void {
     const isAlreadyApplied = index <= this.#options.appliedIndex();
     if (isAlreadyApplied || generation !== this.#generation)

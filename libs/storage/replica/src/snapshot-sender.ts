@@ -1,6 +1,7 @@
 /**
  * Sends snapshots of this storage to other storages. A receiver opens a transfer and reads pieces
- * of its files. File 0 is the manifest, and the data files are numbered from 1.
+ * of its files. File 0 is the manifest, and the data files are numbered from 1. A snapshot has only
+ * durable data, so opening a transfer first flushes the store if the receiver needs more.
  *
  * At most two transfers are open in total, and at most one per receiver. Each keeps its files from
  * being deleted for at most an hour, and expires when nothing was read for half a minute. At most
@@ -46,6 +47,7 @@ export interface SentCounters {
 
 interface Transfer {
   readonly receiver: string;
+  /** Released when the transfer ends, or earlier if the store is replaced. */
   readonly snapshot: StoreSnapshot;
   readonly openedAtMs: number;
   usedAtMs: number;

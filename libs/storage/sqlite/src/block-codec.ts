@@ -2,7 +2,7 @@
  * Compresses the blocks of segments, each independently. The functions are synchronous and work in
  * any thread.
  *
- * zstd comes with Node; Snappy and LZ4 are packages.
+ * zstd comes with Node; Snappy and LZ4 are packages, which are loaded on first use.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { Compression } from '@kvstore/lsm';
@@ -69,9 +69,9 @@ function encode(compression: Compression, bytes: Uint8Array): Uint8Array | undef
 }
 
 /**
- * Returns `rawLength` bytes in a buffer of their own. Throws `DecodeError` if `bytes` cannot be a
- * compressed block of this length. Damage that keeps the length can only be seen by a checksum.
- * Throws `DiskError` if the codec cannot be loaded.
+ * Returns `rawLength` bytes in a buffer of their own, or `bytes` itself if it is not compressed.
+ * Throws `DecodeError` if `bytes` cannot be a compressed block of this length. Damage that keeps
+ * the length can only be seen by a checksum. Throws `DiskError` if the codec cannot be loaded.
  */
 export function decompress(
   compression: Compression,

@@ -1,7 +1,7 @@
 /**
  * The data keys that encrypt one store's files. `dataKey` is a key as stored, wrapped by the master
  * key, and `secret` is the unwrapped key. A segment's "bounds" are the first and last database key
- * in it.
+ * in it. They are user data, so this class also encrypts them for the manifest.
  *
  * Every live file's data key is unwrapped before the file is used. So reads, flushes and merges
  * never wait for the keyring, and never fail because of a missing key.
@@ -29,8 +29,8 @@ type KeyedFile = Pick<SegmentMetadata, 'dataKey' | 'bytes'>;
 type Bounds = Pick<SegmentMetadata, 'firstKey' | 'lastKey'>;
 
 /**
- * A fixed nonce is safe: the cipher's key is derived with the file's SHA-256 as the salt, so that
- * key only ever encrypts the bounds of this one file.
+ * A fixed nonce is safe for the bounds: the cipher's key is derived with the file's SHA-256 as the
+ * salt, so that key only ever encrypts the bounds of this one file.
  */
 const BOUNDS_NONCE = new Uint8Array(NONCE_BYTES);
 

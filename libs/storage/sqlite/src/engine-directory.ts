@@ -11,6 +11,7 @@
  * copy of that data is kept for an operator to examine, under a name that the fence reserves
  * (`aside`). `setAside` moves the data there, so that the engine starts empty. `copyAside` copies
  * it, before a snapshot is installed over it. Neither replaces a copy that already has the name.
+ * The copies of earlier fences are deleted only when this fence is removed.
  *
  * Opening checks the whole manifest, and the size and properties of every live segment. It removes
  * files that a crash has left. The SHA-256 of whole files is compared later, in the background.
@@ -46,8 +47,8 @@ export class EngineDirectory implements EngineFiles {
   readonly incoming: IncomingDirectory;
   readonly #options: EngineDirectoryOptions;
   /**
-   * One thread is kept for the life of the process, because V8 can crash a process in which threads
-   * start and end often.
+   * The same thread serves every `open`, because V8 can crash a process in which threads start and
+   * end often.
    */
   readonly #thread: SegmentThread;
   readonly #dataKeys: DataKeys;

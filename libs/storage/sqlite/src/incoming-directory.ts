@@ -2,7 +2,8 @@
  * The directory that receives the files of a snapshot from another storage: `IncomingFiles` over a
  * `Disk`. A file is named by its SHA-256, and goes through three stages:
  *
- *   1. While it arrives, its suffix is `.partial`. After a power cut it may hold anything.
+ *   1. While it arrives, its suffix is `.partial`. After a power cut it may hold anything. A later
+ *      transfer still resumes it, because stage 2 detects any damage.
  *   2. Once complete, it is synced, verified and renamed to `.whole`, and needs no further check.
  *   3. `adopt` moves it to the directory of live segments. If a crash comes before the manifest
  *      lists the file, the next open removes it.

@@ -51,8 +51,8 @@ export async function openManifestSource(path: string): Promise<DataSource> {
 
 function prepare(connection: Connection): void {
   assertRecent(connection);
-  // Check the format version first, so that a file from a later release is never modified. A new
-  // database has version 0.
+  // Check the format version before any other pragma, so that a file from a later release is never
+  // modified. A new database has version 0.
   const version = connection.pragma('user_version', { simple: true }) as number;
   if (version !== 0 && !isKnownFormat(version)) {
     const detail = `format version ${version} is not ${MANIFEST_FORMAT_VERSION}`;

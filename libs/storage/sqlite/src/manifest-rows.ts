@@ -1,6 +1,6 @@
 /**
- * Converts between the manifest's rows and the engine's values, and computes the checksum over all
- * rows.
+ * Converts between the manifest's rows (one for the state, and one for each segment) and the
+ * engine's values, and computes the checksum over all rows.
  *
  * The tables have format 2, 3 or 4. Format 3 adds the columns for history and value files. Format 4
  * adds the segments' encryption keys (data keys), and appears to the engine as format 3.
@@ -53,7 +53,7 @@ export function segmentRow(
       historyBytes,
       newestRevision,
       rawBytes,
-      valueFiles: formatShares(values),
+      valueFiles: formatValueFiles(values),
     }),
     ...(format === 4 && { dataKey: dataKey ? Buffer.from(dataKey).toString('base64') : '' }),
   };
@@ -86,7 +86,7 @@ function segmentFromRow(row: SegmentRow, label: string, dataKeys: DataKeys): Seg
     historyBytes: row.historyBytes ?? 0,
     rawBytes: row.rawBytes ?? 0,
     newestRevision: row.newestRevision ?? 0,
-    values: parseShares(row.valueFiles ?? ''),
+    values: parseValueFiles(row.valueFiles ?? ''),
   };
 }
 
@@ -94,14 +94,14 @@ function segmentFromRow(row: SegmentRow, label: string, dataKeys: DataKeys): Seg
  * Lists the value files (the files of large values) that a segment refers to, each as its id and
  * the number of bytes referred to: `12:4096 13:70000`.
  */
-function formatShares(shares: readonly ValueFileUsage[]): string {
-  return shares.map(({ file, bytes }) => `${file}:${bytes}`).join(' ');
+function formatValueFiles(usages: readonly ValueFileUsage[]): string {
+  return usages.map(({ file, bytes }) => `${file}:${bytes}`).join(' ');
 }
 
-function parseShares(text: string): readonly ValueFileUsage[] {
+function parseValueFiles(text: string): readonly ValueFileUsage[] {
   if (text === '') return [];
-  return text.split(' ').map((share) => {
-    const [file, bytes] = share.split(':').map(Number) as [number, number];
+  return text.split(' ').map((usage) => {
+    const [file, bytes] = usage.split(':').map(Number) as [number, number];
     return { file, bytes };
   });
 }

@@ -14,6 +14,7 @@ import { EntitySchema, type MigrationInterface, type QueryRunner } from 'typeorm
 /** Format 4 is format 3 plus encrypted segments. */
 export type TableFormat = ManifestFormat | 4;
 
+/** The newest format that this build can read. */
 export const MANIFEST_FORMAT_VERSION = 4;
 /** Format 1 had no segment labels. `AddSegmentLabels` adds them. */
 export const MANIFEST_FORMAT_VERSION_MIN = 1;

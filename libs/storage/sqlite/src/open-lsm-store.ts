@@ -47,8 +47,9 @@ export interface LsmStoreOptions {
 }
 
 /**
- * Rejects with `ManifestError`, `SegmentError` or `DiskError` if the data cannot be trusted, and with
- * `KeyUnavailableError`, before any file is changed, if it cannot be decrypted.
+ * Rejects with `ManifestError`, `SegmentError` or `DiskError` if the data cannot be trusted and is
+ * not set aside, and with `KeyUnavailableError`, before any file is changed, if it cannot be
+ * decrypted.
  */
 export async function openLsmStore(options: LsmStoreOptions): Promise<LsmStore> {
   // Imported lazily, because code that only locks a directory should not load TypeORM.

@@ -1,11 +1,14 @@
 /**
- * Builds a segment file of format 2 (`segment-layout.ts`) in memory, front to back, as a list of
- * buffers (pieces). Each byte is copied once, and the pieces can be transferred to another thread.
+ * Builds a segment file of format 2 (`segment-layout.ts`) in memory, as a list of buffers (pieces).
+ * Each byte is copied once, and the pieces can be transferred to another thread.
  *
  * The file is a SQLite database with a single row, written by hand. Page 1 holds the schema, and
  * page 2 the start of the row. The segment's data follows in overflow pages, each of which begins
  * with a "link": the number of the next page. The data ends with a "directory" of the blocks'
  * positions.
+ *
+ * The overflow pages are written front to back. `finish` fills in pages 1 and 2, which depend on
+ * the final size. SQLite itself is used only to make an empty database, as their template.
  */
 import type { Compression, SegmentPart, SegmentSink } from '@kvstore/lsm';
 import { assert, ByteWriter, crc32c } from '@kvstore/std';

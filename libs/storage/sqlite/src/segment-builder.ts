@@ -2,6 +2,9 @@
  * Builds a segment file in memory from a memtable. This is synchronous and slow (a third of a
  * second for 41 MB), so it runs in the worker thread. The work pauses regularly (`DutyCycle`), so
  * that other threads find a free core.
+ *
+ * There are two formats. `SegmentFiles` builds the current one, so most of the code here is for
+ * format 1, which is built as an in-memory SQLite database.
  */
 import {
   Memtable,
@@ -21,7 +24,7 @@ import { SEGMENT_SCHEMA } from './segment-schema.ts';
 const PIECE_BYTES = 1024 * 1024;
 
 /**
- * Returns the built files. Format 1 gives a single file. The later format may add value files,
+ * Returns the built files. Format 1 gives a single file. The current format may add value files,
  * which hold large values.
  *
  * `workControlMemory` is the shared memory of a `WorkControl`, through which the main thread can turn off the

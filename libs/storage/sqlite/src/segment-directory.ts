@@ -1,5 +1,6 @@
 /**
- * The directory of segment files: `SegmentStore` over a `Disk`.
+ * The directory of segment files: `SegmentStore` over a `Disk`. A worker thread builds, merges and
+ * hashes segments. The thread returns new segments as bytes, and this class publishes them.
  *
  * To be published, a file is written under a temporary name, synced and renamed, and its directory
  * is synced. Only then does the manifest list it. So a file that the manifest does not list is left
@@ -49,7 +50,10 @@ export class SegmentDirectory implements SegmentStore {
   readonly #unverified = new Set<string>();
   /** The running merges, by the handle that cancels them. */
   readonly #merges = new Map<WorkControl, Promise<unknown>>();
-  /** Files that `remove` could not delete. The deletion is retried before the next file is written. */
+  /**
+   * Files that `remove` has yet to delete. A failed deletion is retried before the next file is
+   * written.
+   */
   readonly #pendingDeletions = new Set<string>();
   #closed = false;
 
@@ -341,10 +345,12 @@ export class SegmentDirectory implements SegmentStore {
     }
   }
 
+  /** The path for `Disk`. */
   #relativePath(name: string): string {
     return `${this.#directory}/${name}`;
   }
 
+  /** The path for SQLite and the worker thread, which bypass `Disk`. '' gives the directory. */
   #absolutePath(name: string): string {
     return join(this.#root, this.#directory, name);
   }

@@ -1,6 +1,7 @@
 /**
- * The open file of a segment, of either format. `OpenSegments` decides when it is closed; the next
- * read opens it again.
+ * The open file of a segment, of either format. The file is closed in two ways:
+ *   - `release` is temporary: the next read opens the file again. `OpenSegments` decides when.
+ *   - `close` is final: a later read throws.
  */
 import { SegmentError } from '@kvstore/lsm';
 import type { OpenSegment, OpenSegments } from './open-segments.ts';
@@ -20,7 +21,7 @@ export class SegmentHandle<Opened> implements OpenSegment {
   readonly #openSegments: OpenSegments;
   readonly #openFile: () => Opened;
   readonly #closeFile: (opened: Opened) => void;
-  #currentFile: Opened | undefined;
+  #opened: Opened | undefined;
   #endReason: 'closed' | 'removed' | undefined;
 
   /** Opens the file. `open` may fail, and is then retried. */
@@ -50,9 +51,9 @@ export class SegmentHandle<Opened> implements OpenSegment {
         `was read after it was ${this.#endReason}`,
       );
     }
-    this.#currentFile ??= this.runRead('the file', () => this.#openOrReleaseOthers());
+    this.#opened ??= this.runRead('the file', () => this.#openOrReleaseOthers());
     this.#openSegments.recordRead(this);
-    return this.#currentFile;
+    return this.#opened;
   }
 
   /** Runs `step`, which reads `what` from the file. */
@@ -77,8 +78,8 @@ export class SegmentHandle<Opened> implements OpenSegment {
 
   /** Closes the file only until the next `ensureOpen`. In contrast, `close` is final. */
   release(): void {
-    const opened = this.#currentFile;
-    this.#currentFile = undefined;
+    const opened = this.#opened;
+    this.#opened = undefined;
     if (opened !== undefined) this.#closeFile(opened);
   }
 

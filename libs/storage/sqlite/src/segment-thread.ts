@@ -1,12 +1,13 @@
 /**
- * The main thread's side of the worker thread that builds, merges and hashes segment files. Tasks
- * run one at a time. Builds (memtable flushes) go first, because writes may be waiting for them.
- * Merges come next, and hashes last. If the worker dies, its task fails, and the next task starts a
- * new worker. An idle worker does not keep the process alive.
+ * The main thread's side of the worker thread that builds, merges and hashes segment files. A
+ * worker runs one task at a time. Builds (memtable flushes) go first, because writes may be waiting
+ * for them. Merges come next, and hashes last. If the worker dies, its task fails, and the next
+ * task starts a new worker. An idle worker does not keep the process alive.
  *
  * Builds and merges pause now and then, to leave CPU time for requests. The main thread turns the
  * pauses off, or cancels a running task, through a `WorkControl`. The control's state is in shared
- * memory, which a task carries to the worker in its field `hurry`.
+ * memory, which a task carries to the worker in its field `hurry`. Pauses are turned off only for a
+ * while: they return for later tasks once a build or merge has ended, and no build is queued.
  *
  * A compaction may be split into parts (`MergeTask.part`). Each part after the first gets its own
  * worker, started on first use.
@@ -53,7 +54,10 @@ export class SegmentThread {
   };
   #isBusy = false;
   #closed = false;
-  /** All builds share one control, while each merge has its own. */
+  /**
+   * All builds share one control, while each merge has its own. The builds' control also records
+   * whether pauses are off at present, which a new merge inherits.
+   */
   readonly #buildControl = new WorkControl();
   readonly #mergeControls = new Set<WorkControl>();
   /**

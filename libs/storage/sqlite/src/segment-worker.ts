@@ -1,6 +1,7 @@
 /**
  * The worker thread: builds and merges segments and hashes files, one task at a time, until it
- * receives the task `end`.
+ * receives the task `end`. New segments are returned as bytes, which the main thread writes to
+ * files.
  */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
@@ -80,8 +81,8 @@ port.on('message', (task: SegmentTask) => {
     },
     (error: unknown) => port.postMessage(failureOf(error)),
   );
-  // Collect garbage in a later event-loop turn, because the memtable is still referenced in this
-  // one.
+  // Collect garbage in a later event-loop turn, because the task's data, such as a memtable, is
+  // still referenced in this one.
   answered.finally(() => setImmediate(freeMemory)).catch(crash);
 });
 

@@ -33,10 +33,11 @@ interface ErrorMapping {
  * The first matching pattern applies.
  *
  * If the disk fails a read (EIO), SQLite reports a specific code, which is mapped to `IO` below.
- * Any other `SQLITE_IOERR` on a read is taken as a lack of resources.
+ * Any other `SQLITE_IOERR` on a read is taken as a lack of resources, unless the probe finds
+ * another reason.
  *
  * On a write, the code does not show whether the disk has failed and data is lost. So there the
- * same errors count as `IO`, even if the probe succeeds.
+ * same errors count as `IO`, even if the probe finds nothing wrong.
  */
 const ERROR_MAPPINGS: readonly ErrorMapping[] = [
   { pattern: /^SQLITE_FULL/, code: 'DISK_FULL', shouldProbe: false },
@@ -60,6 +61,9 @@ const PROBE_BYTES = 64 * 1024;
  * Converts `error` to a `DiskError`, if SQLite or the system could not access the file at the
  * absolute `path`. Returns undefined for other errors, for example invalid content. `what`
  * describes the failed action, and begins the message.
+ *
+ * Pass 'read' only for a file on which this process holds no locks: the probe opens that file, and
+ * closing it would release them.
  */
 export function diskErrorOf(
   error: unknown,
@@ -86,8 +90,7 @@ function probeForCause(access: 'read' | 'write', path: string): unknown {
 }
 
 /**
- * Returns the error with which a read of `path` fails, or undefined if it succeeds. Use this probe
- * only for files on which this process has no locks, because closing a file releases them.
+ * Returns the error with which a read of `path` fails, or undefined if it succeeds.
  */
 function probeReading(path: string): unknown {
   return probe(path, 'r', (file) => readSync(file, new Uint8Array(PROBE_BYTES)));

@@ -12,7 +12,7 @@
  *
  * After a failed commit the connection is closed, and the next call reads the state again. That
  * state may include rows of the failed commit that reached the page cache but not the disk. So the
- * whole file is written again before the next change.
+ * whole file is written again, with `VACUUM`, before the next change.
  */
 import {
   applyEdit,
@@ -90,7 +90,7 @@ export class SqliteManifest implements Manifest {
     return new SqliteManifest(options, dataSource, state);
   }
 
-  /** The state after the last commit. */
+  /** The state after the last successful write, or as read again after a failed one. */
   get state(): ManifestState {
     return this.#state;
   }

@@ -4,6 +4,10 @@
  * divided by key range into at most `config.compactors` parts, which run at the same time and are
  * committed together.
  *
+ * The compactor also serves encryption at rest. On request it rewrites files that are in plain
+ * text, and between compactions it commits data keys that were rewrapped (re-encrypted under
+ * another master key).
+ *
  * Invariant: the inputs of a compaction stay live until one commit replaces them all by the
  * outputs. If anything fails before the commit, the outputs are removed. If the commit itself
  * fails, the manifest may list either the inputs or the outputs. So no file is removed, and only
@@ -36,8 +40,9 @@ import type { RewrappedKeys } from './reseal.ts';
 import { unreferencedFiles } from './value-wear.ts';
 
 /**
- * From this urgency on, a compaction runs without pauses, because writers may soon have to wait for
- * it. An urgency of 2 means that a level is twice as large as its threshold for compaction.
+ * A merge normally pauses now and then. From this urgency on, it runs without those pauses, because
+ * writers may soon have to wait for it. An urgency of 2 means that a level is twice as large as its
+ * threshold for compaction.
  */
 const URGENCY_WITHOUT_PAUSES = 2;
 
@@ -146,10 +151,9 @@ export class Compactor {
   }
 
   /**
-   * Queues data keys that were rewrapped (re-encrypted under another master key). The compactor
-   * commits them to the manifest between compactions. A commit during a compaction could be undone:
-   * a compaction that moves a segment would write back the segment's old metadata, with the old
-   * data key.
+   * Queues rewrapped data keys until the current compaction has ended. A commit during a compaction
+   * could be undone: a compaction that moves a segment would write back the segment's old metadata,
+   * with the old data key.
    */
   queueRewrappedKeys(keys: RewrappedKeys): void {
     this.#pendingRewrappedKeys.add(keys);

@@ -43,8 +43,9 @@ export class HistoryFilter {
   #referenceKeyLength = 0;
   /**
    * How many leading bytes the current key shares with the reference version's key. No comparison
-   * is needed, because keys arrive in order: this is the lowest `shared` since the reference. For
-   * example, after `abc` come `abd` (shares 2) and `ax` (shares 1), so `ax` shares 1 with `abc`.
+   * is needed, because keys arrive in order: each key shares some bytes with the key before it, and
+   * this is the lowest such count since the reference. For example, after `abc` come `abd` (shares
+   * 2) and `ax` (shares 1), so `ax` shares 1 with `abc`.
    */
   #sharedWithReference = 0;
 

@@ -5,6 +5,10 @@
  * Each version of a user key is stored under that key plus a revision, so the versions may span two
  * segments. To find such overlaps, keys are compared by their stem: the key without the revision. A
  * "clean cut" is a boundary between segments that does not split the versions of one user key.
+ *
+ * The store also has change records (entries of the change log), which sort after all other keys. A
+ * segment of level 0 may mix them with other keys. In deeper levels they have segments of their
+ * own.
  */
 import { compareBytes } from '@kvstore/std';
 import { REVISION_BYTES } from '../history-keys.ts';
@@ -28,9 +32,8 @@ export class LevelMetadata {
   readonly all: readonly Segments[];
   /**
    * The segments that take part in merges, by level. Excludes segments that hold only change
-   * records (entries of the change log). Those segments need no merging: each change record is
-   * written once and never updated, so no other segment has the same key, even if the key ranges
-   * overlap.
+   * records. Those segments need no merging: each change record is written once and never updated,
+   * so no other segment has the same key, even if the key ranges overlap.
    */
   readonly mergeable: readonly Segments[];
   readonly #keyRules: KeyRules;
@@ -127,8 +130,7 @@ export class LevelMetadata {
   /** Whether the segments can be stored in `level` as they are. */
   canMoveUnchanged(level: number, segments: Segments): boolean {
     if (this.overlappingSegments(level, segments).length > 0) return false;
-    // In every level but 0, change records must be in segments of their own, and only a merge
-    // separates them.
+    // Only a merge separates change records from other keys, as the deeper levels require.
     if (segments.some((segment) => endsWithChanges(segment, this.#keyRules))) return false;
     // The segments must not overlap each other either. Only level 0 allows that.
     const ranges = segments.map((segment) => this.#stemRangeOf([segment]));

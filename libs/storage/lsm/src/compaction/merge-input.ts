@@ -33,7 +33,10 @@ import { REFERENCE_BYTES } from '../segment/value-reference.ts';
 import { corruptionOf, verifiedBytes } from '../segment/verified-bytes.ts';
 import { KEY_BYTES_MAX } from '../stored.ts';
 
-/** The code of an entry that has the same key as the one before. */
+/**
+ * The code of an entry whose key a newer run also has. Only `MergeTree` assigns it, because no key
+ * repeats within a run.
+ */
 export const DUPLICATE = 0;
 /** The code of an exhausted run. */
 export const END = 0x3fff_ffff;
@@ -78,6 +81,10 @@ export class MergeInput implements PlacedEntry {
   #segmentNumber = 0;
   /** Number of the block that is opened next. */
   #nextBlock = 0;
+  /**
+   * The offset of the next entry in the block. While no block is open, this and `#restartsAt` are
+   * both 0, which `next` takes for the end of a block. `#readVarint` also leaves its end here.
+   */
   #nextEntryAt = 0;
   /**
    * The offset in the block at which the entries end and the trailer begins. The trailer (restart

@@ -4,9 +4,10 @@ import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentOptions } from '../segment/segment-writer.ts';
 
 /**
- * Merges runs into one segment. A compaction is split by key range into parts. Each part is a
- * sequence of such tasks, each of which begins where the one before has ended. So a flush that
- * needs the worker thread waits for one task at most, not for the whole compaction.
+ * Merges runs until one new segment is full. Large values go into a value file next to it. A
+ * compaction is split by key range into parts. Each part is a sequence of such tasks, each of which
+ * begins where the one before has ended. So a flush that needs the worker thread waits for one task
+ * at most, not for the whole compaction.
  */
 export interface MergeTask {
   /**
@@ -32,7 +33,7 @@ export interface MergeTask {
    * A segment is also closed before the first change record (an entry of the change log, see
    * `HistoryRules`), so that these records get segments of their own. New change records always
    * sort after older ones. So such segments never need merging, and can be dropped unread once
-   * their records are below the watermark.
+   * their records are below `watermark`, the oldest readable revision.
    */
   readonly segmentBytes: number;
   /**

@@ -11,11 +11,12 @@
  *        2: d        3: c
  *     4: b  5: d  6: c  7: a
  *
- * To avoid comparing the same prefixes again and again, a match compares offset-value codes (see
- * `merge-input.ts`). A code describes a key relative to an earlier key: the length of their shared
- * prefix, and the next byte. For example, relative to "cab", the key "cat" is (2, "t"), packed into
- * one number. If two codes are relative to the same key, the lower code sorts first. If several
- * runs have the same key, the newest run wins, and the others get the code `DUPLICATE`.
+ * To avoid comparing the same prefixes again and again, a match first compares offset-value codes
+ * (see `merge-input.ts`). A code describes a key relative to an earlier key: the length of their
+ * shared prefix, and the next byte. For example, relative to "cab", the key "cat" is (2, "t"),
+ * packed into one number. If two codes are relative to the same key, the lower code sorts first.
+ * Only equal codes need a comparison of the keys' remaining bytes. If several runs have the same
+ * key, the newest run wins, and the others get the code `DUPLICATE`.
  *
  * Invariant: the code of a stored loser is relative to the key that beat it.
  */

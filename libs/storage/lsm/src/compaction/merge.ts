@@ -4,7 +4,9 @@
  * per small entry, and values are copied without being decoded.
  *
  * Large values are kept outside the segments, in value files, so a merge may also write one of
- * those. When either output is full, the merge stops, and returns the key for the next task.
+ * those. The merge stops early, and returns the key for the next task, in two cases:
+ *   - The segment or the value file is full.
+ *   - The records of the change log begin. They get segments of their own.
  */
 import { assert } from '@kvstore/std';
 import { filterPrefixLengthOf } from '../key-rules.ts';
@@ -51,8 +53,8 @@ export interface MergedRuns {
 }
 
 /**
- * Writes the entries that are still needed, in key order, until the task's range ends or the output
- * is full. Throws `SegmentError` if an input is damaged; the output must then be discarded.
+ * Writes the entries that are still needed, in key order. Throws `SegmentError` if an input is
+ * damaged; the output must then be discarded.
  */
 export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: SegmentSinks): MergedRuns {
   assert(sources.runs.length === task.runs.length, 'every run must have its sources');
@@ -96,8 +98,7 @@ export function mergeRuns(task: MergeTask, sources: MergeSources, sinks: Segment
     const verdict = historyFilter.classifyEntry(winner, sharedWithPrevious);
     if (verdict === 'keep') {
       const { key, keyLength } = winner;
-      // Change-log records get segments of their own, so the current segment ends before the first
-      // one. `changes.begins` is the first byte of their keys.
+      // `changes.begins` is the first byte of the keys of change-log records.
       const isChange = key[0] === task.keys.history?.changes.begins;
       const beginsChangeLog = isChange && !wasLastAChange;
       if (isOutputFull || (beginsChangeLog && !isOutputEmpty)) {

@@ -7,6 +7,9 @@
  * into use, and so on. So data moves only downwards, and neighbouring levels differ in size by a
  * constant factor.
  *
+ * When no level is too large, compactions clean up: they remove garbage or encrypt files, often
+ * within one level. `pickCompaction` lists all reasons.
+ *
  * Terms
  *   - version: a key's value at one revision.
  *   - change: a record of the change log. In levels 1 to 6, changes have their own segments.
@@ -61,14 +64,17 @@ export interface Compaction {
   readonly to: number;
   /** The input segments from level `from`, in that level's order. */
   readonly upper: Segments;
-  /** The input segments from level `to`. */
+  /** The input segments from level `to`. Empty if `from` equals `to`. */
   readonly lower: Segments;
   /**
    * True if no deeper level has keys of these segments, so that a merge may drop tombstones. False
    * is always safe.
    */
   readonly isLowest: boolean;
-  /** "Worn" value files: those that are mostly garbage. A merge copies their live values to a new file. */
+  /**
+   * The value files whose live values a merge copies to a new file: those that are mostly garbage
+   * ("worn"), small ones to combine, and unencrypted ones to encrypt.
+   */
   readonly worn: Segments;
   /**
    * How pressing the compaction is. 1 means that its level has just reached the size at which a
@@ -141,7 +147,7 @@ export function pickCompaction(state: PickerState, config: LsmConfig): Compactio
  * upgrade. While any remain, writes are never stopped.
  */
 export function writeLimit(levelZero: Segments, { levelZeroSegments }: LsmConfig): WriteLimit {
-  const currentFormatCount = levelZero.filter(hasHistoryMetadata).length;
+  const currentFormatCount = levelZero.filter(isCurrentFormat).length;
   if (currentFormatCount < SLOWED_AT * levelZeroSegments) return 'free';
   if (currentFormatCount < STOPPED_AT * levelZeroSegments) return 'slowed';
   const hasFormat1Segments = currentFormatCount < levelZero.length;
@@ -173,11 +179,14 @@ function mostUrgent(compactions: readonly (Choice | undefined)[]): Choice | unde
   return chosen;
 }
 
-/** Picks level 0 if it has too many segments, or is large compared with the deeper levels. */
+/**
+ * Picks level 0 if it has too many segments, or is large compared with the deeper levels. Segments
+ * of format 1 do not count as too many, but are merged at low urgency.
+ */
 function pickLevelZero(levels: LevelMetadata, config: LsmConfig): Choice | undefined {
   const segments = levels.all[0] ?? [];
   if (segments.length === 0) return undefined;
-  const currentFormatCount = segments.filter(hasHistoryMetadata).length;
+  const currentFormatCount = segments.filter(isCurrentFormat).length;
   const deeperBytes = levels.mergeBytesOf(levels.all.slice(1).flat());
   const isLarge = levels.mergeBytesOf(segments) >= LEVEL_ZERO_SHARE * deeperBytes;
   const urgency = Math.max(currentFormatCount / config.levelZeroSegments, isLarge ? 1 : 0);
@@ -277,11 +286,12 @@ function planMoveOrMerge(
   urgency: number,
   config: LsmConfig,
 ): Choice {
-  if (upper.every(hasHistoryMetadata) && levels.canMoveUnchanged(to, upper)) {
+  if (upper.every(isCurrentFormat) && levels.canMoveUnchanged(to, upper)) {
     return { kind: 'move', from, to, upper, lower: [], isLowest: false, urgency };
   }
   const overlapped = levels.overlappingSegments(to, upper);
   const isLowest = levels.isLowest(to, [...upper, ...overlapped]);
+  // A merge from level 0 adds changes, so it also takes in a small segment of earlier changes.
   const lower =
     from === 0 ? [...overlapped, ...smallChangeSegment(levels, to, config)] : overlapped;
   return { kind: 'merge', from, to, upper, lower, isLowest, urgency };
@@ -415,8 +425,8 @@ function levelRatioOf({ levelSizeMultiplier }: LsmConfig): number {
   return Math.min(LEVEL_RATIO_MAX, levelSizeMultiplier);
 }
 
-/** Returns false for a segment of format 1, whose metadata does not say how much history it holds. */
-function hasHistoryMetadata({ formatVersion }: SegmentMetadata): boolean {
+/** Returns false for a segment of format 1. */
+function isCurrentFormat({ formatVersion }: SegmentMetadata): boolean {
   return formatVersion >= 2;
 }
 

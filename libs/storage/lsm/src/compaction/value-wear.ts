@@ -3,19 +3,21 @@
  * that is no longer needed stays in it as garbage. A file that is mostly garbage is called worn.
  * Compaction frees that space by copying the live values to a new file.
  *
- * This module finds the worn files. The metadata of segments lists their references, so no file is
- * read. Value files have `SegmentMetadata` too, with the pseudo-level `VALUE_LEVEL`.
+ * This module finds the files to rewrite: the worn ones, and small ones that are worth combining.
+ * The metadata of segments lists their references, so no file is read. Value files have
+ * `SegmentMetadata` too, with the pseudo-level `VALUE_LEVEL`. Their list of references (`values`)
+ * has one element, which describes the file itself.
  *
- * Invariant: a value file is removed by the same commit that removes the last segment that refers to
- * it.
+ * Invariant: a value file is removed by the same commit that removes the last segment that refers
+ * to it.
  */
 import { type SegmentMetadata, VALUE_LEVEL } from '../segment/segment-metadata.ts';
 
 type Segments = readonly SegmentMetadata[];
 
 /**
- * A value file is worn if less than this fraction is live. The next merge that meets its values
- * copies them to a new file.
+ * A value file is worn if less than this fraction is live. A merge that meets its values copies
+ * them to a new file, within the limit below.
  */
 const WORN_SHARE = 0.5;
 /**
@@ -44,10 +46,7 @@ export function referencedBytes(segments: Iterable<SegmentMetadata>): ReadonlyMa
   return sums;
 }
 
-/**
- * The total size of the values in a value file, live or not. A value file's `values` has one
- * element, which describes the file itself.
- */
+/** The total size of the values in a value file, live or not. */
 export function valueBytesOf(file: SegmentMetadata): number {
   return file.values[0]?.bytes ?? 0;
 }

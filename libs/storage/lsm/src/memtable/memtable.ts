@@ -9,7 +9,8 @@
  *      memory.
  *
  * Each version of a user key is a node of its own. The versions are adjacent, newest first, and
- * share a "filter prefix": the leading bytes that Bloom filters cover.
+ * share a "filter prefix": the leading bytes that Bloom filters cover. Below, "key" means the whole
+ * key of a node, including its version.
  *
  * Nodes live in one arena (a list of memory chunks), and values in another. An address names a
  * chunk and a 32-bit word in it: `chunk << CHUNK_WORDS_LOG2 | word`. In this file, a `node` is such
@@ -29,8 +30,11 @@
  *     (counters, change records) are inserted in constant time. A key's first byte selects one of
  *     16 fingers.
  *   - A hash index finds the first node of each filter prefix, and a new version is inserted right
- *     before it. That needs no search if the new node has one or two levels, as 15 of 16 do.
- *   - Each version links to the oldest one, so a scan can skip them all in one step.
+ *     before it. That needs no search if the new node has one or two levels, as 15 of 16 do. The
+ *     index omits keys without a filter prefix (length 0), and prefixes with too many hash
+ *     collisions. Those are searched for.
+ *   - Each version links to the oldest one, so a scan can skip them all in one step. An even older
+ *     version may be inserted later, so the scan still checks the next node.
  */
 import { assert, SeededRandom } from '@kvstore/std';
 import type { CursorEntry } from '../cursor-entry.ts';
@@ -164,7 +168,7 @@ export class Memtable implements Layer {
 
   find(key: Uint8Array): Stored | undefined {
     this.#setSearchKey(key);
-    const node = this.#firstAtOrAfter(this.#measureFilterPrefix(key));
+    const node = this.#seekByHashIndex(this.#measureFilterPrefix(key));
     return node !== END && this.#compareSearchKeyTo(node) === 0 ? this.valueOf(node) : undefined;
   }
 
@@ -178,7 +182,7 @@ export class Memtable implements Layer {
    */
   first(from: Uint8Array, prefixLength: number, filterPrefixLen: number): Stored | undefined {
     this.#setSearchKey(from);
-    const node = this.#firstAtOrAfter(filterPrefixLen);
+    const node = this.#seekByHashIndex(filterPrefixLen);
     return node !== END && this.#sharesSearchPrefix(node, prefixLength)
       ? this.valueOf(node)
       : undefined;
@@ -200,7 +204,10 @@ export class Memtable implements Layer {
     );
   }
 
-  /** The first node, or 0. Cursors and the segment writer use it with `nextOf` and `previousOf`. */
+  /**
+   * The first node, or `END` (0). Cursors and the segment writer use it with `nextOf` and
+   * `previousOf`.
+   */
   firstNode(): number {
     return this.#nextOnLevel(HEAD, 0);
   }
@@ -259,7 +266,7 @@ export class Memtable implements Layer {
    * length of that key's filter prefix, or 0 to bypass the hash index. With the index, the result
    * may be `END` if no node has that prefix.
    */
-  #firstAtOrAfter(filterPrefixLen: number): number {
+  #seekByHashIndex(filterPrefixLen: number): number {
     if (filterPrefixLen === 0) return this.#seekAtOrAfter();
     const first = this.#firstOfPrefix(this.#hashOfSearchPrefix(filterPrefixLen), filterPrefixLen);
     // The hash index leaves out a prefix that has too many collisions. From then on the index is

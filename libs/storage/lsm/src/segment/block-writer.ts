@@ -1,5 +1,5 @@
 /**
- * Builds one sorted block (LevelDB's table format, without its compression):
+ * Builds sorted blocks, one after another (LevelDB's table format, without its compression):
  *
  *   entry*    varint shared, varint unshared, varint value length + 1 (0: tombstone), key, value
  *   restart*  u32 offset of every 16th entry, whose key is written whole

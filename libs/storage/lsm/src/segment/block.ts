@@ -9,8 +9,12 @@
  * block cannot cause a long walk.
  *
  * Searches compare keys in place. While scanning from a restart, they track only how many bytes the
- * target shares with the previous entry, and assemble no key. Cursors assemble only the keys of the
- * entries on which they stop.
+ * target shares with the previous entry, and assemble no key. Ascending cursors assemble only the
+ * keys of the entries on which they stop. A descending cursor has to assemble every key from the
+ * preceding restart on, and skips nothing.
+ *
+ * To avoid an object per entry, the block holds one "decoded entry" in its own fields. `#seek` and
+ * `#skipPrefix` return only an offset, and leave the entry that they found in those fields.
  */
 import { DecodeError } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
@@ -24,8 +28,8 @@ import { readReference, REFERENCE_BYTES } from './value-reference.ts';
 /** The offset that means "no such entry". */
 const NO_ENTRY = -1;
 /**
- * A cursor can skip all entries with a given key prefix, such as the remaining versions of a key.
- * It skips this many one by one, and then jumps ahead by restarts.
+ * An ascending cursor can skip all entries with a given key prefix, such as the remaining versions
+ * of a key. It skips this many one by one, and then jumps ahead by restarts.
  */
 const LINEAR_SKIPS_MAX = 2;
 /**
@@ -331,8 +335,8 @@ export class Block {
   }
 
   /**
-   * Decodes the entry at `offset` into this block's fields, which avoids an object per entry. An
-   * entry has three varints, followed by the key's suffix and the value:
+   * Decodes the entry at `offset` into this block's fields. An entry has three varints, followed by
+   * the key's suffix and the value:
    *   - the shared key length
    *   - the suffix length, plus `SEPARATED_FLAG` if the value is a reference
    *   - the value length plus 1, or 0 for a tombstone

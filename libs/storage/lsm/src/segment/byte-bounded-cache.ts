@@ -6,7 +6,8 @@
  *
  * A long scan reads many blocks only once, and would push the useful entries out. So entries that
  * are added within `withTransientEntries` have a small limit of their own, and are evicted in FIFO
- * order. A hit outside of `withTransientEntries` promotes such an entry to a regular entry.
+ * order to meet it. They count toward the cache's total limit too, and are in its queue like any
+ * other entry. A hit outside of `withTransientEntries` promotes such an entry to a regular entry.
  */
 
 /** Memory for the objects of an entry, besides its bytes. */
@@ -94,7 +95,10 @@ export class ByteBoundedCache<Value> {
     return entry.value;
   }
 
-  /** Stores `value`, unless it is larger than the whole cache. The key must not be in the cache. */
+  /**
+   * Stores `value`, unless it is larger than the whole cache, or would be transient and exceeds
+   * `TRANSIENT_ENTRY_BYTES_MAX`. The key must not be in the cache.
+   */
   add(key: number, value: Value, byteLength: number): void {
     const bytes = byteLength + ENTRY_OVERHEAD_BYTES;
     const isTransient = this.#isInTransientRead;

@@ -22,8 +22,8 @@ import {
 
 /**
  * Format 1 is from the first release. Format 2 stores its blocks in one SQLite blob instead of in
- * table rows, and adds compression and statistics about history. Format 2 is written from feature
- * level 5 on (`KeyRules`).
+ * table rows, and adds compression, value files and statistics about history. Format 2 is written
+ * from feature level 5 on (`KeyRules`).
  */
 export type SegmentFormat = 1 | 2;
 export const SEGMENT_FORMAT_VERSION = 2 satisfies SegmentFormat;
@@ -77,6 +77,7 @@ export interface SegmentProperties {
   readonly values: readonly ValueFileUsage[];
 }
 
+/** The manifest's record of a segment: the properties, plus facts about the file as a whole. */
 export interface SegmentMetadata extends SegmentProperties {
   /** File name in the directory of segments. */
   readonly file: string;
@@ -144,11 +145,11 @@ export function decodeProperties(bytes: Uint8Array): SegmentProperties {
 }
 
 function decodeValueFileUsages(reader: ByteReader): readonly ValueFileUsage[] {
-  const shares: ValueFileUsage[] = [];
+  const usages: ValueFileUsage[] = [];
   for (let left = reader.u32(); left > 0; left--) {
-    shares.push({ file: reader.u32(), bytes: reader.u64() });
+    usages.push({ file: reader.u32(), bytes: reader.u64() });
   }
-  return shares;
+  return usages;
 }
 
 /** Throws `DecodeError` if the compression is unknown or not supported by this format. */

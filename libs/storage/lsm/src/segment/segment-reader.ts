@@ -29,8 +29,8 @@ import type { ValueFiles } from './value-files.ts';
 import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 
 /**
- * A block's cache key is `segment id * BLOCKS_MAX + block number`. Within these limits, the keys
- * are unique safe integers.
+ * All segments share the caches. A block's cache key is `segment id * BLOCKS_MAX + block number`.
+ * Within these limits, the keys are unique safe integers.
  */
 const BLOCKS_MAX = 2 ** 22;
 const SEGMENTS_MAX = 2 ** 31;
@@ -41,11 +41,14 @@ const scratchEntry = new CursorEntry();
 
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
-  /** The block indexes, by segment id. A value file uses the smaller `BlockSeparators`. */
+  /**
+   * Index and filter, by segment id. A value file is asked only for keys that it has, so the
+   * smaller `BlockSeparators` are enough for it.
+   */
   readonly indexes: ByteBoundedCache<SegmentIndex | BlockSeparators>;
   /**
-   * The readers of the open value files, by id. Each reader registers itself with `opened`, and
-   * unregisters with `closed`.
+   * The readers of the open value files, by id. Such a reader registers itself with `opened`. Every
+   * reader calls `closed`.
    */
   readonly values: ValueFiles;
 }

@@ -60,7 +60,7 @@ export interface SegmentStore {
    * the current task or the next write, because something is waiting for it.
    */
   skipPauses(): void;
-  /** Cancels the current merge, if any. Its tasks reject soon. */
+  /** Cancels the merge tasks of the current compaction, if any. Their promises reject soon. */
   abandonMerge(): void;
   /** Opens a segment. Rejects with `SegmentError` if it is missing or has the wrong size. */
   open(segment: SegmentMetadata): Promise<SegmentSource>;

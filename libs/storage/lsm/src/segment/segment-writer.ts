@@ -1,6 +1,10 @@
 /**
- * Converts sorted entries into the parts of a segment: blocks, block index, filter, properties.
- * The writer is pure and synchronous, and runs in a worker thread.
+ * Converts sorted entries into the parts of a segment: blocks, block index, filter, properties. The
+ * writer is pure and synchronous, and runs in a worker thread.
+ *
+ * Large values are kept in value files, and the segment holds only a reference (`isSeparated`). The
+ * caller separates them beforehand. A value file has the format of a segment, with the level
+ * `VALUE_LEVEL`, and is also written by this class.
  *
  * Each version of a user's key is a separate entry, whose stored key ends with the revision. The
  * versions of a key are adjacent, newest first. This matters in two places:
@@ -40,6 +44,10 @@ export interface ValueOptions {
   readonly compression: Compression;
 }
 
+/**
+ * `history`, `values` and `mayEncrypt` are read by the code around the writer, not by the writer
+ * itself.
+ */
 export interface SegmentOptions {
   readonly formatVersion: SegmentFormat;
   /** Format 1 has only `none`. */
@@ -101,6 +109,7 @@ export class SegmentWriter {
    */
   #sharedWithLastFilterPrefix = 0;
 
+  /** `history` is `options.history`, the rules of a merge, or undefined for a value file. */
   constructor(options: SegmentOptions, history: HistoryRules | undefined, sink: SegmentSink) {
     this.#options = options;
     this.#historyRules = options.formatVersion >= 2 ? history : undefined;
@@ -194,9 +203,8 @@ export class SegmentWriter {
   }
 
   /**
-   * Large values are kept in value files, and the segment holds only a reference (`isSeparated`).
-   * Adds the size of such a value to its file's total, and returns that size. Returns 0 for a value
-   * within the segment. This class also writes the value files, where every value counts.
+   * Adds the size of a separated value to its value file's total, and returns that size. Returns 0
+   * for a value within the segment. When a value file itself is written, every value counts.
    */
   #countValueFileBytes(entry: PlacedEntry): number {
     const isValueFile = this.#options.level === VALUE_LEVEL;

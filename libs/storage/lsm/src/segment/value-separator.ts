@@ -55,7 +55,8 @@ export class ValueSeparator {
 
   /**
    * Returns the entry to store in the segment, valid until the next call. Keys must ascend.
-   * `isOlder`: there is a newer version of the same key.
+   * `isOlder`: there is a newer version of the same key. Such a value also stays in the segment if
+   * it is small, but has a threshold of its own.
    */
   separate(entry: PlacedEntry, isOlder: boolean): PlacedEntry {
     const values = this.#valueOptions;

@@ -4,7 +4,7 @@
  *
  * Data that cannot be trusted is fenced, and then replaced. A copy of the untrusted data is set
  * aside for the operator to examine. If data is set aside several times between `fence` and
- * `unfence`, only the first copy is kept.
+ * `unfence`, only the first copy is kept. Copies from earlier fences are deleted by `unfence`.
  */
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';

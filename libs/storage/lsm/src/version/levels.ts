@@ -1,5 +1,5 @@
 /**
- * The live segments by level, as one immutable value.
+ * The live segments by level, as one immutable value, and a cursor over one of the deeper levels.
  *
  * Invariants
  *   1. Level 0 is ordered from the newest segment to the oldest. Its segments may overlap.

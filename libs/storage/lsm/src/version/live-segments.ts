@@ -2,6 +2,9 @@
  * The durable part of the engine: the state of the manifest, the readers of its segments, and the
  * compactions that keep them few and small.
  *
+ * A user of the files, such as a snapshot, holds them. A segment that a compaction has replaced is
+ * retired: the manifest no longer lists it, but its file stays until the last hold ends.
+ *
  * Invariants
  *   1. `levels` has exactly the segments of `state`, with the same metadata.
  *   2. A file is removed only when the manifest no longer lists it and nothing holds it.
@@ -149,8 +152,8 @@ export class LiveSegments {
   }
 
   /**
-   * Starts compacting. Must be called once, after `watermark` was set. The empty edit only computes
-   * the write limit and wakes the compactor.
+   * Starts compacting, if the manifest's format allows that. Must be called once, after `watermark`
+   * was set. The empty edit only computes the write limit and wakes the compactor.
    */
   start(): void {
     this.#applyChange({ removed: [], added: [] }, new Set(), []);

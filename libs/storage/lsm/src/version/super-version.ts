@@ -79,7 +79,8 @@ export class SuperVersion {
    * `from`. The search stops at the newest layer with a match. That is correct only if newer keys
    * sort first within the prefix, as the versions of a user key do.
    *
-   * `bloomBytes` is how many leading bytes of `from` the Bloom filters cover, or 0.
+   * `bloomBytes` is how many leading bytes of `from` the Bloom filters cover, or 0. Memtables have
+   * no filter, but index their keys by the same bytes.
    */
   newest(from: Uint8Array, prefixLength: number, bloomBytes: number): Stored | undefined {
     // A match may have only `prefixLength` bytes in common with `from`. A filter that covers more
