@@ -1,6 +1,7 @@
 /**
  * Dispatches the subcommands of `kvstore cluster`. Errors that a person can correct are one line
- * and exit code 1; anything else is a bug and shows its stack.
+ * and exit code 1; anything else is a bug and shows its stack. `wait` has further exit codes for
+ * its outcomes.
  *
  * The command `run` makes this process the supervisor, the parent of a local cluster's processes.
  * Most others ask a running supervisor through its control socket, or call a gateway's admin API.
@@ -351,6 +352,8 @@ async function runInForeground(command: RunCommand, env: Environment): Promise<n
   };
   const configured = await withConfigFile(options, env);
   if (configured.notice !== undefined) notice(configured.notice);
+  // `withConfigFile` also turns TLS on if the data directory has certificates from an earlier
+  // start.
   if (configured.options.hasClusterTls && !options.hasClusterTls) {
     notice(`this cluster uses TLS because it was once started with --tls: ${HOW_TO_DISABLE_TLS}`);
   }

@@ -1,6 +1,6 @@
 /**
- * The command line of `kvstore cluster` and `npm run cluster`: flags override `KVSTORE_` variables,
- * which override defaults.
+ * The command line of `kvstore cluster` and `npm run cluster`. A few flags also have a `KVSTORE_`
+ * variable (`VARIABLES`): the flag overrides the variable, which overrides the default.
  *
  * Nothing is ignored silently: an invalid value is an error, and so is an unknown flag or command,
  * for which the closest match is suggested. Variables that this command does not use are passed to
@@ -41,6 +41,10 @@ export function defaultLayout(env: Environment): Layout {
   return isCalledByKvstore(env) ? 'nodes' : 'services';
 }
 
+/**
+ * This file fills in `host` and the fields that have a flag. The others, such as `backups`,
+ * `authTokenFile` and `tls`, are added later from the configuration of the processes.
+ */
 export interface ClusterOptions {
   /** An absolute path. */
   readonly dataDir: string;

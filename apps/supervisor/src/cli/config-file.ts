@@ -1,8 +1,10 @@
 /**
  * Reads the settings from `kvstore.yaml` that `kvstore cluster` itself needs: the listen address,
  * the backup destination, the master key, and three settings of the gateways (token, certificate
- * and etcd port). The file's `data_dir` applies only to a standalone node. A cluster's data
- * directory comes from `--data-dir` or KVSTORE_DATA_DIR.
+ * and etcd port). Environment variables override the file.
+ *
+ * The file's `data_dir` applies only to a standalone node. A cluster's data directory comes from
+ * `--data-dir` or KVSTORE_DATA_DIR.
  */
 import { resolve } from 'node:path';
 import {
@@ -36,7 +38,7 @@ const VARIABLES_TO_READ = [
   TOKEN_VARIABLE,
   ...TLS_VARIABLE_SUFFIXES.map((name) => `KVSTORE_TLS_${name}`),
 ];
-const KEY_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
+const ENCRYPTION_VARIABLES = /^KVSTORE_(ENCRYPTION_|OUTBOUND_|BACKUP_KEY(_FILE)?$)/;
 const BACKUP_VARIABLES = ['KVSTORE_BACKUP_TYPE', 'KVSTORE_BACKUP_FOLDER', 'KVSTORE_BACKUP_BUCKET'];
 
 /**
@@ -75,6 +77,7 @@ export async function withConfigFile(
         // Whether to start a separate backup process. Without NATS, one of the nodes runs the
         // backup service itself.
         backups: hasDestination && options.nats > 0,
+        // If the variable is set, `options` already holds its value.
         ...(!environment['KVSTORE_HOST'] && { host }),
         ...(authTokenFile !== undefined && { authTokenFile: resolve(authTokenFile) }),
         ...tlsOf(outcome.config, environment, hasClusterTls),
@@ -89,7 +92,9 @@ export async function withConfigFile(
 
 /**
  * Selects the environment variables that `loadConfig` may see: those that locate the file, and
- * those for the gateway settings and keys. A key file in `options` overrides its variable.
+ * those for the gateway settings and keys. The variables for the host and the backup destination
+ * are left out, because `withConfigFile` checks them itself. A key file in `options` overrides its
+ * variable.
  */
 function variablesForLoader(
   options: ClusterOptions,
@@ -97,7 +102,7 @@ function variablesForLoader(
 ): Record<string, string | undefined> {
   const names = [
     ...VARIABLES_TO_READ,
-    ...Object.keys(environment).filter((name) => KEY_VARIABLES.test(name)),
+    ...Object.keys(environment).filter((name) => ENCRYPTION_VARIABLES.test(name)),
   ];
   const env = Object.fromEntries(names.map((name) => [name, environment[name]]));
   env['KVSTORE_ENCRYPTION_KEY_FILE'] =

@@ -15,8 +15,8 @@ import { CommandError } from '../command-error.ts';
 import type { Build } from '../kept-build/copy-build.ts';
 
 /**
- * The requests whose only argument is a name. An addition takes two requests: `add-node` or
- * `add-gateway` begins it, and it is pending until `node-added` or `gateway-added` completes it.
+ * The requests whose only argument is a required name. `node-added` and `gateway-added` complete an
+ * addition, which is pending from its `add-node` or `add-gateway` request until then.
  */
 const KINDS_WITH_NAME = [
   'start',

@@ -2,11 +2,14 @@
  * Assigns ports to processes. Each kind of port has a base, such as `--http-port`, from which the
  * ports count up. A base of 0 gives every process a free port instead.
  *
- *   gateway i                    http, grpc, etcd, metrics: base + i − 1
+ *   gateway i                    http, grpc, etcd: base + i − 1
+ *   all gateways                 metrics: from the base on, without gaps
  *   consensus, storage, backup   metrics: the ports after those of the gateways
  *   nats i                       base + i − 1; its route port to other servers is 2000 higher
  *
- * In the layout `nodes`, a replacement has the ports of the node that it has replaced.
+ * In the layout `nodes`, each node is one process, and counts as a gateway here. Without NATS, it
+ * also gets a free port for links. A replacement starts on ports of its own, and takes over those
+ * of the replaced node when that node is removed.
  *
  * A node or gateway that is added later gets the next free metrics ports, and keeps them until the
  * supervisor restarts.

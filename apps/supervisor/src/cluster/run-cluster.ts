@@ -2,6 +2,9 @@
  * Runs a cluster in the foreground: locks the data directory, plans, spawns all processes, reports
  * when it is ready, and stops gracefully on SIGINT, SIGTERM or SIGHUP. A second signal kills the
  * processes.
+ *
+ * While the cluster runs, this process also serves other `kvstore cluster` commands on a control
+ * socket. They start and stop processes, add and remove nodes and gateways, and upgrade.
  */
 import { assertNever, crash } from '@kvstore/std';
 import { relative } from 'node:path';

@@ -1,12 +1,18 @@
 /**
  * Changes a running cluster on request: starts and stops processes, adds and removes nodes and
  * gateways. This class manages only processes, ports, passwords and directories. The "member list"
- * here is the supervisor's own record of which nodes to run. Raft membership is decided by the
- * cluster itself, which `member-commands.ts` asks through a gateway.
+ * here is the supervisor's own record of which nodes and gateways to run. Raft membership is
+ * decided by the cluster itself, which `member-commands.ts` asks through a gateway.
+ *
+ * In the layout `services`, a node is a consensus and a storage process, and gateways are added
+ * separately. In the layout `nodes`, a node is one process that includes its gateway. Each process
+ * has its own NATS user, so every addition or removal makes the nats-servers reload their
+ * configuration.
  *
  * An `add` without a name takes the next unused number. If that command is interrupted and run
- * again, it must not add a second node or gateway. So the number is saved as "pending", and is
- * reused until `markNodeAdded` or `markGatewayAdded` reports that the addition is complete.
+ * again, it must not add a second node or gateway. So the number is saved as "pending" (the field
+ * `begun`), and is reused until `markNodeAdded` or `markGatewayAdded` reports that the addition is
+ * complete.
  *
  * Invariant: a node is on the member list before its first process runs. Its directory is moved
  * aside only after all its processes have exited and the node is off the list.
@@ -57,7 +63,7 @@ const RELOAD_POLL_MS = 20;
 export class RunningCluster {
   readonly supervisor: Supervisor;
   #topology: TopologyInput;
-  /** One change of nodes at a time: each rewrites the same files. */
+  /** One change at a time: each rewrites the same files. */
   #changeQueueTail: Promise<unknown> = Promise.resolve();
   /** Gateways removed since the start, so that a retried removal succeeds. */
   readonly #removedGateways = new Set<number>();
@@ -241,7 +247,8 @@ export class RunningCluster {
 
   async #removeNode(name: string): Promise<string> {
     const { members, directory, ports, options } = this.#topology;
-    // An interrupted removal may have left only the last two steps to do.
+    // An interrupted removal may have left only the NATS reload and the move of the directory to
+    // do.
     if (!this.#isOnlyDirectoryLeft(name)) {
       const number = this.#requireMember(name);
       const remaining = withoutMember(members, number);

@@ -1,6 +1,15 @@
 /**
  * The processes of a cluster as data: what each is called, where it listens, which environment and
- * arguments it gets. The member node-i consists of the processes consensus-i and storage-i.
+ * arguments it gets. There are two layouts:
+ *   - `services`: the member node-i consists of the processes consensus-i and storage-i. Gateways
+ *     are separate processes.
+ *   - `nodes`: node-i is one process, which also hosts gateway-i. Its ports are those of that
+ *     gateway, so `ports.gateways` lists the nodes, and `ports.consensus` and `ports.storage` are
+ *     empty.
+ *
+ * TLS has two sources. `options.tls` holds the user's settings for the public ports. `clusterTls`
+ * generates certificates for the traffic between processes, and for the public ports where the user
+ * has set none.
  */
 import {
   type BusIdentity,
@@ -304,6 +313,7 @@ function servicePlan(
       ...(options.encryptionKeyFile !== undefined && {
         KVSTORE_ENCRYPTION_KEY_FILE: options.encryptionKeyFile,
       }),
+      // A process that runs consensus overrides this list in `own` (see `initialCluster`).
       KVSTORE_INITIAL_CLUSTER: members.numbers.map(nodeName).join(','),
       ...(ports.nats.length > 0 && {
         KVSTORE_NATS_URL: ports.nats.map(({ client }) => natsUrl(client)).join(','),

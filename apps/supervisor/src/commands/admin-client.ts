@@ -19,7 +19,7 @@ interface Problem {
   readonly reason?: string;
 }
 
-/** A request that the cluster refused. */
+/** A request that the cluster refused, or that no gateway answered. */
 export class RefusedRequestError extends CommandError {
   readonly code: string;
   /** A machine-readable reason, where the code is not specific enough. */

@@ -33,8 +33,8 @@ interface Identity extends Adopted {
 }
 
 /**
- * Resolves with instructions for the next steps. Rejects with `CommandError`, and has then changed
- * nothing.
+ * Resolves with instructions for the next steps. After a rejection with `CommandError`, the
+ * standalone node can still serve its data.
  */
 export async function adoptNode(dataDir: string): Promise<string> {
   const standaloneDir = join(dataDir, STANDALONE_FOLDER);

@@ -12,6 +12,9 @@
  * `replace` adds a node under a new name, then removes the lost node. The supervisor remembers the
  * new name until the lost node is gone. In the layout `nodes`, the new node then restarts on the
  * lost node's ports.
+ *
+ * The other commands here talk only to the cluster: they transfer leadership, set a priority, and
+ * list the members.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { describeMemberFaults, type HeldBack, STORAGES_BEHIND } from '@kvstore/contract';
@@ -27,8 +30,9 @@ import type { GatewayEntry } from '../files/cluster-file.ts';
 export interface MemberCommands {
   readonly admin: AdminClient;
   /**
-   * Spawns a node's processes, and resolves with its name. `replaces` names the node that it will
-   * replace, if any. Without `name`, an interrupted addition with the same `replaces` is resumed.
+   * Asks the supervisor to spawn a node's processes, and resolves with its name. `replaces` names
+   * the node that it will replace, if any. Without `name`, an interrupted addition with the same
+   * `replaces` is resumed.
    */
   addNode(name: string | undefined, replaces: string | undefined): Promise<string>;
   /** Notifies the supervisor that an added node has become a voter. */
@@ -50,7 +54,10 @@ const POLL_MS = 100;
  * second, and an election is even faster.
  */
 const TRANSIENT_RETRY_MS = 30_000;
-/** How long to wait for a learner's log to advance, or for storages to flush. */
+/**
+ * How long to wait for the log of a new member (a learner) to advance. Also how long to retry a
+ * request that is refused until the storages have flushed.
+ */
 const STALL_MS_MAX = 120_000;
 
 export async function addMember(

@@ -3,8 +3,9 @@
  * Followers come first, the leader hands over before its turn, and gateways come last. An
  * interrupted upgrade can be run again.
  *
- * Invariant: a ready process is stopped only if all members and gateways are ready, and `member
- * can-stop` allows it. So the upgrade never breaks the majority.
+ * Invariant: a ready process is stopped only if all members and gateways are ready. With three or
+ * more voters, `member can-stop` must also allow stopping a member, so the upgrade never breaks the
+ * majority. With fewer, that check is skipped, and requests wait during each restart.
  *
  * A failed earlier upgrade may have left processes that are not ready. They are replaced first,
  * without these checks.

@@ -9,6 +9,11 @@
  *   nats          it accepts connections
  *   backup        its process runs
  *   a node        its consensus and its storage are ready
+ *
+ * Consensus and storage are judged by the Raft group's status, which a gateway provides. In the
+ * layout `nodes`, one process (`App.node`) is consensus, storage and gateway, and must be ready as
+ * all three. That also holds in a wait for the whole cluster, unless the status is refused for lack
+ * of credentials.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -80,8 +85,8 @@ async function notReadyReasons(
       ? state.processes.filter(({ app }) => app === App.gateway || app === App.node)
       : [...new Set(names.flatMap((name) => processesNamed(state, name)))];
   let status = processes.some(isMember) ? await fetchGroupStatus(state) : undefined;
-  // A wait for the whole cluster ignores a refused status request, because it only needs `/readyz`,
-  // which takes no credentials.
+  // If the status is refused, a wait for the whole cluster relies on `/readyz` alone, which takes
+  // no credentials.
   if (names.length === 0 && status?.kind === 'refused') status = undefined;
   const reasons = await Promise.all(
     processes.map((each) => notReadyReason(each, state, status, targetIndexes)),

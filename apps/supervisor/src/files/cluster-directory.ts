@@ -10,7 +10,8 @@
  *   cluster/nats-1.conf                written at every start
  *   logs/<process>.log                 standard output and error, appended
  *
- * Secrets and passwords are generated when their files are missing, and reused afterwards.
+ * `cluster-secret` and the passwords are generated when their files are missing or too short, and
+ * reused afterwards.
  */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * The supervisor's record of which nodes to run at its next start. The list is stored in
- * `<data>/cluster/members.json`, which is always replaced as a whole.
+ * The supervisor's record of which nodes and gateways to run at its next start. The list is stored
+ * in `<data>/cluster/members.json`, which is always replaced as a whole.
  *
  * A data directory written by an earlier release has no such file. The members are then derived
  * from the processes in `cluster.json`.
@@ -40,7 +40,10 @@ export interface MemberList {
   readonly begun: readonly PendingNode[];
   /** Undefined until a gateway is added or removed. Until then, the start options decide. */
   readonly gateways?: GatewayList | undefined;
-  /** For each replacement, the number of the node whose public ports it has taken over. */
+  /**
+   * For each replacement, the number of the node that first had the public ports which it has taken
+   * over.
+   */
   readonly portsOf?: Readonly<Record<number, number>>;
 }
 

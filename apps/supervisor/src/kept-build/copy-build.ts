@@ -1,6 +1,9 @@
 /**
  * Copies a build: the KVStore package from which a cluster's processes run.
  * `scripts/build-package.mjs` defines the package's layout.
+ *
+ * The copy consists of hard links where possible, which take no space. A later build or install
+ * cannot change the copy, because it creates new files instead of writing into the existing ones.
  */
 import {
   copyFileSync,
@@ -72,11 +75,7 @@ export function copyAddons(importer: string, to: string, names: readonly string[
   }
 }
 
-/**
- * Copies a file or folder with hard links, which take no space. A later build or install cannot
- * change the copy, because it creates new files instead of writing into the existing ones. A file
- * that cannot be linked is copied.
- */
+/** Copies a file or folder with hard links. A file that cannot be linked is copied. */
 function linkAll(from: string, to: string): void {
   if (statSync(from).isDirectory()) {
     for (const name of readdirSync(from)) linkAll(join(from, name), join(to, name));

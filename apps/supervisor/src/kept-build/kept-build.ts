@@ -9,6 +9,9 @@
  * For an installed package, the copy is `cluster/running` in the data directory. The package's own
  * folder would not do: npm replaces it on an update, and it may belong to another user. Each
  * upgrade makes a further copy, since processes of the previous build are still running.
+ *
+ * In both cases, the folder holds the copy as `build`, and a file `state` with the fingerprint of
+ * the original.
  */
 import {
   existsSync,
@@ -28,7 +31,7 @@ const COPIES_MAX = 64;
 
 /**
  * Keeps a copy of the build at `root`, and removes the copies left by earlier upgrades. `folder` is
- * the `cluster` folder of the data directory. If there is no room for a copy, prints a notice and
+ * the `cluster` folder of the data directory. If no copy can be made, prints a notice and
  * returns the build at `root` itself.
  */
 export async function keepBuild(
@@ -53,7 +56,6 @@ export async function keepBuild(
  */
 export async function keepNewerBuild(from: Build, current: Build, folder: string): Promise<Build> {
   try {
-    // The file `state` next to a copy holds the fingerprint of the build that it was made from.
     if (textOf(join(current.root, '../state')) === fingerprintOf(from)) return current;
     return await ensureCopy(from, join(folder, `running-${upgradeCopiesIn(folder).length + 1}`));
   } catch (error) {
@@ -69,7 +71,7 @@ function upgradeCopiesIn(folder: string): readonly string[] {
 
 /**
  * Copies the build unless an up-to-date copy exists, and returns the copy. `packageCopyDir` is the
- * destination if the build is an installed package.
+ * destination if the build is an installed package, and is unused in a checkout.
  */
 async function ensureCopy(from: Build, packageCopyDir: string): Promise<Build> {
   const copyDir = isInCheckout(from.root)

@@ -1,6 +1,7 @@
 /**
  * One process of the cluster. It runs in its own process group, and its output is appended to its
- * log. If it exits without having been stopped, it is restarted with backoff.
+ * log. If it exits without having been stopped, the exit is reported, and with the option `restart`
+ * the process is restarted with backoff.
  *
  * Invariants
  *   1. At most one child is alive. `pid` is both its process id and its group id.
@@ -22,7 +23,7 @@ export interface SupervisedProcessOptions {
   readonly plan: ProcessPlan;
   readonly program: Program;
   readonly restart: boolean;
-  /** Called after every change of `pid` or `exit`. */
+  /** Called after every change of `pid` or `exitStatus`. */
   readonly onChange: () => void;
   /** Prints a line to the terminal. */
   readonly notice: (line: string) => void;
@@ -86,7 +87,7 @@ export class SupervisedProcess {
     return this.#lastPid;
   }
 
-  /** The last exit code or signal; null if it runs or never ran. */
+  /** The last exit code or signal; null if the process runs, never ran, or could not be spawned. */
   get exitStatus(): number | string | null {
     return this.#exitStatus;
   }
@@ -193,7 +194,7 @@ export class SupervisedProcess {
     this.#exitStatus = null;
     this.#scheduleRestart(0);
     this.#options.onChange();
-    this.#reportOnce('cannot start', reason);
+    this.#reportUnlessRepeated('cannot start', reason);
   }
 
   #scheduleRestart(uptimeMs: number): void {
@@ -213,14 +214,14 @@ export class SupervisedProcess {
     if (!wasShortRun) this.#lastNotice = undefined;
     const isStartError = wasShortRun && lastLogLine !== undefined;
     if (isStartError) {
-      this.#reportOnce('cannot start', fatalReason ?? lastLogLine);
+      this.#reportUnlessRepeated('cannot start', fatalReason ?? lastLogLine);
       return;
     }
     const reason = exit === 'SIGKILL' ? SIGKILL_EXPLANATION : fatalReason;
-    this.#reportOnce(`ended (${exit ?? 'unknown'})`, reason);
+    this.#reportUnlessRepeated(`ended (${exit ?? 'unknown'})`, reason);
   }
 
-  #reportOnce(what: string, reason?: string): void {
+  #reportUnlessRepeated(what: string, reason?: string): void {
     const nextAction = this.#options.restart ? 'restarting it' : 'it will not be restarted';
     const line = `${this.plan.name} ${what}; ${nextAction}${reason === undefined ? '' : `: ${reason}`}`;
     if (this.#lastNotice === line) return;

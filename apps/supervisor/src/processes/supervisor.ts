@@ -1,12 +1,17 @@
 /**
  * Supervises the processes of one cluster: starts them all at once, keeps them running, stops them
- * in order, and rewrites `cluster.json` after every change. The supervisor is given their programs,
- * and knows nothing about what they do.
+ * in order, and rewrites `cluster.json` after every change. The supervisor is given their programs.
+ *
+ * While the cluster runs, the supervisor also:
+ *   - adds and removes processes (`replan`, `drainAndStop`);
+ *   - upgrades them: `selectPrograms` once, then `renew` for each group of processes to restart;
+ *   - keeps the scrape targets in `prometheus.json` current, and rotates the logs of NATS.
  *
  * Invariants
  *   1. No child outlives the supervisor: the sentinel, a separate shell, knows every live child,
  *      and kills them all when the supervisor dies.
- *   2. `cluster.json` lists a child before anything else is done with that child.
+ *   2. `cluster.json` lists a child before anything else is done with that child. The exception is
+ *      a failed write of the file, which is retried while the children run on.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LOG_ROTATION, rotateByRename } from '@kvstore/lifecycle';
@@ -92,7 +97,7 @@ export class Supervisor {
 
   /** Spawns a stopped process. Throws `CommandError`. */
   start(name: string): void {
-    const child = this.#find(name);
+    const child = this.#findUnlessStopping(name);
     if (child.pid !== undefined) throw new CommandError(`${name} is running (pid ${child.pid})`);
     child.start();
     if (child.pid === undefined) throw new CommandError(`${name} cannot be started: see its log`);
@@ -100,7 +105,7 @@ export class Supervisor {
 
   /** Like `start`, but has no effect if the process is running. Throws `CommandError`. */
   ensureStarted(name: string): void {
-    if (this.#find(name).pid === undefined) this.start(name);
+    if (this.#findUnlessStopping(name).pid === undefined) this.start(name);
   }
 
   /** Spawns each of the node's processes, unless it is already running. Throws `CommandError`. */
@@ -147,7 +152,7 @@ export class Supervisor {
    * Rejects with `CommandError`.
    */
   async renew(names: readonly string[]): Promise<void> {
-    const children = names.map((name) => this.#find(name));
+    const children = names.map((name) => this.#findUnlessStopping(name));
     this.#lastRenewedNames = names;
     for (const each of children) await each.stop(STOP_GRACE_MS);
     for (const each of children) each.setProgram(this.#programs[each.plan.app]);
@@ -164,7 +169,7 @@ export class Supervisor {
    * reports not ready, so that proxies send requests elsewhere. Resolves when it has exited.
    */
   async drainAndStop(name: string): Promise<void> {
-    const child = this.#find(name);
+    const child = this.#findUnlessStopping(name);
     if (child.pid !== undefined) {
       child.sendSignal('SIGUSR2');
       await pause(DRAIN_MS);
@@ -181,7 +186,7 @@ export class Supervisor {
 
   /** Resolves when the process has exited. It stays stopped until `start`. Rejects with `CommandError`. */
   async stop(name: string): Promise<void> {
-    const child = this.#find(name);
+    const child = this.#findUnlessStopping(name);
     if (!child.isRunningOrRestarting) throw new CommandError(`${name} is not running`);
     await child.stop(STOP_GRACE_MS);
   }
@@ -263,7 +268,7 @@ export class Supervisor {
     return this.#processes.filter(({ plan }) => plan.node === node);
   }
 
-  #find(name: string): SupervisedProcess {
+  #findUnlessStopping(name: string): SupervisedProcess {
     if (this.#stopping) throw new CommandError('the cluster is stopping');
     const child = this.#processes.find(({ plan }) => plan.name === name);
     if (child !== undefined) return child;
