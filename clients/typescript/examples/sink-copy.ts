@@ -4,6 +4,9 @@
  * Events may arrive twice or late, so the receiver has to recognize outdated ones. An event's id,
  * `<cluster>:<revision>:<n>`, says where and when it arose. A `reset` event means: drop the copy.
  * A snapshot of the present keys then follows as puts, possibly from another cluster.
+ *
+ * The receiver also detects a store that has gone back and reused revisions (`hasDiverged`). An
+ * event may omit a large value, which `readValue` then fetches.
  */
 
 export interface CloudEvent {

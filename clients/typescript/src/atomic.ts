@@ -67,16 +67,17 @@ export class Atomic {
   readonly #send: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>;
   /** Converts an entry of the reply, and fetches its value if that was too large to be included. */
   readonly #completeEntry: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>;
+  /** Used only to refuse a check of an entry from another namespace. */
   readonly #namespace: string | undefined;
   readonly #comparisons: Compare[] = [];
   readonly #operations: TransactionOperation[] = [];
 
   constructor(
-    commit: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>,
+    send: (transaction: Transaction, options: CallOptions) => Promise<TransactionReply>,
     complete: (json: JsonEntry, options: CallOptions) => Entry | Promise<Entry>,
     namespace?: string,
   ) {
-    this.#send = commit;
+    this.#send = send;
     this.#completeEntry = complete;
     this.#namespace = namespace;
   }

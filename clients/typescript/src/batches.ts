@@ -1,7 +1,10 @@
 /**
- * Batches the single-key calls of one event loop turn into one request. A lone call is sent
- * unbatched. The order within a batch does not matter, because `CallOrder` holds back a write until
- * earlier calls on its key have finished.
+ * Batches the single-key calls of one event loop turn into as few requests as their options and
+ * sizes allow. A lone call is sent unbatched if it has a `singleKeyCall`. The order within a batch
+ * does not matter, because `CallOrder` holds back a write until earlier calls on its key have
+ * finished.
+ *
+ * If a whole batch is rejected, and one item may be the cause, each half is retried separately.
  */
 import { KvError } from './errors.ts';
 import type { Answer, CallOptions, HttpCall, Transport } from './http/transport.ts';

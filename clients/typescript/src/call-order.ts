@@ -1,13 +1,18 @@
 /**
  * Makes the calls on one key take effect in the order in which they were made. Each call declares
- * its keys in a `Claim`, and waits in a queue for each of them.
+ * its keys in a `Claim`, and waits in a queue for each of them. A write of a range is in no queue,
+ * but is ordered in the same way with all calls on its keys.
+ *
+ * There is one exception to the order. A multi-step call, such as `update`, gives up its position
+ * if its user callback is slow. Later calls then treat it as ended, and its remaining steps queue
+ * again.
  *
  * Invariants
  *   1. a write starts when all earlier calls on its keys have ended, a read when all earlier writes
  *      have ended
  *   2. a call with nothing to wait for starts at once, so calls on different keys still share
  *      requests
- *   3. a call that was abandoned while it waited is never sent
+ *   3. a call that was abandoned (aborted or timed out) while it waited is never sent
  */
 import { isThenable } from './checks.ts';
 import { clearTimeout, nowMs, setTimeout } from './clock.ts';
@@ -149,8 +154,9 @@ export class CallOrder {
   }
 
   /**
-   * Resolves when all calls made so far have finished. The wait for user callbacks is limited to
-   * the client's timeout, because a callback that awaits this method would otherwise deadlock.
+   * Resolves when all calls made so far have finished. The wait for calls that have given up their
+   * position is limited to the client's timeout, because a callback that awaits this method would
+   * otherwise deadlock.
    */
   async settled(): Promise<void> {
     const completions: Completion[] = [];

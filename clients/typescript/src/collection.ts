@@ -1,6 +1,10 @@
 /**
  * Typed values below a prefix, checked by a schema from Zod, Valibot, ArkType or any other library
  * that implements https://standardschema.dev. Keys are relative to the prefix.
+ *
+ * A read rejects if a stored value does not fit the schema. In two cases the caller gets an entry
+ * instead, which throws only when its `value` is accessed: in a watch, and if the value cannot be
+ * decoded at all.
  */
 import { checkFunction, checkObject, checkOptions, checkText } from './checks.ts';
 import type { Entry } from './entry.ts';
@@ -44,8 +48,9 @@ interface CollectionClient {
 }
 
 /**
- * Writes a value that is still being validated. The write is queued immediately, so that later
- * calls on the key cannot overtake it.
+ * Writes a value that is still being validated. The client's implementation queues the write
+ * immediately, so that later calls on the key cannot overtake it. The constructor's default just
+ * waits for the value.
  */
 type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
 

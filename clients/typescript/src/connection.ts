@@ -1,6 +1,6 @@
 /**
  * The state that the clients of several namespaces share: gateways, the order of calls, batches in
- * progress, and the socket of the watches.
+ * progress, the leases to release on close, and the socket of the watches.
  */
 import { Batches } from './batches.ts';
 import { CallOrder } from './call-order.ts';
@@ -118,7 +118,8 @@ export class Connection {
     this.readLogin = loginReader(this.transport, token);
     this.order = new CallOrder(this.transport);
     this.#socketClass = options.WebSocket;
-    // Large uploads queue here instead of in the store, which has limited room for them.
+    // Transfers of large values queue here instead of in the store, which has limited room for
+    // them.
     const slots = new Slots(LARGE_CONCURRENCY_MAX);
     this.#writes = new Batches(this.transport, WRITE_BATCH_KIND, slots);
     this.gets = new Batches(this.transport, GET_BATCH_KIND, slots);

@@ -34,7 +34,7 @@ export class Entry<Value = unknown> {
   readonly key: string;
   /**
    * The stored value: parsed JSON, a text, or bytes, as the content type says. Throws a `KvError`
-   * if its JSON is invalid.
+   * if its JSON is invalid, or if `hasValue` is false.
    */
   declare readonly value: Value;
   readonly namespace: string;
@@ -127,7 +127,7 @@ export class Entry<Value = unknown> {
     return this.#json.omitted_bytes ?? this.bytes().length;
   }
 
-  /** False if a large value was omitted because of `omitLarge`. */
+  /** False if a large value was omitted because of `omitLarge`, or could not be read. */
   get hasValue(): boolean {
     return this.#json.omitted_bytes === undefined || this.#extras.bytes !== undefined;
   }
@@ -144,11 +144,11 @@ export class Entry<Value = unknown> {
    * Returns a copy of this entry that has `key` as its key. Reading the copy's `value` throws the
    * given error.
    */
-  unreadable<Checked>(key: string, readError: unknown): Entry<Checked> {
+  unreadable<Checked>(key: string, valueError: unknown): Entry<Checked> {
     const { decoded: _, ...extras } = this.#extras;
     return new Entry<Checked>(
       { ...this.#json, key },
-      { ...extras, valueError: readError, fullKey: this.fullKey },
+      { ...extras, valueError, fullKey: this.fullKey },
     );
   }
 

@@ -125,14 +125,14 @@ export async function* indexQueryPages(
   let cursor: string | undefined = options.cursor ?? '';
   while (cursor !== undefined && remaining > 0) {
     const request = { ...fields, limit: Math.min(limit, PAGE_MAX), cursor };
-    const page: ReplyOf<'IndexQuery'> = await queryWithPrefix(
+    const page: ReplyOf<'IndexQuery'> = await queryTryingPrefix(
       call,
       request,
       prefix,
       callOptionsOf(options),
     );
     const entries = (page.entries ?? []) as readonly JsonEntry[];
-    // Filter by prefix here too, because an old gateway does not (see `queryWithPrefix`).
+    // Filter by prefix here too, because a 0.2.0 gateway cannot, and is asked for all keys instead.
     const wanted = entries.filter(({ key }) => key.startsWith(prefix)).slice(0, remaining);
     yield { entries: wanted, nextCursor: page.next_cursor, revision: page.revision ?? 0 };
     remaining -= wanted.length;
@@ -165,7 +165,7 @@ export async function countMatches(
  * A 0.2.0 gateway does not support `prefix`. It is asked for all keys instead, so the caller
  * filters the page.
  */
-async function queryWithPrefix(
+async function queryTryingPrefix(
   call: Call,
   request: RequestOf<'IndexQuery'>,
   prefix: string,

@@ -24,7 +24,9 @@ export function toJson(value: unknown): string | undefined {
 /** The depth limit also stops the walk on a cycle. */
 const PLAIN_DEPTH_MAX = 32;
 
-/** Whether the value contains only what `JSON.parse` could have returned, and `undefined`. */
+/**
+ * Whether the value certainly contains only what `JSON.parse` could have returned, and `undefined`.
+ */
 function isPlainData(value: unknown, depth: number): boolean {
   if (typeof value === 'number') return Number.isFinite(value);
   if (value === null || value === undefined) return true;

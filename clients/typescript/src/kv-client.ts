@@ -3,7 +3,10 @@
  *
  * Conflicting calls run in the order in which they were made. `connection.order` finds the
  * conflicts from each call's claim, which names the keys that the call uses and says whether it
- * writes them.
+ * writes them. Listings, leases and locks have no claim, and are not ordered.
+ *
+ * The store omits a large value from its entry. The reading methods fetch such a value separately,
+ * unless `omitLarge` is set.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
 import { addIndex, type IndexOptions, type ReadyIndex } from './add-index.ts';
@@ -116,7 +119,10 @@ export class KvClient implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #namespace: string;
 
-  /** `endpoints`: the addresses of one or more gateways. */
+  /**
+   * `endpoints`: the addresses of one or more gateways. The method `namespace` passes its
+   * `Connection` instead, and the connection options then have no effect.
+   */
   constructor(endpoints: string | readonly string[] | Connection, options: KvClientOptions = {}) {
     checkOptions(options, CLIENT_RULES);
     this.#namespace = options.namespace ?? 'default';
@@ -269,7 +275,8 @@ export class KvClient implements AsyncDisposable {
     const read = buildGetItem(namespacedKey, callOptionsOf(given));
     const { order, gets } = this.#connection;
     const claim = this.#claim(key, /* writes */ true);
-    // Calls on one key wait in a queue. This call keeps its position from its read to its write.
+    // Calls on one key wait in a queue. This call keeps its position from its read to its write,
+    // unless `change` is slow.
     return order.runSteps(claim, read.options, async (queuePosition) => {
       for (;;) {
         const reading = queuePosition.runStep(() => gets.run(read));

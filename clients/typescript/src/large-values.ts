@@ -1,6 +1,13 @@
 /**
  * Reads values larger than 320 KiB. The store omits them from entries, and reports only their size.
- * They are read separately, in parts, and a read that is interrupted resumes where it stopped.
+ * They are read separately, in parts. If a response breaks off, the value is requested again from
+ * its start, and the bytes that were already delivered are skipped.
+ *
+ * The key may have changed since its entry was read. So the entry's version is looked for at these
+ * revisions, in order:
+ *   1. The revision of the caller's read, if it named one.
+ *   2. The current revision.
+ *   3. The revision that wrote the version or, if that is compacted, the oldest retained revision.
  */
 import { backoffMs } from './backoff.ts';
 import { Entry, type JsonEntry } from './entry.ts';
@@ -71,7 +78,7 @@ export class LargeValues {
     while (receivedBytes < totalBytes) {
       const { reader } =
         (await this.#openAtReadRevision(entryJson, readRevision, options)) ??
-        (await this.#openExactVersion(entryJson, options));
+        (await this.#openCurrentOrPast(entryJson, options));
       // The byte offset within the value that this attempt has reached.
       let attemptOffset = 0;
       let cause: unknown;
@@ -113,7 +120,7 @@ export class LargeValues {
    * Opens the entry's value at the revision of the caller's read, `atRevision`. Returns undefined
    * if the caller named no revision, or the version is not found there.
    *
-   * This method is tried first, because `#openExactVersion` starts with a read of the current
+   * This method is tried first, because `#openCurrentOrPast` starts with a read of the current
    * revision. A fenced region (one barred from acting as the primary) refuses that read, and serves
    * only past revisions.
    */
@@ -133,11 +140,8 @@ export class LargeValues {
     return undefined;
   }
 
-  /**
-   * Opens exactly the entry's version, even if the key was written since. Tries the current
-   * revision, then the revision that wrote the version, then the oldest retained revision.
-   */
-  async #openExactVersion(entryJson: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
+  /** Opens the entry's version at the current revision, or else in the history (steps 2 and 3). */
+  async #openCurrentOrPast(entryJson: JsonEntry, options: CallOptions): Promise<OpenedVersion> {
     const { key, mod_revision: revision = 0 } = entryJson;
     // An unchanged key can be read now, even if the revision that wrote it has been compacted.
     const found =
@@ -148,7 +152,10 @@ export class LargeValues {
     throw new KvError('REVISION_COMPACTED', message);
   }
 
-  /** Returns undefined if the key is missing at `atRevision`, or has another version there. */
+  /**
+   * Returns undefined if the key is missing at `atRevision`, or has another version there. If
+   * `atRevision` wrote the version but is compacted, tries the oldest retained revision instead.
+   */
   async #tryOpenVersion(
     entryJson: JsonEntry,
     atRevision: number | undefined,

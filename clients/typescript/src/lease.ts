@@ -2,6 +2,12 @@
  * A lease that is kept alive until it is released: keys that are written with it expire when this
  * program exits. `signal` aborts when the lease may have expired, and work that depends on it must
  * then stop.
+ *
+ * There are two ways to renew it (`keepAlive`):
+ *   - 'timer': this client sends renewals. It counts the time to live from just before each
+ *     request, so that the lease expires here no later than in the store.
+ *   - 'connection': the gateway renews it while a WebSocket is open. The client counts the time to
+ *     live from when it notices a lost connection, so `signal` may abort after the expiry.
  */
 import { checkOptions, invalid, rule, type Rules } from './checks.ts';
 import { clearTimeout, nowMs, setTimeout } from './clock.ts';
@@ -217,11 +223,7 @@ export class Lease implements AsyncDisposable {
     return firstSubscribed.promise;
   }
 
-  /**
-   * Sets the timer that aborts `signal` at `#abortAtMs`, on this machine's clock. After a grant or
-   * renewal, the time to live is counted from just before the request was sent, so that the lease
-   * expires here no later than in the store.
-   */
+  /** Sets the timer that aborts `signal` at `#abortAtMs`, on this machine's clock. */
   #scheduleExpiry(): void {
     clearTimeout(this.#expiryTimer);
     const leftMs = this.#abortAtMs - nowMs();

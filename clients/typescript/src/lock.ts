@@ -1,6 +1,10 @@
 /**
  * A lock that has one holder at a time, across all programs that use the store. It is lost when its
  * lease expires, and when its key is deleted or replaced.
+ *
+ * Acquiring has two nested loops. `Lock.acquire` takes a lease, and a new one if that expires
+ * during the wait. With each lease, `LockWaiter` repeats its request until it gets the lock or time
+ * runs out.
  */
 import { checkedElsewhere, checkName, checkOptions, type Rules } from './checks.ts';
 import { nowMs } from './clock.ts';
@@ -47,7 +51,10 @@ const CHECK_INTERVAL_MS = 500;
 
 export class Lock implements AsyncDisposable {
   readonly name: string;
-  /** The fencing revision. It grows with each holder, so the guarded resource can reject earlier holders. */
+  /**
+   * The fencing revision, at which the lock's key was created. It grows with each holder, so the
+   * guarded resource can reject earlier holders.
+   */
   readonly revision: number;
   readonly lease: Lease;
   /** Aborts when the lock may be lost. The guarded work must then stop. */
@@ -121,7 +128,6 @@ export class Lock implements AsyncDisposable {
     const { name, revision, lease, signal } = this;
     try {
       const entry = await kv.get(name, { omitLarge: true, signal });
-      // The fencing revision is the revision at which the lock's key was created.
       return entry?.createRevision === revision && entry.lease === lease.id;
     } catch (thrown) {
       if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;

@@ -1,4 +1,4 @@
-/** The options of calls, and the rules that validate them. */
+/** The options of calls, the rules that validate them, and their conversion to request fields. */
 import {
   checkBoolean,
   checkCount,
@@ -173,8 +173,9 @@ export const UPDATE_RULES: Rules = {
 export const SET_RULES: Rules = { ...CONTENT_RULES, ...noConditions('use atomic().check()') };
 
 /**
- * The rules for writes other than `put` and `delete`. Unsupported options are rejected rather than
- * ignored: the write would otherwise skip a condition, be applied twice, or outlive its `ttl`.
+ * The rules for the remaining writes, which take only the general call options. Unsupported options
+ * are rejected rather than ignored: the write would otherwise skip a condition, be applied twice,
+ * or outlive its `ttl`.
  */
 export const PLAIN_WRITE_RULES: Rules = {
   ...CALL_RULES,

@@ -1,6 +1,9 @@
 /**
  * JSON merge patches (RFC 7396). The store applies them, so members that a patch does not mention
  * keep their exact JSON text.
+ *
+ * A collection must check the result against its schema first. For a collection, the client
+ * therefore also applies the patch to a copy that it has read, only for that check.
  */
 import {
   checkName,

@@ -1,4 +1,7 @@
-/** A time series: numeric samples with millisecond timestamps. */
+/**
+ * A time series: numeric samples with millisecond timestamps. The samples are stored in ordinary
+ * keys that begin with the name of the series.
+ */
 import { type Caller, replyPages } from './analytics.ts';
 import {
   checkArray,
@@ -33,7 +36,7 @@ export interface Sample {
 export interface NewSample {
   /**
    * By default the time of the call, by the clock of this machine. A sample without a time never
-   * replaces another.
+   * replaces another, except through a gateway of version 0.2.0.
    */
   readonly time?: Date | number;
   readonly value: number;
@@ -120,8 +123,8 @@ export class Series {
     const { revision = 0 } = await this.#kv
       .call('SeriesAppend', request, callOptions)
       .catch((error: unknown) => {
-        // An old gateway refuses the field `keep_others` (see `#inputsOf`). In that case, retry
-        // without it.
+        // Samples without a time carry `keep_others`, so that they replace no other sample. An old
+        // gateway refuses that field, so retry without it.
         if (!lacksField(error, 'keep_others')) throw error;
         warnOnce(
           'a gateway of version 0.2.0 lets a sample without a time replace that of another client in the same millisecond: upgrade it',

@@ -1,7 +1,8 @@
 /**
- * Sends single-key calls, individually or batched. Reads are combined into a batch, in which each
- * read has its own result. Writes are combined into one transaction, so the store keeps one
- * idempotency key for all of them, and a retry applies none twice.
+ * Builds the requests for single-key calls, which are sent individually or batched. Reads are
+ * combined into a batch, in which each read has its own result. Writes are combined into one
+ * transaction, so the store keeps one generated idempotency key for all of them, and a retry
+ * applies none twice.
  *
  * Each call becomes an item, and only items with the same `scope` share a batch. An item with
  * `needsOwnRequest` shares none. An item that ends up alone is sent by its `singleKeyCall`, such as
@@ -51,8 +52,8 @@ type KeyItem = BatchItem & NamespacedKey;
 
 export interface WriteItem extends KeyItem {
   /**
-   * The caller's idempotency key, as a request field. A write that has one never shares a batch, so
-   * a batch takes this field from its first item.
+   * An idempotency key that the caller chose, as a request field. A write that has one never shares
+   * a batch, but may be a batch of one. So a batch takes this field from its first item.
    */
   readonly idempotency?: { readonly idempotency_key?: string };
   readonly operation: TransactionOperation;
@@ -147,12 +148,13 @@ function entryOrError(result: JsonResult): Entry | KvError | undefined {
   return errorFromProblem({ ...result, retryable: RETRYABLE_CODES.has(result.code) });
 }
 
-/** Binary values up to this size are batched, in base64. */
-const BATCHED_BYTES_MAX = 8 * KIB;
-const BATCHED_CODE_UNITS_MAX = 64 * KIB;
+/** The largest binary value (sent in base64) and the longest text that may share a batch. */
+const SHARING_BYTES_MAX = 8 * KIB;
+const SHARING_CODE_UNITS_MAX = 64 * KIB;
 /**
- * The store receives larger values in parts, and accepts only a few of them concurrently. Their
- * items are marked `isLarge`, which limits how many are sent at once.
+ * A value above this size fits no batch, not even a batch of one. The store receives such values in
+ * parts, and accepts only a few of them concurrently. Their items are marked `isLarge`, which
+ * limits how many are sent at once.
  */
 const SMALL_VALUE_BYTES_MAX = 320 * KIB;
 
@@ -180,7 +182,7 @@ export function buildPutItem(
   const binaryLength = encoded.bytes?.length ?? 0;
   const codeUnits = encoded.text?.length ?? 0;
   const isTooLargeToShareBatch =
-    binaryLength > BATCHED_BYTES_MAX || codeUnits > BATCHED_CODE_UNITS_MAX;
+    binaryLength > SHARING_BYTES_MAX || codeUnits > SHARING_CODE_UNITS_MAX;
   // A put in a batch can have a TTL only in whole seconds, and cannot keep the key's current TTL.
   const hasWholeSeconds = ttlSeconds === undefined || Number.isInteger(ttlSeconds);
   const isTtlBatchable = hasWholeSeconds && !keepsTtl;

@@ -12,8 +12,8 @@
  *   2. A member returns to its original object, even if that object was moved or copied with a
  *      spread.
  *   3. An object that the program builds from scratch gets the stripped members of the object that
- *      it replaces. This does not apply to array items, because the same index may now hold another
- *      item.
+ *      it replaces. An array item gets them only if it equals an original item, because the same
+ *      index may now hold another item.
  */
 import { isRecord, isSame } from './plain-data.ts';
 

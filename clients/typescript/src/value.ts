@@ -1,12 +1,16 @@
 /**
  * Encodes and decodes values: strings, bytes, or anything that JSON can hold. The content type
- * stored with a value decides how it is decoded, so `get` returns what `put` was given.
+ * stored with a value decides how it is decoded, so with the default types `get` returns what `put`
+ * was given. An explicit type can change that: bytes stored as JSON are read back parsed.
  */
 import { checkText, invalid, describeValue, typeOf } from './checks.ts';
 import { fromJson, toJson } from './json.ts';
 import { isByteSource } from './parts.ts';
 
-/** Bytes in the store's JSON form. */
+/**
+ * How the store's API carries any value inside a JSON message: as text or base64. This is unrelated
+ * to whether the value itself is JSON.
+ */
 export interface JsonBytes {
   readonly value?: string;
   readonly encoding?: 'utf8' | 'base64';
@@ -28,7 +32,7 @@ const encoder = new TextEncoder();
 
 /**
  * Returns a copy, because the caller may change the value before it is sent. Rejects a value that
- * would not be read back unchanged.
+ * cannot be encoded without loss.
  */
 export function encodeValue(value: unknown, contentType?: string): Encoded {
   if (isBytes(value)) return { bytes: copyOf(value), contentType: contentType || BYTES };
@@ -103,7 +107,7 @@ export function tryParseJson(decoded: unknown, contentType = TEXT): unknown {
   }
 }
 
-/** Converts bytes to the store's JSON form. */
+/** Unlike `jsonBytesOf`, uses base64 only if the bytes are not valid UTF-8. */
 export function toJsonBytes(bytes: Uint8Array): JsonBytes {
   const text = tryDecodeUtf8(bytes);
   return text === undefined

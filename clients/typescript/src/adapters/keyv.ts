@@ -4,6 +4,9 @@
  *
  * Keyv 5 and 6 expect different behaviour, and no call reveals the version. The adapter tells them
  * apart because only keyv 5 reads `opts`, and does so before it calls any method.
+ *
+ * There are two kinds of namespace. All keys go into one KVStore namespace. Within it, keyv's own
+ * namespace becomes a key prefix, such as `app:`.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkOptions, checkText, invalid, describeValue } from '../checks.ts';

@@ -3,8 +3,9 @@
  *
  *   session({ store: sessionStore('http://127.0.0.1:8080', { Store: session.Store }) })
  *
- * Destroying a session leaves a tombstone key, so that a request still in flight cannot recreate
- * the session. Extending a session changes only its time to live.
+ * Destroying a session deletes its key and leaves a tombstone key, so that a request still in
+ * flight cannot recreate the session. A session is therefore normally saved in a transaction that
+ * checks the tombstone. Extending a session changes only its time to live.
  */
 import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
 import { checkFunction, checkName, checkObject, checkOptions, invalid } from '../checks.ts';
@@ -186,11 +187,11 @@ export function sessionStore<Store = object>(
 }
 
 function runWithCallback<Result>(
-  call: () => Promise<Result>,
+  operation: () => Promise<Result>,
   done: (error: unknown, result?: Result) => void = () => undefined,
 ): void {
   // Call `done` from a timer, so that its exceptions do not count as failures of this call.
-  new Promise<Result>((resolve) => resolve(call())).then(
+  new Promise<Result>((resolve) => resolve(operation())).then(
     (result) => setTimeout(done, 0, null, result),
     (error: unknown) => setTimeout(done, 0, error),
   );

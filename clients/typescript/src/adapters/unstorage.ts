@@ -110,8 +110,9 @@ export default function kvstore(options: KvDriverOptions) {
   };
   const watchControllers = new Set<AbortController>();
   /**
-   * Passes changes to `onChange`, and restarts the watch when it fails. Never rejects: unstorage
-   * has no way to report the error of a watch, and an unhandled rejection would end the process.
+   * Passes changes to `onChange`, and restarts the watch when it fails. Rejects only if `onError`
+   * throws: unstorage has no way to report the error of a watch, and an unhandled rejection would
+   * end the process.
    */
   const forwardChanges = async (
     firstWatch: Watch,

@@ -3,8 +3,8 @@
  *
  * Invariant: each attempt starts at the revision of the last result that the caller's observer
  * (`Sink`) has received, and an attempt that was abandoned delivers nothing. So no change is lost
- * or repeated. A revision is meaningful only in one store, so each attempt also sends that store's
- * id in `extensions.store`.
+ * or repeated. A revision is meaningful only in one store, so the first result supplies that
+ * store's id, and later attempts send it in `extensions.store`.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, setTimeout } from '../clock.ts';

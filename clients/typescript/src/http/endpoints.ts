@@ -2,7 +2,8 @@
  * Load balancing over the gateways that a client knows. A request goes to the gateway that is
  * expected to answer soonest, based on its latency and its requests in flight.
  *   - The recorded latency of an unused gateway decays, so even a slow one is tried again.
- *   - A gateway that has failed is skipped during a "cooldown", which grows with each failure.
+ *   - A gateway that has failed is skipped during a "cooldown", which grows with each failure. If
+ *     all gateways are in their cooldown, the one whose cooldown ends first is used.
  *   - A gateway that has timed out is "avoided": it is used only while the others fail, because
  *     each attempt there may stall a call.
  */

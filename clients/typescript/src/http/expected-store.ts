@@ -1,12 +1,15 @@
 /**
- * Ensures that a client with several endpoints talks to only one store. Before the first request, a
- * survey asks all endpoints for their store id. Each request then carries that id, and a gateway of
- * another store refuses the request.
+ * Ensures that a client with several endpoints talks to only one store at a time. Before the first
+ * request, a survey asks all endpoints for their store id. Each request then carries that id, and a
+ * gateway of another store refuses the request.
+ *
+ * Refusals can change what the client expects. If the survey found no id, the client learns it from
+ * a refusal. If all endpoints refuse and agree on another store, the client switches to that store.
  *
  * A gateway reports the id of its store, then the ids of the regions that it mirrors or has
- * mirrored. Two reports that share an id are called related, and count as the same store. Older
- * gateways report nothing and serve every request. The clients for Go and Python follow the same
- * rules (`docs/build/client.md`).
+ * mirrored. Two reports that share an id are called related, and count as the same store. So the
+ * client expects a list of ids. Older gateways report nothing and serve every request. The clients
+ * for Go and Python follow the same rules (`docs/build/client.md`).
  */
 import { KvError } from '../errors.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';

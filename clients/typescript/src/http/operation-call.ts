@@ -1,4 +1,4 @@
-/** Builds the HTTP request for any declared operation. */
+/** Builds the HTTP request for any declared operation, and parses its reply. */
 import {
   checkArray,
   checkBoolean,
@@ -247,7 +247,7 @@ function entityTagsOf(revisions: readonly number[]): string {
   return revisions.map((revision) => `"${revision}"`).join(', ');
 }
 
-/** Fields with their default value are omitted. */
+/** Fields with their default value are omitted, unless the omission would change the meaning. */
 function addQueryParameter(
   query: URLSearchParams,
   operation: string,

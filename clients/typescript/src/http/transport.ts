@@ -10,6 +10,12 @@
  * all endpoints for their store ids (a survey), and then sends the ids that it expects with each
  * request. Each region is a store with its own id, so there may be several. A gateway that does not
  * accept the ids answers WRONG_STORE, and reports its own.
+ *
+ * A call passes through three levels:
+ * 1. `run` retries, with a pause, and picks an endpoint for each attempt.
+ * 2. `#attemptWithStoreId` is one attempt. After WRONG_STORE it may resend the request to the same
+ *    endpoint at once, even if retries are off.
+ * 3. `#sendRequest` sends one HTTP request.
  */
 import { Backoff, withJitter } from '../backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
@@ -78,13 +84,16 @@ const ATTEMPT_MS_MIN = 500;
  * store id, the client learns that id from the second refusal.
  */
 const WRONG_STORE_RESENDS_MAX = 2;
-/** The assumed upload speed. A slower client must set its own timeout. */
+/**
+ * The assumed upload speed, by which the default timeout is extended for a large body. A slower
+ * client must set its own timeout.
+ */
 const BYTES_PER_SECOND = 256 * 1_024;
 
 export class Transport {
   readonly endpoints: Endpoints;
   /**
-   * Checks that all endpoints serve the same store. Undefined if there is only one endpoint, or the
+   * Checks that all endpoints serve the same data. Undefined if there is only one endpoint, or the
    * program sends `KV-Store-Id` itself.
    */
   readonly expectedStore: ExpectedStore | undefined;
@@ -116,9 +125,9 @@ export class Transport {
 
   /**
    * Sends the call, and converts its answer to the result with `read`. The call is retried after a
-   * retryable `KvError`, which `read` may throw too, and after COMMIT_UNKNOWN. If the retries end
-   * on a retryable error, and an earlier attempt may have been applied, the call throws
-   * COMMIT_UNKNOWN instead.
+   * retryable `KvError`, which `read` may throw too, and after COMMIT_UNKNOWN. A new primary's
+   * refusal of `kv-retry-age` ends the retries. If they end on a retryable error, and an earlier
+   * attempt may have been applied, the call throws COMMIT_UNKNOWN instead.
    */
   async run<Result>(
     original: HttpCall,
@@ -244,7 +253,7 @@ export class Transport {
     signal: AbortSignal | undefined,
   ): Promise<Answer> {
     const { expectedStore } = this;
-    if (expectedStore === undefined) return this.#attempt(endpoint, call, attemptMs, signal);
+    if (expectedStore === undefined) return this.#sendRequest(endpoint, call, attemptMs, signal);
     const endsAt = nowMs() + attemptMs;
     for (let resends = 0; ; resends++) {
       try {
@@ -252,7 +261,7 @@ export class Transport {
           ...call,
           headers: { ...call.headers, [STORE_ID_HEADER]: expectedStore.headerValue },
         };
-        const answer = await this.#attempt(
+        const answer = await this.#sendRequest(
           endpoint,
           callWithStoreId,
           Math.max(endsAt - nowMs(), 1),
@@ -277,7 +286,7 @@ export class Transport {
    * or a network failure. An endpoint is avoided for a while after a failure, and longest after
    * NOT_PRIMARY.
    */
-  async #attempt(
+  async #sendRequest(
     endpoint: Endpoint,
     call: HttpCall,
     attemptMs: number,

@@ -4,7 +4,9 @@
  *
  * A view can outlive a login, which is the identity behind the client's token. If Alice logs out
  * and Bob logs in, the running watch still has Alice's entries. So each new subscriber makes the
- * view check the login, and restart the watch if the login has changed.
+ * view check the login, and restart the watch if the login has changed. Meanwhile the new
+ * subscriber gets `loading`, and existing ones keep the old snapshot, which `getSnapshot` also
+ * returns.
  *
  * Invariants
  *   1. A snapshot never changes, and its entries are those of one revision of the store.
@@ -53,7 +55,10 @@ export class View<Item> {
   #snapshot: ViewSnapshot<Item> = LOADING;
   /** Aborts the current watch. Undefined before the first watch, and after `#stopWatch`. */
   #watchController: AbortController | undefined;
-  /** The login that the watch has started with. Undefined after a failure. */
+  /**
+   * The login that the watch has started with. Undefined after a failure, so that the next check of
+   * the login restarts the watch.
+   */
   #watchLogin: Promise<string | undefined> | undefined;
   /**
    * True from the start of a watch until the next snapshot is set. Meanwhile, `#snapshot` may hold

@@ -2,11 +2,13 @@
  * The WebSocket that all watches of a client share. It is opened with the first watch, reopened
  * when it breaks, and closed when the last watch has ended. A watch resumes after the last revision
  * that it received: nothing is lost or delivered twice. A connection failure ends the watches only
- * if no socket has ever opened, and the cause is permanent.
+ * if no socket has ever opened, and the cause is permanent. A token problem ends them if the token
+ * function throws, or if the store rejects the token and no other is available.
  *
  * The connection is in one of these states. Subscriptions are sent only while it is open.
  *   - closed: there are no watches, no socket and no timer.
- *   - preparing: the token or the store's id is being fetched (`#isAwaitingTokenOrSurvey`).
+ *   - preparing: the token is being fetched, or the endpoints are being asked for the store's id in
+ *     a "survey" (`#isAwaitingTokenOrSurvey`).
  *   - connecting, then open: there is a socket, and the timer is its idle timeout.
  *   - pausing: the socket was dropped, and the timer leads back to preparing.
  *
@@ -81,9 +83,9 @@ const RATE_LIMITED_PAUSE_MS = 500;
  */
 const POLICY_VIOLATION = 1_008;
 /**
- * The watches fail after this many consecutive refusals per gateway. A refusal is a socket that
- * does not open although the gateway is up. A single refusal is not conclusive: the gateway may
- * have been starting.
+ * If no socket has ever opened, the watches fail after this many consecutive refusals per gateway.
+ * A refusal is a socket that does not open although the gateway is up. A single refusal is not
+ * conclusive: the gateway may have been starting.
  */
 const REFUSALS_MAX = 3;
 
@@ -127,6 +129,7 @@ export class WatchSocket {
   add(subscription: Subscription, replacedId?: number): number {
     const id = ++this.#lastId;
     this.#subscriptions.set(id, subscription);
+    // Only a new watch needs the login check. One that has begun is merely being resumed.
     if (this.#readLogin && !subscription.hasBegun) this.#awaitingLoginCheck.add(id);
     if (replacedId !== undefined) this.remove(replacedId);
     // While a socket is connecting or a reconnect is scheduled, neither branch runs: the `open`
@@ -373,7 +376,9 @@ export class WatchSocket {
     const subscription = this.#subscriptions.get(id);
     if (subscription === undefined) return;
     if (store !== undefined) {
-      // A watch adopts the first store id that it receives, and fails if the id changes later.
+      // Revisions belong to one store, so each watch has a check besides the socket's
+      // (WRONG_STORE). A watch adopts the first store id that it receives, and fails if the id
+      // changes later.
       const { storeId: expected = store } = subscription;
       if (store !== expected) return this.#failSubscription(id, otherStoreError(expected, store));
       subscription.storeId = store;

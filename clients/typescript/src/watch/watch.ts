@@ -4,14 +4,15 @@
  * later resumes from the store's history.
  *
  * With the option `current`, the watch first delivers a snapshot: all existing entries, as of one
- * revision. If the watch cannot resume from history, it takes another snapshot and delivers only
- * the differences.
+ * revision. If such a watch cannot resume from history, it takes another snapshot and delivers only
+ * the differences. It also starts over if it finds a different or restored store, in which the
+ * revisions that it knows mean nothing. A watch without `current` fails instead.
  *
  * A watch starts in one of three ways:
  *   - Without `current`, it just subscribes on the socket.
  *   - With `current` on an index (a live query), it subscribes, and the store sends the snapshot.
  *   - With `current` on a key range, it lists the range, then subscribes from the listing's
- *     revision.
+ *     revision. During the listing, a temporary subscription holds its place on the socket.
  */
 import { checkBoolean, checkCount, checkOptions, type Rules } from '../checks.ts';
 import { deferred } from '../deferred.ts';
@@ -116,14 +117,21 @@ export class Watch<Value = unknown>
    * because a listing lacks the index order.
    */
   readonly #isSnapshotOnSocket: boolean;
-  /** The revision of the last change or snapshot received on the socket. */
+  /**
+   * The revision of the last change or snapshot received on the socket. Used only to notice that
+   * the store's revisions have gone back.
+   */
   #lastSocketRevision = 0;
   #extraTimeoutMs = 0;
-  /** Whether the store has accepted this subscription, and has not rejected it as invalid since. */
+  /**
+   * Whether the store has accepted this subscription, and has not rejected it as invalid since. A
+   * rejection after an acceptance points to a different or restored store.
+   */
   #wasAccepted = false;
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
   #subscriptionId: number | undefined;
   #queue: WatchEvent<Value>[] = [];
+  /** Events before this index have been read. They stay in `#queue` until all are read. */
   #nextEventIndex = 0;
   /**
    * The index in `#queue` after the last event of a snapshot. 0 if the queue holds no snapshot
@@ -135,7 +143,10 @@ export class Watch<Value = unknown>
    * queue.
    */
   #revisionBeforeSnapshot = 0;
-  /** The revision of the last change or whole snapshot that was queued. */
+  /**
+   * The revision of the last change or whole snapshot that was queued. Used only to compute
+   * `#revisionBeforeSnapshot`.
+   */
   #queuedRevision: number;
   #error: unknown;
   #isDone = false;
@@ -295,6 +306,7 @@ export class Watch<Value = unknown>
     this.#source.closing.removeEventListener('abort', this.#abort);
     this.#options.signal?.removeEventListener('abort', this.#abort);
     if (this.#subscriptionId !== undefined) this.#source.socket.remove(this.#subscriptionId);
+    // This has no effect if `ready` is already settled.
     this.#readyDeferred.reject(new KvError('UNAVAILABLE', 'the watch was closed'));
     this.#onQueueSpace?.();
     this.#wakeReaders();
