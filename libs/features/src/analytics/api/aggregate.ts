@@ -2,7 +2,10 @@
  * `Aggregate`: count, sum, minimum and maximum of a JSON field over a prefix, at one revision. It
  * holds one slice of values (one reply of a storage) at a time, and a bounded number of groups.
  *
- * Invariant: every key is counted once, in a group or under the reason for which it was skipped.
+ * With `paged`, the scan may stop early, and return the totals of the keys so far with a cursor.
+ *
+ * Invariant: every key is counted once: in the totals (and in its group, if there are groups), or
+ * under the reason for which it was skipped.
  */
 import type { AggregateRequest, ReplyOf } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';

@@ -5,7 +5,8 @@
  *
  * Invariant: a group is counted whole, in one page. A page is built from several answers of a
  * storage, called slices, and a slice may end inside a group. If the page ends there too, its
- * cursor carries that group's totals so far.
+ * cursor carries that group's totals so far, and the group counts only in the page in which it
+ * ends.
  */
 import type { UsageRequest } from '@kvstore/api';
 import {

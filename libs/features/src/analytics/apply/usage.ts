@@ -3,8 +3,8 @@
  * group, like `du`. A group is a folder or a single key. With the prefix `a/` and the delimiter
  * `/`, the keys `a/b/c` and `a/b/d` form the folder `a/b/`, and the key `a/e` is a group by itself.
  *
- * The result has the read point, the number of groups, the groups, and the key to resume at (see
- * `formats/usage-query.ts` of the state machine).
+ * The result has the read point (revision and log time), the number of groups, the groups, and the
+ * key to resume at (see `formats/usage-query.ts` of the state machine).
  */
 import {
   boundsOf,
