@@ -1,4 +1,8 @@
-/** etcd's Auth service, limited to logging in. Users and roles come from the store. */
+/**
+ * etcd's Auth service, limited to logging in. Users and roles come from the store. A login returns
+ * an encrypted token, which carries a proof of the login: a password id, an LDAP session, or the
+ * password itself.
+ */
 import { orThrow } from '@kvstore/contract';
 import { ANONYMOUS, type Authenticator, type OperationContext } from '@kvstore/service';
 import { EtcdErrors } from './errors.ts';

@@ -1,7 +1,7 @@
 /**
- * etcd's Status, MemberList, Alarm and Defragment. Only disarming an alarm needs a permission. Any
- * gateway can serve any request, so each one presents itself as the leader of a one-member cluster,
- * with the client URLs of all gateways.
+ * etcd's Status, MemberList, Alarm and Defragment. Only disarming an alarm, and seeing the store's
+ * figures in Status, need a permission. Any gateway can serve any request, so each one presents
+ * itself as the leader of a one-member cluster, with the client URLs of all gateways.
  *
  * The only alarm is NOSPACE, which is derived from the namespace's quota.
  */
@@ -16,7 +16,7 @@ import { AlarmAction, AlarmType, type StatusResponse } from './messages.ts';
 import type { EtcdRegistry } from './registry.ts';
 import { ETCD_VERSION } from './version.ts';
 
-/** How long Status waits for a member that is down. */
+/** How long Status waits for the figures of a KVStore node that is down. */
 const STATUS_MS = 250;
 const CANNOT_RAISE_ALARM = etcdError(
   'INVALID_ARGUMENT',

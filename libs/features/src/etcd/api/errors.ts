@@ -1,6 +1,9 @@
 /**
  * etcd's errors. Its clients recognise them by their exact text, so that text is the detail of the
  * `Failure`. The `Failure` keeps a KVStore error code, for metrics and the audit log.
+ *
+ * Failures from the rest of the store have KVStore's texts. `etcdStatusOf` translates those to
+ * etcd's errors, where an equivalent exists.
  */
 import { type ErrorCode, errorRow, type Failure, failure, GrpcStatus } from '@kvstore/contract';
 
@@ -10,7 +13,7 @@ export interface EtcdStatus {
   readonly message: string;
 }
 
-/** The gRPC status of each of etcd's error texts. */
+/** The gRPC status of each of etcd's error texts. Filled by `etcdError`. */
 const statusByText = new Map<string, number>();
 
 /** Declares an etcd error. Call it only at module level, because the text is registered permanently. */

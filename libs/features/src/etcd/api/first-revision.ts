@@ -4,8 +4,9 @@
  *
  * Two etcd clients need this. Kubernetes rejects revision 0. Patroni watches from the current
  * revision, and a new or restored store has no event for that revision. Such a store therefore gets
- * a put and a delete in an internal namespace (`ETCD_PORT_NAMESPACE`). Calls to the port also wait
- * until the cluster reaches the feature level `ETCD_LEVEL`.
+ * a put and a delete in an internal namespace (`ETCD_PORT_NAMESPACE`). A standby cannot write, and
+ * serves without them. Calls to the port also wait until the cluster reaches the feature level
+ * `ETCD_LEVEL`.
  */
 import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
@@ -26,6 +27,7 @@ export const ETCD_LEVEL = 17;
 const PRINCIPAL = 'etcd-port';
 
 export class FirstRevision {
+  /** Stays false on a standby without any change, even though `ensureReached` resolves. */
   isReached = false;
   readonly #client: KvClient;
   readonly #keyspace: EtcdKeyspace;

@@ -1,4 +1,8 @@
-/** The namespace that the etcd port serves, and what this gateway knows about the cluster behind it. */
+/**
+ * The namespace that the etcd port serves, and what this gateway knows about the cluster behind it.
+ * This includes the highest revision sent to any client, so that a read that skips the leader never
+ * goes back behind an earlier response.
+ */
 import { createHash } from 'node:crypto';
 import type { QueryOptions } from '@kvstore/cluster-client';
 import type { GatewayIdentity } from '@kvstore/service';

@@ -2,8 +2,9 @@
  * The methods that `kvstore import --from-etcd` needs beyond etcd's API. All are safe to retry.
  *
  * Clients that move from etcd must never see the revision go back. So an import raises the store's
- * revision above etcd's (a "jump"). A jump drops the store's history, so in a store that is in use
- * it needs the user's consent (`drop_history`).
+ * revision above etcd's (a "jump"). The jump leaves a large lead, `REVISIONS_AHEAD`, because etcd
+ * keeps issuing revisions during the import. A jump drops the store's history, so in a store that
+ * is in use it needs the user's consent (`drop_history`).
  */
 import { levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isUnusedStore, orThrow } from '@kvstore/contract';
@@ -59,8 +60,8 @@ export function serveMigration(registry: EtcdRegistry): void {
     return quotaRefusal(orThrow(quota), request) ?? { header };
   });
 
-  // Jumps to `REVISIONS_AHEAD` above etcd's revision. That lead is large, because etcd keeps
-  // issuing revisions during the import. A request with revision 0 changes nothing.
+  // Jumps to `REVISIONS_AHEAD` above etcd's revision. Changes nothing if the store is already far
+  // enough ahead, or if the request has revision 0.
   registry.unary('AdvanceRevision', async (request, context) => {
     if (request.revision < 0) return NEGATIVE_REVISION;
     const { currentRevision: storeRevision } = await historyOf(keyspace, context);

@@ -4,9 +4,12 @@
  * report itself unhealthy and fail requests. Serializable reads (etcd's term for reads that may be
  * stale) are still served.
  *
- * Even a standby with a complete copy counts as not current. A standby lags, and it has no leased
- * keys. Locks are leased keys, so every lock would look free there. Watches on a standby stay open
- * and receive the replicated changes.
+ * Even a standby with a complete copy is unhealthy, and fails linearizable reads. A standby lags,
+ * and it has no leased keys. Locks are leased keys, so every lock would look free there. But
+ * streams are not refused there: watches stay open, and receive the replicated changes.
+ *
+ * Health checks and streams go by the region's cached role (`regionFence`). A linearizable read
+ * needs the current role, and so queries it (`ifRegionIsCurrent`).
  */
 import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, orThrow } from '@kvstore/contract';

@@ -2,7 +2,11 @@
  * etcd's NOSPACE alarm, derived from the namespace's quota. The alarm is on while the quota is used
  * up. But usage rarely reaches a byte quota exactly, because the write that would exceed it is
  * refused. So the alarm also turns on when the quota refuses a write through this gateway. The
- * alarm then stays on until there is more free space than at the time of that refusal.
+ * alarm then stays on until there is more free space than at the time of that refusal, or until it
+ * is disarmed.
+ *
+ * Each gateway thread records its own refusals, so `isOn` and `disarm` go to all threads. `isOn`
+ * sends them the current quota to compare with. `disarm` sends none, which clears their records.
  */
 import { Definitions, type KvClient } from '@kvstore/cluster-client';
 import { type Failure, isFailure, orThrow } from '@kvstore/contract';
@@ -15,7 +19,7 @@ const READ_TIMEOUT_MS = 2_000;
 export class SpaceAlarm {
   readonly #definitions: Definitions;
   readonly #keyspace: EtcdKeyspace;
-  /** The channel to the gateway's other threads, each of which records its own refusals. */
+  /** The channel to the gateway's other threads. */
   readonly #threads: ThreadChannel<Quota | undefined, boolean> | undefined;
   /** The quota's limits and usage just after the last refusal. Undefined if no refusal is on record. */
   #quotaAtRefusal: Quota | undefined;

@@ -1,7 +1,10 @@
 /**
  * The tokens of etcd's Authenticate. A token contains a login and an expiry, encrypted with a key
- * derived from the cluster secret. So every gateway accepts it without shared state. Each use
- * extends the token's lifetime, but only in that gateway's cache.
+ * derived from the cluster secret. So every gateway accepts it without shared state.
+ *
+ * Using a token extends its lifetime, but only in memory. Each gateway thread caches the later
+ * expiry, and from time to time sends it to the other threads of its process. Other processes still
+ * go by the expiry in the token.
  *
  * A token is the base64url of a 16-byte salt, a 16-byte authentication tag, and the AES-256-GCM
  * ciphertext of `<expiry in ms>,<login>`. The login has one of three forms:
@@ -30,7 +33,7 @@ const LIFETIME_MS = 3_600_000;
  * original expiry.
  */
 const CACHED_TOKENS_MAX = 50_000;
-/** A token in constant use is extended this often. */
+/** A token in constant use is extended in this thread's cache at this interval. */
 const EXTEND_MS = 1_000;
 /**
  * The interval at which a token in use is broadcast to the other gateway threads, so that they
@@ -39,7 +42,7 @@ const EXTEND_MS = 1_000;
 const BROADCAST_INTERVAL_MS = 60_000;
 const SALT_BYTES = 16;
 const SALT_AND_TAG_BYTES = 32;
-/** A fixed nonce is safe, because each token has its own key. */
+/** A fixed nonce is safe, because the salt gives each token its own key. */
 const NONCE = new Uint8Array(12);
 
 interface DecryptedToken {
@@ -64,7 +67,7 @@ export type LoginProof =
 export class EtcdTokens {
   /** The second secret is accepted during a rotation. */
   readonly #secrets: readonly [Uint8Array, Uint8Array?];
-  /** The decrypted tokens, in order of expiry. */
+  /** The decrypted tokens in order of expiry, which is also the order of their last use. */
   readonly #cache = new Map<string, DecryptedToken>();
   readonly #threadChannel: ThreadChannel<TokenUse> | undefined;
 

@@ -1,4 +1,6 @@
-/** The declaration of a message, prepared for the codecs. */
+/**
+ * The declaration of a message, prepared for the codecs, and the helpers that their decoders share.
+ */
 import { FailureException } from '@kvstore/contract';
 import { EtcdErrors } from '../errors.ts';
 import { defaultMessage, type Field, type Schema } from '../schema.ts';

@@ -18,7 +18,10 @@ export function decodeProtobuf(layout: Layout, bytes: Buffer, messagesMax?: numb
   return readMessage(layout, new ProtoReader(bytes), new NestingLimit(messagesMax), 0);
 }
 
-/** One writer is shared, which is safe because encoding is synchronous. */
+/**
+ * One writer is shared, which is safe because encoding is synchronous. Even the streaming
+ * `largeRowParts` is done with the writer before its first `yield`.
+ */
 const sharedWriter = new ProtoWriter();
 
 export function encodeProtobuf(layout: Layout, message: object): Buffer {
@@ -27,8 +30,9 @@ export function encodeProtobuf(layout: Layout, message: object): Buffer {
 }
 
 /**
- * Encodes a response that may be too large for memory ("paged"). Each piece is either finished
- * bytes, or rows that are read and encoded while the response is sent.
+ * Encodes a response as pieces. An ordinary response is one piece. A "paged" one may be too large
+ * for memory. Each piece is either finished bytes, or rows that are read and encoded while the
+ * response is sent.
  *
  * The fields of a paged message are handled as follows:
  *   - The field with the paged rows becomes one piece that is encoded later.
@@ -60,9 +64,9 @@ export function protobufPieces(layout: Layout, message: Message): Piece[] {
 }
 
 /**
- * Streams a row whose value is stored in chunks. Yields the same bytes as `writeKeyValue`, wrapped
- * as a nested message with the given field number. The lease (field 6) is written separately,
- * because it follows the value (field 5).
+ * Streams a row whose value is stored in chunks, and comes in `parts` instead of in `row`. Yields
+ * the same bytes as `writeKeyValue`, wrapped as a nested message with the given field number. The
+ * lease (field 6) is written separately, because it follows the value (field 5).
  */
 async function* largeRowParts(
   fieldNumber: number,

@@ -1,6 +1,9 @@
 /**
  * etcd's Election service. Each candidate writes a key below the election's name. These keys form a
  * `CandidateQueue`, and the candidate with the oldest key (the queue's "holder") is the leader.
+ *
+ * The winner of `Campaign` gets its key, and the create revision of that key as `rev`. Later
+ * requests prove their leadership with these two.
  */
 import { GrpcStatus } from '@kvstore/contract';
 import type { OperationContext, WatchMemory } from '@kvstore/service';

@@ -4,9 +4,10 @@
  * Methods throw `FailureException`.
  *
  * Invariants
- *   1. `acquire` succeeds only after one read has shown that its own key exists, and is the oldest.
- *   2. An `acquire` that fails removes its key, unless a later call has written that key again.
- *      Calls with the same lease use the same key.
+ *   1. `acquire` returns its key as the holder only after one read has shown that its own key
+ *      exists, and is the oldest.
+ *   2. An `acquire` that throws while it waits tries to remove its key, unless a later call has
+ *      written that key again. Calls with the same lease use the same key.
  */
 import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import { isRemoval, type OperationContext } from '@kvstore/service';

@@ -1,6 +1,7 @@
 /**
  * Checks a Txn for duplicate writes, as etcd does. A Txn is rejected if it could put a key twice,
  * or both put and delete a key, even in a branch that is not taken. Deletes may overlap each other.
+ * The two sides of one branch never both run, so they may write the same key.
  *
  * Sets of keys are represented as bit masks. The keys of all puts are sorted, and bit n stands for
  * the key at index n. If a Txn puts a, c and e, then the put of c has the mask 0b010, and a delete
@@ -31,8 +32,7 @@ export function checkDuplicates(root: Branch, writes: readonly Leaf[]): void {
 }
 
 /**
- * Returns which of `keys` the operation may put or delete, and throws on a duplicate. The two sides
- * of a branch never both run, so they may write the same key.
+ * Returns which of `keys` the operation may put or delete, and throws on a duplicate.
  */
 function checkOperation(operation: NestedOperation, keys: readonly Uint8Array[]): WriteMasks {
   if (operation.kind === 'range') return { put: 0n, deleted: 0n };

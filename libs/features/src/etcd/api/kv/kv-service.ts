@@ -4,6 +4,8 @@
  *
  * A Txn that writes runs in two steps: it is committed, and then the keys for its response are read
  * from history. So the request can fail although its write was committed.
+ *
+ * DeleteRange, and a Put that is not plain (`isPlainPut`), run as a Txn with one operation.
  */
 import { LINEARIZABLE, type QueryOptions } from '@kvstore/cluster-client';
 import { FailureException, Limits, orThrow } from '@kvstore/contract';

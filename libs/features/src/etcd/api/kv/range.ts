@@ -4,6 +4,12 @@
  *
  * A result that is too large for memory is "paged". gRPC sends the size of a message first, so the
  * rows of such a result are read twice: once to measure them, and again while they are sent.
+ *
+ * `readRange` first tries to scan the range into memory:
+ *   - A small range goes to `rangeResponse`. That may still page the result, for example because of
+ *     large values, whose chunks a scan does not read.
+ *   - A large range goes to the `largeBy…` function for its sort target, and is paged. The
+ *     exception is a sort by value, which first tries again in memory, under a separate size limit.
  */
 import { FailureException } from '@kvstore/contract';
 import type { ReadPoint } from '@kvstore/state-machine';
@@ -61,22 +67,22 @@ export async function readRange(
   const scan = scanOf(request);
   const rowsOrReadPoint = await reads.scanIfSmall(span, readPoint, scan);
   const header = headerOf();
-  // A large result comes back as a `ReadPoint`: the point in history at which all its pages are
+  // A large range comes back as a `ReadPoint`: the point in history at which all its pages are
   // then read.
   if ('rows' in rowsOrReadPoint) return rangeResponse(request, rowsOrReadPoint, header, reads);
   // A span without an end is a single key, which needs no sorting.
   const isInKeyOrder = request.sort_target === SortTarget.KEY || span.end === undefined;
   const pageReadPoint = rowsOrReadPoint;
   return reads.runSerially(() => {
-    if (isInKeyOrder) return pagedByKey(request, pageReadPoint, header, reads);
+    if (isInKeyOrder) return largeByKey(request, pageReadPoint, header, reads);
     if (request.sort_target === SortTarget.VALUE)
-      return pagedByValue(request, pageReadPoint, header, reads);
-    return pagedByAttribute(request, pageReadPoint, header, reads);
+      return largeByValue(request, pageReadPoint, header, reads);
+    return largeByAttribute(request, pageReadPoint, header, reads);
   });
 }
 
 /** Serves a large range in key order. The scan has that order already, so its pages are streamed. */
-async function pagedByKey(
+async function largeByKey(
   request: RangeRequest,
   readPoint: ReadPoint,
   header: ResponseHeader,
@@ -108,7 +114,7 @@ async function pagedByKey(
  * Serves a large range that is sorted by version or revision. Sorts the keys in memory without
  * their values, and then reads the values in that order.
  */
-async function pagedByAttribute(
+async function largeByAttribute(
   request: RangeRequest,
   readPoint: ReadPoint,
   header: ResponseHeader,
@@ -129,7 +135,7 @@ async function pagedByAttribute(
  * Serves a large range that is sorted by value. Sorts the values in memory if they fit. Otherwise
  * keeps only the keys in memory, and streams the values to sort them.
  */
-async function pagedByValue(
+async function largeByValue(
   request: RangeRequest,
   readPoint: ReadPoint,
   header: ResponseHeader,

@@ -8,9 +8,13 @@
  *
  * etcd's API returns a whole range in one message of up to 2 GiB, which may not fit in memory. A
  * message begins with its length, so its rows cannot simply be streamed either. Hence two ways:
- *   - A small response is built in memory (`scanIfSmall`).
- *   - A large one is "paged". Its rows are read once to measure their size (`measurePagedRows`),
- *     and again, at the same read point, while they are sent (`#readAgain`).
+ *   - A small range is collected in memory (`scanIfSmall`), even if it takes several pages.
+ *   - A large one is "paged": sent page by page. Its rows are read once to measure their size
+ *     (`measurePagedRows`), and again, at the same read point, while they are sent (`#readAgain`).
+ *
+ * A Txn's response may mix both ways. Paged rows are sent only after the response is built and
+ * `close` was called. Once a request has proved large, its time limit applies to each read instead
+ * of the total, and no longer applies to the rows that are read for sending.
  *
  * Invariant: all data that a request holds is reserved in its `AnswerMemory`. A large range holds
  * one page at a time, and a large value one chunk.
@@ -37,8 +41,8 @@ import { keyValueOf, wholeValue } from './key-value.ts';
 import { NO_BYTES } from './span.ts';
 
 /**
- * A response is paged if it exceeds `SMALL_BYTES_MAX`, or `SMALL_SHARE` of the memory limit for one
- * answer.
+ * Rows are paged if the request would otherwise hold more than `SMALL_BYTES_MAX`, or `SMALL_SHARE`
+ * of the memory limit for one answer.
  */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 const SMALL_SHARE = 1 / 16;
@@ -199,7 +203,10 @@ export class RequestReader {
     return joinPages(pages);
   }
 
-  /** Whether these rows fit into the unpaged part of the response. If so, they count towards its size. */
+  /**
+   * Whether these rows, which were already read, still fit into the unpaged part of the response
+   * once their chunked values are read too. If so, those values count towards its size.
+   */
   tryAdmitUnpaged(rows: readonly Row[]): boolean {
     const chunkedBytes = this.#admittedChunkedBytes + chunkedBytesOf(rows);
     if (this.#memory.bytes + chunkedBytes > this.#smallBytesMax) return false;
@@ -212,7 +219,10 @@ export class RequestReader {
     return (this.#largeRangeLock ??= new Semaphore(1)).run(work);
   }
 
-  /** Reserves memory until the response is sent. */
+  /**
+   * Waits for memory and reserves it. Unless this class releases it earlier, it is held until the
+   * response is sent.
+   */
   async reserve(bytes: number): Promise<void> {
     orThrow(await this.#memory.reserve(bytes, this.#nextReadTimeoutMs));
   }
@@ -266,7 +276,10 @@ export class RequestReader {
     if (this.#delivery === 'whole') this.#memory.close();
   }
 
-  /** Reads a span at one point. A page is released when the next one is asked for. */
+  /**
+   * Reads a span at one point, without collecting it. A page is released when the next one is asked
+   * for.
+   */
   async *pages(span: Span, at: ReadPoint, scanOptions: ScanOptions): AsyncGenerator<ScanResult> {
     const pages =
       span.end === undefined

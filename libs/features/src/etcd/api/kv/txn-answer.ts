@@ -4,7 +4,12 @@
  *
  * A Txn changes a key at most once. So only two states matter. If an earlier operation of the Txn
  * has written the key, the key is read from the state after the Txn. Otherwise it is read from the
- * state before.
+ * state before. The exception is a range that names a revision of its own.
+ *
+ * The response is built in two passes. The first walks the operations in order, creates their
+ * responses, and queues the reads that they need. The second runs those reads, which fill in the
+ * responses. By then all writes are known, so each read remembers how many preceded it
+ * (`writeCount`).
  */
 import {
   decodeRecord,
@@ -69,9 +74,7 @@ export class TxnResponseBuilder {
   }
 
   /**
-   * Builds the response to `request` in two passes. The first walks the operations in order,
-   * creates their responses, and queues the reads that they need. The second runs those reads,
-   * which fill in the responses. Throws `FailureException`.
+   * Runs both passes. Throws `FailureException`.
    */
   async buildResponse(request: TxnRequest, header: ResponseHeader): Promise<TxnResponse> {
     const response = this.#answerTxn(request, header);

@@ -7,15 +7,22 @@
  *   - `#queue` holds it, in an item whose field `to` is the watch.
  *   - A batch takes up to `batchEventsMax` events from the queue, and reads their missing data.
  *   - `#partialEvents` collects the events of one revision, which may span several batches.
- *   - The complete revision is sent, or waits in `#gathered` if it is a past one (invariant 4).
+ *   - The complete revision is sent, or waits in `#gathered` if it is a past one: from before the
+ *     watch was created.
+ *
+ * Memory is counted in two places. Queued items count against a pool that all streams share
+ * (`memory.revisions`). A response that is being built has a reservation (`#memory`), which is
+ * enlarged if the response outgrows `fragmentBytes`.
  *
  * Invariants
  *   1. Responses leave in the order in which they were added. So progress never overtakes an event.
- *   2. An event that should have a previous entry is never sent without it: its watch fails instead.
+ *   2. An event that should have a previous entry is never sent without it: its watch fails
+ *      instead.
  *   3. A revision is sent in one response, unless its watch allows splitting it into "fragments".
- *   4. Past revisions (from before the watch was created) that arrive together are "gathered" into
- *      one response of up to `fragmentBytes`. It is sent early if other watches wait for memory.
+ *   4. Past revisions that arrive together are "gathered" into one response of up to
+ *      `fragmentBytes`. It is sent early if other watches wait for memory.
  *   5. A batch reserves its memory before its values are read, and only while the output has room.
+ *      A small last batch needs no reservation.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KvEntry } from '@kvstore/cluster-client';
@@ -45,7 +52,7 @@ export interface Recipient extends Pick<CreateRequest, 'id' | 'withPrevious' | '
 }
 
 export interface OutboxOwner<Watch extends Recipient> {
-  /** Called when there is room again after `addEvents` returned false. */
+  /** Called when the queue has room again after `addEvents` returned false. */
   onRoomAvailable(): void;
   /**
    * Called if an event of `revision` cannot be sent. Must set `hasFailed`, and returns what to send
@@ -57,7 +64,10 @@ export interface OutboxOwner<Watch extends Recipient> {
 }
 
 export interface OutboxLimits {
-  /** How many previous entries are read concurrently. Each may be up to 320 KiB. */
+  /**
+   * The most events in a batch. Their previous entries are read concurrently, and each may be up to
+   * 320 KiB.
+   */
   readonly batchEventsMax: number;
   /**
    * The size limit of the queue, counting `EVENT_BYTES` for each event besides its key and value.
@@ -104,6 +114,7 @@ type Item<Watch> =
  * counts as this size too.
  */
 const EVENT_BYTES = 256;
+/** The smaller estimate for a delete in a response. In the queue, it counts as `EVENT_BYTES`. */
 const DELETE_EVENT_BYTES = 128;
 const READ_ATTEMPTS_MAX = 10;
 const RETRY_PAUSE_MS = 200;
@@ -159,7 +170,10 @@ export class Outbox<Watch extends Recipient> {
     return !this.#isSending && this.#drainWaiter === undefined;
   }
 
-  /** Queues a response. The response is dropped if `recipient` fails before it is sent. */
+  /**
+   * Sends a ready-made response, or queues it unless the outbox is idle. The response is dropped if
+   * `recipient` fails before it is sent.
+   */
   add(response: StreamResponse, recipient?: Watch): void {
     if (this.isIdle) return this.#send(response);
     this.#enqueue({ to: recipient, response });

@@ -4,15 +4,17 @@
  * clients match them by order.
  *
  * A progress response has a revision but no events. A client that reconnects can resume from that
- * revision, even if its keys have not changed for a long time.
+ * revision, even if its keys have not changed for a long time. There are two kinds:
+ *   - A periodic one for a single watch, if the client has enabled it (`#notifyProgress`).
+ *   - The answer to a progress request, for the whole stream (`#answerProgress`).
  *
  * Invariants
  *   1. A watch gets `created`, then every event of its range from its start on, once and in order,
  *      until `canceled`.
  *   2. A progress response with revision R follows every event up to R, and precedes all later
  *      ones. With the id `NO_WATCH` this holds for all watches of the stream. R is never 0.
- *   3. A transient failure ends the stream, which clients resume. Any other failure cancels only
- *      its watch.
+ *   3. A transient failure ends the stream, which clients resume. So do credentials that expire
+ *      during a watch. Any other failure, and a rate limit at creation, cancels only its watch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Watch, WatchedRevision, WatchRange } from '@kvstore/cluster-client';
@@ -60,7 +62,7 @@ export class WatchStream {
   readonly #watches = new Map<bigint, StreamWatch>();
   /**
    * The ids of watches that the server has canceled, oldest first. As in etcd, such an id stays
-   * taken until the client cancels the watch too.
+   * taken until the client cancels the watch too. Only the newest `RETIRED_IDS_MAX` are kept.
    */
   readonly #retiredIds = new Set<bigint>();
   readonly #paused = new Set<StreamWatch>();
@@ -90,7 +92,7 @@ export class WatchStream {
       source,
       output,
       {
-        onRoomAvailable: () => this.#resumeWatches(),
+        onRoomAvailable: () => this.#onOutboxRoom(),
         onWatchFailed: (watch, why, revision) => this.#onEventFailed(watch, why, revision),
         onUnexpectedError: (error) => this.end(failureOf(error)),
       },
@@ -177,6 +179,7 @@ export class WatchStream {
     const why = await this.#openStoreWatch(watch, range, after, currentRevision);
     if (why === undefined) return;
     if (why.code !== 'REVISION_COMPACTED') return this.#refuseCreation(why);
+    // Despite the check of `oldest` above: history may have been dropped since it was read.
     this.#cancelAsCompacted(watch, currentRevision, oldestWatchableRevision(why, startRevision));
   }
 
@@ -262,7 +265,7 @@ export class WatchStream {
 
   /**
    * Queues the events of one revision. Returns false if the outbox is now full, which pauses the
-   * store's watch until `#resumeWatches`.
+   * store's watch until `#onOutboxRoom`.
    */
   #deliver(watch: StreamWatch, watched: WatchedRevision): boolean {
     const { revision } = watched;
@@ -276,7 +279,8 @@ export class WatchStream {
     return false;
   }
 
-  #resumeWatches(): void {
+  /** Wakes the waiting request, and resumes the paused watches. */
+  #onOutboxRoom(): void {
     this.#outboxSpace?.resolve();
     const paused = [...this.#paused];
     this.#paused.clear();
