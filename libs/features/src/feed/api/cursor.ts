@@ -14,7 +14,8 @@
  *   <cluster>:<revision>:<run>.<sent>.<next>
  *
  * A sink may send a change again, after a `reset` or when its cursor was moved back (a replay). It
- * then appends a random `run`, to make the event id new. That does not affect the position:
+ * then appends a random `run`, to make the event id new. Unlike a snapshot's `run`, this one is no
+ * part of the position:
  *
  *   <cluster>:<revision>:<n>-<run>
  */
@@ -23,11 +24,17 @@ import { type Failure, failure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 
 export interface Cursor {
-  /** Every change up to this revision has been read. */
+  /**
+   * Every change up to this revision has been read. The form with `<n>` names the partly read
+   * revision instead, which is `revision + 1`.
+   */
   readonly revision: Revision;
   /** The number of changes of `revision + 1` that have already been read. */
   readonly taken: number;
-  /** Set if a snapshot of the keys at `revision` is sent before the changes. */
+  /**
+   * Set if a snapshot of the keys at `revision` is sent before the changes. May still be set when
+   * the snapshot is finished: see `isInSnapshot`.
+   */
   readonly snapshot?: Snapshot | undefined;
 }
 

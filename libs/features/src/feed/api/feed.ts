@@ -9,15 +9,16 @@
  *
  * The cursor `{ revision: 7, taken: 2 }` has passed all changes up to revision 7, and the first two
  * of revision 8. A cursor may also lie in a snapshot, which sends all keys of the range as of one
- * revision.
+ * revision. Such a cursor holds a "place": the namespace and key at which the snapshot continues.
  *
  * Invariants
  *   1. Successive pages have every change of the range once, in order. If one is missing from
  *      history, the read fails with REVISION_COMPACTED.
  *   2. A page is returned only if the access rules under which it was read allow the whole range.
- *   3. An expiry is withheld if the key may live on in another region. That is so in two cases:
- *      - The key expired after this store was demoted (stopped being the primary region). The feed
- *        therefore ends at the demotion.
+ *   3. The feed stops before an expiry (withholds it) if the key may live on in another region.
+ *      That is so in two cases:
+ *      - The key expired after this store was demoted (stopped being the primary region). A demoted
+ *        store changes only through expiry, so the feed ends there.
  *      - The revision of the expiry is above `FeedDependencies.expiryLimit`.
  */
 import { isUtf8 } from 'node:buffer';
@@ -85,14 +86,19 @@ export type AccessCheck = () => Promise<Failure | undefined>;
  * feed by this much.
  */
 const WAIT_MS = 500;
+/** The pause after a storage has reported no changes without waiting. */
 const PAUSE_MS = 100;
 const TIMEOUT_MS = 5_000;
 const SNAPSHOT_PAGE = { keys: 1_000, bytes: 384 * 1024 } as const;
 /** An expiry limit below every revision. */
 const WITHHOLD_ALL_EXPIRIES = 0;
+/** The place before the first key of a snapshot. */
 const SNAPSHOT_START = '';
 const NOTHING = new Uint8Array(0);
-/** Sorts after every key, including keys written through the etcd API, which may contain any byte. */
+/**
+ * Sorts after every key, including keys written through the etcd API, which may contain any byte.
+ * In a place, this key means that the namespace is finished.
+ */
 const AFTER_ALL_KEYS = new Uint8Array(Limits.keyBytesMax + 1).fill(0xff);
 
 export class Feed {
@@ -165,10 +171,7 @@ export class Feed {
     return { events: [], next: from };
   }
 
-  /**
-   * Builds a page, and cuts it before the first expiry that invariant 3 withholds. A demoted store
-   * changes only through expiry, so a page without expiries needs no check.
-   */
+  /** Builds a page, and cuts it before the first expiry that invariant 3 withholds. */
   async #pageBeforeWithheldExpiry(
     from: Cursor,
     result: ChangesResult,
@@ -237,22 +240,22 @@ export class Feed {
    * followed by all keys of the range. The `reset` event gets a page of its own.
    */
   async #readSnapshotPage(from: Cursor, eventsMax: number): Promise<Page> {
-    // The run id makes the event ids of this snapshot unique. `sent` counts the events read so far,
-    // and `encodedPlace` holds the next namespace and key. That place runs from `SNAPSHOT_START`
-    // to `SNAPSHOT_END`.
+    // `snapshotId` makes the event ids of this snapshot unique, so they need no `#idSuffix`. `sent`
+    // counts the events read so far, and `encodedPlace` holds the next namespace and key. That
+    // place runs from `SNAPSHOT_START` to `SNAPSHOT_END`.
     const {
-      run: runId,
+      run: snapshotId,
       sent,
       next: encodedPlace,
     } = from.snapshot as NonNullable<Cursor['snapshot']>;
     const { namespace: onlyNamespace, prefix } = this.#range;
     const idOf = (n: number) =>
-      `${requireStoreId(this.#dependencies.client)}:${from.revision}:${runId}.${n}`;
+      `${requireStoreId(this.#dependencies.client)}:${from.revision}:${snapshotId}.${n}`;
     const page = (events: readonly FeedEvent[], next: string): Page => ({
       events,
       next: {
         ...cursorAfter(from.revision),
-        snapshot: { run: runId, sent: sent + events.length, next },
+        snapshot: { run: snapshotId, sent: sent + events.length, next },
       },
       hasMore: true,
     });

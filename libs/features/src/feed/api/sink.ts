@@ -1,7 +1,7 @@
 /**
  * The stored form of a sink, which is a definition. Its body has two parts: a binary header that
- * the state machine reads (`apply/sink-body.ts`), and JSON for the gateways. Every update is a
- * compare-and-set.
+ * the state machine reads (`apply/sink-body.ts`), and JSON for the gateways. The header holds the
+ * mode, and a copy of the cursor's revision. Every update is a compare-and-set.
  */
 import type { DefinitionId, FoundDefinition } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, type Revision } from '@kvstore/std';
@@ -24,7 +24,8 @@ export interface Sink {
   readonly run?: string | undefined;
   /**
    * Set if the sink was paused because the store has lost writes and reused their revisions. The
-   * sink then has the mode `restored`, like one that a restore has paused.
+   * sink then has the mode `restored`, like one that a restore has paused. In any other mode the
+   * flag is stale, so use `isPausedByRollback`.
    */
   readonly isRolledBack?: true | undefined;
   /** Why the last delivery failed. */
