@@ -166,6 +166,7 @@ async function describeIndex(
     const warning = leavesOutAllKeys ? emptyIndexWarning(index.fields) : undefined;
     return { ...index, ready_revision: readyAt, left_out_keys: leftOut, warning };
   }
+  // The build has failed. The reason names keys, which not every caller may see.
   const mayReadKeys = (await checkIndexKeyAccess(context, namespace, spec)) === undefined;
   return { ...index, detail: describeFailedBuild(state, mayReadKeys) };
 }

@@ -1,11 +1,13 @@
 /**
- * `IndexQuery`: one page of the keys that an index finds, or their number. Most pages take one query to a storage.
+ * `IndexQuery`: one page of the keys that an index finds, or their number. This reply page is
+ * joined from one or more pages of a storage, usually one.
  *
  * Invariant: a cursor never reveals a key that the caller may not read.
  *
  * The risk is that a cursor holds an index row (term and key) unencrypted. Rows are ordered by
  * term, so a query for the prefix `ann/` also passes rows of `bob/`, and a storage may stop at one
- * of them. The storage then reports `resumesOutside`, and the search goes on to the next match.
+ * of them. The storage then reports `resumesOutside`, and the search goes on to the next match. If
+ * the deadline comes first, the request fails, unless the caller may read the whole index.
  */
 import type { ReplyOf, RequestOf } from '@kvstore/api';
 import { type Failure, failure, FailureException, Limits } from '@kvstore/contract';
@@ -51,6 +53,7 @@ export const queryIndex: Handler<'IndexQuery'> = async (request, context) => {
     return readReplyPage(run, query, request, context);
   // Older storages cannot filter by prefix, so query without it and let `IndexPage` filter. The
   // client library's collections send a prefix, so a refusal would break them during an upgrade.
+  // Without the prefix, the query needs access to the whole index, so the invariant holds.
   return readReplyPage(run, { ...query, prefix: undefined }, request, context);
 };
 

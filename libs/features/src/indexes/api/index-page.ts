@@ -26,7 +26,10 @@ export class IndexPage {
   readonly next_cursor: string | undefined;
   readonly revision: number;
   readonly #source: Source;
-  /** The entries of all `parts`, in order, before they are filtered by the request's prefix. */
+  /**
+   * The entries of all `parts`, in order, which may include keys outside the request's prefix,
+   * because older storages cannot filter by it.
+   */
   readonly #unfiltered: readonly Draft<Entry>[];
   /** The stored form of each entry of `#unfiltered`, at the same position. Built on first use. */
   #storedEntries: RangeResult['entries'] | undefined;
@@ -38,7 +41,6 @@ export class IndexPage {
     this.#source = source;
     this.#unfiltered =
       new ListPage(query.namespace, parts, { revision: at.revision }).message().entries ?? [];
-    // Filter here too, because older storages cannot filter by prefix.
     this.entries = this.#unfiltered.filter(({ key }) => key?.startsWith(request.prefix));
     this.next_cursor = resumeAt && indexCursor(request, at, resumeAt);
     this.revision = at.revision;

@@ -3,6 +3,10 @@
  * (encoded field value) in a unique index. The check runs before a command's first write, because
  * nothing is rolled back.
  *
+ * A unique index also rejects every new term during an "inherited build": this store became the
+ * primary region while it was still building the index. The index was ready in the former primary,
+ * so users already rely on its uniqueness.
+ *
  * A rejection never names the other key or the term: the writer may not be allowed to read them.
  */
 import {
@@ -72,10 +76,6 @@ export function refusedByIndex(
   return undefined;
 }
 
-/**
- * Whether this store became the primary region while it was still building the index. The index was
- * ready in the former primary, so users already rely on its uniqueness.
- */
 function isInheritedBuild({ state }: Index): boolean {
   return state.isInherited === true && state.phase === 'building';
 }

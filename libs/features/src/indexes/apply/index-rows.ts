@@ -1,8 +1,9 @@
 /**
- * The rows of one index. A row pairs a term (the encoded values of the indexed fields) with a key.
- * Rows are stored as versioned keys in a reserved namespace, named `~` plus the index's id. So
- * reads at a revision, compaction, snapshots and replica comparison work as for any other key. Rows
- * do not appear in the change feed, and are not counted as keys.
+ * The rows of indexes. A row pairs a term (the encoded values of the indexed fields) with a key. A
+ * key can have several terms in one index. Rows are stored as versioned keys in a reserved
+ * namespace, named `~` plus the index's id. So reads at a revision, compaction, snapshots and
+ * replica comparison work as for any other key. Rows do not appear in the change feed, and are not
+ * counted as keys.
  *
  * A write needs the key's old terms to remove their rows. If the key's value is small, the terms
  * are extracted from the old value again, which is faster than storing them. If the value is large,
@@ -93,7 +94,7 @@ export function rowsNamespace(id: number): string {
 }
 
 /**
- * Writes the rows of all indexes. Each method takes the namespace of the rows.
+ * Writes and looks up the rows of all indexes. Each method takes the namespace of the rows.
  *
  * Three kinds of key appear here:
  *   - `key` is the user's key.
@@ -241,6 +242,7 @@ export function keysEverIn(
     versions += 1;
     if (versions > versionsMax) return undefined;
     const record = decodeRecord(pair.value);
+    // `userKeyOf` strips the namespace and the revision, which here leaves the `rowKey`.
     if (record.kind === 'value') keys.push(keyOfRow(userKeyOf(pair.key, keyOffset), record.value));
   }
   return keys;

@@ -56,7 +56,7 @@ export interface IndexState {
   key: Uint8Array;
   /** If a unique index has failed on a duplicate: the key that has the same term as `key`. */
   otherKey: Uint8Array;
-  /** Why the build has failed. It never quotes a key or value. */
+  /** Why the build has failed. This text never quotes a key or value. */
   problem: string;
 }
 

@@ -3,7 +3,12 @@
  * of a value's indexed fields. A key may have several terms, and the index stores one row for each.
  *
  * A step runs in a log entry without commands, and the leader adds such entries at its own pace
- * while work is left. So no process has to drive a build, and a build resumes after any crash.
+ * while work is left. So no process has to drive a build, and a build resumes after any crash. Only
+ * a build's first step runs earlier, in the command that creates the index.
+ *
+ * A build step reads one page of keys. A value that cannot be indexed, or a duplicate in a unique
+ * index, fails the build. The exception is an index that was copied from another region, whose
+ * build never fails.
  *
  * Leased keys need extra care. All keys of a lease are removed at once, so each lease tracks how
  * much work that will be. New rows add to that work, and a build fails if it would exceed the

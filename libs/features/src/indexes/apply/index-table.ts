@@ -4,7 +4,11 @@
  * because `index-refusals.ts` has checked the write.
  *
  * A term is the encoded value of an index's fields. A row is a stored pair of a term and a key that
- * has this term. An index "maintains" a key if each write of the key updates its rows.
+ * has this term. An index "covers" the keys with its prefix, unless its build has failed. The index
+ * "maintains" a covered key if each write of the key updates its rows.
+ *
+ * The table also records the progress of two jobs that run in steps (`index-steps.ts`): building a
+ * new index, and removing the rows of a dropped or failed one.
  *
  * Fields of an `Index`:
  *   - `state.rows` counts the keys that have rows, and `state.leftOut` the keys that have none.
@@ -14,8 +18,7 @@
  *   1. A ready index maintains all keys with its prefix. A building index maintains only those
  *      below its cursor, and a failed index none. A maintained key has exactly one row for each
  *      term of its newest version.
- *   2. Rows are written at the revision of their key's change, or of a build step
- *      (`index-steps.ts`).
+ *   2. Rows are written at the revision of their key's change, or of a build step.
  *   3. An index id is never used again. So the rows of a dropped index can be removed while a new
  *      index of the same name is built.
  *   4. Between log entries, the stored state equals the state in memory.
@@ -119,8 +122,9 @@ export class IndexTable {
   }
 
   /**
-   * Begins a build, and returns its index. The definition's `version` becomes the build's id.
-   * Returns undefined, and changes nothing, if the same index exists and has not failed.
+   * Begins a build, and returns its index. `id` names the definition. Its `version` becomes the
+   * numeric id of the index (`state.id`). Returns undefined, and changes nothing, if the same index
+   * exists and has not failed.
    */
   set(
     id: DefinitionId,

@@ -1,7 +1,8 @@
 /**
  * Predicts the extra work that indexes add to writing or removing a key. Work is the cost of
  * applying a command, in bytes. An index encodes fields of the key's value as "terms", and stores
- * one row for each term.
+ * one row for each term. For a large value, the index also stores a "reverse row", which maps the
+ * key to its terms.
  *
  * An index "maintains" a key once its build has reached it. Until then, a new value is only
  * checked, and no rows are written.
@@ -35,8 +36,8 @@ export function updateWork(loadedKey: LoadedKey, content: Indexable | undefined)
 }
 
 /**
- * The work of removing the key later, when it holds `content` (or its current value if `content` is
- * undefined).
+ * The work that a later command will need to remove the key, once the key holds `content`. Unlike
+ * in `updateWork`, an undefined `content` means that the key keeps its current value.
  */
 export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined): number {
   let work = 0;
@@ -51,9 +52,9 @@ export function removalWork(loadedKey: LoadedKey, content: Indexable | undefined
 }
 
 /**
- * The work of finding the terms of a stored value. A small value is scanned again by each index. A
- * large value needs no scan, because its terms are stored in a "reverse row", which maps the key to
- * its terms. `valueLength` is undefined if the key does not exist.
+ * The work of reading a stored value's terms, apart from the cost per term (`termsWork`). A small
+ * value is scanned again by each index. A large value needs no scan, because its terms are stored
+ * in the reverse row. `valueLength` is undefined if the key does not exist.
  */
 export function lookupWork(valueLength: number | undefined): number {
   if (valueLength === undefined) return 0;
@@ -61,8 +62,8 @@ export function lookupWork(valueLength: number | undefined): number {
 }
 
 /**
- * The work of `IndexRows.replace`, including the work of finding the terms. `before` and `after`
- * hold the terms of the key's old and new value.
+ * The work of `IndexRows.replace`, including the cost per term but not `lookupWork`. `before` and
+ * `after` hold the terms of the key's old and new value.
  */
 export function replacementWork(
   rowNamespace: string,

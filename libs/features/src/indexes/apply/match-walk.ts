@@ -55,7 +55,10 @@ export class MatchWalk {
   readonly #index: Index;
   readonly #selection: Selection;
   readonly #slice: Slice;
-  /** The keys that this walk has read, if they may repeat. The work budget bounds their number. */
+  /**
+   * The keys that this page has read, if they may repeat. The set only saves reading a key again:
+   * `#isFirstRowOf` ensures invariant 2. The work budget bounds its size.
+   */
   readonly #seen: Set<string> | undefined;
 
   constructor(store: OrderedStore, index: Index, selection: Selection, slice: Slice) {

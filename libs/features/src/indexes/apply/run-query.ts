@@ -19,7 +19,10 @@ import { MatchWalk } from './match-walk.ts';
 const ITEM_BYTES = 19;
 const NONE = new Uint8Array(0);
 
-/** Appends the result to `writer`. `index` is undefined if it does not exist. */
+/**
+ * Appends the result to `writer`. `index` is undefined if it does not exist. `slice` is the work
+ * budget of this page.
+ */
 export function runIndexQuery(
   store: OrderedStore,
   index: Index | undefined,
@@ -60,8 +63,8 @@ export function runIndexQuery(
   try {
     writeReadPoint(writer, at);
     const nextMatch = writeMatches(walk, query, writer);
-    // The next page normally resumes at a match. If the work budget (`slice`) ran out before one
-    // was found, the page resumes at the next unread row.
+    // The next page normally resumes at the first match that did not fit. If the work budget ran
+    // out before that match was found, the next page resumes at the first unread row.
     const nextRow = nextMatch ?? walk.rows.nextRowKey;
     writer.bytes16(resumePosition(nextRow, query.reverse));
     if (isPartial) {

@@ -2,8 +2,8 @@
  * Computes the terms under which an index lists a key. The store sorts only bytes, so a term
  * encodes the indexed fields such that byte order matches the order of their values. Field
  * encodings are prefix-free, so a prefix scan selects terms by their leading fields.
- *
- * The encodings, with bytes in hex:
+ * A field is a member of the JSON value, or one of the key's tags, which is encoded as a string.
+ * Each field has one declared type, so the encodings of different types may coincide. In hex:
  *
  *   string           each UTF-8 byte plus 2, then the terminator 01, which therefore sorts first
  *   false            01
@@ -186,16 +186,16 @@ export class TermReader {
 
   /** Returns the JSON texts to index for the array field, or the reason why it is invalid. */
   #elementsOf(
-    { path, elements, pointerIndex: position }: ArrayField,
+    { path, elements, pointerIndex }: ArrayField,
     value: Uint8Array,
   ): readonly Uint8Array[] | string {
-    const from = this.#scanner?.starts[position] as number;
+    const from = this.#scanner?.starts[pointerIndex] as number;
     const jsonType = jsonTypeAt(value, from);
     if (jsonType === 'null') return SINGLE_NULL;
     if (jsonType !== 'array') {
       return `${elements.pointer || 'the value'} has the type ${jsonType}, not array`;
     }
-    const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[position]));
+    const values = elements.valuesOf(value.subarray(from, this.#scanner?.ends[pointerIndex]));
     if (typeof values === 'string') return `${path} ${values}`;
     return values.length === 0 ? SINGLE_NULL : values;
   }
@@ -282,6 +282,7 @@ function addTag(term: ByteWriter, field: IndexField, tags: readonly Tag[]): Adde
   return tag !== undefined && addText(term, field, tag.value);
 }
 
+/** Adds a field that is given as plain text: a query value, a tag, or an unescaped JSON string. */
 function addText(term: ByteWriter, { type, ignoresCase }: IndexField, text: string): true | string {
   if (type === 'boolean') {
     const isBoolean = text === 'true' || text === 'false';

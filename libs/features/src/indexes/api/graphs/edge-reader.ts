@@ -39,6 +39,7 @@ export class EdgeReader {
   targetsOf(edge: ValueRecord): readonly NodeName[] | string {
     const terms = this.#termReader.termsOf(edge);
     if (typeof terms === 'string') return terms;
+    // For an array, `termsOf` has only validated the edge. The ids come from the elements.
     if (this.#elements !== undefined) return this.#targetsInArray(this.#elements, edge);
     if (terms.length === 0) return this.#missingFieldReason;
     return terms.map((term) => ({ identity: identityOf(term), id: () => this.#idOf(edge) }));

@@ -10,8 +10,9 @@
  */
 
 export interface NodeName {
-  /** Equal for all spellings of a node, such as 1 and 1.0. */
+  /** Used to recognise a visited node. Equal for all its spellings, such as 1 and 1.0. */
   readonly identity: string;
+  /** The spelling that appears in the result. */
   readonly id: () => string;
 }
 

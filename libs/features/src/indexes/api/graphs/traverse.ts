@@ -1,14 +1,15 @@
 /**
  * `Traverse`: finds the reachable nodes of a graph in which each indexed key is an edge. The
  * index's first field is the edge's source node, and the request's `follow` names the field with
- * its target. For example, with an index on `/from` and `follow` set to `/to`, the value
- * `{"from": "a", "to": "b"}` is an edge from a to b.
+ * its target. For example, with an index on `/from` and `follow` set to `/to`, the value `{"from":
+ * "a", "to": "b"}` is an edge from a to b.
  *
  * A node's `id` is its name as text. Its `identity` decides whether two names mean the same node,
  * as "Ann" and "ann" do if the index ignores case.
  *
  * The handler runs index queries on behalf of the caller, who needs the permissions for those
- * queries. All queries read at the revision of the first query.
+ * queries. The first query is a probe, which fixes the revision for all others and returns the
+ * index's definition. Then `search` reads the edges of each node that it reaches.
  */
 import type { RequestOf } from '@kvstore/api';
 import { Limits } from '@kvstore/contract';
@@ -59,8 +60,7 @@ export const traverse: Handler<'Traverse'> = async (request, context) => {
   startNodes(request, new EdgeReader(follow));
   const query = baseQueryOf(request);
   const queryRun = new QueryRun(client, readOptionsOf(request), timeoutMs);
-  // The first query is only a probe, whose edge is not used. It fixes the revision, returns the
-  // index's definition, and fails if the index cannot be used.
+  // The probe reads at most one edge, which is ignored. It fails if the index cannot be used.
   const probeValues = [request.start[0] as string, ...request.eq];
   const probe = await readIndexPage(queryRun, { ...query, equal: probeValues }, memory);
   const { at: readPoint } = probe.page;
@@ -199,6 +199,7 @@ function baseQueryOf(request: RequestOf<'Traverse'>): IndexQuery {
   if (eq.length > FILTERS_MAX) {
     refuseField('eq has more values than an index has fields after the first');
   }
+  // This is only a coarse bound. The message names the exact limit, that of an indexed value.
   if (eq.some((text) => text.length > Limits.keyBytesMax)) {
     refuseField('eq is longer than 256 bytes');
   }
