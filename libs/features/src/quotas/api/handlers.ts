@@ -1,4 +1,8 @@
-/** The quotas of namespaces. They are stored definitions, and the state machine enforces them. */
+/**
+ * The quotas of namespaces. They are stored definitions, and the state machine enforces them. The
+ * existing keys of a namespace are counted in the background after it gets a quota, so `QuotaSet`
+ * waits a while for the usage.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Definitions } from '@kvstore/cluster-client';
 import { failure, isFailure } from '@kvstore/contract';

@@ -7,7 +7,8 @@
  *   1. `keys` and `bytes` cover exactly the keys below the counting cursor, or all keys if there is
  *      no cursor. A key counts if its newest version is a value, so an expired key counts until it
  *      is removed.
- *   2. `uploadBytes` is the sum of `quotaChargeOf` over the staged uploads of the namespace.
+ *   2. `uploadBytes` covers the unfinished uploads of the namespace. Each counts with its size
+ *      minus the size of the value that it replaces (`quotaChargeOf`).
  *   3. Between log entries, the stored state equals the state in memory.
  */
 import {
@@ -37,7 +38,7 @@ const NOTHING = new Uint8Array(0);
 
 export class QuotaTable {
   readonly #store: OrderedStore;
-  readonly #entries = new Map<string, Entry>();
+  readonly #quotas = new Map<string, Entry>();
   /** The namespaces whose existing keys are still being counted. */
   readonly #counting = new Set<string>();
   /** Namespaces whose usage has changed in this log entry. */
@@ -48,23 +49,23 @@ export class QuotaTable {
     this.#store = store;
     for (const { id, body } of definitions.ofKind(QUOTA_KIND)) {
       const usage = decodeUsage(this.storedUsage(id.namespace));
-      this.#entries.set(id.namespace, { ...usage, limits: decodeQuotaLimits(body) });
+      this.#quotas.set(id.namespace, { ...usage, limits: decodeQuotaLimits(body) });
       if (usage.cursor !== undefined) this.#counting.add(id.namespace);
     }
   }
 
   has(namespace: string): boolean {
-    return this.#entries.has(namespace);
+    return this.#quotas.has(namespace);
   }
 
   find(namespace: string): Quota | undefined {
-    const entry = this.#entries.get(namespace);
+    const entry = this.#quotas.get(namespace);
     return entry && quotaOf(namespace, entry.limits, entry);
   }
 
   /** All quotas, in no particular order. */
   get all(): readonly Quota[] {
-    return Array.from(this.#entries, ([namespace, each]) => quotaOf(namespace, each.limits, each));
+    return Array.from(this.#quotas, ([namespace, each]) => quotaOf(namespace, each.limits, each));
   }
 
   /** The namespace to count next: the first by name, which is the same on every replica. */
@@ -80,18 +81,18 @@ export class QuotaTable {
 
   /** A new quota begins with nothing counted. An existing one keeps its usage. */
   set(namespace: string, limits: QuotaLimits): void {
-    const present = this.#entries.get(namespace);
+    const present = this.#quotas.get(namespace);
     if (present !== undefined) {
       present.limits = limits;
       return;
     }
-    this.#entries.set(namespace, { limits, keys: 0, bytes: 0, uploadBytes: 0, cursor: NOTHING });
+    this.#quotas.set(namespace, { limits, keys: 0, bytes: 0, uploadBytes: 0, cursor: NOTHING });
     this.#counting.add(namespace);
     this.#dirty.add(namespace);
   }
 
   delete(namespace: string): void {
-    this.#entries.delete(namespace);
+    this.#quotas.delete(namespace);
     this.#counting.delete(namespace);
     this.#dirty.delete(namespace);
     this.#store.delete(usageKey(namespace));
@@ -99,7 +100,7 @@ export class QuotaTable {
 
   /** Returns undefined if the namespace is not being counted. */
   cursorOf(namespace: string): Uint8Array | undefined {
-    return this.#entries.get(namespace)?.cursor;
+    return this.#quotas.get(namespace)?.cursor;
   }
 
   /**
@@ -112,7 +113,7 @@ export class QuotaTable {
     bytes: number,
     next: Uint8Array | undefined,
   ): void {
-    const entry = this.#entries.get(namespace);
+    const entry = this.#quotas.get(namespace);
     assert(entry !== undefined, 'a namespace that is being counted must have a quota');
     this.#add(namespace, entry, keys, bytes);
     entry.cursor = next;
@@ -125,7 +126,7 @@ export class QuotaTable {
    * `bytes` are differences, and may be negative.
    */
   recordKeyChange(namespace: string, versionKey: Uint8Array, keys: number, bytes: number): void {
-    const entry = this.#entries.get(namespace);
+    const entry = this.#quotas.get(namespace);
     if (entry === undefined) return;
     const { cursor } = entry;
     // Skip a key at or after the cursor, because a later counting step will pick it up.
@@ -136,11 +137,10 @@ export class QuotaTable {
   }
 
   /**
-   * Adds `bytes`, which may be negative, to the usage of unfinished uploads. Each upload counts
-   * with its size minus the size of the value that it replaces (`quotaChargeOf`).
+   * Adds `bytes`, which may be negative, to the usage of unfinished uploads.
    */
   addUploadBytes(namespace: string, bytes: number): void {
-    const entry = this.#entries.get(namespace);
+    const entry = this.#quotas.get(namespace);
     if (entry === undefined) return;
     entry.uploadBytes += bytes;
     this.#markChanged(namespace, entry);
@@ -150,7 +150,7 @@ export class QuotaTable {
   flush(): void {
     if (this.#dirty.size === 0) return;
     for (const namespace of this.#dirty) {
-      this.#store.put(usageKey(namespace), encodeUsage(this.#entries.get(namespace) as Entry));
+      this.#store.put(usageKey(namespace), encodeUsage(this.#quotas.get(namespace) as Entry));
     }
     this.#dirty.clear();
   }
