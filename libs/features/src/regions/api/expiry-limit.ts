@@ -1,7 +1,8 @@
 /**
  * The revision up to which a region may report key expiries. A demoted store (a former primary)
  * keeps expiring its keys, although the new primary may have extended their TTL. Reporting those
- * expiries would be wrong.
+ * expiries would be wrong. A primary may have been replaced without knowing it, so its limit is
+ * unknown unless its role was confirmed recently.
  */
 import type { WatchExpiryLimit } from '@kvstore/service';
 import type { MirrorState } from '@kvstore/state-machine';
@@ -22,9 +23,8 @@ export function expiryLimitOfSinks({ mirror, failover }: RegionParts): ExpiryLim
     if (mirror === undefined) return ALL_EXPIRIES;
     if (state.role === 'demoted') return mirror.follower.copiedRevision(state);
     if (state.role !== 'primary') return ALL_EXPIRIES;
-    // A primary may have been replaced without knowing it, so it needs a recent confirmation of its
-    // role. With automatic failover, the role counts as confirmed while this gateway may serve
-    // (there is no `refusal`). Otherwise the store must have asked the other region recently.
+    // With automatic failover, the role counts as confirmed while this gateway may serve (there is
+    // no `refusal`). Otherwise the store must have asked the other region recently.
     const isRoleConfirmed = failover
       ? failover.refusal === undefined
       : mirror.follower.monitor.isRoleConfirmed(state);

@@ -1,6 +1,7 @@
 /**
  * The handlers that show and change a store's role, such as primary or standby, and serve pages to
- * its mirrors.
+ * its mirrors. A mirror is a standby, which reads everything, or an edge, which reads within one
+ * namespace.
  *
  * `context.client` checks the caller's permissions, while `gateway.client` does not. The members
  * named `refusalOf…` only check a permission, and give a failure if the caller lacks it.
@@ -125,7 +126,7 @@ export const demoteStore: Handler<'MirrorDemote'> = async (
 export const read: Handler<'MirrorRead'> = async (request, context) => {
   const { client, gateway, restoreAccess, timeoutMs } = context;
   const range = rangeOf(request);
-  // An edge reads within one namespace. A standby reads everything, and names no namespace.
+  // A standby names no namespace.
   const isEdge = range.namespace !== '';
   const checkPermissions = async (): Promise<Failure | undefined> => {
     const keysRefusal = await client.refusalOfQuery(currentRevisionQuery(range));
@@ -135,7 +136,8 @@ export const read: Handler<'MirrorRead'> = async (request, context) => {
     const usersRefusal = await client.refusalOfQuery({ kind: 'access' });
     return usersRefusal ?? client.refusalOfStatus ?? client.refusalOfClusterWrite(timeoutMs);
   };
-  // Called for its access check: throws unless the caller may read the range.
+  // Called for its access check: throws unless the caller may read the range. Unlike
+  // `checkPermissions`, this check sends a real, linearizable query.
   await new SinkRequest(context).authorizeAndReadRevision(range);
   orThrow(await checkPermissions());
   // A hold is the sink that retains history for a standby. Its name embeds the standby's cluster

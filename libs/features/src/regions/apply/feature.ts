@@ -56,8 +56,9 @@ export const regions: ApplyFeature = {
       // namespace.
       pairsPerWrite: (namespace) => (active.isRunning(namespace) ? PAIRS_PER_WRITE : undefined),
       keyWritten: (namespace, key) => active.recordLocalWrite(namespace, key),
-      // Called when a restore or recovery has replaced the store's keys. Active-active replication
-      // must then stop. A new lineage tells mirrors that their copy is of another history.
+      // Called when a restore or recovery has replaced the store's keys. In all three cases,
+      // active-active replication must stop. In the first two, a new lineage tells mirrors that
+      // their copy is of another history.
       startedOver(cause) {
         switch (cause) {
           case 'restore':

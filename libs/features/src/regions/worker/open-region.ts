@@ -1,6 +1,10 @@
 /**
  * Sets up mirroring and failover in a gateway. This module is loaded only if `follow` or
  * `mirror.peer` is configured.
+ *
+ * This store may be a primary, its standby, or an edge (a mirror of one prefix). All three get a
+ * `Follower`, since a primary may become a standby. Failover is added only if a witness is
+ * configured: a third store that holds the failover lock.
  */
 import type { ClusterClient, ClusterClientOptions } from '@kvstore/cluster-client';
 import { StartError } from '@kvstore/lifecycle';
@@ -29,8 +33,7 @@ export async function openRegion(
   // Only the main thread of a node exports the region's metrics. Other threads get a registry that
   // nothing reads.
   const metrics = (thread?.index ?? 0) === 0 ? parts.metrics : new MetricRegistry();
-  // The connection to the other store. `link.edge` is set if this store is an edge: a mirror of one
-  // prefix.
+  // The connection to the other store. `link.edge` is set if this store is an edge.
   const link = openLink(config, log);
   // An edge must require credentials if its source store does. The edge cannot ask the source,
   // because it must start even while the source is unreachable. So it assumes that the source
@@ -67,7 +70,7 @@ export async function openRegion(
   return new RegionWorker(mirror, failover);
 }
 
-/** Only a gateway with a witness (a third store that holds the failover lock) loads this code. */
+/** Only a gateway with a witness loads this code. */
 export const loadFailover = () => import('./failover/open-failover.ts');
 
 export function addMirrorCheck(health: HealthRegistry, mirror: OpenMirror): void {

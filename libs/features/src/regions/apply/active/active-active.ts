@@ -1,8 +1,11 @@
 /**
  * Applies the `active-active` command. In an active-active namespace, two regions both accept
  * writes, and each merges those of the other (its peer). One gateway (the `holder`) fetches a page
- * of the peer's writes at a time. A page consists of parts, and each part is merged by one numbered
- * command, called a step.
+ * of the peer's writes at a time. A page consists of parts. The command has these actions:
+ *   - `add` and `remove` begin and end a namespace's exchange with the peer.
+ *   - `offer` records how far local writes may have been sent to the peer.
+ *   - `merge` applies one part, and `report` records a problem with the exchange. These two are
+ *     numbered, and are called steps.
  *
  * Invariant: a step is refused unless it carries the current step number. The gateway reads that
  * number before it fetches, and numbers the parts consecutively from there. So parts are applied
@@ -55,10 +58,7 @@ export function applyActiveAction(
   return { kind: 'mirrored', turn: activeTable.find(namespace)?.step ?? 0 };
 }
 
-/**
- * Executes `offer`, `remove`, or one of the two steps: `merge` applies a part, and `report` records
- * a problem with the exchange. Returns the reason if the action is refused.
- */
+/** Returns the reason if the action is refused. */
 function executeAction(
   keyspace: Keyspace,
   state: ActiveState,

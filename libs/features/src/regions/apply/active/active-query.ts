@@ -1,7 +1,7 @@
 /**
  * Answers the `active` query. In an active-active namespace, two regions accept writes and send
- * them to each other. The query reads a page of the writes to send to the peer region. They come in
- * two phases:
+ * them to each other. The query reads the state of this exchange and, if asked, a page of the
+ * writes to send to the peer region. The writes come in two phases:
  *
  *   1. The initial copy: the keys that the namespace had when it became active-active.
  *   2. The backlog: the later writes that the peer has not acknowledged, by timestamp (`stamp`).

@@ -7,6 +7,9 @@
  * which serves as its tombstone. A backlog holds no values and needs no history. See
  * "Active-active" in DESIGN.md.
  *
+ * The table also stores each namespace's `ActiveState`. Only a namespace in the phase `running`
+ * records writes. Stopping it discards its backlog.
+ *
  * A backlog entry is stored as two pairs:
  *
  *   ActivePart.stamp    key → u64 stamp   to find the entry of a key
@@ -197,7 +200,7 @@ export class ActiveTable {
     let freeingBudget: number = hasCommands ? FREED_MAX.withCommands : FREED_MAX.without;
     for (const state of this.all) {
       // The lineage counts how often the store has started over. If it differs from the one that
-      // the namespace recorded, the store has been restored since.
+      // the namespace recorded, the store has been restored since, without a call of `stopAll`.
       const isRestored = state.phase === 'running' && state.lineage !== this.#mirror.state.lineage;
       if (isRestored) this.stop(state, 'restored');
       if (freeingBudget > 0 && hasEntriesToFree(state))

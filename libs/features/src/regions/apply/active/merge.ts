@@ -7,6 +7,10 @@
  * conflict only if its key is in the backlog. The higher stamp then wins. A tie goes to the region
  * that has `winsTies`. Without a conflict the peer's write always wins, because the peer already
  * knew the local value. As with mirroring, conditions, quotas and schemas are not checked.
+ *
+ * A part holds either writes, or a single chunk of a large value. The chunks are collected in an
+ * upload, until the write that uses them arrives. The namespace's "upload slot" remembers that
+ * upload between parts.
  */
 import {
   type ActivePosition,
@@ -52,8 +56,6 @@ export function merge(keyspace: Keyspace, state: ActiveState, bytes: Uint8Array)
   }
   if (refusal !== undefined) return refusal;
   activeTable.update(namespace, { peerEpoch: part.epoch, acknowledged: part.acknowledged });
-  // A part holds either writes, or a single chunk of a large value. The chunks are collected in an
-  // upload, until the write that uses them arrives.
   const uploadSlot = uploadSlotOf(keyspace, state);
   const [firstItem] = part.items;
   if (firstItem?.kind === 'chunk')

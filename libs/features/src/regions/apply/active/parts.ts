@@ -10,10 +10,10 @@
  *   seed    the region whose namespace already had keys when it became active-active
  *
  * The fields, in order:
- *   u64        the sender's epoch
- *   u64        the receiver's epoch, or 0 if unknown
+ *   u64        `epoch`: the sender's epoch
+ *   u64        `peerEpoch`: the receiver's epoch, or 0 if unknown
  *   u8         1 if the sender is the seed
- *   u64        `acknowledged`
+ *   u64        `acknowledged`: the stamp up to which the sender has the receiver's writes
  *   position   `next`: where the receiver continues reading
  *   u16        the number of stamps, followed by a u64 for each
  *   the rest   `MirrorItem`s: one write for each stamp, or one chunk of a large value

@@ -1,11 +1,12 @@
 /**
  * Writes the changes of one revision of the source as one revision of the mirror. Conditions,
  * quotas and other checks of commands do not apply: the source has already accepted the changes.
+ * Only their form is validated.
  *
  * A small value is inline in its 'put' change. A large value arrives in steps:
  *   1. Its chunks come first. `addChunk` collects them in an upload, which an `UploadSlot` names.
  *   2. A 'put-chunks' change follows, which gives a key the value that is in the slot.
- *   3. The slot holds only one upload. To free the slot before the change is applied,
+ *   3. The slot holds only one upload. If it must be freed before the change is applied,
  *      `attachChunks` turns the change into a 'put-upload', which names its upload by id.
  */
 import {
@@ -31,7 +32,10 @@ import { MirrorTable } from './mirror-table.ts';
  */
 const CACHED_LOOKUPS_MAX = 2_000;
 
-/** Remembers the upload that receives the chunks of the next large value. */
+/**
+ * Remembers the upload that receives the chunks of the next large value. The default slot is the
+ * `MirrorTable`. Active-active replication reuses these functions with a slot of its own.
+ */
 export interface UploadSlot {
   readonly state: Pick<MirrorState, 'upload'>;
   update(state: Pick<MirrorState, 'upload'>): void;
@@ -145,7 +149,7 @@ function uploadOfChange(
 /**
  * Writes one change. The cases are:
  *   - A delete.
- *   - A value that expired in transit, which normally becomes a delete.
+ *   - A value that expired in transit, which becomes a delete unless `shouldWriteExpiredKey`.
  *   - An inline value.
  *   - A large value. `whyChangesAreInvalid` has already checked that its upload exists.
  */

@@ -12,13 +12,16 @@
  * changes received so far, 'sweep' deletes the keys that the copy has not written, and 'copy-end'
  * finishes it.
  *
+ * The other items carry the chunks of large values, the mirror's progress, and the source's access
+ * rules, retention rules and definitions.
+ *
  * Invariants
  *   1. Exactly once: a command is refused unless it is the next step of the current turn, and the
  *      cursor moves in the same entry as the keys. A refused item ends the turn, because later
  *      steps depend on it.
  *   2. A revision of the source is written as one revision. If it is larger than a command, its
- *      first parts are staged until its last part arrives. Only a revision of more than 50 MiB, or
- *      above the work limit of this store, is written as several.
+ *      first parts are staged until its last part arrives. Only a revision of more than 50 MiB
+ *      (`StagedPartsMax`), or above the work limit of this store, is written as several.
  *   3. Items beyond an entry's work limit become the backlog, which later entries finish without a
  *      gateway. Mirror commands wait for the backlog, so no promotion comes between the parts of a
  *      revision.
@@ -59,7 +62,8 @@ import { type Backlog, MIRROR_CLAIM_MS, MirrorTable } from './mirror-table.ts';
 /**
  * The maximum number of staged parts of one revision. The limit rises at
  * `TRANSACTION_UPLOADS_LEVEL`, which is 17. Below that level, 64 parts are ample: the largest
- * revision has 512 values with 16 tags each, which takes fewer than 20 parts.
+ * revision has 512 values with 16 tags each, which takes fewer than 20 parts. A revision above the
+ * limit is refused below level 17, and split from that level on.
  */
 const StagedPartsMax = { upToLevel16: 64, later: 255 } as const;
 /**
@@ -73,7 +77,7 @@ const OWN_COMMAND_FIELDS = {
   digest: 0,
 } as const;
 
-/** The item has to be applied again, in a later entry. */
+/** The work limit is reached. The item stays in the backlog, and a later entry finishes it. */
 const UNFINISHED = Symbol('unfinished');
 /**
  * The reason why a step stops. A string describes an invalid item. Undefined means that the step
@@ -314,7 +318,8 @@ class StepApplier {
       return 'a revision that is too large';
     // No more parts can be staged, so write the changes received so far. That splits the source's
     // revision into several, but refusing it would block the mirror forever. If the turn ends
-    // midway, the whole revision is sent again, and repeating its deletes is harmless.
+    // midway, the whole revision is sent again, and repeating its deletes is harmless. This is an
+    // exception to invariant 1.
     if (stagedParts === StagedPartsMax.later) return this.#writeChanges();
     mirror.stage(this.#pending);
     return undefined;

@@ -1,10 +1,16 @@
 /**
  * Applies the command `mirror-control`, which changes the role of the store, or lets one gateway
  * (the `holder`) claim the job of copying the source. Each role change or claim begins a new
- * numbered "turn", and commands of earlier turns are refused.
+ * numbered "turn", and the copying commands of earlier turns are refused. Two more actions are for
+ * a primary, and keep its role and turn: `restore` starts a new lineage, and `advance` raises the
+ * revision.
  *
  * A store is a `primary`, a former primary (`demoted`), or a mirror of a source store. A mirror
  * copies either everything (`standby`) or one prefix (`edge`).
+ *
+ * The meaning of the state's `cursor` depends on the role. A mirror, even after its promotion,
+ * keeps there how far it has copied its source. A demoted store keeps how far its successor has
+ * copied it.
  */
 import {
   after,

@@ -7,7 +7,8 @@
  *
  * The table has three kinds of record:
  *   - The `MirrorState` has the role of this store. Its `cursor` is the last copied revision of the
- *     source, and its `copy` is set during a full copy. A store without the record is a primary.
+ *     source, and its `copy` is set during a full copy. A store without the record is a primary. A
+ *     primary can have the record too, because the store's own lineage is kept there.
  *   - Staged parts hold changes that take effect only when their revision's `commit` arrives.
  *   - The backlog holds the rest of a step that was too much work for one log entry.
  *

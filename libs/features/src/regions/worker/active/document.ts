@@ -1,6 +1,6 @@
 /**
  * An active-active namespace as the API shows it. It is derived from what is stored, so every
- * gateway gives the same answer.
+ * gateway gives the same answer, except for a warning that it may add.
  */
 import type { ActiveNamespace, Draft } from '@kvstore/api';
 import type { ActiveState } from '@kvstore/state-machine';
@@ -10,8 +10,8 @@ export const REJOIN_REMEDY =
 export const ROLLED_BACK =
   'this store has lost writes that it had sent, for example by starting from an older copy of its disk';
 /**
- * Replication counts as stalled if the namespace was last caught up this long ago. A working
- * gateway records progress about once a second.
+ * Replication counts as stalled, which the API shows as `waiting`, if the namespace was last caught
+ * up this long ago. A working gateway records progress about once a second.
  */
 const STALLED_AFTER_MS = 10_000;
 const WAITING =

@@ -4,8 +4,12 @@
  * numbered step. The gateway that made the last step keeps pulling, and another gateway takes over
  * if the steps stop. If two try at once, the state machine refuses one of them.
  *
+ * Whether it pulls or not, every gateway also polls the state of these namespaces, for its status,
+ * metrics and log.
+ *
  * Invariant: a page is fetched only after the previous step is applied, and the first step that
- * fails ends the pull. So pages are applied in the order in which the peer has read them.
+ * fails ends the pull. After a step that is applied only in part, the pull starts over at the
+ * stored cursor. So pages are applied in the order in which the peer has read them.
  *
  * The order matters because pages also carry the peer's acknowledgements of local writes, and only
  * unacknowledged writes are checked for conflicts. Suppose that page 1 has the peer's write of a
@@ -47,6 +51,7 @@ interface ObservedState {
  * the peer.
  */
 const SILENT_MS = 5_000;
+/** The pause before a pull that has ended may start again. Also the timeout of a poll's query. */
 const RETRY_MS = 500;
 /**
  * The pause after a page that has emptied the peer's backlog. It batches writes, because each page
@@ -99,7 +104,7 @@ export class Exchange {
     );
   }
 
-  /** The ids of the other regions. */
+  /** The id of each namespace's peer region. */
   get peers(): readonly string[] {
     return this.#observed.map(({ state }) => state.peer);
   }
@@ -194,6 +199,7 @@ export class Exchange {
     return { ...previous, state, stepSeenAtMs };
   }
 
+  /** Starts over whenever the state machine's work limit has cut a step short. */
   async #pull(namespace: string): Promise<void> {
     let outcome = await this.#pullFromCursor(namespace);
     while (outcome === 'cut-short') outcome = await this.#pullFromCursor(namespace);

@@ -6,6 +6,10 @@
  * Two regions that have both added a namespace form a pairing. Each keeps an `ActiveState` for the
  * namespace, with its peer and its progress. Writes are ordered by their stamps (logical
  * timestamps).
+ *
+ * A request without a position is a probe from a peer that is about to add the namespace, and gets
+ * no writes. Any other request gets a page. Before a page is sent, the stored `offered` stamp is
+ * raised to cover it. If the peer later returns with a higher stamp, this store has lost writes.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ActiveReadResponse, Draft, RequestOf } from '@kvstore/api';
@@ -29,8 +33,9 @@ import { REJOIN_REMEDY, ROLLED_BACK, whyStopped } from './document.ts';
 type Page = Draft<ActiveReadResponse>;
 
 /**
- * A page is one response, and consists of parts (encoded batches of writes). It ends at the first
- * part that exceeds either limit. A large value is never split between pages.
+ * A page is one response. Its writes are read in batches, and each batch is encoded as parts. The
+ * page ends with the first batch that reaches either limit. A large value is never split between
+ * pages.
  */
 const PAGE_LIMITS = { bytes: 4 * 1024 * 1024, ms: 1_000 } as const;
 /**

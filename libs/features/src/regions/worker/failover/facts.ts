@@ -5,7 +5,9 @@
  *
  *   promise      A time-limited permission to serve, which the standby or the witness grants. A
  *                primary serves only while it holds one.
- *   generation   A number that orders successive primaries. The higher one is newer.
+ *   generation   A number that orders successive primaries. The higher one is newer. A standby
+ *                already has the generation that it would serve in, above that of its primary.
+ *   turn         A counter that rises with each change of a region's role.
  *   to yield     To give way to a newer primary.
  */
 
@@ -66,10 +68,9 @@ export interface Region {
   readonly cluster: string;
   /** The id of the cluster that the region mirrors or has mirrored. Empty if there is none. */
   readonly source: string;
-  /** A standby has a higher generation than its source, and keeps it when it is promoted. */
+  /** A standby keeps its generation when it is promoted. */
   readonly generation: number;
   readonly role: Role;
-  /** Increases with every role change. */
   readonly turn: number;
   readonly state: FailoverState;
   /** The version of the stored `state`, for its compare-and-set. */

@@ -5,8 +5,13 @@
  *
  * The gateway renews its lease in rounds, one per second by default. A round reads the local
  * region, and asks the other region (`peer`) and a third store (`witness`) whether a takeover has
- * begun. `Protocol` makes the decisions. This class does the IO for it, and reports the result in
- * the log, the status and the metrics.
+ * begun. The witness stores a lock that decides between the two regions.
+ *
+ * The gateways of the standby run the same rounds, and a round also carries out the takeover: it
+ * may swap the lock, and promote or demote the local region.
+ *
+ * `Protocol` makes the decisions. This class does the IO for it, answers the other region's
+ * questions, and reports the result in the log, the status and the metrics.
  */
 import { randomBytes } from 'node:crypto';
 import type { KvClient } from '@kvstore/cluster-client';

@@ -4,10 +4,10 @@
  * lease: the time-limited right to serve as the primary, which each round of the failover protocol
  * renews. A "fenced" request is refused without one.
  *
- * Invariant: writes and reads of the current state are sent and acknowledged only while the gateway
- * holds a lease. A watch is closed within one round after the lease expires. Requests about this
- * cluster itself are always served, and so are reads that may be stale: `eventual` reads, reads at
- * a revision, and the change feed.
+ * Invariant: writes, and reads of the current state, are sent and acknowledged only while the
+ * gateway holds a lease. A watch is closed within one round after the lease expires. Requests about
+ * this cluster itself, such as for its status or its definitions, are always served, and so are
+ * reads that may be stale: `eventual` reads, reads at a revision, and the change feed.
  */
 import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';

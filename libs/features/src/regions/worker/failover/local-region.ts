@@ -5,7 +5,8 @@
  * The name of that definition consists of the cluster id, the generation, and the key of the lock
  * at the witness (the third store, which decides a failover). A generation is a block of 2^44
  * revisions, and a newer primary has a higher generation. A store that starts over looks under a
- * different name, and so finds no failover state.
+ * different name, and so finds no failover state. Only `advance` takes a state along to a new
+ * generation.
  */
 import { Definitions, type DefinitionsClient, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -41,7 +42,8 @@ export class LocalRegion {
    * Reads the failover state before the role. The order matters.
    *
    * To give way to its peer, a region first stores the phase 'yielded', and is then demoted. When
-   * the peer sees both, it concludes that writes here have stopped. In the opposite order:
+   * the peer sees both, it concludes that writes here have stopped. If the role were read first,
+   * this could happen:
    *   1. The role is read as 'demoted', from an earlier demotion.
    *   2. The region becomes the primary again, and later stores 'yielded'.
    *   3. The phase is read. The peer sees both, although the region is still the primary.
@@ -104,8 +106,8 @@ export class LocalRegion {
 
   /**
    * Moves the region to `generation`. The failover state holds the id that pairs the region with
-   * its peer, and must never be missing. So the state for the new generation is stored before the
-   * move. CONDITION_FAILED from that write only means that the state is stored already.
+   * its peer, and must not go missing in this move. So the state for the new generation is stored
+   * before the move. CONDITION_FAILED from that write only means that the state is stored already.
    */
   async advance(
     region: Region,

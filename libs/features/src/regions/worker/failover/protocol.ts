@@ -20,7 +20,8 @@
  *
  * A region has both a role and a phase. The role, such as 'primary', 'standby' or 'demoted',
  * belongs to the store, and an operator can change it too. The phase is the region's progress in
- * this protocol.
+ * this protocol. The first primary goes from 'new' to 'established'. A standby stays 'new' until a
+ * failover, and then goes through 'taking-over' to 'established'. Any phase can end in 'yielded'.
  *
  * A gateway of the primary serves clients only while it has a lease (the glossary's "promise",
  * hence `promiseMs`). The gateway gets a lease when a linearizable read, at the peer or at the
@@ -29,11 +30,16 @@
  * From then on the primary gets no new lease. The standby then waits for `waitMs`, which is longer
  * than a lease lasts.
  *
+ * A takeover begins when an operator promotes the standby, or when the primary has shown no sign of
+ * life for `promiseMs`. The signs are its heartbeats in the lock, and its replies that it serves.
+ * If the old primary has already yielded, the takeover needs no lock.
+ *
  * Invariants
  *   1. `isServing` is true only within a lease, by both clocks. Why both: the monotonic clock may
  *      stand still while a machine is suspended, and the wall clock may jump.
  *   2. A region is established only when the older primary is demoted and has yielded, or when
- *      `waitMs` has passed on a monotonic clock since the takeover was recorded in both places.
+ *      `waitMs` has passed on a monotonic clock since the takeover was recorded in both places. The
+ *      first primary has no predecessor, and is established once its standby grants a lease.
  *   3. A primary accepts leases from a lock only while its standby can take no other lock.
  *   4. The state changes only by compare-and-set on what was read before the peer was asked. So a
  *      late answer cannot overwrite newer state.
@@ -81,9 +87,15 @@ interface Moment {
 const HEARTBEATS_PER_LEASE = 6;
 
 export class Protocol {
-  /** The results of the last round, for status and metrics. */
+  /**
+   * The results of the last round, for status and metrics. The next round also compares its lock
+   * with the one in `answers`.
+   */
   region: Region | undefined;
   answers: Answers = { peer: undefined, lock: undefined };
+  /**
+   * This gateway's own. The pair stores `times` too: the shorter lease and the longer wait apply.
+   */
   readonly #configuredTimes: FailoverTimes;
   readonly #clock: Clock;
   readonly #randomId: () => string;
@@ -95,7 +107,7 @@ export class Protocol {
   #takeoverWait: { readonly generation: number; readonly sinceMs: number } | undefined;
   /** The time of the primary's last sign of life. */
   #silentSinceMs: number;
-  /** When the lock was last seen to change. */
+  /** When the lock was last seen to change. The primary times its heartbeats by this. */
   #lockChangedAtMs: number;
 
   constructor(times: FailoverTimes, clock: Clock, randomId: () => string) {
@@ -118,8 +130,7 @@ export class Protocol {
 
   /**
    * Reads the local region, asks the peer and the witness, and takes the next step for the region's
-   * phase. The first primary goes from 'new' to 'established'. A standby stays 'new' until a
-   * failover, and then goes through 'taking-over' to 'established'. Any phase can end in 'yielded'.
+   * phase.
    *
    * Must not be called while another round is in progress.
    */
@@ -171,8 +182,9 @@ export class Protocol {
   }
 
   /**
-   * Handles a superseded region: stores the phase 'yielded', and demotes the region if it is a
-   * primary. The exception is a region that an operator has promoted again.
+   * Handles a region that a newer generation has superseded: stores the phase 'yielded', and
+   * demotes the region if it is a primary. The exception is a region that an operator has promoted
+   * again.
    */
   *#giveWay(region: Region, answers: Answers): Steps {
     this.#lease = undefined;

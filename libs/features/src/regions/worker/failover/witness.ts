@@ -2,6 +2,9 @@
  * Two regions that cannot reach each other need a third party to decide which may be the primary.
  * That is the witness, a third store. This class reads and replaces the failover lock there: one
  * key with a JSON value, in the `default` namespace. `facts.ts` describes the fields.
+ *
+ * A restore may bring back an old value of the lock, which must count as a different lock. So in
+ * memory, a lock's id is the stored id, then `@` and the key's create revision.
  */
 import type { Peer } from '../mirror/peer.ts';
 import { ask } from './ask.ts';
@@ -40,9 +43,6 @@ export class Witness {
     const lock = parseLock(result.entry.value ?? '');
     if (lock === undefined)
       throw new Error(`the key ${key} is not a lock: delete it, or change failover.lock`);
-    // Append `@` and the key's create revision to the id, in memory only. A restore may bring back
-    // an old value with the same stored id. The revision makes that value count as a different
-    // lock.
     return { ...lock, id: `${lock.id}@${result.entry.create_revision}` };
   }
 

@@ -18,8 +18,9 @@ import { type MirrorClient, ORIGIN, TIMEOUT_MS } from './store.ts';
 
 interface Stored {
   /**
-   * The generation (block of revisions) that this store was in when it wrote the record. The store
-   * enters a new generation each time it starts to follow a source, and the record is then ignored.
+   * The generation (block of revisions) in which this store took the role that it had when it wrote
+   * the record. A promotion by itself keeps the generation. But the store enters a new one each
+   * time it starts to follow a source, and the record is then ignored.
    */
   readonly generation: number;
   readonly commonRevision: number;
@@ -31,13 +32,13 @@ const ID = { kind: REGION_PEER, namespace: '', name: 'divergence' } as const;
 export async function commonRevisionOf(client: MirrorClient, state: MirrorState): Promise<number> {
   const found = orThrow(await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS));
   const stored = found && (JSON.parse(decodeUtf8(found.body)) as Stored);
-  // Without a record of the current generation, no divergence is known.
-  if (stored?.generation !== currentGeneration(state)) return state.cursor;
+  // Without a record of this generation, no divergence is known.
+  if (stored?.generation !== generationOfRole(state)) return state.cursor;
   return Math.min(stored.commonRevision, state.cursor);
 }
 
 /** `changedRevision` is the revision at which this store took its current role. */
-function currentGeneration({ changedRevision }: MirrorState): number {
+function generationOfRole({ changedRevision }: MirrorState): number {
   return generationOf(changedRevision);
 }
 
@@ -48,7 +49,7 @@ export async function rememberDivergence(
   commonRevision: number,
 ): Promise<void> {
   if (commonRevision >= (await commonRevisionOf(client, state))) return;
-  const stored: Stored = { generation: currentGeneration(state), commonRevision };
+  const stored: Stored = { generation: generationOfRole(state), commonRevision };
   const body = encodeUtf8(JSON.stringify(stored));
   orThrow(await new Definitions(client, ORIGIN.principal).set(ID, body, undefined, TIMEOUT_MS));
 }

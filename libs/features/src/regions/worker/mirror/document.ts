@@ -1,10 +1,12 @@
 /**
  * Describes a store's role in mirroring for the API. The description is derived from stored state,
  * so every gateway gives the same answer. The content depends on the role:
- *   - A standby or an edge copies another store, its source, and reports its progress.
+ *   - A standby or an edge copies another store, its source, and reports its progress. Its `cursor`
+ *     is the last revision that it has copied.
  *   - A primary accepts writes. If it was promoted by force, before it had copied everything, it
- *     reports which writes may be lost.
- *   - A demoted store is a former primary, and reports which of its writes may not be copied.
+ *     reports which writes may be lost. Its `cursor` is where it stopped copying.
+ *   - A demoted store is a former primary, and reports which of its writes may not be copied. Here
+ *     `cursor` counts the other way: how far the other region has copied this store.
  */
 import type { MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8 } from '@kvstore/std';
@@ -92,8 +94,7 @@ function primaryFields(
 
 /**
  * For a former primary, reports which of its writes the other region may lack. `changedRevision` is
- * this store's revision at its demotion. In this role, `cursor` says how far the other region has
- * copied this store.
+ * this store's revision at its demotion.
  */
 function demotedFields({ cursor, changedRevision }: MirrorState, commonRevision = 0): Status {
   // The last revision that the other region has copied. `cursor` and `commonRevision` are 0 if

@@ -9,7 +9,13 @@
  * A "turn" lasts from one claim or role change to the next, and a `CopyTurn` object does the
  * copying for one turn. A "step" is one write of the copying gateway within its turn.
  *
- * An active-active namespace accepts writes in both regions, which are then both primaries.
+ * An active-active namespace accepts writes in both regions, which are then both primaries. Each
+ * poll also drives the `Exchange`, which replicates such namespaces.
+ *
+ * A gateway that is configured for an edge first turns its new store into one (`prepareEdge`).
+ *
+ * Every gateway thread has a `Follower`, which polls, and reports the role, lag and problems for
+ * the status, health checks and metrics. Most public members serve that purpose.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Draft, Mirror, ReplyOf } from '@kvstore/api';
@@ -151,7 +157,7 @@ export class Follower {
     );
   }
 
-  /** The mirror state as last read from a storage, less than a second ago. */
+  /** The mirror state as last read from a storage, normally less than a second ago. */
   get state(): MirrorState | undefined {
     return this.#state;
   }
@@ -234,6 +240,7 @@ export class Follower {
     return isFailing ? `this ${role} cannot copy its source: see kvstore mirror status` : undefined;
   }
 
+  /** Like `unusableReason`, for a state that the caller has read itself. */
   whyUnusable(state: MirrorState): string | undefined {
     if (state.role === 'demoted')
       return 'this store was demoted, and is missing the writes of the other region';
@@ -295,7 +302,7 @@ export class Follower {
     // client's timers do not keep it alive.
     const keepAlive = setInterval(() => undefined, TIMEOUT_MS);
     const refusal = await this.#becomeEdge().finally(() => clearInterval(keepAlive));
-    // A failed request does not prevent the start, because `#runEdge` tries again.
+    // A failed request does not prevent the start, because the polls try again (`#runEdge`).
     if (refusal === undefined || isFailure(refusal)) return;
     throw new StartError('CONFIGURATION', refusal.cause, 'Give the edge a data_dir of its own.');
   }
@@ -354,7 +361,10 @@ export class Follower {
       this.#parts.log.event('info', `the role of this store is ${state.role}`);
   }
 
-  /** The main thread's work in an edge: becomes an edge, contacts the source, and then copies. */
+  /**
+   * The main thread's work in an edge: makes sure that the store is that edge, contacts the source,
+   * and copies from a later poll on.
+   */
   async #runEdge(state: MirrorState): Promise<void> {
     const { client, link } = this.#parts;
     const refusal = await this.#becomeEdge();

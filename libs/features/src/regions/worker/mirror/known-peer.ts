@@ -1,7 +1,10 @@
 /**
  * A record of what this store last learned about its peer, the store of the other region. The store
- * writes the record while it is not a primary, and can still read it after a promotion. The record
- * is valid until the store follows another source or is set up again.
+ * writes the record while it is not a primary, and can still read it after a promotion.
+ *
+ * The record is valid until this store follows another source or is set up again, which changes its
+ * `historyId`. There is one exception: a promoted standby's record of its former source. Even a
+ * restore of this store does not change how far it had copied that source.
  *
  * The record is stored as JSON, in a definition that mirrors do not copy. The asynchronous
  * functions throw `FailureException`.
@@ -35,10 +38,6 @@ export async function readKnownPeer(
   const found = await new Definitions(client, ORIGIN.principal).get(ID, TIMEOUT_MS);
   if (found === undefined) return undefined;
   const { writer, peer } = JSON.parse(decodeUtf8(orThrow(found).body)) as PeerRecord;
-  // The record is valid in two cases:
-  //   1. This store is a promoted standby, and the record describes its former source. Even a
-  //      restore of this store does not change how far it had copied that source.
-  //   2. This store wrote the record, and has not started over since (see `historyId`).
   const describesSource = peer.cluster === state.source && peer.lineage === state.sourceLineage;
   if (state.role === 'primary' && describesSource) return peer;
   return writer === historyId(requireStoreId(client), state.lineage) ? peer : undefined;

@@ -1,6 +1,7 @@
 /**
  * Builds, from the configuration, the client with which this store reaches the other store of a
- * mirror pair. This "link" is unrelated to the links between consensus processes.
+ * mirror pair. This "link" is unrelated to the links between consensus processes. `openPeer` also
+ * builds the client for the witness of a failover, from that section of the configuration.
  */
 import { createSecureContext } from 'node:tls';
 import { errorCode, StartError } from '@kvstore/lifecycle';

@@ -3,8 +3,12 @@
  *   - The other region (the "peer") was promoted in its place, for example during an outage.
  *   - The store is new, and was set up in place of a lost region. Every store begins as a primary.
  *
- * So this monitor polls the peer's role, and demotes this store in both cases. It also raises an
- * alarm while neither region follows the other.
+ * So this monitor checks the peer's role, and demotes this store in both cases. It also raises an
+ * alarm while neither region follows the other, unless they are active-active. A store that is
+ * already demoted keeps checking: it "yields" to a promoted peer by recording that promotion.
+ *
+ * One check (`#checkPeer`) has three triggers: the periodic `poll`, the first write to a new store,
+ * and a status request while the peer may run an earlier release.
  *
  * `turn` is a counter that increases with every role change of a store. A "new store" has no keys,
  * and its `turn` is 0.
@@ -67,7 +71,7 @@ export class PeerMonitor {
   #runningCheck: Promise<Failure | void> | undefined;
   /** Consecutive requests without an answer. Each goes to the next address. */
   #unansweredCount = 0;
-  #isPeerUpgraded = false;
+  #isPeerOnLaterRelease = false;
   /**
    * The last check of the peer that gave this store no reason to step down: the store's turn at
    * that check, and when the check began.
@@ -129,8 +133,9 @@ export class PeerMonitor {
   async checkBeforeStatus(state: MirrorState): Promise<boolean> {
     // `source` is the cluster that this store used to follow.
     const isPromotedStandby = state.role === 'primary' && state.source !== '';
-    if (!isPromotedStandby || this.#isPeerUpgraded) return false;
-    // A peer on an earlier release is recorded with an empty fingerprint.
+    if (!isPromotedStandby || this.#isPeerOnLaterRelease) return false;
+    // A fingerprint identifies the history copied from the peer. An earlier release sends none, so
+    // a non-empty one rules that release out.
     const knownPeer = await readKnownPeer(this.#parts.client, state);
     const mayRunEarlierRelease = knownPeer?.fingerprint === '';
     if (!mayRunEarlierRelease) return false;
@@ -167,7 +172,8 @@ export class PeerMonitor {
   /**
    * Asks the peer for its status, and acts on the first case that applies:
    *   1. The peer does not answer: this store is confirmed once all addresses have failed.
-   *   2. This store is new, and the peer was paired with another store: this store is demoted.
+   *   2. This store is new, and the peer was paired with another store: this store is demoted,
+   *      unless it has a witness.
    *   3. The peer has succeeded this store as the primary: this store yields.
    *   4. Otherwise, the alarm is updated, and this store is confirmed (see `isRoleConfirmed`).
    */
@@ -183,7 +189,7 @@ export class PeerMonitor {
       return;
     }
     this.#unansweredCount = 0;
-    this.#isPeerUpgraded = !runsEarlierRelease(peerReply);
+    this.#isPeerOnLaterRelease = !runsEarlierRelease(peerReply);
     // This has an effect only if the peer is this store's former source, runs an earlier release,
     // and is now demoted. The peer's turn is then recorded.
     await rememberDemotion(client, state, peerReply);
@@ -312,6 +318,7 @@ export class PeerMonitor {
         remedy,
       });
     }
+    // This record comes from a status and not from copying, so it has no fingerprint.
     await rememberPeer(client, state, { cluster, lineage, turn, fingerprint: '' });
   }
 }

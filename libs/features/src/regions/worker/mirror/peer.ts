@@ -33,7 +33,7 @@ export class Peer {
   #addressIndex = 0;
   #connection: Connection | undefined;
 
-  /** `section` is the configuration section that holds the credentials. */
+  /** `section` is the configuration section that holds the credentials, for error messages. */
   constructor(urls: readonly string[], loadCredentials: () => Credentials, section = 'mirror') {
     this.#configSection = section;
     this.#urls = urls;
@@ -106,6 +106,7 @@ export class Peer {
 
   async #exchange(url: URL, body: string | undefined, silenceMs: number, signal?: AbortSignal) {
     if (this.#connection === undefined) {
+      // Only the header is read here. The client gets the same loader, for the TLS files.
       const { authorization } = this.#loadCredentials();
       const client = new HttpClient({
         tls: this.#loadCredentials,

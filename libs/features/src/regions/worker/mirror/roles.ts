@@ -3,10 +3,12 @@
  * standby or an edge is a mirror: it follows another store, which is its source. The peer is the
  * other store that this one is configured to contact.
  *
- * Revisions are divided into generations of `REVISIONS_APART` (2^44) each. A standby has a higher
- * generation than its source, so that the two stores never use the same revision.
+ * Revisions are divided into generations of `REVISIONS_APART` (2^44) each. A mirror numbers its own
+ * revisions from a higher generation than its source, so that the two stores never use the same
+ * revision. Automatic failover can also move a primary to a later generation.
  *
- * Each function is safe to retry, and returns failures as values.
+ * Each exported function is safe to retry, and returns failures as values. The checks of `follow`
+ * throw, and `follow` converts what they throw.
  */
 import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
@@ -104,9 +106,10 @@ export function advanceGeneration(
   timeoutMs: number,
 ): StateResult {
   // `base` becomes the oldest readable revision, so the + 1 makes the generation's first revision
-  // unreadable. That protects the export of the writes that the other region lacks. If the last
-  // common revision is unknown, the export starts at the generation's first revision. The export
-  // must then fail, because it would silently miss the keys written in earlier generations.
+  // unreadable. That protects `kvstore mirror export`, which saves the writes that the peer lacks.
+  // If the last common revision is unknown, the export starts at the generation's first revision.
+  // The export must then fail, because it would silently miss the keys written in earlier
+  // generations.
   const base = revision(generation * REVISIONS_APART + 1);
   return writeMirrorAction(client, { kind: 'advance', base }, timeoutMs);
 }
@@ -164,6 +167,7 @@ export function follow(
       discards,
     } as const;
     const reply = await writeMirrorAction(client, action, timeoutMs);
+    // Unless `discards` is set, the state machine refuses to replace the store's keys.
     if (!isFailure(reply) || !reply.detail.includes('not empty')) return reply;
     return { ...reply, detail: `${reply.detail} ${notEmptyRemedyOf(state)}` };
   });
@@ -190,7 +194,7 @@ function expectFollowable(
 
 /**
  * Returns the revision from which a new mirror's own revisions continue. A standby starts at the
- * beginning of the generation after that of `highestRevision`.
+ * beginning of the generation after that of `highestRevision`, and an edge in its upper half.
  */
 function baseRevisionOfMirror(role: 'standby' | 'edge', highestRevision: number) {
   const nextGenerationStart = (generationOf(highestRevision) + 1) * REVISIONS_APART;

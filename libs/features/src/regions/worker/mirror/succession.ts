@@ -8,6 +8,10 @@
  *   - `known_peer`: the other region's turn, as this region last saw it.
  *   - `source`: the cluster that this region has followed as a standby.
  *
+ * A region knew of the other's promotion if it has seen the other's current turn, if it followed
+ * the other as a standby, or if it was demoted in favour of the other. Having followed is not
+ * enough if the other is "reinstated": demoted, and then promoted again.
+ *
  * Invariants
  *   1. Region A yields to region B only if B's promotion is known to be the later one: B knew of
  *      A's promotion, and A did not know of B's. So at most one region yields.

@@ -1,14 +1,16 @@
 /**
  * Copies another store (the source) into this store (the mirror). A gateway claims this job,
  * fetches pages of changes from the source, and applies them in steps. A step is one `mirror-apply`
- * command. The next page is fetched while the previous page is applied.
+ * command. A page may also carry the source's access rules and settings. The next page is fetched
+ * while the previous page is applied.
  *
  * A position is a text that tells the source where to continue. `NEW_COPY_POSITION` asks for a full
  * copy, which has three phases: the source sends all its keys, the mirror deletes its own keys that
  * were not among them (`#endFullCopy`), and the source goes on with its later changes.
  *
- * A "turn" lasts from the gateway's claim until a step fails. The only recovery is a new turn,
- * which begins at the stored cursor.
+ * A "turn" lasts from the gateway's claim until a step fails, the turn is stopped, or the store
+ * switches to another source. After a failed step, the only recovery is a new turn, which begins at
+ * the stored position. A failed fetch is retried within the turn.
  *
  * Each store has a counter `turn`, which rises with every claim and every role change. `state.turn`
  * is this store's counter, and identifies this turn. `page.turn` is the source's counter.
@@ -86,7 +88,9 @@ type Progress = Extract<MirrorItem, { kind: 'progress' }>;
 const STEPS_IN_FLIGHT = 4;
 const IDLE_TIMEOUT_MS = 5_000;
 const RETRY_MS = 1_000;
+/** How often the claim is renewed. */
 const RENEW_MS = 2_000;
+/** The usual interval at which a request for a page also acknowledges the applied revision. */
 const ACKNOWLEDGE_MS = 1_000;
 /**
  * The pause before the next page of a mirror that has caught up. It batches changes, because each
@@ -116,9 +120,9 @@ export class CopyTurn {
   #knownSource: KnownPeer | undefined;
 
   /** `state` is the mirror state right after the claim. */
-  constructor(parts: CopyTurnParts, state: MirrorState) {
+  constructor(dependencies: CopyTurnParts, state: MirrorState) {
     const { sourceRevision, syncedAt, drained, problem } = state;
-    this.#dependencies = parts;
+    this.#dependencies = dependencies;
     this.#stateAtClaim = state;
     this.#progress = { kind: 'progress', sourceRevision, syncedAt, drained, problem };
     this.#appliedRevision = state.cursor;
@@ -220,10 +224,8 @@ export class CopyTurn {
     const { source, sourceLineage: lineage, namespace, prefix } = this.#stateAtClaim;
     const { signal } = this.#abortController;
     if (pauseMs > 0) await delay(pauseMs, undefined, { signal }).catch(() => undefined);
-    // An acknowledgement tells the source which revision this mirror has applied, and is normally
-    // sent every `ACKNOWLEDGE_MS`. The source sends its settings only in reply to an
-    // acknowledgement, and a standby is not complete without them. So every request acknowledges
-    // until the settings have arrived.
+    // The source sends its settings only in reply to an acknowledgement, and a standby is not
+    // complete without them. So every request acknowledges until the settings have arrived.
     const isAcknowledgementDue =
       this.#settingsDigest === '' || performance.now() - this.#acknowledgedAtMs >= ACKNOWLEDGE_MS;
     const askedAt = client.logTimeMs;

@@ -43,9 +43,10 @@ export async function lastRevisionCopiedBy(
 }
 
 /**
- * Returns a sentence for each user, role and definition that differs between the regions. Settings
- * have no revisions, so it is unknown which region changed them. `readRules` lists the settings in
- * a document of access rules.
+ * Returns a sentence for each setting that differs between the regions: a user, a role, a
+ * definition or the retention rule. Settings have no revisions, so it is unknown which region
+ * changed them. Users and roles travel apart from the rest, in a document of access rules, and
+ * `readRules` lists them.
  */
 export async function differingSettings(
   client: MirrorClient,
@@ -76,7 +77,7 @@ export async function differingSettings(
   });
 }
 
-/** Converts an item of the settings, which is either a definition or the retention rule. */
+/** Converts a setting outside the access rules: a definition or the retention rule. */
 function settingOf(item: MirrorItem): Setting {
   if (item.kind !== 'definition') return ['history retention rule', JSON.stringify(item)];
   const name = DEFINITION_KINDS.describe(item.id).replace(/^the /, '');

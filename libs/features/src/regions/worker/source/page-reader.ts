@@ -15,8 +15,8 @@
  * revision 8.
  *
  * Invariant: successive pages have every change of the range once, in order. If a change is missing
- * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are omitted, or
- * sent as deletions.
+ * from history, the read fails with REVISION_COMPACTED. Keys attached to leases are not mirrored: a
+ * full copy omits them, and a later write of one is sent as a deletion.
  */
 import { failure, FailureException, Limits } from '@kvstore/contract';
 import type { Change, ChangesResult, StoredRecord } from '@kvstore/state-machine';
@@ -37,7 +37,7 @@ export interface Range {
  * memory. A standby gets large ones, to keep up despite a long round trip.
  */
 const PAGE_BYTES = { edge: 512 * 1024, standby: 4 * 1024 * 1024 } as const;
-/** The most bytes that one read adds to a page. */
+/** The most bytes that one storage read adds to a page. `read` makes several such reads. */
 const READ_BYTES_MAX = Limits.entryBytesMax;
 const PAGE_READ_MS_MAX = 1_000;
 /**
@@ -85,7 +85,8 @@ export class PageReader {
 
   /**
    * Reads until the page is full, the copy ends, or the changes reach `currentRevision`, the
-   * store's current revision. Returns where the next page begins.
+   * store's current revision. A mirror that is already there waits up to `WAIT_MS` for a change.
+   * Returns where the next page begins.
    */
   async read(from: Position, currentRevision: Revision): Promise<Position> {
     let position = from;

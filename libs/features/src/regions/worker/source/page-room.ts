@@ -1,7 +1,8 @@
 /**
  * Reserves memory for one page that is sent to another region. A page ends early when the memory
  * budget for responses runs out. A page is never refused as too large, because the other region
- * must receive whatever this one has accepted.
+ * must receive whatever this one has accepted. So a page may exceed its reservation, and `finish`
+ * counts the excess. A request can still fail for now, if memory stays short.
  */
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';

@@ -3,17 +3,22 @@
  * is a standby, which copies everything, or an edge, which copies one prefix. The caller checks
  * permissions.
  *
- * Each request has a position: the revision that the mirror has reached, and a `place`. During a
- * full copy, `place` says where the copy continues. Otherwise it is empty.
+ * A mirror that follows no store yet gets only a handshake, without keys. Every other request has a
+ * position: the revision that the mirror has reached, and a `place`. During a full copy, `place`
+ * says where the copy continues. Otherwise it is empty.
  *
- * `turn` counts this store's role changes. A demoted store is a former primary, and its
+ * Pages carry a fingerprint, which identifies this store's history up to a revision. The mirror
+ * sends it back in later requests. A mismatch reveals a rollback: this store has lost writes.
+ *
+ * `turn` rises with each of this store's role changes. A demoted store is a former primary, and its
  * `changedRevision` is the revision of the demotion.
  *
  * Invariants
  *   1. The store must be the source that the mirror expects, both before and after a page is read.
  *      A restore changes the lineage and fails that check, so no mirror copies its deletions.
- *   2. Access rules come before the keys that were written under them. Definitions come only with a
- *      page that reaches the current revision, so they never apply to much older keys.
+ *   2. Access rules come before the keys that were written under them. Outside a handshake,
+ *      definitions come only with a page that reaches the current revision, so they never apply to
+ *      much older keys.
  *   3. A demoted store never reports to an edge that the edge is up to date. To a standby, it does
  *      not report a complete copy (`drained`) while an index is being built.
  */
@@ -51,7 +56,8 @@ const START_OVER_REMEDY =
 
 /**
  * Answers one request of a mirror. The steps:
- *   1. Check that this store is the expected source, and has not lost writes (a rollback).
+ *   1. Check that this store is the expected source, and was not rolled back. A handshake is
+ *      answered between these two checks.
  *   2. For a standby, update the hold: the sink that retains history for it.
  *   3. Read the page.
  *   4. Check the source again. For a standby, add the settings and access rules that have changed.
@@ -152,9 +158,7 @@ export async function readPage(
 }
 
 /**
- * A fingerprint identifies this store's history up to a revision, and begins with that revision.
- * The mirror sends the fingerprint back in later requests, and a mismatch then reveals that this
- * store was rolled back.
+ * Whether the mirror lacks the fingerprint for `revision`. A fingerprint begins with its revision.
  */
 function needsFingerprint(client: MirrorClient, request: Request, revision: number): boolean {
   // Gateways of earlier releases would refuse a request with a fingerprint.

@@ -5,11 +5,11 @@
  * therefore paused.
  *
  * The proof is recorded in the standby's hold, which is the sink that retains history for that
- * standby.
+ * standby. Existing holds are not paused.
  *
  * Invariants
- *   1. The proof is recorded only after every sink is paused. So if pausing fails halfway, the
- *      standby's next request pauses the remaining sinks.
+ *   1. The proof is recorded only after all ordinary sinks are paused. So if pausing fails halfway,
+ *      the standby's next request pauses the remaining sinks.
  *   2. Once the proof is recorded, sinks are not paused again. So a sink that an operator has
  *      resynced keeps running, although the standby's requests keep bringing the same proof.
  */

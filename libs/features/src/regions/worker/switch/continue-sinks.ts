@@ -14,8 +14,9 @@ const ALL_KEYS = { namespace: '', from: NOTHING, to: undefined };
 const PAGE_BYTES = 192 * 1024;
 
 /**
- * Resumes this store's copies of `sinks`. `demotedAt` is the old primary's log time at its
- * demotion. `promotionRevision` is this store's revision at its promotion. Throws `FailureException`.
+ * Resumes this store's copies of the old primary's `sinks`. A sink that was paused there gets its
+ * new cursor, but stays paused. `demotedAt` is the old primary's log time at its demotion.
+ * `promotionRevision` is this store's revision at its promotion. Throws `FailureException`.
  */
 export async function continueSinks(
   client: MirrorClient,

@@ -85,6 +85,8 @@ export async function planForced(
   const sinks = (await sharedDefinitions(client))
     .filter(({ id }) => id.kind === SINK_KIND)
     .map(({ id }) => `The sink ${id.name} loses its backlog, and needs a resync.`);
+  // A forced promotion does not wait for these builds. They are listed under `waits_for` because
+  // the indexes' users must wait.
   const indexWarnings = (await ownIndexes(client, 'building')).map(
     (path) =>
       `The index ${path} is being built here. Its queries fail until it is ready, and so do puts if it is unique.`,

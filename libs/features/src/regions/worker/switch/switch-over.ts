@@ -2,10 +2,15 @@
  * A planned switchover, run by the standby: demotes the primary, then promotes this store. The
  * primary is also called the source, and is reached through `peer`. Safe to retry after any
  * failure.
+ * The switch waits for index builds and sinks twice, before and after the demotion:
+ *   1. While the primary still accepts writes, wait until little is left to do.
+ *   2. Demote the primary, wait for the rest, and promote this store (`takeOver`).
+ *   3. Resume the sinks at this store.
+ *
  *
  * Invariants
- *   1. The primary is demoted only when index builds are done and sinks keep up, so that writes
- *      pause only briefly.
+ *   1. The primary is demoted only when index builds are done and (unless `skipsSinks` is set)
+ *      sinks keep up, so that writes pause only briefly.
  *   2. The standby is promoted only when it has every key and index. Unless `skipsSinks` is set,
  *      the sinks must also have delivered every write.
  */
@@ -143,9 +148,9 @@ async function takeOver(
   const demotedStatus = orThrow(
     await peer.call<Status>('POST', '/admin/mirror/demote', { if_cluster: sourceId }, TIMEOUT_MS),
   );
-  // `turn` counts the role changes of the source, so its value identifies this demotion. This store
-  // sets `drained` in its mirror state to the same value once it has copied all of the source's
-  // writes.
+  // `turn` rises with every role change of the source, so its value identifies this demotion. This
+  // store sets `drained` in its mirror state to the same value once it has copied all of the
+  // source's writes.
   const { turn: demotionTurn = 0 } = demotedStatus;
   // A primary that runs an earlier release does not report the revision at which it was demoted.
   const lastRevision =
