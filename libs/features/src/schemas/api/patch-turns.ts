@@ -16,12 +16,12 @@ import { withDeadline } from './validator.ts';
 const WAITING_MAX = 1_000;
 /**
  * A turn is one patch, with its retries. After `TURNS_IN_A_ROW` consecutive turns on one key, a
- * gateway pauses for `PAUSE_TURNS` times the duration of the latest attempt. The pause lets other
+ * gateway pauses for `PAUSE_FACTOR` times the duration of the latest attempt. The pause lets other
  * gateways patch the key. Without it, the gateway nearest to the leader would win every conflict,
  * because its attempts finish first.
  */
 const TURNS_IN_A_ROW = 16;
-const PAUSE_TURNS = 4;
+const PAUSE_FACTOR = 4;
 const PAUSE_MS_MAX = 250;
 
 const CONTENDED = failure(
@@ -83,7 +83,7 @@ async function takeTurn(
 ): Promise<WriteResult> {
   queue.consecutiveTurns++;
   if (queue.consecutiveTurns % TURNS_IN_A_ROW === 0) {
-    await sleep(Math.min(PAUSE_TURNS * queue.attemptMs, PAUSE_MS_MAX));
+    await sleep(Math.min(PAUSE_FACTOR * queue.attemptMs, PAUSE_MS_MAX));
   }
   while (performance.now() < endMs) {
     const startMs = performance.now();

@@ -1,4 +1,10 @@
-/** Sets, shows and deletes schemas. A gateway learns of a change on its next write in that namespace. */
+/**
+ * Sets, shows and deletes schemas. A gateway learns of a change on its next write in that
+ * namespace.
+ *
+ * One definition holds all kept versions of a schema, newest first. Each version has a text, and a
+ * compatibility rule, which says how the next text may differ.
+ */
 import type { Draft, Schema } from '@kvstore/api';
 import { Definitions } from '@kvstore/cluster-client';
 import { failure, FailureException, isFailure, orThrow, refuse } from '@kvstore/contract';
@@ -39,8 +45,7 @@ const OLD_STANDBY_WARNING =
  * changed text gets a new version number. A change of the compatibility rule alone replaces the
  * newest version. If neither the text nor the rule has changed, nothing is written.
  *
- * One definition holds all kept versions of a schema, newest first. If another request changes that
- * definition between the read and the write, all steps are repeated.
+ * If another request changes the definition between the read and the write, all steps are repeated.
  */
 export const set: Handler<'SchemaSet'> = async (request, context) => {
   const timeLeft = new TimeLeft(context.timeoutMs);

@@ -1,7 +1,8 @@
 /**
  * Validates and sends writes in namespaces that have schemas. Each write carries a digest of the
  * schemas that it was validated against. A gateway does not watch the schemas. When the cluster
- * refuses a write for an outdated digest, the gateway reloads the schemas and retries the write.
+ * refuses a write for an outdated digest, the caller of `write` calls `retry`, which reloads the
+ * schemas and repeats the write.
  *
  * A write that fails validation is not rejected at once. The cached schemas may be outdated, or the
  * client may be repeating a write that succeeded under earlier schemas. To find out, the gateway
@@ -12,11 +13,14 @@
  *
  * The client gets the violation only if the reported digest equals the cached one.
  *
- * A validation returns a `NowOrLater`. A quick one has its result in `now`. A slow one has a
- * promise in `later`, and writes of other keys may overtake its write.
+ * Validation is asynchronous, so a queue keeps the writes of each sender (one user in one
+ * namespace) in order. A validation resolves to a `NowOrLater`. A quick one has its result in
+ * `now`. A slow one has a further promise in `later`. Writes of other keys may then overtake its
+ * write, but those of the same key wait.
  *
- * A patch does not contain the value that it will store. So the gateway waits for the earlier
- * writes (`deferPatch`), reads the key, and validates the merged value (`#tryPatch`).
+ * A patch does not contain the value that it will store. So the gateway waits until the earlier
+ * writes are sent (`deferPatch`), reads the key, and validates the merged value (`#tryPatch`). The
+ * patch counts as slow, and is applied only if the key is unchanged since that read.
  *
  * Invariant: a write carries a digest only if its values are valid under the schemas that the
  * digest identifies.
@@ -94,8 +98,7 @@ export class ValidatedWrites {
     NamespaceSchemas | Promise<NamespaceSchemas | Failure>
   >();
   /**
-   * Keeps each sender's writes in order while they are validated. A sender is one user in one
-   * namespace. Keyed by `senderKeyOf`. An entry exists only while a write is waiting.
+   * Keyed by `senderKeyOf`. An entry exists only while a write is waiting.
    */
   readonly #queuesBySender = new Map<string, WriteOrder>();
   /**
@@ -226,8 +229,9 @@ export class ValidatedWrites {
       deadlineMs,
       async () => {
         const result = await attempt();
-        // Try once more after a violation. The first attempt may have read the key before an
-        // earlier write was applied, and so have merged the patch into an outdated value.
+        // Try once more after a violation. The earlier writes were only sent, so the first attempt
+        // may have read the key before one of them was applied, and so have merged the patch into
+        // an outdated value.
         return isFailure(result) && result.code === 'SCHEMA_VIOLATION' ? attempt() : result;
       },
     );

@@ -1,13 +1,17 @@
 /**
  * Validates values on two threads, so that no schema and no value can stall the gateway. The quick
  * thread gives a value 25 ms. A value that overruns this limit is restarted on the slow thread,
- * where it gets 1 s and delays only other slow work. A "flow" is the values of one sender.
+ * where it gets 1 s and delays only other slow work. A value that overruns there too is refused as
+ * a mismatch. Running out of memory also counts as an overrun. Work that must not delay writes,
+ * such as vetting a new schema, goes straight to the slow thread.
+ *
+ * A "flow" is the values of one sender.
  *
  * Invariants
- *   1. A value blocks the quick thread only once. If a CPU core is available, that takes at most 30
- *      ms, because the worker's timeout may be up to 5 ms late.
+ *   1. A value uses up the quick thread's time limit only once. If a CPU core is available, that
+ *      takes at most 30 ms, because the worker's timeout may be up to 5 ms late.
  *   2. While a flow has three overruns pending on the slow thread, its further values skip the
- *      quick thread.
+ *      quick thread (they are "declined").
  *   3. Each queue is bounded, and work whose request has timed out is dropped.
  */
 import { once } from 'node:events';
@@ -83,7 +87,10 @@ export class Validator {
     return { later: later.finally(() => this.#addOverruns(job.flow, -1)) };
   }
 
-  /** Validates on the slow thread, for work that must not delay writes. */
+  /**
+   * Validates on the slow thread, for values from `validate` and for work that must not delay
+   * writes.
+   */
   async validateOnSlowThread(job: Job): Promise<Verdict> {
     const verdict = await this.#slowThread.validate(job);
     return verdict === 'overrun' || verdict === 'declined' ? TOO_SLOW : verdict;

@@ -6,7 +6,8 @@
  * Invariants
  *   1. Writes are sent in arrival order, except that a write with a slow validation is set aside,
  *      so that others can overtake it.
- *   2. Writes of the same key are always sent in arrival order.
+ *   2. Writes of the same key are always sent in arrival order. So a write that shares a key with a
+ *      set-aside write (a conflict) is set aside too.
  */
 import { decodeKey } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
@@ -26,7 +27,7 @@ const ANY_KEY = '';
 
 export class WriteOrder {
   #pendingCount = 0;
-  /** Resolves when the last write has been sent or set aside. */
+  /** Resolves when the last write's turn is over: it has been sent or set aside. */
   #lastTurn: Promise<void> | undefined;
   /**
    * One promise per key, which resolves when `send` has finished for the key's last set-aside

@@ -4,12 +4,15 @@
  * state machine keeps only a digest of each namespace's schemas. A write names the digest of the
  * schemas that it was validated with, and is refused unless that digest is current.
  *
- * The check covers all writes of the namespace, not only those under a schema's prefix. This keeps
- * writes in order. Suppose that write A is refused after a schema change, and has to be retried. If
- * a later write B outside the prefix were not checked, B would be applied before A.
+ * Exempt are writes that name `EXEMPT` instead of a digest, and kinds of command for which
+ * `needsSchemaDigest` is false.
  *
- * Invariant: the digests depend only on the stored definitions. A computed digest never equals the
- * reserved values `NO_SCHEMAS` (0) and `EXEMPT` (1).
+ * A schema applies to a key prefix, but the check covers the whole namespace. This keeps writes in
+ * order. Suppose that write A is refused after a schema change, and has to be retried. If a later
+ * write B outside the prefix were not checked, B would be applied before A.
+ *
+ * Invariant: the digests depend only on the stored definitions. The digest of one or more schemas
+ * never equals the reserved values `NO_SCHEMAS` (0) and `EXEMPT` (1).
  */
 import {
   type Definition,
@@ -49,7 +52,7 @@ export function schemaDigest(schemas: readonly Digested[]): number {
 }
 
 export class SchemaDigests {
-  /** The hash of each schema, keyed by namespace and then by prefix. */
+  /** The hash of each schema, keyed by namespace and then by prefix (the definition's name). */
   readonly #hashes = new Map<string, Map<string, number>>();
   readonly #digests = new Map<string, number>();
 

@@ -6,7 +6,8 @@
  *
  * A JavaScript number cannot hold every integer from 2^53 on. One that would lose digits is an
  * `ExactNumber` object. ajv gets a copy of the value in which those are rounded, while our own
- * keywords can see the exact number.
+ * keywords can see the exact number. Dialect 3 uses that to compare exactly. In dialects 1 and 2,
+ * bounds and `enum` compare the rounded number.
  */
 import { isExactNumber } from '@kvstore/std';
 import type { Options, ValidateFunction } from 'ajv';

@@ -1,6 +1,6 @@
 /**
- * Reads JSON strictly. Input that parsers disagree about is refused, so that every reader sees the
- * value that was validated.
+ * JSON helpers for schema validation and its error messages. `readJson` is strict: input that
+ * parsers disagree about is refused, so that every reader sees the value that was validated.
  */
 import { findDuplicateMemberName } from '@kvstore/api';
 import { type ExactNumber, isExactNumber, parseJsonText } from '@kvstore/std';

@@ -59,7 +59,10 @@ export function toComparableNumber(number: number | ExactNumber): number | bigin
   return digits * 10n ** BigInt(exponent);
 }
 
-/** Whether the document has an integer of at least 2^53 that JSON writes without an exponent. */
+/**
+ * Whether the document has an integer of at least 2^53 that JSON writes without an exponent. It
+ * need not be an `ExactNumber`: a plain number of that size counts too.
+ */
 export function hasLargeInteger(json: unknown): boolean {
   if (typeof json === 'number')
     return !Number.isSafeInteger(json) && LONG_INTEGER.test(String(json));

@@ -2,6 +2,12 @@
  * The entry point of a validation thread, and the only code that loads the validator. `node:vm`
  * interrupts work at its time limit, even inside a regular expression, so the thread survives and
  * keeps its compiled schemas.
+ *
+ * The thread runs two kinds of task: it validates values against stored schemas, and it vets
+ * (checks) a new schema.
+ *
+ * The time limit measures wall time, so it can also fire because the thread was waiting for a CPU
+ * core. An interrupted value is therefore tried again, if it has used little CPU time.
  */
 // `performance` is imported explicitly. Node.js loads the global one lazily, and a timeout during
 // that load would break it permanently.
@@ -37,8 +43,9 @@ parentPort?.on('message', (task: Task) => {
 
 /**
  * Returns a verdict for each of `items`, in order. An item names a schema and a byte range of
- * `values`, and has `limitMs` to be validated. Throughout the loop, `verdicts.length` is the index
- * of the next item.
+ * `values`, and has `limitMs` to be validated. If an item needs longer, the reply ends early with
+ * 'overrun', and the caller queues the remaining items again. Throughout the loop,
+ * `verdicts.length` is the index of the next item.
  */
 function validate({ limitMs, schemas, values, items }: ValidateTask): ValidateReply {
   const validators = schemas.map(compiledFor);
@@ -65,10 +72,7 @@ function validate({ limitMs, schemas, values, items }: ValidateTask): ValidateRe
     interrupted.attempts += 1;
     const { user, system } = process.threadCpuUsage(before);
     interrupted.cpuMs += (user + system) / 1_000;
-    // The timeout measures wall time, so it can also fire because the thread was waiting for a CPU
-    // core. The value is therefore tried again, until its attempts have used half the limit in CPU
-    // time or no attempt is left. The reply then ends with 'overrun', and the caller queues the
-    // remaining values again.
+    // Give up once the attempts have used half the limit in CPU time, or no attempt is left.
     if (interrupted.cpuMs >= limitMs / 2 || interrupted.attempts === ATTEMPTS_MAX)
       return [...verdicts, 'overrun'];
   }

@@ -37,7 +37,8 @@ export function vet({ schema: text, previous }: Omit<VetTask, 'kind'>): VetReply
       };
     }
     checkSyntax(roundLargeIntegers(read.json));
-    // A new schema is read by the standard rules, and stored with the lowest dialect that fits it.
+    // A new schema is read by the standard rules, with its integers still exact, and stored with
+    // the lowest dialect that fits it.
     const next = normalize(read.json, STANDARD_DIALECT);
     if (next.refusal !== undefined) return { kind: 'invalid', why: next.refusal };
     const dialect = lowestDialect(read.json, next);

@@ -5,7 +5,8 @@
  *
  * For example, a writer's `minimum: 5` proves a reader's `minimum: 0`, but not `minimum: 10`. A
  * constraint that cannot be proved counts as a loss: the reader may refuse a value. If the writer
- * has a union, the proof must succeed for each branch.
+ * has a union, the proof must succeed for each branch. If the reader has one, each value needs only
+ * one branch that accepts it. So branches are tried in turn, and a failed try is rolled back.
  *
  * A subschema is flattened into a list of constraints, all of which a value must meet. A constraint
  * is one keyword, or a group of keywords that act together. A missing subschema defaults to `true`,
@@ -56,9 +57,10 @@ const DIRECTIONS = {
 } as const;
 
 /**
- * Checks a schema change in the directions that `rule` requires. In the result, `loss` says why
- * `next` may not replace `previous`. `assumed` has a warning for each added property that passes
- * only by the exception to the invariant.
+ * Checks a schema change in the directions that `rule` requires: `previous` is the writer for
+ * `backward`, and the reader for `forward`. In the result, `loss` says why `next` may not replace
+ * `previous`. `assumed` has a warning for each added property that passes only by the exception to
+ * the invariant.
  */
 export function checkCompatibility(
   previous: NormalForm,

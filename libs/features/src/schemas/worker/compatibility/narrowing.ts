@@ -1,7 +1,7 @@
 /**
- * Checks whether a constraint has become stricter between two schemas. `writer` is the schema that
- * a value was written under, and `reader` is the schema that reads it. Only constraints without
- * subschemas are compared here.
+ * Checks whether a constraint has become stricter between two schemas. `writer` holds all
+ * constraints of the schema that a value was written under. `reader` is one constraint of the
+ * schema that reads the value. Only constraints without subschemas are compared here.
  */
 import { isExactNumber } from '@kvstore/std';
 import { type Json, type JsonNumber, quoted, truncateText } from '../json.ts';

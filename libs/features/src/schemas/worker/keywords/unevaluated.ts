@@ -5,7 +5,8 @@
  * module finds the evaluated properties and items itself, by visiting the subschemas that the value
  * matches.
  *
- * A definition here is a named subschema, to which a `$ref` points.
+ * A definition here is a named subschema, to which a `$ref` points. `normalize` has replaced each
+ * subschema that this module tests with such a `$ref`.
  *
  * Invariant: each object or array is checked against a definition at most once. Otherwise the work
  * would double with each level of nesting.
@@ -100,8 +101,8 @@ export class Unevaluated {
   }
 
   /**
-   * Checks `value` against a subschema, and returns undefined if it matches. `normalize` has
-   * replaced each subschema that is passed here with a `$ref` to a definition.
+   * Checks `value` against a subschema, and returns undefined if it matches. The subschema is
+   * always a `$ref`.
    */
   #check(reference: Subschema, value: Json): Fault | undefined {
     const name = (reference as Keywords).$ref as string;

@@ -68,6 +68,8 @@ class ExpansionCheck {
     if (known !== undefined) return known;
     this.#sizes.set(schema, 'counting');
     // Subschemas for properties and items add nothing to this size, so each gets its own check.
+    // `APPLICATORS` also includes the keywords that are counted below. Queuing those is harmless,
+    // because sizes are cached.
     for (const inner of subschemasOf(schema, APPLICATORS)) {
       this.#queue.push({ schema: inner, pointer });
     }

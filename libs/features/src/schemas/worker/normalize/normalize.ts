@@ -6,6 +6,11 @@
  * The target of a `$dynamicRef` depends on the dynamic scope, that is, on the dynamic anchors
  * passed on the way to it. So a subschema that is reached in several scopes becomes one definition
  * per scope.
+ *
+ * A fault that prevents the translation throws `UnusableSchema`. A keyword or subschema that merely
+ * cannot be enforced is left out, and reported in `ignored` or `refusal`.
+ *
+ * A dialect is a version of the store's rules for interpreting a schema, not a JSON Schema draft.
  */
 import { hasMember, isObject, type Json, type JsonObject, shortPointer } from '../json.ts';
 import { roundLargeIntegers } from '../large-integers.ts';
@@ -65,7 +70,6 @@ const EVALUATED_ALONE = new Set([
 ]);
 
 /**
- * `dialect` is the version of the store's rules for interpreting a schema, not a JSON Schema draft.
  * Throws `UnusableSchema`.
  */
 export function normalize(schema: Json, dialect: Dialect): Normalized {
@@ -74,6 +78,7 @@ export function normalize(schema: Json, dialect: Dialect): Normalized {
 
 class Normalizer implements Normalized {
   readonly root: Subschema;
+  /** The targets of references (`targetN`), and other subschemas that need a name (`partN`). */
   readonly definitions = new Map<string, Subschema>();
   readonly ignored = new Map<string, Set<string>>();
   refusal: string | undefined;

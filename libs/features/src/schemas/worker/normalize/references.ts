@@ -6,6 +6,9 @@
  * A reference is `address#fragment`. The address selects a resource: the root, or a subschema with
  * an `$id`. An empty address means the resource that contains the reference. The fragment selects a
  * subschema there, by a pointer (`#/$defs/name`) or by the name of an anchor (`#name`).
+ *
+ * The constructor indexes all `$id`s and anchors of the schema. A meta-schema is indexed only when
+ * a reference first points into it.
  */
 import { isDeepStrictEqual } from 'node:util';
 import {
