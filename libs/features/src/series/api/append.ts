@@ -1,14 +1,16 @@
 /**
  * `SeriesAppend`: writes samples in one transaction, with one block (an encoded batch of samples)
- * per hour. Blocks are ordinary keys, so roles, quotas, idempotency keys and expiry apply as for
- * any write. Each block is stamped, so that reads can tell which append came later.
+ * per hour for each of the two kinds of samples below. Blocks are ordinary keys, so roles, quotas,
+ * idempotency keys and expiry apply as for any write. Each block is stamped, so that reads can tell
+ * which append came later.
  *
  * A block's key contains a hash of its samples and of a number, the salt. So the salt decides what
  * happens when the same samples are appended twice:
  *   - Ordinary samples replace stored ones of the same time. Their salt is the retention, so an
  *     identical append has the same keys, and overwrites the earlier blocks.
- *   - Samples with `keep_others` are stored in addition. Their salt is unique, so that nothing is
- *     overwritten. The salt comes from a range of numbers that marks the block as `keep_others`.
+ *   - Samples with `keep_others` are stored in addition. Their salt is unique to the append, so
+ *     that nothing is overwritten. The salt comes from a range of numbers that marks the block as
+ *     `keep_others`.
  */
 import { randomUUID } from 'node:crypto';
 import { isFailure, Limits, refuse } from '@kvstore/contract';
@@ -38,6 +40,8 @@ export const append: Handler<'SeriesAppend'> = async (request, { kv, principal, 
   const repeatableSalt = retention;
   const puts = groupByHour(replacing).map((hour) => putOf(prefix, hour, retention, repeatableSalt));
   if (keeping.length > 0) {
+    // A block holds one sample per time. `groupByHour` would drop the others, which is right only
+    // for replacing samples.
     checkDistinct(keeping);
     // Deriving the salt from the idempotency key makes a retry produce the same command.
     const seed = `${principal} ${request.idempotency_key || randomUUID()}`;
@@ -76,7 +80,6 @@ function checkSamples(samples: readonly Sample[]): void {
   refuseField(`samples[${at}].time_ms is ${samples[at]?.time_ms}: expected ${form}`);
 }
 
-/** A block can hold only one sample per timestamp. */
 function checkDistinct(samples: readonly Sample[]): void {
   if (new Set(samples.map(({ time_ms: time }) => time)).size === samples.length) return;
   refuse('Two samples with keep_others have the same time: send them in separate appends.');

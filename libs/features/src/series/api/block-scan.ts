@@ -3,7 +3,8 @@
  * names its period: the second, minute or hour that holds all its samples.
  *
  * A time range may have more blocks than one query returns, so they are read in pages, called
- * slices. All slices are read at the revision and log time of the first one: the read point.
+ * slices. All slices are read at the revision and log time of the first one, unless the query
+ * already names them. This pair is the read point.
  */
 import { bytesOf, type Scan, decodeKey } from '@kvstore/service';
 import {
@@ -80,7 +81,8 @@ export class BlockScan {
    * fewer than `limit`.
    */
   async startOfLastBlocks(limit: number, { from, to }: TimeRange): Promise<number | undefined> {
-    // One query spans all key ranges, from the first bound to the last.
+    // One query spans all key ranges, from the first bound to the last, including the keys between
+    // the ranges.
     const bounds = keyRanges(this.#prefix, from, to).flat();
     const start = bounds[0] ?? UNBOUNDED;
     const end = bounds.at(-1) ?? UNBOUNDED;

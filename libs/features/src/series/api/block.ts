@@ -7,8 +7,9 @@
  *
  *   u8 format (1), salt, sample count, first time, last time − first time, u8 digits
  *
- * `digits` is the number of decimal places of the values, and the salt is explained below. Each
- * sample then has a time and a value:
+ * `digits` is the number of decimal places of the values, or 255 if they are stored as floats. The
+ * salt only affects the block's key and one flag (see the end). Each sample then has a time and a
+ * value:
  *
  *   time   the gap since the previous sample, minus the gap before that (signed).
  *          The first sample omits it.

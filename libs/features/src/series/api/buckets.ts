@@ -1,7 +1,8 @@
 /**
  * Groups the samples of a time series into buckets, which are time intervals of `stepMs`, and
- * computes one value for each bucket. Samples must be added in ascending order of time. The number
- * of buckets has a limit. With a step of 0, each sample is a bucket.
+ * computes one value for each bucket. Samples must be added in ascending order of time. `Buckets`
+ * collects the first buckets, up to a limit, and `LastBuckets` the last ones. With a step of 0,
+ * each sample is a bucket.
  */
 import type { SeriesAggregate } from '@kvstore/api';
 import { Statistics } from '@kvstore/service';
@@ -54,6 +55,7 @@ export class Buckets {
     this.#lastValue = value;
   }
 
+  /** Completes the bucket being filled. The caller must also call this after the last sample. */
   close(): void {
     if (this.#openBucketStats.count === 0) return;
     this.completed.push({ time_ms: this.openBucketStart, value: this.#value() });

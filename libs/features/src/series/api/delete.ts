@@ -4,7 +4,10 @@
  * deleted. One that lies only partly in it is replaced by its remainder: a block of the rest.
  *
  * A block's stamp (the log time and revision of its append) orders the appends: of two samples with
- * the same time, the one with the later stamp hides the other.
+ * the same time, the one with the later stamp hides the other, unless its block has `keepsOthers`.
+ *
+ * A deletion is not atomic. A "pass" scans the range, and commits in as many transactions as it
+ * needs. Blocks that have changed meanwhile are left to another pass.
  *
  * Invariants
  *   1. Samples outside the range read the same at every revision: a block's remainder is written in

@@ -32,8 +32,8 @@ export class SampleMerger {
   /** A binary heap. The first block has the earliest sample. */
   readonly #heap: Block[] = [];
   /**
-   * The values at the current `time` that `next` has yet to return. The oldest append is on top of
-   * this stack.
+   * The values at the current `time` that `next` has yet to return. The heap yields them newest
+   * append first, to find the replaced ones. This stack reverses them, so the oldest is on top.
    */
   readonly #unreadValues: number[] = [];
   #heldBytes = 0;

@@ -1,6 +1,7 @@
 /**
  * Reads a page of a time series as buckets, in ascending or descending order. A bucket combines the
- * samples of one interval of `stepMs`.
+ * samples of one interval of `stepMs`. A page ends at `limit` buckets, or earlier if the request's
+ * deadline is near.
  *
  * A stored block holds samples of one period (a second, minute or hour), and blocks arrive sorted
  * by the start of their period. For example, once a block of the minute 10:05 arrives, no further
@@ -9,7 +10,7 @@
  *
  * Blocks can only be decoded forwards. So a descending page steps backwards from the end of the
  * range in windows of time. Each window is read forwards, and its buckets are then reversed. Each
- * window has twice as many blocks as the one before.
+ * window has twice as many blocks as the one before, up to `WINDOW_BLOCKS_MAX`.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { periodStart } from './block-key.ts';

@@ -1,6 +1,6 @@
 /**
  * `SeriesGet`: returns a page of a time series, as samples or as buckets. A bucket aggregates the
- * samples in one time interval of length `step`.
+ * samples in one time interval of length `step`, and is returned in the form of one sample.
  *
  * Invariants
  *   1. All pages of a read use the same revision.
