@@ -8,6 +8,9 @@
  * A sink may first send a snapshot of the current keys, and may replay earlier changes. Each
  * snapshot or replay adds a new identifier, `run`, to its event ids, so that they are not reused.
  *
+ * With two regions, this store may be demoted from primary. A sink then returns its remaining
+ * changes, and after them fails with NOT_PRIMARY.
+ *
  * Invariant: for a request without `wait`, an empty page with `more: false` means that the reader
  * has caught up. Its cursor is then past every write that completed before the request.
  */
@@ -60,7 +63,11 @@ const SINK_MOVED_DETAIL =
 
 /**
  * Checks access, stores the request's cursor in the sink (if one is named), and reads one page from
- * that cursor on.
+ * that cursor on. Access is checked in three steps:
+ *   1. `authorizedPullSink`: the caller may use the sink.
+ *   2. `authorizeAndReadRevision`: the caller may read the range.
+ *   3. `checkAccess`: both the caller and the sink's owner may read the range. The feed repeats
+ *      this check while reading.
  */
 export const changes: Handler<'Changes'> = async (request, context) => {
   checkLimits(request);
@@ -72,8 +79,6 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   const range = sink?.settings ?? rangeOf(request);
   // A reader that has reached this revision has caught up.
   const currentRevision = await sinkRequest.authorizeAndReadRevision(range);
-  // `authorizeAndReadRevision` has checked only the caller. `checkAccess` also checks the sink's
-  // owner, and the feed calls it again while reading.
   const checkAccess = createAccessCheck(range, sink, context);
   orThrow(await checkAccess());
 
@@ -116,7 +121,8 @@ export const changes: Handler<'Changes'> = async (request, context) => {
   if (isSinkDrained && (await region.mirror?.follower.isReplaced()))
     throw new FailureException(failure('NOT_PRIMARY', SINK_MOVED_DETAIL));
   const next = cursorText(requireStoreId(client), page.next);
-  // `large_value` requires a limit of 1, so `firstEvent` is then the only event.
+  // `large_value` asks for a value that the feed omits because of its size. The option requires a
+  // limit of 1, so `firstEvent` is then the only event.
   const events =
     request.large_value && firstEvent ? [await withValue(firstEvent, context)] : page.events;
   return { changes: events, next, more };
@@ -237,8 +243,8 @@ async function authorizedPullSink(
 
 /**
  * Moves the cursor of the sink forward, never back. Returns where the page begins, and the sink's
- * `run`. The caller is already authorized, so the write skips the access checks
- * (`unguardedDefinitions`).
+ * `run`. The page begins at `after`, even if that is behind the sink's cursor. The caller is
+ * already authorized, so the write skips the access checks (`unguardedDefinitions`).
  */
 async function acknowledge(name: string, after: Cursor | undefined, sinkRequest: SinkRequest) {
   const { oldest, revision } = await sinkRequest.readRetention();
@@ -258,7 +264,7 @@ async function acknowledge(name: string, after: Cursor | undefined, sinkRequest:
   });
   await recordRead(found, sinkRequest);
   const { cursor, run } = decodeSink(found);
-  // Ignore the reader's cursor if the sink has started a new snapshot, as after a resync.
+  // As an exception, ignore `after` if the sink has started a new snapshot, as after a resync.
   const isNewSnapshot = isInSnapshot(cursor) && cursor.snapshot?.run !== after?.snapshot?.run;
   return { from: isNewSnapshot ? cursor : (after ?? cursor), run };
 }

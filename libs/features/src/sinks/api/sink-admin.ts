@@ -2,8 +2,12 @@
  * The handlers that add, show, pause, resume and remove sinks. They change only the stored
  * definition of a sink. The gateway that delivers the sink reads the new definition from the store.
  *
- * `sinkRequest.guardedDefinitions` accesses sinks with the caller's permissions.
- * `sinkRequest.unguardedDefinitions` accesses them without a permission check.
+ * Permissions are checked in three ways:
+ *   - `sinkRequest.guardedDefinitions` checks the caller's permission on each access to a sink.
+ *     `unguardedDefinitions` does not.
+ *   - A handler that reads before it writes starts with `authorizeChange`, which checks the
+ *     permission for that write in advance.
+ *   - `authorizeAndReadRevision` checks that the caller may read the keys that the sink delivers.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { RequestOf } from '@kvstore/api';

@@ -4,6 +4,9 @@
  *   1. Stopped: the sink is paused, or the changes that it needs next are gone from history.
  *   2. Denied: the sink's owner may no longer read the sink's keys.
  *   3. Active: see `activeState`.
+ *
+ * The stored mode `restored` means that the store itself has paused the sink: after a restore, a
+ * recovery or a rollback, or because a standby has copied the sink.
  */
 import type { Draft, Sink as Shown } from '@kvstore/api';
 import type { Stores } from '@kvstore/service';
@@ -70,7 +73,6 @@ export function rollbackText(name: string): string {
 /** Returns the state of a sink that is paused or has lost changes, or else undefined. */
 function stoppedState(name: string, sink: Sink, { oldest }: RetentionStatus): State | undefined {
   const { mode, settings } = sink;
-  // The store pauses sinks by itself, for example after a restore.
   const isPausedByStore = mode === 'restored';
   const retainsHistoryForStandby = isHoldName(name);
   if (isPausedByStore && retainsHistoryForStandby) {

@@ -1,15 +1,16 @@
 /**
  * Delivers a sink's events to its receiver. One instance lasts for one turn: the time for which
  * this gateway holds the claim on the sink. Three loops run: one reads pages of events ahead, one
- * sends them, and one stores the cursor and renews the claim. The only recovery is a new turn,
- * which begins at the stored cursor.
+ * sends them, and one stores the cursor and renews the claim. Failed reads and sends are retried
+ * within the turn. The only other recovery is a new turn, which begins at the stored cursor.
  *
  * Invariants
  *   1. The stored cursor has passed only acknowledged events. Every turn sends in order from there,
  *      so apart from duplicates, events arrive in order, even while a former claim holder still
  *      sends.
- *   2. Every write is conditional on the previous write's version. After any other change of the
- *      sink (a pause, a restore, a takeover) the write fails, and the turn ends.
+ *   2. Every write of the cursor or the claim is conditional on the previous write's version. After
+ *      any other change of the sink (a pause, a restore, a takeover) the write fails, and the turn
+ *      ends.
  *   3. A snapshot is a `reset` event, which clears the receiver's copy, followed by all keys. The
  *      cursor is stored past the `reset` before any key is sent. Otherwise a new turn could repeat
  *      both, and the receiver might clear its copy again but drop the keys as duplicates.
@@ -47,6 +48,7 @@ export interface DeliveryParts extends Pick<SenderParts, 'cluster' | 'destinatio
 }
 
 export const WRITE_TIMEOUT_MS = 3_000;
+/** How often the cursor is stored. Also the pause after a failed read. */
 const CHECKPOINT_MS = 1_000;
 /**
  * Each read and each batch has a fixed overhead, so a sink that has caught up pauses to let changes
@@ -99,7 +101,10 @@ export class Delivery {
     return this.#problem !== undefined;
   }
 
-  /** Resolves after `stop`, or when the claim is lost. Rejects only on a bug. */
+  /**
+   * Resolves when the turn ends: after `stop`, when the claim is lost, when the pages were dropped
+   * (invariant 5), or when the next page is no longer in history. Rejects only on a bug.
+   */
   async run(): Promise<void> {
     const sendAndCheckpointLoops = [this.#sendLoop(), this.#checkpointLoop()].map((loop) =>
       loop.finally(() => this.stop()),
@@ -141,6 +146,7 @@ export class Delivery {
       cursor = readResult.next;
       if (readResult.pauseMs > 0)
         await sleep(this.#dependencies.timers, readResult.pauseMs, signal);
+      // If the page got no memory, wait for some before reading it again.
       await this.#memory.waitForRoom();
     }
   }
@@ -162,6 +168,9 @@ export class Delivery {
    * Reads and queues the page at `cursor`. Returns where to read next, and how long to pause first.
    * `next` is still `cursor` if no page was queued. Returns undefined if the page is no longer in
    * history, which ends the turn.
+   *
+   * A page that gets no memory is discarded, but its reservation stays pending. The read loop reads
+   * the page again after `waitForRoom`.
    */
   async #readPage(
     cursor: Cursor,
@@ -177,8 +186,6 @@ export class Delivery {
       this.#memory.cancelWait();
       return { next: cursor, pauseMs: CHECKPOINT_MS };
     }
-    // A page that gets no memory is discarded, but its reservation stays pending. The read loop
-    // reads the page again after `waitForRoom`.
     const page = this.#memory.tryReserve(pageOrFailure, this.isFailing);
     if (page === undefined) return { next: cursor, pauseMs: 0 };
     this.#queuedPages.push(page);

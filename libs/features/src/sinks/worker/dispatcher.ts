@@ -2,6 +2,12 @@
  * Decides which sinks this gateway delivers. Once a second it reads the sinks from its storage
  * (such a read does not wake an idle leader), and claims the unclaimed sinks whose destination is
  * configured here. The store decides between gateways that claim concurrently.
+ *
+ * The same poll also:
+ *   - tries to take over a sink whose holder has gone silent.
+ *   - stops the delivery of a sink that is paused, deleted or lost. A sink is lost if changes that
+ *     it has not delivered were compacted away.
+ *   - restarts a lost sink from the current keys, if it is configured to resync.
  */
 import { Definitions, type QueryOptions } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
@@ -41,6 +47,7 @@ export interface DispatcherParts extends FeedDependencies {
 /** The local state of a sink whose destination is configured on this gateway. */
 interface TrackedSink {
   readonly counts: DeliveryParts['counts'];
+  /** The version of the sink's definition, which changes whenever the holder renews its claim. */
   version: number;
   /** When `version` was first seen. */
   versionSeenAtMs: number;
@@ -139,8 +146,8 @@ export class Dispatcher {
     const destination = destinations.get(sink.settings.destination);
     if (destination === undefined) return;
     const tracked = this.#track(found);
-    // A sink is lost if changes that it has not delivered were compacted away. That cannot be
-    // checked for a restored sink, whose cursor counts revisions of the original store.
+    // A gap cannot be detected for a restored sink, whose cursor counts revisions of the original
+    // store.
     const isLost = sink.mode !== 'restored' && hasGap(sink, retention.oldest);
     if (isLost && tracked.isLost !== true) this.#logLost(id.name, sink);
     tracked.isLost = isLost;

@@ -43,7 +43,8 @@ export class PageMemory {
   }
 
   /**
-   * Returns a copy of the page, which the caller sends and then passes to `release`. Returns
+   * Returns a copy of the page that holds no view of a storage's reply, and so keeps no more memory
+   * alive than is reserved. The caller sends the copy, and then passes it to `release`. Returns
    * undefined if there is no room: the caller must then drop the page and read it again after
    * `waitForRoom`.
    */

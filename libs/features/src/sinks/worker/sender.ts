@@ -1,6 +1,12 @@
 /**
  * Sends events to one destination, in order, one batch at a time, until each is acknowledged. It
  * never skips an event: one that is refused is retried until someone moves the cursor past it.
+ *
+ * An event that is too large is sent without its value. That is decided in two places: in `#encode`
+ * if the event exceeds the connection's known limit, and in `send` if the receiver refuses it as
+ * too large.
+ *
+ * Before each batch, the sender waits until the sink's owner may read the sink's range.
  */
 import { type Batch, BATCH_RETRY, type BatchFailure, BatchSender } from '@kvstore/outbound';
 import { backoffMs, type Timers } from '@kvstore/std';

@@ -7,8 +7,11 @@
  * can be another destination, or a store that was started from a copy of this store's disk.
  *
  * Invariant: a message that the server drops as a duplicate counts as delivered only if the stored
- * message has the same subject and body. To ensure that, either the stored message is read back and
- * compared, or `Nats-Msg-Id` includes a digest of the subject and body.
+ * message has the same subject and body. `Stream.messageId` chooses how that is ensured:
+ * - `digest`: `Nats-Msg-Id` is the event id plus a digest of the subject and body.
+ * - `event`: `Nats-Msg-Id` is the plain event id. For a reported duplicate, the stored message is
+ *   read back and compared. If it differs, or the NATS user may not read it, the message is sent
+ *   again with the digest.
  *
  * The server accepts or refuses each message independently. So an event is published only when the
  * earlier event of its key is acknowledged; events of different keys are in flight together.
@@ -16,8 +19,8 @@
  * sinks share a stream.
  *
  * Messages are written to the socket as one string, and one subscription receives all
- * acknowledgements. The library is bypassed because it allocates headers, buffers, a promise and a
- * timer for each message.
+ * acknowledgements. Only publishing bypasses the `nats` library, which would allocate headers,
+ * buffers, a promise and a timer for each message.
  */
 import { hash } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -41,9 +44,7 @@ export interface Stream {
   /** Used if the stream has to be created. */
   readonly config: Partial<StreamConfig>;
   /**
-   * The form of `Nats-Msg-Id`. `digest`: the event id plus a digest of the message. `event`: the
-   * plain event id; the digest is added only to resend a message that may have been wrongly dropped
-   * as a duplicate.
+   * The form of `Nats-Msg-Id` when a message is first sent.
    */
   readonly messageId: 'event' | 'digest';
 }
@@ -140,15 +141,16 @@ export class StreamPublisher implements Connection {
   }
 
   /**
-   * Publishes the events in batches that have each key at most once. A reset is published by
-   * itself, after all earlier events are acknowledged.
+   * Publishes the events in batches that have each key at most once. A `reset` event tells
+   * consumers to clear their copy. It concerns many keys, so it is published by itself, after all
+   * earlier events are acknowledged.
    */
   async #deliver(events: readonly SinkEvent[]): Promise<void> {
     const keysInBatch = new Set<string>();
     for (const event of events) {
       const key = `${event.namespace}/${event.key}`;
       if (event.type === 'reset' || keysInBatch.has(key)) {
-        await this.#flush();
+        await this.#publishUnsent();
         keysInBatch.clear();
       }
       if (event.type === 'reset') {
@@ -162,13 +164,12 @@ export class StreamPublisher implements Connection {
         json: event.json,
       });
     }
-    await this.#flush();
+    await this.#publishUnsent();
   }
 
   /**
-   * Publishes a `reset` event, which tells consumers to clear their copy. An empty `namespace`
-   * means all namespaces. Such a reset goes to every subject that has events, because a consumer
-   * may be subscribed to just one subject.
+   * An empty `namespace` means all namespaces. Such a reset goes to every subject that has events,
+   * because a consumer may be subscribed to just one subject.
    */
   async #publishReset({ id, namespace, json }: SinkEvent): Promise<void> {
     const { name, subject } = this.#parts.stream;
@@ -183,7 +184,7 @@ export class StreamPublisher implements Connection {
       // server would drop all copies but the first as duplicates.
       this.#unsent.push({ subject: each, id: id + each.slice(subject.length), json });
     }
-    await this.#flush();
+    await this.#publishUnsent();
   }
 
   #subjectOf(namespace: string): string {
@@ -191,7 +192,7 @@ export class StreamPublisher implements Connection {
   }
 
   /** Publishes the unsent messages, and resolves when all are in the stream. */
-  async #flush(): Promise<void> {
+  async #publishUnsent(): Promise<void> {
     const messages = this.#unsent.splice(0);
     if (this.#parts.stream.messageId === 'digest') {
       await this.#publish(messages.map(withDigest));

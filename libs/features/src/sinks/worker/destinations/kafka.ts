@@ -6,6 +6,9 @@
  * a time, with the library's retries disabled, preserves the order of each key. An idempotent
  * producer would not help: a retry comes from a new producer, or from another gateway, so consumers
  * have to detect duplicates by event id in any case.
+ *
+ * A `reset` event, which tells consumers to drop their copy, is not partitioned by key: it goes to
+ * every partition.
  */
 import type { Producer as KafkaProducer } from '@platformatic/kafka';
 import { type Fields, TLS_FIELDS } from '@kvstore/config';
