@@ -8,7 +8,8 @@
  *   - If the new master key has another name, the archiver starts a new stream (an epoch). So no
  *     stream mixes the two keys.
  *   - If the new key has the same name, a stream may mix them. Its first message then uses the old
- *     key, so the stream is still recognized as stale.
+ *     key, so the stream is still recognized as stale. The archiver does not notice such a change,
+ *     so the stream is deleted while in use, which forces a new epoch.
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';

@@ -4,7 +4,8 @@
  *
  *   u64 index of the last entry · u16 number of entries · the entries
  *
- * With encryption at rest, that body is encrypted (`encrypted-message.ts`).
+ * With encryption at rest, that body is encrypted (`encrypted-message.ts`), and the kind is
+ * `encryptedArchive`.
  *
  * Invariants
  *   1. A message holds at least one entry, and its entries are consecutive.
@@ -54,6 +55,7 @@ export function sealMessage(
 ): Uint8Array {
   const last = entries.at(-1);
   assert(last !== undefined, 'a message must have at least one entry');
+  // The codec calls the index of the last entry `commitIndex`.
   const body = encodeArchived({ commitIndex: last.index, entries });
   return key === undefined
     ? frames.seal(FrameKind.archive, atTerm, body)

@@ -4,21 +4,23 @@
  * only requests an epoch: the leader proposes it, and a later step sees that it has begun.
  *
  * There is one loop, with one message in flight. Nothing waits for the archiver: if JetStream is
- * slow, full, off or unreachable, the archive lags and reports that. From the leader it needs only
- * the committed entries and a way to start an epoch.
+ * slow, full, off or unreachable, the archive lags and reports that. The leader supplies the
+ * committed entries, and retains those that are not archived yet, within the size limits of its
+ * log.
  *
  * Invariants
  *   1. A message is appended only right after the message before it, whose last entry is known to
  *      be in our log. So a stream holds the log from some entry on, each entry once.
  *   2. If the end of the stream is in doubt, for example after an append without an
- *      acknowledgement, it is inspected before the next append.
- *   3. A damaged stream is never repaired or emptied. The next epoch gets a new stream, with as
- *      much of the log as a stream may hold.
- *   4. Damage counts only if it is seen again after `confirmLossMs`, while this node still leads in
+ *      acknowledgement, it is inspected before the next append. The stream is also inspected every
+ *      `inspectPeriodMs`.
+ *   3. A missing or damaged stream (a "loss") is never repaired or emptied. The next epoch gets a
+ *      new stream, with as much of the log as a stream may hold.
+ *   4. A loss counts only if it is seen again after `confirmLossMs`, while this node still leads in
  *      the same term. So no epoch begins because of a deposed leader's stale view, or because the
- *      NATS server is still starting. `EpochBudget` limits how often damage begins an epoch.
- *   5. When a stream is full, the next epoch begins, and its stream continues the log. Only these
- *      two streams are kept.
+ *      NATS server is still starting. `EpochBudget` limits how often a loss begins an epoch.
+ *   5. When a stream is full, the next epoch begins, and its stream continues the log. Only the
+ *      current stream and the one before it are kept. Older ones ("former streams") are deleted.
  *   6. All messages of a stream are under one master key, or all are plain text. When that would
  *      change, the next epoch begins, as for a full stream.
  */
@@ -71,9 +73,9 @@ export interface ArchiverOptions {
   readonly frames: FrameCodec;
   readonly keyring?: Keyring | undefined;
   /**
-   * Whether new messages are encrypted, if there is a keyring. Returns undefined while that is not
-   * decided, for example because the cluster's feature level is not known yet. The archiver then
-   * waits.
+   * Whether new messages are encrypted, if there is a keyring. An encrypted stream stays encrypted
+   * in any case. Returns undefined while that is not decided, for example because the cluster's
+   * feature level is not known yet. The archiver then waits.
    */
   readonly encrypts?: () => boolean | undefined;
   readonly clock: Clock;
@@ -202,8 +204,9 @@ export class Archiver {
    * Runs one step, which does the first of these that applies:
    *   1. Waits, if this node does not lead or encryption is undecided.
    *   2. Requests an epoch, if the requested one has not begun or there is none yet.
-   *   3. Inspects the epoch's stream, if its end must be found or checked.
-   *   4. Appends one message.
+   *   3. Inspects the epoch's stream, if its end must be found or checked. This includes deleting
+   *      former streams, and creating the stream of a new epoch.
+   *   4. Appends one message, or requests the next epoch instead (invariants 5 and 6).
    */
   async #step(): Promise<Pause> {
     const { state } = this.#options.source;
@@ -277,8 +280,8 @@ export class Archiver {
   }
 
   /**
-   * Finds the end of the epoch's stream. Creates the stream if this leader has begun the epoch. If
-   * former streams still have to be deleted, this step does only that, and the next step returns
+   * Finds the end of the epoch's stream. Creates the stream if this leader has requested the epoch.
+   * If former streams still have to be deleted, this step does only that, and the next step returns
    * here.
    */
   async #inspectOrCreateStream(
@@ -287,11 +290,11 @@ export class Archiver {
     state: ArchiveState,
   ): Promise<Pause> {
     if (tenure.cleanedUpEpoch < state.epoch) return this.#deleteFormerStreams(tenure, state.epoch);
-    // The stream may be created, or created again, if this leader began its epoch and no append has
-    // been acknowledged. No reader relies on such a stream.
-    const hasBegunEpoch = tenure.requestedEpoch === state.epoch;
+    // The stream may be created, or created again, if this leader requested its epoch and no append
+    // has been acknowledged. No reader relies on such a stream.
+    const hasRequestedEpoch = tenure.requestedEpoch === state.epoch;
     const isUnwritten = knownStream === undefined || knownStream.sequence === 0;
-    const mayCreate = hasBegunEpoch && isUnwritten;
+    const mayCreate = hasRequestedEpoch && isUnwritten;
     this.counters.inspections += 1;
     // Any other stream must still have all that this leader has seen in it.
     const acknowledgedEnd = mayCreate ? undefined : knownStream;

@@ -2,9 +2,11 @@
  * Checks whether an archive stream is complete, and finds the position for the next append.
  *
  * Each JetStream message holds Raft log entries. A stream is complete if its messages are numbered
- * from 1 without a hole, and its last entry is in our own log with the same chain. Earlier messages
- * need no check, because appends are conditional: the NATS server accepts a message only directly
- * after the one that it is meant to continue.
+ * from 1 without a hole, and its last entry has the chain that our own log has at that index. That
+ * entry may also be the last one that our log has compacted away.
+ *
+ * Earlier messages need no check, because appends are conditional: the NATS server accepts a
+ * message only directly after the one that it is meant to continue.
  *
  * An incomplete stream counts as a loss. An unavailable server or encryption key is not a loss,
  * because it says nothing about the stream.
@@ -84,8 +86,8 @@ export async function inspectStream(
   const lastEntry = entries?.at(-1);
   if (lastEntry === undefined) return lost(Loss.foreignMessage);
   const nextIndex = lastEntry.index + 1;
-  // A valid signature does not prove that the message belongs here: an older message may have been
-  // copied to the end.
+  // The message is an authentic frame of this cluster, but it may be an older one that was copied
+  // to the end.
   if (knownEnd !== undefined && nextIndex < knownEnd.next) return lost(Loss.foreignMessage);
   // Each message carries the creation time of the stream that the archiver meant to append to.
   if (message.streamCreated !== created) return lost(Loss.recreated);
@@ -117,8 +119,8 @@ export function lossOf(
 }
 
 /**
- * Whether our log has this entry, and so everything before it. Undefined if the entry is committed,
- * but not yet on our disk. The entry's index must be at least `state.firstIndex - 1`.
+ * Whether our log agrees with this entry, and so with everything before it. Undefined if the entry
+ * is committed, but not yet on our disk. The entry's index must be at least `state.firstIndex - 1`.
  */
 async function isInLog(
   source: ArchiveSource,

@@ -4,6 +4,9 @@
  * Each call is one request with a time-out, without retries. Failures are returned, not thrown.
  * Only whole streams are deleted: a stream is configured so that the server refuses to purge or
  * delete its messages. The calls work with nats-server 2.9.10 or later.
+ *
+ * An append is conditional: it names the sequence number of the last message, and the server
+ * refuses it if the stream ends elsewhere.
  */
 import {
   DiscardPolicy,
@@ -105,8 +108,8 @@ export interface LogStreamsOptions {
 const STREAM_CREATED_HEADER = 'Kv-Stream-Created';
 
 /**
- * The deduplication window for retries after a lost acknowledgement. After this time only the
- * expected-sequence check prevents duplicates.
+ * The deduplication window for an append that the caller repeats after a lost acknowledgement.
+ * After this time only the sequence check prevents duplicates.
  */
 const DUPLICATE_WINDOW_NS = 120e9;
 

@@ -4,13 +4,14 @@
  * stream holds consecutive entries. Entries older than the current stream are read from the stream
  * of the epoch before.
  *
- * Entries are found by their index, never by a stream's sequence. Continuing the last read takes
- * one request per message. Any other position is found by a binary search over the messages.
+ * JetStream fetches a message by its sequence number, which cannot be computed from a log index.
+ * Continuing the last read takes one request per message. Any other position is found by a binary
+ * search over the messages.
  *
  * A read ends at a frame that is not authentic or does not continue the one before. The caller
- * verifies the entries' chain, because only the caller knows the chain that they must continue. The
- * previous epoch's stream may have been abandoned as damaged, so it is read only if its chain leads
- * to the first entry of the current stream.
+ * verifies the entries' chain, because only the caller knows the chain that they must continue.
+ * This class checks only one link of the chain. The previous epoch's stream may have been abandoned
+ * as damaged, so it is read only if its chain leads to the first entry of the current stream.
  */
 import type { NatsConnection } from 'nats';
 import type { FrameCodec, LogEntry } from '@kvstore/contract';
@@ -63,7 +64,10 @@ interface Message {
 interface StreamStart {
   readonly epoch: number;
   readonly entry: LogEntry;
-  /** Whether the stream of the epoch before leads up to this entry. Undefined: not known. */
+  /**
+   * Whether the stream of the epoch before leads up to this entry. Only true is final: otherwise
+   * the check is repeated.
+   */
   continuesPreviousEpoch?: boolean;
 }
 

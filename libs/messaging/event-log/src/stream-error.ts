@@ -25,7 +25,7 @@ export const StreamErrorKind = {
   denied: 'denied',
   /**
    * The server refused: its disk is full, an account limit is reached, or another stream conflicts
-   * with ours.
+   * with ours. An error that fits no other kind also counts as this one.
    */
   refused: 'refused',
   /** A message is encrypted, and this process cannot open its key. */

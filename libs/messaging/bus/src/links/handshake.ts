@@ -6,12 +6,17 @@
  *   dialer ← listener   a nonce
  *   dialer → listener   proof
  *   dialer ← listener   proof
+ * With certificates, the socket already uses TLS when the handshake begins. Without them, the four
+ * messages are plain text.
+ *
  *
  * A proof is a MAC over the first two messages and the TLS channel binding, if any. So nothing can
- * be replayed, reflected or relayed by a third process.
+ * be replayed, reflected or relayed by a third process. During a rotation, a side has two secrets:
+ * it signs with the first, and accepts both.
  *
  * The sides also negotiate two features. A side offers them by starting its nonce with a fixed
- * prefix, which an older version takes for random bytes. A feature is used if both sides offer it:
+ * prefix, which an older version takes for random bytes. A feature is used only if both sides offer
+ * it:
  *   - Encryption without certificates, which version 0.1 lacks. After the proofs, the sides start
  *     TLS with a pre-shared key, derived from the secret (`link-encryption.ts`).
  *   - A link tag, which versions up to 0.2 lack. Computing a MAC for every frame is costly. Within
@@ -24,8 +29,10 @@
  *      from an unauthenticated peer.
  *   3. Two sides that can encrypt never agree on plain text: the proofs cover the offers.
  *   4. A wrong proof is answered with `NO_PROOF`, so both sides learn that their secrets differ.
- *   5. Both sides derive the same link tag, or neither has one. A link tag requires TLS. The TLS
- *      session is bound to the proofs, by the channel binding or by the pre-shared key.
+ *      The exception is a listener that belongs to no store yet (`hasNoStore`).
+ *   5. Both sides derive the same link tag, or neither has one. A link tag requires TLS, and that
+ *      both sides sign with the same secret. The TLS session is bound to the proofs, by the channel
+ *      binding or by the pre-shared key.
  */
 import {
   createHmac,
@@ -139,6 +146,9 @@ export function acceptHandshake(
     const bytes = await channel.receive();
     const greeting = decodeGreeting(bytes);
     if (greeting.cluster !== cluster || greeting.group !== group) throw new LinkError('cluster');
+    // The dialer may have asked for another member, whose address this node has taken over. Such a
+    // call is refused only after authentication, so that this node knows whether it came from a
+    // real member.
     const isAddressee = greeting.to === name;
     if (isAddressee && !servesLane(greeting.lane)) throw new LinkError('name');
     const listenerNonce = newNonce(identity);
@@ -149,9 +159,6 @@ export function acceptHandshake(
       if (identity.hasNoStore?.() !== true) channel.send(NO_PROOF);
       throw new RefusedCallError('secret', greeting);
     }
-    // The dialer may have asked for another member, whose address this node has taken over. Such a
-    // call is refused only after authentication, so that this node knows whether it came from a
-    // real member.
     if (!isAddressee) throw new RefusedCallError('name', greeting);
     // `needsTlsUpgrade` throws if it refuses a plain link, in which case this side's proof is not
     // sent.

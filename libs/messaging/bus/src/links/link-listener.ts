@@ -1,6 +1,10 @@
 /**
  * Accepts links (direct connections) from other processes, for all lanes (traffic classes).
  *
+ * A link is encrypted in one of two ways. With configured certificates (`identity.tls`), the
+ * listener is a TLS server, and the link's own handshake follows that of TLS. Otherwise the link's
+ * handshake comes first, and upgrades the socket to TLS unless the peer is too old for that.
+ *
  * Invariants
  *   1. No message is accepted before the peer has authenticated (`handshake.ts`).
  *   2. At most `CONNECTIONS_MAX` connections are open. On most lanes a peer has one link: a new one
@@ -157,14 +161,13 @@ export class LinkListener {
     socket.on('error', () => undefined);
     // Lets the kernel detect a dead peer without waking this process.
     socket.setKeepAlive(true, 60_000);
-    // With TLS, the `secureConnection` handler authenticates the peer instead, after the TLS
-    // handshake.
+    // A TLS server authenticates the peer in its `secureConnection` handler instead.
     if (this.identity.tls === undefined) this.#authenticate(socket).catch(crash);
   }
 
   async #authenticate(incomingSocket: Socket): Promise<void> {
-    // With TLS, `incomingSocket` wraps the socket that `#onConnection` has seen, and needs its own error
-    // handler. Without one, a socket error would end the process.
+    // On a TLS server, `incomingSocket` wraps the socket that `#onConnection` has seen, and needs
+    // its own error handler. Without one, a socket error would end the process.
     incomingSocket.on('error', () => undefined);
     incomingSocket.setNoDelay(true);
     const { remoteAddress: address = '' } = incomingSocket;
@@ -175,8 +178,6 @@ export class LinkListener {
         this.identity,
         isServed,
       );
-      // Even without configured certificates, `acceptHandshake` upgrades the socket to TLS, unless
-      // the peer is too old for that.
       if (!(socket instanceof TLSSocket)) this.#plainLinks.set(socket, from);
       if (this.#lanes.get(lane)?.hasOneLinkPerPeer === true)
         this.#replaceLink(`${lane} ${from}`, socket);

@@ -26,7 +26,8 @@ export function linkTlsOptions({ ca, own }: NatsTls) {
     minVersion: 'TLSv1.3',
     // No TLS session is resumed: every connection has its chain verified.
     secureOptions: constants.SSL_OP_NO_TICKET,
-    // Each side verifies the certificate itself, so that it can report the cause.
+    // Each side rejects a bad certificate itself, so that it can report the cause. The listener
+    // reads OpenSSL's verdict (`link-listener.ts`). The dialer runs the check below.
     rejectUnauthorized: false,
   } as const;
 }

@@ -14,8 +14,10 @@
  *
  * An offer is a fixed marker in the nonce, by which a side proposes a feature. A side that does not
  * make the offer sends random bytes instead. If both sides offer encryption, TLS starts after the
- * proofs. A link tag is a secret that belongs to one TLS connection. Frames carry the tag in place
- * of a MAC (`link-frames.ts`).
+ * proofs.
+ *
+ * A message's payload is a frame of the bus, which ends with a MAC. A link tag is a secret that
+ * belongs to one TLS connection. Where it is used, it replaces that MAC (`link-frames.ts`).
  *
  * The receipt `NAME_TAKEN` means that another process has the dialer's name, and closes the link.
  */

@@ -3,10 +3,13 @@
  * and messages for which there is no link, goes over the fallback bus.
  *
  * Invariants
- *   1. A link carries messages only while the peer acknowledges earlier ones. Messages that a link
- *      may have lost are republished on the fallback bus, so they can arrive twice.
+ *   1. A link is suspect while the peer is late to acknowledge earlier messages, and the fallback
+ *      bus is used instead. Messages that a link may have lost are republished on the fallback bus,
+ *      so they can arrive twice.
  *   2. Links open and close transparently: `status` is that of the fallback bus.
  *   3. The infrequent heartbeats of an idle cluster take the fallback bus (`hasBeats`).
+ *
+ * If the fallback bus refuses a message, even a suspect or idle link is tried as a last resort.
  *
  * Messages of one subject stay in order as long as they take the same path. A change of path can
  * reorder them, and requests always take the fallback bus.

@@ -1,9 +1,10 @@
 /**
- * Manages the link to one peer: dials it when there is something to send, and backs off while that
- * fails.
+ * Manages the link to one peer: dials it when the owner asks, and backs off while that fails. An
+ * attempt has two steps: `locate` finds the peer's address, for example by asking over NATS ("the
+ * bus"), and then that address is dialled.
  *
- * Invariant: nothing happens here unless there is something to send, so links never wake an idle
- * process.
+ * Invariant: this class has no timer, so it never wakes an idle process. A pause only means that
+ * `dial` does nothing until it is over. The owner has to call `dial` again.
  */
 import { Backoff, crash } from '@kvstore/std';
 import { dialLink, type LinkEndpoint } from './dial-link.ts';
@@ -16,7 +17,8 @@ export type LinkEvent =
   | { readonly kind: 'lost'; readonly peer: string; readonly why: LinkFault }
   /**
    * The peer answers on the bus but cannot be reached directly. Reported once while the cause stays
-   * the same, except for a secret mismatch, which is reported every `SECRET_REPORT_MS`.
+   * the same, except for a secret mismatch, which is reported again by an attempt after
+   * `SECRET_REPORT_MS`.
    */
   | {
       readonly kind: 'failed';
@@ -40,7 +42,7 @@ export interface PeerLinkOptions extends Pick<SendingOptions, 'ackTimeoutMs' | '
 const RETRY = { pauseMsMin: 100, pauseMsMax: 5_000 };
 /** How long until a peer that accepts no links is asked again. */
 const NO_LINKS_PAUSE_MS = 30_000;
-/** A link that stayed open this long counts as stable. */
+/** A link that stayed open this long counts as stable: its loss restarts the backoff. */
 const STABLE_MS = 10_000;
 /**
  * If a peer has a different cluster secret, the `failed` event raises an alarm that the peer

@@ -1,6 +1,7 @@
 /**
  * The receiving end of a link: accepts messages and acknowledges them with receipts. A receipt has
- * the number of bytes received since the previous receipt.
+ * the number of bytes received since the previous receipt. The special value `NAME_TAKEN` instead
+ * tells the sender that another process has its name.
  *
  * Invariants
  *   1. The first message after a pause is acknowledged at once. Later ones are acknowledged in

@@ -7,7 +7,7 @@
  *   2. After `ackTimeoutMs` without an awaited receipt, the link is suspect: `isResponsive` is
  *      false until a receipt arrives. After `DEAD_AFTER_MS`, the link is closed. In both cases, up
  *      to `KEPT_BYTES_MAX` of the unacknowledged messages go to `onPossiblyLost`.
- *   3. A link without unacknowledged messages has no timer: it never wakes an idle process.
+ *   3. A link without unacknowledged messages sets no new timer: it never wakes an idle process.
  */
 import type { Socket } from 'node:net';
 import { DecodeError } from '@kvstore/std';

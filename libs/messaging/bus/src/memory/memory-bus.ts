@@ -3,6 +3,9 @@
  *
  * Payloads are neither copied nor encoded: the `Bus` port requires that they never change once they
  * are handed over.
+ *
+ * A `MemoryExchange` queues the messages and routes them to subscribers. Several buses can share
+ * one exchange.
  */
 import {
   type Bus,
@@ -37,8 +40,8 @@ export class MemoryBus implements Bus {
   }
 
   /**
-   * Returns a second bus that shares this bus's exchange, the object that routes messages to
-   * subscribers. Messages sent through the new bus are not delivered to its own subscriptions.
+   * Returns a second bus that shares this bus's exchange. Messages sent through the new bus are not
+   * delivered to its own subscriptions.
    */
   withoutEcho(): MemoryBus {
     return new MemoryBus(this.#delivery, this.#exchange, /* receivesOwnMessages */ false);

@@ -30,6 +30,7 @@ export class MemoryExchange {
   #queue: Posted[] = [];
   #isScheduled = false;
 
+  /** For the caller to check. `post` does not enforce the limit. */
   get isFull(): boolean {
     return this.#queue.length >= QUEUE_MAX;
   }

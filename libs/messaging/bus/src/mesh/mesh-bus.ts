@@ -5,6 +5,10 @@
  * carries messages in one direction, from the process that has dialled it. So two processes have
  * two connections per lane (traffic class).
  *
+ * An announcement (`MeshKind.interest`) also carries the sender's random process id, its address
+ * and the addresses that it knows of other peers. Links acknowledge every message, and close if
+ * that fails. So an announcement is also sent to probe whether a peer is alive.
+ *
  * Invariants
  *   1. A process does not receive its own messages.
  *   2. A request goes to one process, once. NO_RESPONDERS means that none has seen it.
@@ -63,13 +67,16 @@ const EMPTY = new Uint8Array(0);
 const ACK_TIMEOUT_MS = 1_000;
 /** Receipts are batched for this long, because each one wakes the sender. */
 const RECEIPT_DELAY_MS = 250;
-const REDIAL_MS = 250;
+/** How often links that are down are asked to dial, and an unsent announcement is retried. */
+const RETRY_MS = 250;
 /**
- * Maximum redial interval for a member that is down. A member that restarts with an empty disk
- * would soon serve an empty store, unless a dial shows it that a cluster exists. The interval is
- * short, so that the dial comes first.
+ * A link ignores those requests to dial during its backoff, which this constant caps. So a peer on
+ * the same machine is dialled at every request.
+ *
+ * A member that restarts with an empty disk would soon serve an empty store, unless a dial shows it
+ * that a cluster exists. The cap is low, so that the dial comes first.
  */
-const REDIAL_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
+const BACKOFF_MS_MAX = { sameMachine: 100, otherMachine: 1_000 };
 
 export class MeshBus implements Bus {
   readonly #options: MeshBusOptions;
@@ -233,7 +240,7 @@ export class MeshBus implements Bus {
       ackTimeoutMs: ACK_TIMEOUT_MS,
       locate: async () => peers.nextEndpoint(peer),
       pauseMsMax: ({ host }) =>
-        isLoopback(host) ? REDIAL_MS_MAX.sameMachine : REDIAL_MS_MAX.otherMachine,
+        isLoopback(host) ? BACKOFF_MS_MAX.sameMachine : BACKOFF_MS_MAX.otherMachine,
       onEvent: (event) => {
         if (event.kind === 'opened') {
           peers.recordReached(peer, event.endpoint);
@@ -261,7 +268,7 @@ export class MeshBus implements Bus {
     this.#redialTimer = setTimeout(() => {
       this.#redialTimer = undefined;
       this.#dialUnreachable();
-    }, REDIAL_MS).unref();
+    }, RETRY_MS).unref();
   }
 
   /** Announces the subscriptions to all peers, once per turn of the event loop. */
@@ -277,7 +284,7 @@ export class MeshBus implements Bus {
         if (!hasSent && this.canReach(peer)) needsRetry = true;
       }
       // A link was full: retry.
-      if (needsRetry) setTimeout(() => this.#announceInterest(), REDIAL_MS).unref();
+      if (needsRetry) setTimeout(() => this.#announceInterest(), RETRY_MS).unref();
     });
   }
 

@@ -2,18 +2,22 @@
  * The address book of a mesh, in which processes connect directly to each other, without NATS. Both
  * lanes of a process share it. A process may move, and its address is learned in three ways:
  *   - `recordReached`: we have connected to the process. This replaces the known address.
- *   - `recordVisit`: the process has connected to us. This replaces the known address too.
+ *   - `recordVisit`: the process has connected to us (a "visit"). This replaces the known address
+ *     too.
  *   - `recordReported`: a third process has named the address. The report may be outdated, so it
- *     never replaces a known address.
+ *     never replaces a known address. If the two differ, they are dialled in turns.
+ *
+ * The class also records which processes are members, because the bus counts as connected only
+ * while it reaches a majority of them.
  *
  * Invariant: a process that has departed (was removed from the cluster) is not dialled, even if
- * others still report its address. The exception is a "visit": if the departed process connects to
+ * others still report its address. The exception is a visit: if the departed process connects to
  * us, we dial back, so that it can learn of its removal.
  */
 import { randomBytes } from 'node:crypto';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 
-/** How long a visit lasts, counted from when the departed process connects. */
+/** How long a visit lasts, counted from when the process connects. */
 export const VISIT_MS = 10_000;
 
 export class MeshPeers {

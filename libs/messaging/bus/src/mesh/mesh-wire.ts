@@ -1,6 +1,6 @@
 /**
  * The wire format of the mesh bus, on top of link messages. The subject of a link message encodes
- * its type:
+ * its type and, where there is one, the subject on the bus (`SUBJECT`):
  *
  *   p:SUBJECT      a published message
  *   r<id>:SUBJECT  a request; `id` is a number in base 36 that its sender has chosen

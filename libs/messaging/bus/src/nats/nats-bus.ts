@@ -12,9 +12,10 @@
  *   4. A handler that throws has a bug, and ends the process.
  *
  * A connection can die without closing. `Liveness` checks for that: often while the connection has
- * activity, and rarely while it is idle.
+ * activity, and rarely while it is idle. Activity is a call of `probe`, which each send makes
+ * unless `hasBeats` is set.
  *
- * The bus logs nothing. Events for an operator go to `onEvent`, once per occurrence.
+ * The bus logs nothing. Events for an operator go to `onEvent`.
  */
 import type { Socket } from 'node:net';
 import {

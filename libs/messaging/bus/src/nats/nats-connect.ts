@@ -1,9 +1,12 @@
 /**
  * Makes the first connection to a nats-server, and checks whether that server can be used.
  *
- * The options suit a cluster's internal network: a lost connection is dialled again every 50 to 250
- * ms without limit, even after a refused password or a failed DNS lookup. The library's heartbeat
- * is off, and `Liveness` replaces it (DESIGN.md).
+ * This file retries the first connection itself, until a timeout or two refusals in a row. After
+ * that connection is made, the NATS library takes over: it dials a lost connection again every 50
+ * to 250 ms without limit, even after a refused password or a failed DNS lookup. The library's
+ * heartbeat is off, and `Liveness` replaces it (DESIGN.md).
+ *
+ * That suits the cluster's own bus. `connectOnce` is for other connections, and never retries.
  */
 import type { Socket } from 'node:net';
 import { Limits } from '@kvstore/contract';

@@ -1,10 +1,13 @@
 /**
- * Detects a dead connection to a nats-server, by monitoring incoming bytes. A check (a tick) runs
- * every 500 ms. If hardly anything arrives and the connection is not used, checks run only every
- * 5 s, so that an idle process can sleep.
+ * Detects a dead connection to a nats-server, by monitoring incoming bytes. All work happens in
+ * periodic checks, at one of two paces:
+ *   - Normally a check runs every 500 ms. It sends a ping if nothing arrived since the last check,
+ *     if the last ping is 2 s old, or if the connection was used but hardly anything arrived.
+ *   - The connection becomes idle when hardly anything arrives and all pings are answered. The next
+ *     check then waits about 5 s, so that the process can sleep. That check sends a ping. The ping,
+ *     or any earlier use, brings back the normal pace.
  *
- * A ping is sent if nothing arrived since the last check, and every 2 s in any case. The connection
- * counts as dead in two cases:
+ * The connection counts as dead in two cases:
  *   - No byte arrived during two checks: 1.0 to 1.5 s after the last byte (from 0.75 s for a new
  *     connection). On an idle connection, the count starts only at the next ping or use.
  *   - No ping was answered for 4 s, although other bytes arrive. Then the path is open in one
@@ -16,16 +19,17 @@
 import type { Socket } from 'node:net';
 import type { NatsConnection } from 'nats';
 
+/** A tick is a unit of time: the normal interval between checks. */
 const TICK_MS = 500;
-const IDLE_TICK_MS = 5_000;
+const IDLE_CHECK_MS = 5_000;
 /**
  * Traffic threshold for idleness: above the heartbeat and status traffic of an idle cluster, and
  * below that of a busy cluster.
  */
 const IDLE_BYTES_PER_TICK = 1_024;
-const SILENT_TICKS_MAX = 2;
+const SILENT_CHECKS_MAX = 2;
 const PING_TICKS = 4;
-const UNANSWERED_TICKS_MAX = 8;
+const UNANSWERED_CHECKS_MAX = 8;
 
 export class Liveness {
   readonly #connection: NatsConnection;
@@ -33,13 +37,13 @@ export class Liveness {
   #socket: Socket | undefined;
   #bytesSeen = 0;
   /** Consecutive checks that have found no new byte. */
-  #silentTicks = 0;
+  #silentChecks = 0;
   #ticksSincePing = 0;
   #unansweredPings = 0;
   /** Checks that have found a ping unanswered since the last pong. */
-  #unansweredTicks = 0;
+  #unansweredChecks = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** True while checks run only every `IDLE_TICK_MS`. */
+  /** True while checks run only every `IDLE_CHECK_MS`. */
   #isIdle = false;
   /** Whether the connection was used since the newest ping. */
   #wasUsedSincePing = false;
@@ -55,12 +59,12 @@ export class Liveness {
     this.#socket = socket;
     // -1 keeps the first check from counting as silent.
     this.#bytesSeen = -1;
-    this.#silentTicks = 0;
+    this.#silentChecks = 0;
     this.#ticksSincePing = 0;
     this.#unansweredPings = 0;
-    this.#unansweredTicks = 0;
+    this.#unansweredChecks = 0;
     this.#isIdle = false;
-    this.#tick(socket);
+    this.#check(socket);
   }
 
   stop(): void {
@@ -79,17 +83,20 @@ export class Liveness {
     this.#scheduleCheck(this.#socket);
   }
 
-  #tick(socket: Socket): void {
+  #check(socket: Socket): void {
     const newBytes = socket.bytesRead - this.#bytesSeen;
     this.#bytesSeen = socket.bytesRead;
-    this.#silentTicks = newBytes === 0 ? this.#silentTicks + 1 : 0;
-    this.#unansweredTicks = this.#unansweredPings === 0 ? 0 : this.#unansweredTicks + 1;
-    if (this.#silentTicks >= SILENT_TICKS_MAX || this.#unansweredTicks >= UNANSWERED_TICKS_MAX) {
+    this.#silentChecks = newBytes === 0 ? this.#silentChecks + 1 : 0;
+    this.#unansweredChecks = this.#unansweredPings === 0 ? 0 : this.#unansweredChecks + 1;
+    if (
+      this.#silentChecks >= SILENT_CHECKS_MAX ||
+      this.#unansweredChecks >= UNANSWERED_CHECKS_MAX
+    ) {
       this.#onDead();
       return;
     }
-    // The time since the last check, in units of `TICK_MS`.
-    const elapsedTicks = this.#isIdle ? IDLE_TICK_MS / TICK_MS : 1;
+    // The time since the last check.
+    const elapsedTicks = this.#isIdle ? IDLE_CHECK_MS / TICK_MS : 1;
     this.#ticksSincePing += elapsedTicks;
     const isQuiet = newBytes < IDLE_BYTES_PER_TICK * elapsedTicks;
     if (this.#needsPing(isQuiet)) this.#ping(socket);
@@ -99,15 +106,15 @@ export class Liveness {
   }
 
   #needsPing(isQuiet: boolean): boolean {
-    if (this.#silentTicks > 0 || this.#ticksSincePing >= PING_TICKS) return true;
+    if (this.#silentChecks > 0 || this.#ticksSincePing >= PING_TICKS) return true;
     // A connection that was used must answer a ping before it may become idle.
     return isQuiet && this.#wasUsedSincePing;
   }
 
   #scheduleCheck(socket: Socket): void {
     clearTimeout(this.#timer);
-    const tickMs = this.#isIdle ? IDLE_TICK_MS : TICK_MS;
-    this.#timer = setTimeout(() => this.#tick(socket), untilNextTick(performance.now(), tickMs));
+    const paceMs = this.#isIdle ? IDLE_CHECK_MS : TICK_MS;
+    this.#timer = setTimeout(() => this.#check(socket), untilNextCheck(performance.now(), paceMs));
   }
 
   #ping(socket: Socket): void {
@@ -119,7 +126,7 @@ export class Liveness {
       () => {
         if (socket !== this.#socket) return;
         this.#unansweredPings -= 1;
-        this.#unansweredTicks = 0;
+        this.#unansweredChecks = 0;
       },
       () => undefined,
     );
@@ -127,9 +134,9 @@ export class Liveness {
 }
 
 /**
- * Time until the next multiple of `tickMs`, and at least half of `tickMs`. So the checks of all
+ * Time until the next multiple of `paceMs`, and at least half of `paceMs`. So the checks of all
  * connections of a process happen together, and wake it only once.
  */
-function untilNextTick(nowMs: number, tickMs: number): number {
-  return (Math.round(nowMs / tickMs) + 1) * tickMs - nowMs;
+function untilNextCheck(nowMs: number, paceMs: number): number {
+  return (Math.round(nowMs / paceMs) + 1) * paceMs - nowMs;
 }

@@ -1,7 +1,8 @@
 /**
  * Checks one nats-server, which need not be the server that the bus is connected to. The probe
  * opens a new connection and publishes a message that the bus must receive. So the check also fails
- * if the server refuses this process, or has no route to the other servers.
+ * if the server refuses this process, or has no route to the other servers. The probe also keeps
+ * the server's certificate, so that its expiry can be monitored.
  */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';

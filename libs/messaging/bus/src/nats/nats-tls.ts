@@ -50,7 +50,10 @@ export function natsTlsFilesOf({ ca, own }: NatsTls): TlsFiles {
   return { ca, cert: own?.cert, key: own?.key };
 }
 
-/** Starts TLS on the connection to `host`. The server's certificate may name any of `servers`. */
+/**
+ * Starts TLS on the connection to `host`. The server's certificate may name any of `servers`,
+ * because they all form one bus.
+ */
 export function startTls(
   to: { readonly socket: Socket; readonly host: string },
   servers: readonly string[],
@@ -184,7 +187,7 @@ export function tlsErrorCode(error: unknown): string | undefined {
   return syscall === undefined && code !== 'ABORT_ERR' ? code : undefined;
 }
 
-/** The certificate may name any of `hosts`, because all servers form one bus. */
+/** Returns undefined if the certificate names any of `hosts`. */
 function hostNameError(hosts: readonly string[], certificate: PeerCertificate): Error | undefined {
   const faults = hosts.map((host) => checkServerIdentity(host, certificate));
   return faults.includes(undefined) ? undefined : faults[0];

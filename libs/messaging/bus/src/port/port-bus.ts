@@ -110,7 +110,8 @@ export class PortBus implements Bus {
   /**
    * Handles an operation from the other thread. For an answer or a failure, `id` names the request,
    * and a failure's `detail` is the index of its error code. For a message, `id` names the
-   * subscription, and `detail` is the `token` of `#deliver`.
+   * subscription, and `detail` is a token to send back with the answer, or `UNUSED` if no answer is
+   * expected.
    */
   #onOperation({ kind, id, detail, payload }: Operation): void {
     if (this.#isClosed) return;
@@ -121,7 +122,6 @@ export class PortBus implements Bus {
     } else this.#deliver(id, detail, payload);
   }
 
-  /** `token` identifies the request to the other side, if an answer is expected. */
   #deliver(subscription: number, token: number, payload: Uint8Array): void {
     const subscribed = this.#subscriptions.get(subscription);
     if (subscribed === undefined) return;

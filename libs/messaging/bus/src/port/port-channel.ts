@@ -10,7 +10,8 @@
  *   u8 kind · u32 id · u32 detail · u8+subject · u32+payload
  *
  * Invariant: at most `WAITING_BYTES_MAX` wait for the other thread. A MessagePort itself buffers
- * without limit, outside the heap.
+ * without limit, outside the heap. So each end counts the bytes that it has consumed, in memory
+ * that both share. That memory also holds the status of the bus.
  */
 import type { BusStatus } from '@kvstore/contract';
 import { assert, ByteReader, ByteWriter, encodeName } from '@kvstore/std';

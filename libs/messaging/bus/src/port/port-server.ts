@@ -1,4 +1,9 @@
-/** Exposes a bus of this thread to a `PortBus` in another thread. */
+/**
+ * Exposes a bus of this thread to a `PortBus` in another thread. Requests go both ways:
+ *   - The other thread makes a request under an id of its own, and gets an `answer` or a `failure`.
+ *   - A request from the bus is forwarded to a subscriber there with a token, which the other
+ *     thread quotes in its `respond`.
+ */
 import {
   type Bus,
   BusError,
