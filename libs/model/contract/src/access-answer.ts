@@ -5,6 +5,9 @@
  * rules cannot decode these frames, and so receives no data.
  *
  *   u64 revision of the access rules · the reply, encoded as without access rules
+ *
+ * The reply to a key read is "wrapped": within a thread, it travels as an object and is never
+ * encoded. The reply to a query is "sealed": it is always encoded at once.
  */
 import { ByteReader, ByteWriter, DecodeError, term } from '@kvstore/std';
 import { type BodyFormat, claimedKind, type FrameCodec, FrameKind } from './frame.ts';

@@ -1,8 +1,9 @@
 /**
  * The requests that a gateway sends to the backup service over the control plane, and the service's
  * answers. The target (the configured backup destination) is the folder or bucket that holds the
- * backups. A request starts a long job without waiting for it. Every answer reports the running job
- * and the result of the last one.
+ * backups. A request starts a long job without waiting for it. All kinds of request get the same
+ * report, with the running job and the result of the last one, unless they have reached the service
+ * of another cluster.
  */
 export type BackupRequest =
   | { readonly kind: 'list' }
@@ -151,7 +152,7 @@ export interface BackupEntry {
   /** Uncompressed size of the backup's files. Most files are shared between backups. */
   readonly bytes: number;
   readonly isEncrypted: boolean;
-  /** When the backup was last restored and compared, in ISO 8601. */
+  /** When the backup was last verified, normally by restoring and comparing it, in ISO 8601. */
   readonly verifiedAt: string | undefined;
   /** True if the last verification only read the files, without comparing keys with the cluster. */
   readonly isVerifiedByFiles?: boolean | undefined;
@@ -229,8 +230,8 @@ export interface BackupReport {
   /** Absent if verification is off, or the service is version 0.2 or older. */
   readonly health?: BackupHealth | undefined;
   /**
-   * The restorable ranges, oldest first. Absent if the target cannot be read now, or the service is
-   * version 0.3 or older.
+   * The restorable ranges of time, oldest first. Absent if the target cannot be read now, or the
+   * service is version 0.3 or older.
    */
   readonly ranges?: readonly RestoreRange[] | undefined;
   /** True while a `verify-all` request is running. */

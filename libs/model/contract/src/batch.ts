@@ -4,12 +4,13 @@
  *   batch: u8 format · u64 session · u64 batch number · u64 done-below · u16 commands × (u32+command)
  *   entry body: u8 format · u64 stamp ms · u32 epoch · u16 batches × (u32+batch) [· u16+configuration]
  *
- * The leader never decodes commands: it concatenates as many whole batches as `countBatchesThatFit` allows. An
- * entry without batches carries only its timestamp and epoch (the number of the stream that
- * archives the log). Such an entry opens a term, advances the clock, or starts an epoch.
+ * The leader never decodes commands: it concatenates as many whole batches as `countBatchesThatFit`
+ * allows. An entry without batches normally carries only its timestamp and epoch (the number of the
+ * stream that archives the log). Such an entry opens a term, advances the clock, or starts an
+ * epoch. A configuration entry has no batches either.
  *
- * Entries normally have format 2. Format 1 predates epochs, and has no epoch field. Format 3 ends
- * with a Raft configuration, which storages ignore.
+ * Entries normally have format 2. Format 1 predates epochs, and has no epoch field. Format 3 is
+ * that of a configuration entry: it ends with a Raft configuration, which storages ignore.
  */
 import { ByteReader, ByteWriter, DecodeError, logTimeMs, type LogTimeMs } from '@kvstore/std';
 import { type Batch, type Command, decodeCommand } from '@kvstore/state-machine';

@@ -1,7 +1,7 @@
 /**
  * The control plane: infrequent requests between processes. Requests and replies are JSON inside
  * frames, so that people can read them. They are served through Nest's message patterns, and sent
- * with `tryRequestControl`.
+ * with `requestControl` or `tryRequestControl`. This file also derives the id of a cluster.
  */
 import { createHash } from 'node:crypto';
 import { type NodeId, decodeUtf8, DecodeError, encodeUtf8, term } from '@kvstore/std';
@@ -47,8 +47,9 @@ function parse(text: string): unknown {
 }
 
 /**
- * Like `requestControl`, but resolves to undefined for both 'not-sent' and 'no-answer'. The answer
- * is authenticated, but its fields are not validated, and depend on the sender's version.
+ * Sends a control request. Resolves to undefined if there is no answer, whether or not the request
+ * was carried out. The answer is authenticated, but its fields are not validated, and depend on the
+ * sender's version.
  */
 export async function tryRequestControl<Answer>(
   bus: Bus,

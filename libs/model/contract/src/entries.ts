@@ -1,6 +1,6 @@
 /**
- * Committed entries as they are sent to storages: pushed in a `Live` message, or requested by a
- * `Pull`. In the layouts, `·` means "followed by".
+ * Committed entries as they are sent to storages: pushed in a `Live` message, or requested from a
+ * consensus process by a `Pull`. In the layouts, `·` means "followed by".
  *
  *   entry:      u64 index · u64 term · u8 kind · u64 chain · u32 length · body
  *   live:       u64 cluster tag · entry · u16 count · count × route
@@ -9,9 +9,10 @@
  *   pull reply: u64 cluster tag · u64 first index · archived
  *
  * A route says which storage sends a batch's outcomes to which gateway. There is one for each batch
- * of the entry, in order. `archived` is also the body of a message in the archive stream KV_LOG.
+ * of the entry, in order. `archived` is the body of a message in the archive stream KV_LOG, and a
+ * pull reply reuses that layout.
  *
- * A pull is answered only with entries at or below the answering replica's own commit index. If the
+ * A pull is answered only with entries at or below the answering node's own commit index. If the
  * reply's first index is above `from`, the requested entry was compacted away. A pull from index 0
  * is only a signal, and gets no answer: it tells the leader that the storage is serving reads.
  */
@@ -114,7 +115,7 @@ export interface Archived {
 
 export interface PullReply extends Archived {
   readonly clusterTag: number;
-  /** The first entry that the answering replica's log still holds. */
+  /** The first entry that the answering node's log still holds. */
   readonly firstIndex: LogIndex;
 }
 

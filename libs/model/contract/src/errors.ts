@@ -261,7 +261,7 @@ export function errorRow(code: ErrorCode): ErrorRow {
 export type JsonValue =
   string | number | boolean | null | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
-/** An expected failure, returned as a value to a protocol handler. Core logic never throws it. */
+/** An expected failure, returned as a value to a protocol handler. */
 export interface Failure {
   readonly kind: 'failure';
   readonly code: ErrorCode;
@@ -292,7 +292,10 @@ export function isFailure(answer: object | undefined): answer is Failure {
   return answer !== undefined && 'kind' in answer && answer.kind === 'failure';
 }
 
-/** Carries a `Failure` out of a decoder or handler of the public API. Core logic never throws it. */
+/**
+ * Carries a `Failure` out of a decoder or handler of the public API. Core logic returns its
+ * failures as values instead.
+ */
 export class FailureException extends Error {
   override readonly name = 'FailureException';
   readonly failure: Failure;

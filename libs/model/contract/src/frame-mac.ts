@@ -4,7 +4,8 @@
  * Small frames are hashed in JavaScript, because `createHmac` makes a stream, a native context and
  * a buffer for each, which costs several times as much as the hash. Here the two blocks that HMAC
  * derives from the key (the inner and outer pad) are hashed only once, and nothing is allocated for
- * a frame. No branch and no memory access depends on the key or the MAC.
+ * a small frame. Large frames do use `createHmac`. No branch and no memory access depends on the
+ * key or the MAC.
  */
 import { createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto';
 import { assert } from '@kvstore/std';

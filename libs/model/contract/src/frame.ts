@@ -14,7 +14,11 @@
  * The tag is random and never leaves the process: `frameSigner` replaces it with a MAC in outgoing
  * frames. A frame from outside therefore cannot have the tag, and needs a valid MAC. The exception
  * is a link whose TLS session already authenticates the peer. Such a link puts the local tag on
- * each frame that it receives (`link-frames.ts` of `bus`).
+ * each frame that it receives (`link-frames.ts` of `bus`). The kinds in `ALWAYS_SIGNED` get a MAC
+ * even within a process.
+ *
+ * Within one thread, a frame need not be encoded at all. `FrameCodec.wrap` makes a `ValueFrame`, an
+ * object that becomes bytes only if it leaves the thread.
  */
 import { randomBytes } from 'node:crypto';
 import {

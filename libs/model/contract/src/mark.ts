@@ -25,8 +25,8 @@ import {
 
 /**
  * A node that is started by mistake with another cluster's directory or founders may send marks
- * under this cluster's name. A process without a disk, such as a gateway, ignores such marks until
- * its own cluster has been silent for this long.
+ * under this cluster's name. Their `clusterTag` differs. A process without a disk, such as a
+ * gateway, ignores such marks until its own cluster has been silent for this long.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
 

@@ -19,7 +19,10 @@ interface PartHealth {
   readonly fault?: string | null | undefined;
 }
 
-/** The part of a member's status that is about its health. */
+/**
+ * The part of a member's status that is about its health. The inherited `healthy` and `fault` are
+ * those of its consensus service.
+ */
 export interface MemberHealth extends PartHealth {
   readonly raft_state?: string | null | undefined;
   readonly storage?: PartHealth | null | undefined;

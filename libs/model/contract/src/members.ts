@@ -20,7 +20,7 @@ export type MemberRequest =
   | { readonly kind: 'promote'; readonly node: NodeId }
   /**
    * Sets a member's priority, from 0 to 2^32 - 1. Leadership moves to the voter with the highest
-   * priority.
+   * priority, unless that voter is `heldBack`.
    */
   | { readonly kind: 'priority'; readonly node: NodeId; readonly priority: number }
   /** Moves leadership to `node` now. */

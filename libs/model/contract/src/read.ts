@@ -8,8 +8,9 @@
  *   read:  u8+namespace · u16+key · u64 `atRevision` (0 for the current revision)
  *   reply: u8 status · u64 revision · u16 count · count × (u8 kind · u32+record)
  *
- * A reply holds the answers in order: at least one, and as many as fit in one frame and in the
- * storage's time budget. The caller asks again for the rest.
+ * A reply with the status `served` holds the answers in order: at least one, and as many as fit in
+ * one frame and in the storage's time budget. The caller asks again for the rest. Replies to
+ * queries use the same statuses.
  */
 import {
   ByteReader,

@@ -2,7 +2,8 @@
  * The status that a node's consensus and storage report over the control plane.
  *
  * A status request also carries facts about its sender. Gateways do not know each other's names, so
- * each reports to consensus, and finds the reports of the others in the answer.
+ * each reports to consensus, and finds the reports of the others in the answer. A request can also
+ * ask for an action, such as a flush (`flushTo`) or the founding of the cluster (`init`).
  *
  * Processes of feature level 1 neither send nor read the optional fields.
  */

@@ -4,7 +4,7 @@
  *
  * Invariant: a voter may be stopped only if the other voters that are fit form a majority. A voter
  * is fit if its consensus and storage are healthy, and both have reached the entry at which the
- * leader's log ended when the check began.
+ * leader's log ended when the check began. Its disk must not be full either.
  */
 import { faultLineOf, isDirectoryFault, type MemberHealth } from './member-faults.ts';
 import type { ProcessWarning } from './status.ts';

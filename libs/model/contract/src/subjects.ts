@@ -11,6 +11,8 @@
  *   kv.<cluster>.inbox.<role>.<name>.…      replies to a process's requests
  *
  * Every token is `[a-z0-9-]+`: no wildcard, space or dot can come in through a name.
+ *
+ * `busPermissions` derives from this grammar which subjects each process may use on NATS.
  */
 import { assert, type NodeId } from '@kvstore/std';
 import { SenderRole } from './frame.ts';
@@ -62,8 +64,8 @@ export class Subjects {
   readonly #cluster: string;
   readonly #prefix: string;
   /**
-   * Subjects are cached by role, name and operation, because a new string for each message would
-   * have to be flattened and hashed by V8 when the bus looks it up.
+   * The subjects of frequent messages are cached by role, name and operation, because a new string
+   * for each message would have to be flattened and hashed by V8 when the bus looks it up.
    */
   readonly #cache = {
     consensus: new Map<string, Map<string, string>>(),
@@ -132,6 +134,7 @@ export class Subjects {
     const byName = this.#cache[role];
     const cached = byName.get(name)?.get(operation);
     if (cached !== undefined) return cached;
+    // The other roles are named by a `NodeId`, which is already validated.
     assert(
       role !== 'gateway' || isSubjectToken(name),
       'gateway name must match [a-z0-9][a-z0-9-]{0,62}',

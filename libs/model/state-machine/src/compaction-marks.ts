@@ -1,7 +1,7 @@
 /**
  * A compaction mark is the revision up to which an etcd client has compacted a namespace. Setting a
  * mark deletes no data, because all namespaces share one history, which only the store's retention
- * trims. The mark only makes etcd reads below it fail, as they would in etcd.
+ * trims. The mark only makes etcd reads and watches below it fail, as they would in etcd.
  *
  *   stored as: namespace → u64 revision
  *

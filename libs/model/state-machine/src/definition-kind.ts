@@ -1,9 +1,9 @@
 /**
  * The behavior that the store needs from one kind of stored definition (`definition-table.ts`).
  *
- * No member is optional, so a new kind does not compile until it says what a restore, a mirror,
- * access control, the audit log and a status request do with it. `undefined` explicitly means "no
- * action".
+ * No member of `DefinitionKind` or of its policies is optional, so a new kind does not compile
+ * until it says what a restore, a mirror, access control, the audit log and a status request do
+ * with it. `undefined` explicitly means "no action".
  */
 import type { DefinitionId, FoundDefinition } from './definition-table.ts';
 import type { Keyspace } from './keyspace.ts';

@@ -10,6 +10,8 @@
  *   id          u8+kind · u8+namespace · u8+name
  *   totals      u64 last version · u8 kinds × (u8+kind · u32 definitions)
  *
+ * `totals` is one record for the whole table: the version counter, and the count of each kind.
+ *
  * Invariants
  *   1. Each change takes the next version of one counter. No version is reused, even after a
  *      delete, so a compare-and-set fails after any other change, including a claim.
@@ -52,6 +54,7 @@ export interface Definition {
   readonly body: Uint8Array;
 }
 
+/** A definition as a read returns it. `state` is not part of the stored record. */
 export interface FoundDefinition extends Definition {
   /**
    * The state that the feature maintains for this definition, as encoded by

@@ -1,7 +1,12 @@
 /**
- * Removes expired keys, leases and sessions, at the start of each entry. So that no command waits
- * long, each entry has two limits: a number of items, and a small budget of work (the step budget).
- * The leader adds clock entries (entries without commands) until nothing is left.
+ * Removes what has expired, at the start of each entry, in this order:
+ * 1. Leases, each with all its keys. One lease is never split, so it may exceed the limits below.
+ * 2. Keys, sessions, idempotency keys and uploads.
+ * 3. Chunks of large values that no read can reach any more.
+ *
+ * So that no command waits long, each entry has two limits: a number of items, and a small budget
+ * of work (the step budget). The leader adds clock entries (entries without commands) until nothing
+ * is left.
  */
 import { assertNever, InvariantError, type LogTimeMs } from '@kvstore/std';
 import type { ExpiryIndex } from './expiry-index.ts';
@@ -13,7 +18,7 @@ import type { SessionTable } from './session-table.ts';
 import type { SystemState } from './system-state.ts';
 import { STEP_WORK_BUDGET } from './work/work-meter.ts';
 
-/** How many keys, idempotency keys and stored outcomes of sessions one entry removes. */
+/** How many items one entry removes. Each stored outcome of a session counts as an item. */
 const ItemsMax = {
   /** The limit up to feature level 2, whether or not the entry has commands. */
   anyEntry: 1000,
@@ -49,16 +54,14 @@ export class Expirer {
       itemsLeft -= this.#expire(item, itemsLeft);
       if (itemsLeft === 0 || keyspace.work.mustDeferFurtherWork) return true;
     }
-    // Use the remaining item count to remove chunks of large values that no read can reach any
-    // more. If the count is used up, more such chunks may be left.
+    // If the chunks use up the remaining item count, more of them may be left.
     const removedChunks = keyspace.uploads.removeReleasedChunks(itemsLeft);
     return removedChunks === itemsLeft;
   }
 
   /**
-   * Leases come first, so that a lock is free in time even if many keys expire. A lease is always
-   * removed with all its keys, so the last one may exceed the limit. Returns how many more items
-   * this entry may remove.
+   * Leases come first, so that a lock is free in time even if many keys expire. Returns how many
+   * more items this entry may remove, which is negative if the last lease exceeded the limit.
    */
   #expireLeases(itemsMax: number, hasCommands: boolean): number {
     const { keyspace } = this.#parts;
@@ -70,9 +73,9 @@ export class Expirer {
         // The lease was kept alive, and has only been rescheduled. That counts as one item.
         itemsLeft -= 1;
       } else {
-        // Removing a large lease may take all the work that one entry is allowed, and so may a
-        // command. Together they could exceed that limit, so a large lease waits for an entry
-        // without commands.
+        // An atomic change may exceed the step budget, up to the larger work limit. A large lease
+        // may reach that limit alone, and so may a command. Together they could exceed it, so a
+        // large lease waits for an entry without commands.
         const isLarge = (lease.work ?? 0) > STEP_WORK_BUDGET;
         if (isLarge && hasCommands) return STOP_FOR_THIS_ENTRY;
         const removedKeys = endLease(keyspace, lease, 'expire');

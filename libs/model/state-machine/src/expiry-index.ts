@@ -1,16 +1,17 @@
 /**
- * An index of the items that expire by log time, ordered by their expiry: user keys, sessions and
- * idempotency keys. Leases are kept in a second instance of this class, with another `table`. In
- * this file, an entry is a row of the index, not a log entry.
+ * An index of the items that expire by log time, ordered by their expiry: user keys, sessions,
+ * idempotency keys and uploads. Leases are kept in a second instance of this class, with another
+ * `table`. In this file, an entry is a row of the index, not a log entry.
  *
  * The entry of a user key or an idempotency key is due exactly when its item expires, and is
  * removed together with the item. A session's entry may be due too early, because extending a
  * session does not change the index. When such an entry is due, it is moved to the session's real
  * expiry (`session-table.ts`).
  *
- * The store key of the first entry is cached as a lower bound, which saves a lookup each time a log
- * entry is applied. Scans start at the cached key, so they skip the tombstones that expired items
- * have left before that key. This matters when thousands of items expire together.
+ * The store key of the first entry is cached, which saves a lookup each time a log entry is
+ * applied. Once that entry is removed, the cached key is only a lower bound, until the next lookup.
+ * Scans start at the cached key, so they skip the tombstones that expired items have left before
+ * that key. This matters when thousands of items expire together.
  */
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
 import {

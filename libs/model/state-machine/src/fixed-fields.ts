@@ -2,8 +2,9 @@
  * Writes and reads fields at fixed offsets of a buffer whose size is known in advance. This takes
  * one allocation per key or record and no reader or writer object, which matters for puts.
  *
- * Integers are big-endian, 0..2^53-1 in eight bytes. Text is UTF-8; ASCII text, the usual case, is
- * copied character by character. Writers do not check bounds: the caller has computed the size.
+ * Integers are unsigned and big-endian, in four or eight bytes, and at most 2^53-1. Text is UTF-8;
+ * ASCII text, the usual case, is copied character by character. Writers do not check bounds: the
+ * caller has computed the size.
  */
 import { DecodeError, encodeUtf8 } from '@kvstore/std';
 

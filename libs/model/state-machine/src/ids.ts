@@ -13,7 +13,10 @@
  */
 import type { LogTimeMs } from '@kvstore/std';
 
-/** Before the feature level `TIMED_IDS_LEVEL`, each id is at least base + entry index × `IDS_PER_ENTRY`. */
+/**
+ * Before the feature level `TIMED_IDS_LEVEL`, ids grow with the log index instead of log time: each
+ * is at least base + entry index × `IDS_PER_ENTRY`.
+ */
 export const IDS_PER_ENTRY = 1_024;
 /** The first feature level whose state may have an id base. */
 export const ID_BASE_LEVEL = 18;

@@ -4,8 +4,11 @@
  * members, and has limits that differ between versions of Node.js.
  *
  * The set of texts that this scanner accepts is part of a feature level, and must never change. It
- * refuses more than `JSON.parse`: deep nesting, and a repeated member on the path of a pointer. It
- * skips a byte order mark.
+ * refuses more than `JSON.parse`: deep nesting, and a repeated member on the path of a pointer.
+ * Unlike `JSON.parse`, it accepts a byte order mark.
+ *
+ * A scan yields only offsets. `elements`, `numberEnd` and `unescaped` help to read the values
+ * there.
  *
  * A `pointerMask` is the set of pointers that lead to or into the current value, with bit n for
  * pointer n. With the pointers `/a/x` and `/b`, the mask is 0b11 at the root, 0b01 at the member
@@ -45,7 +48,7 @@ export class JsonScanner {
   readonly #pointerSegments: readonly (readonly Segment[])[];
   #bytes = NOTHING;
   #problem = '';
-  /** Whether the last scanned string contains an escape. */
+  /** Whether the last scanned string contains an escape. `#matchName` must then decode it. */
   #hasEscape = false;
 
   constructor(pointers: readonly string[]) {
@@ -88,7 +91,8 @@ export class JsonScanner {
 
   /**
    * Scans one value. Like the other `#scan…` methods, returns the offset after the value, or
-   * `FAILED`. `depth` is the number of pointer segments that lead to the value.
+   * `FAILED`. `depth` is the number of objects and arrays around the value. A pointer to the value
+   * has that many segments.
    */
   #scanValue(offset: number, depth: number, pointerMask: number): number {
     const first = this.#bytes[offset];

@@ -7,6 +7,8 @@
  *     key. The hooks call such rows the key's derived data.
  *   - A quota limits a namespace's usage: its number of keys and bytes. Growth is what a write
  *     would add to the usage.
+ *   - Replication between regions notes which keys were written, and when the store's role or
+ *     history changes.
  */
 import type { Instances, Revision } from '@kvstore/std';
 import type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';

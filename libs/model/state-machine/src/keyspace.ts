@@ -7,6 +7,12 @@
  *
  * Newer versions sort first. So a lookup starts at `newestVersionKey`, which sorts before them all.
  *
+ * An expired key keeps its live version until it is removed: by `expire`, or when a command loads
+ * it. Meanwhile `read` hides it, but `peek` and the counts do not.
+ *
+ * Commands also reach the other tables of the state, such as leases and definitions, through the
+ * fields of this class.
+ *
  * Terms
  *   identity      A key's encoded namespace and key, without a revision.
  *   live version  A key's newest version, unless that is a tombstone.
@@ -17,11 +23,12 @@
  * Invariants
  *   1. The newest version of a key has the highest revision of all its versions, at most
  *      state.revision.
- *   2. state.keys and state.bytes count exactly the keys whose newest version is a value. The hook
- *      `usageChanged` reports every change of them.
+ *   2. state.keys and state.bytes count exactly the user keys whose newest version is a value. The
+ *      hook `usageChanged` reports every change of them.
  *   3. A live version with an expiry has exactly one entry in the expiry index, at that time.
  *   4. A live version with a lease is listed by that lease, and has no expiry of its own.
- *   5. All changes of one command share a revision. No key changes twice in a revision.
+ *   5. All changes of one command share a revision (`inOneRevision`), apart from the removal of
+ *      expired keys that it loads. No key changes twice in a revision.
  *   6. The chunks of a live version are stored, and those of older versions down to the watermark.
  *   7. A key's derived data, such as index rows, changes in the same revision as the key.
  */
@@ -247,7 +254,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /**
    * Returns the decoded record of the key's live version, or undefined if the key does not exist.
-   * Must be called before the key is written.
+   * Unlike `copyRecord`, reads the store again, and so works for any size. Must be called before
+   * the key is written.
    */
   recordOf(loadedKey: LoadedKey): ValueRecord | undefined {
     const bytes = this.#readLiveRecord(loadedKey);
@@ -347,9 +355,9 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   }
 
   /**
-   * Yields the keys of a range in order: live keys, expired keys, and keys that were removed since
-   * the watermark. Every replica stores all of these. The store must not be written during the
-   * iteration. `to` is exclusive, and undefined means no bound.
+   * Yields the keys of a range in order: unexpired keys (`isLive`), expired keys, and keys that
+   * were removed since the watermark. Every replica stores all of these. The store must not be
+   * written during the iteration. `to` is exclusive, and undefined means no bound.
    */
   *storedKeys(
     namespace: string,

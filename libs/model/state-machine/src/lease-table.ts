@@ -6,6 +6,9 @@
  * then called an "alias". For example, a client asks for the wide id 99, and the store assigns the
  * id 7. The lease is stored under 7, and a second record maps the alias 99 to 7.
  *
+ * A lease lists each of its keys in a separate record, under a "member key": the lease's id, then
+ * the key's "identity" (its encoded namespace and name). That record holds the key's work.
+ *
  * Invariants
  *   1. A lease lists exactly the live keys whose newest version names it: at most 1,000, or 100,000
  *      if it is wide (etcd-style).
@@ -74,7 +77,7 @@ export interface Lease {
   /** All keys of the lease are in this namespace. */
   readonly namespace: string;
   readonly ttlMs: number;
-  /** The expiry time, unless an opening entry has extended it (`expiryOf`). */
+  /** The expiry without any extension by an election. `expiryOf` returns the real expiry. */
   readonly expiresAt: LogTimeMs;
   /** The lease's due time in the expiry index. */
   readonly indexedAt: LogTimeMs;
@@ -104,7 +107,7 @@ export function keysMaxOf({ wideId }: Lease): number {
 }
 
 /** Returns the lease's wide id if that differs from the assigned id. */
-function aliasOf({ id, wideId }: Lease): bigint | undefined {
+function aliasOfLease({ id, wideId }: Lease): bigint | undefined {
   return wideId === undefined || wideId === BigInt(id) ? undefined : wideId;
 }
 
@@ -186,7 +189,7 @@ export class LeaseTable {
     const wideId = chosenWideId === 0n ? BigInt(id) : chosenWideId;
     const lease = wideId === undefined ? plain : { ...plain, wideId };
     this.#write(lease);
-    const alias = aliasOf(lease);
+    const alias = aliasOfLease(lease);
     if (alias !== undefined) {
       this.#store.put(leaseAliasKey(namespace, alias), u64Bytes(id));
       this.#mayHaveAliases = true;
@@ -223,7 +226,7 @@ export class LeaseTable {
     if (!mayBeAssignedId) return undefined;
     const lease = this.findIn(namespace, Number(id));
     // If that lease has an alias, its wide id is the alias, not `id`.
-    return lease && aliasOf(lease) === undefined ? lease : undefined;
+    return lease && aliasOfLease(lease) === undefined ? lease : undefined;
   }
 
   /**
@@ -232,7 +235,7 @@ export class LeaseTable {
    */
   aliasOf(id: number | undefined): bigint | undefined {
     const lease = id !== undefined && this.#mayHaveAliases ? this.find(id) : undefined;
-    return lease && aliasOf(lease);
+    return lease && aliasOfLease(lease);
   }
 
   #idOfAlias(namespace: string, alias: bigint): number | undefined {
@@ -271,8 +274,7 @@ export class LeaseTable {
 
   /**
    * Moves a key from lease `from` to lease `to`. The two may be the same, and undefined means no
-   * lease. `identity` is the key's encoded namespace and name. The optional `work` is the cost of
-   * removing the key, and is recorded in lease `to`.
+   * lease. The optional `work` is the cost of removing the key, and is recorded in lease `to`.
    */
   moveKey(
     identity: Uint8Array,
@@ -314,9 +316,8 @@ export class LeaseTable {
   }
 
   /**
-   * Returns the work recorded for one key of a lease. `memberKey` is the store key under which the
-   * lease lists that key. Such store keys have no Bloom filter, so they are read by a scan instead
-   * of a point lookup.
+   * Returns the work recorded for one key of a lease. Member keys have no Bloom filter, so they are
+   * read by a scan instead of a point lookup.
    */
   #workOf(memberKey: Uint8Array): number {
     const [pair] = this.#store.scan({
@@ -351,7 +352,7 @@ export class LeaseTable {
     assert(identities.length === keyCount, "a lease's key count must match the keys that it lists");
     for (const identity of identities) this.#store.delete(leaseMemberKey(id, identity));
     this.#store.delete(leaseKey(id));
-    const alias = aliasOf(lease);
+    const alias = aliasOfLease(lease);
     if (alias !== undefined) this.#store.delete(leaseAliasKey(lease.namespace, alias));
     this.#expiry.remove(indexedAt, ExpiryKind.lease, u64Bytes(id));
     this.#adjustLeaseCount(-1);

@@ -3,8 +3,9 @@
  * This file builds those keys, so that data which is read together is adjacent.
  *
  *   text        A string in which 00 is escaped as 00 FF, followed by the terminator 00 01. Keys
- *               made of several texts thus sort by the first text, then by the second.
- *   identity    text namespace · text key. Indexes refer to a user key in this form.
+ *               made of several texts thus sort by the first text, then by the second. A namespace
+ *               is ASCII without 00, so the `asciiText` functions skip the escaping.
+ *   identity    text namespace · text key. Other records refer to a user key in this form.
  *   ~revision   The bitwise complement, so that the versions of a key sort newest first. Seeking to
  *               (key, r) finds the key's newest version at or below revision r, if there is one.
  *
@@ -41,7 +42,7 @@
  *                1A                                          items that a mirror has accepted and not written yet
  *                1B                                          revision of a restore from files
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
- *   02 changes   u64 revision · u32 n                        the same versions in order of revision
+ *   02 changes   u64 revision · u32 n                        identity of the n-th changed key
  */
 import { DecodeError, encodeUtf8, type Revision } from '@kvstore/std';
 import { readU32, readU64, writeU32, writeU64 } from './fixed-fields.ts';
@@ -96,7 +97,7 @@ const ASCII_MAX = 0x7f;
  * revision, or a whole system key. Keys that are found only by scans have no filter.
  *
  * In a filter rule, `begins` is the key prefix to match, and `leavesOut` is the number of trailing
- * bytes that the filter ignores (`all`: no filter).
+ * bytes that the filter ignores (`all`: no filter). The first matching rule applies.
  */
 export const KEY_RULES = {
   filters: [
@@ -186,6 +187,7 @@ export function namespacePrefix(namespace: string): Uint8Array {
 /** The first key after all version keys of a namespace. */
 export function namespaceEnd(namespace: string): Uint8Array {
   const end = namespacePrefix(namespace);
+  // Raising the prefix's last byte by one gives the first key after all keys with that prefix.
   end[end.length - 1] = TERMINATOR + 1;
   return end;
 }
@@ -202,16 +204,17 @@ export const VERSIONS_START: Uint8Array = Uint8Array.of(Space.versions);
 export const VERSIONS_END: Uint8Array = Uint8Array.of(Space.versions + 1);
 
 /**
- * Extracts the user key from a version key, as a copy (`identityOf` explains why). `userKeyOffset` is the
- * length of the namespace's prefix.
+ * Extracts the user key from a version key, as a copy: small arrays are cheaper to copy than to
+ * view, and a view would keep the whole key in memory. `userKeyOffset` is the length of the
+ * namespace's prefix.
  */
 export function userKeyOf(versionKey: Uint8Array, userKeyOffset: number): Uint8Array {
   const end = versionKey.length - REVISION_BYTES;
-  const textEnd = end - TERMINATOR_BYTES;
-  for (let at = userKeyOffset; at < textEnd; at++) {
+  const terminatorAt = end - TERMINATOR_BYTES;
+  for (let at = userKeyOffset; at < terminatorAt; at++) {
     if (versionKey[at] === ESCAPE) return readText(versionKey, userKeyOffset, end);
   }
-  return versionKey.slice(userKeyOffset, textEnd);
+  return versionKey.slice(userKeyOffset, terminatorAt);
 }
 
 export function userKeyLength(
@@ -241,10 +244,7 @@ export function copyUserKey(
   return copied;
 }
 
-/**
- * Returns the key's identity as a copy: small arrays are cheaper to copy than to view, and a view
- * would keep the whole key in memory.
- */
+/** Returns the key's identity, as a copy like the result of `userKeyOf`. */
 export function identityOf(versionKey: Uint8Array, scratch?: Scratch): Uint8Array {
   const length = versionKey.length - REVISION_BYTES - 1;
   const identity = scratch?.take(length) ?? new Uint8Array(length);
@@ -263,12 +263,12 @@ export interface UserKey {
 
 /** Throws `DecodeError` if the bytes are not an identity. */
 export function decodeIdentity(identity: Uint8Array): UserKey {
-  const namespaceEnd = textEnd(identity, 0);
-  const keyEnd = textEnd(identity, namespaceEnd);
+  const keyOffset = textEnd(identity, 0);
+  const keyEnd = textEnd(identity, keyOffset);
   if (keyEnd !== identity.length) throw new DecodeError('bytes after an identity');
   return {
-    namespace: readAsciiText(identity, 0, namespaceEnd),
-    key: readText(identity, namespaceEnd, keyEnd),
+    namespace: readAsciiText(identity, 0, keyOffset),
+    key: readText(identity, keyOffset, keyEnd),
   };
 }
 
@@ -349,7 +349,6 @@ export function definitionBounds(parts: readonly string[]): { from: Uint8Array; 
     return { from: definitionKey(['']), to: Uint8Array.of(Space.system, System.definition + 1) };
   }
   const to = definitionKey(parts);
-  // Raising the prefix's last byte by one gives the first key after all keys with that prefix.
   to[to.length - 1] = TERMINATOR + 1;
   return { from: definitionKey(parts), to };
 }
@@ -358,7 +357,7 @@ export function compactionMarkKey(namespace: string): Uint8Array {
   return namespaceKey(System.compactionMark, namespace);
 }
 
-/** The key of a namespace in a table of `System`. */
+/** The system key of `kind`, a value of `System`, for one namespace. */
 export function namespaceKey(kind: number, namespace: string): Uint8Array {
   const bytes = new Uint8Array(2 + asciiTextLength(namespace));
   bytes[1] = kind;

@@ -1,12 +1,13 @@
 /**
  * The store below the state machine: byte keys in byte order, synchronous, one writer.
  *
- * The state machine is the only writer and applies one entry at a time. A write is visible to the
- * next read at once. Between two entries, readers see only whole entries. The store also persists
- * whole entries in order; what a crash loses is applied again.
+ * The state machine is the only writer and applies one log entry at a time. A write is visible to
+ * the next read at once. Between two entries, readers see only whole entries. The store also
+ * persists whole entries in order; what a crash loses is applied again.
  *
  * The store keeps no bytes that it is given, only copies: the caller may reuse them. Bytes that it
- * returns are views, valid until the next write.
+ * returns are views, valid until the next write. The key of a cursor is valid only until the cursor
+ * moves.
  */
 export interface KeyValue {
   readonly key: Uint8Array;

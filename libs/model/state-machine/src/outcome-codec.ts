@@ -2,7 +2,8 @@
  * Encodes and decodes command outcomes. The same bytes are stored in the session table, sent by
  * replicas, and decoded by gateways.
  *
- * A field without a type is a u64. For `integer`, see `writeInteger`.
+ * A field without a type is a u64. For `integer`, see `writeInteger`. A wide id is the 64-bit lease
+ * id of etcd's API. `outcome.ts` explains the fields.
  *
  *   batch:      u8 kind · [u32 outcomes × outcome], which only the kind `applied` has
  *   attributes: version · create revision · created · updated · expires (0: never)
@@ -332,7 +333,7 @@ function decodeOutcome(reader: ByteReader): Outcome {
 function readPut(reader: ByteReader): Outcome {
   const outcomeRevision = revision(reader.u64());
   const { kind, version, createRevision, createdAt, updatedAt, expiresAt } =
-    readKeyAttributes(reader);
+    readAttributesAsPut(reader);
   return {
     kind,
     revision: outcomeRevision,
@@ -344,7 +345,7 @@ function readPut(reader: ByteReader): Outcome {
   };
 }
 
-function readKeyAttributes(reader: ByteReader): Extract<OperationResult, { kind: 'put' }> {
+function readAttributesAsPut(reader: ByteReader): Extract<OperationResult, { kind: 'put' }> {
   const version = reader.u64();
   const createRevision = revision(reader.u64());
   const createdAt = logTimeMs(reader.u64());
@@ -411,7 +412,7 @@ function readResult(reader: ByteReader): OperationResult {
   const kind = reader.u8();
   switch (kind) {
     case ResultKind.put:
-      return readKeyAttributes(reader);
+      return readAttributesAsPut(reader);
     case ResultKind.deleted:
       return { kind: 'deleted', existed: reader.flag() };
     case ResultKind.got:
@@ -419,7 +420,7 @@ function readResult(reader: ByteReader): OperationResult {
     case ResultKind.gotRecord:
       return { kind: 'got', modRevision: revision(reader.u64()), record: reader.bytes32() };
     case ResultKind.added:
-      return { value: readInteger(reader), ...readKeyAttributes(reader), kind: 'added' };
+      return { value: readInteger(reader), ...readAttributesAsPut(reader), kind: 'added' };
     default:
       throw new DecodeError(`unknown result ${kind}`);
   }

@@ -32,7 +32,8 @@ export const RejectCode = {
   notEmpty: 11,
   /**
    * The command was authorized under outdated access rules. `actualVersion` is their current
-   * revision. The command had no effect, and may be authorized and sent again.
+   * revision. The command had no effect, and may be authorized and sent again. Not stored under an
+   * idempotency key.
    */
   accessChanged: 12,
   /** The limit on definitions of this kind is reached. */
@@ -80,7 +81,7 @@ export const RejectCode = {
   indexBuilding: 33,
   /**
    * The entry's work budget was used up before this command. The command had no effect, and the
-   * gateway sends it again.
+   * gateway sends it again. Not stored under an idempotency key.
    */
   deferred: 34,
   /** The changes of a transaction exceed the work limit. Not stored under an idempotency key. */
@@ -91,9 +92,9 @@ export const RejectCode = {
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
 /**
- * Rejections that are not stored under the write's idempotency key, so that a retry can succeed
- * once the cause is gone. Storing them would also let a namespace that is over its quota use up
- * more space.
+ * Rejections that arise while a write is applied, and are not stored under its idempotency key, so
+ * that a retry can succeed once the cause is gone. Storing them would also let a namespace that is
+ * over its quota use up more space.
  *
  * `accessChanged`, `schemasChanged` and `notPrimary` are not stored either. They need not be listed
  * here, because they arise before a write is applied.

@@ -1,7 +1,8 @@
 /**
  * Decides how much history can be read. The watermark is the oldest readable revision. Below it, no
  * replica reads anything, even if its files still hold older versions. The store's rule
- * (`RetentionRule`) limits history by age and by number of revisions.
+ * (`RetentionRule`) limits history by age and by number of revisions. Rules exist from feature
+ * level 3 on.
  *
  * A "change" is a stored record that names a key written at a given revision. Each version of a key
  * stores its write time. So the time of a revision is found through one of its changes (`timeOf`),
@@ -13,8 +14,8 @@
  *   2. Only log entries raise the watermark: a command, or the first entry in each ten seconds of
  *      log time.
  *   3. Every revision above the watermark has a change.
- *   4. An upgrade drops nothing. A store with history from before there were rules keeps all of it
- *      until a command sets a rule.
+ *   4. An upgrade drops no old history. A store that has more than an hour of history when it
+ *      reaches level 3 keeps all history until a command sets a rule.
  *   5. The watermark does not pass a revision that a feature holds, except by `jumpToRevision`.
  *   6. From feature level 17 on, the age limit keeps one extra revision. If a store has been idle
  *      since revision 50, the watermark stops at 49. Only changes above the watermark can be

@@ -8,13 +8,18 @@
  *
  * Applying one log entry may take only a limited amount of work. If a batch uses up that budget,
  * its session is paused. The writes of a paused session are deferred: they are not applied, and the
- * gateway sends them again. If batch 8 causes the pause, and 9 is already on its way, 9 is deferred
- * too. The pause ends with a `doneBelow` of 10, which shows that the gateway has both outcomes.
+ * gateway sends them again. Their batch still counts as applied, with outcomes that say so. If
+ * batch 8 causes the pause, and 9 is already on its way, 9 is deferred too. The pause ends with a
+ * `doneBelow` of 10, which shows that the gateway has both outcomes.
+ *
+ * A session has a time to live, which each applied batch renews. The outcomes of an expired session
+ * are removed gradually.
  *
  * Invariants
- *   1. Outcomes are stored exactly for the applied batches from doneBelow to highestBatchNo.
+ *   1. A live session has outcomes stored exactly for the applied batches from doneBelow to
+ *      highestBatchNo.
  *   2. highestBatchNo < doneBelow + 4,096, so there are at most that many.
- *   3. doneBelow and expiresAt never decrease. A live session is never evicted.
+ *   3. doneBelow and expiresAt never decrease. A live session is never removed from the store.
  *   4. After a batch that has used up its entry's work budget, the writes of the session are
  *      deferred until its gateway has that outcome. So no write overtakes a deferred one, and no
  *      heavy entries queue up in the log.
@@ -126,6 +131,7 @@ export class SessionTable {
 
   /** Ids of live sessions, at most `limit`. */
   liveIds(limit: number): readonly number[] {
+    // The scan reads the store, so the changed headers must be written early.
     this.#writeChanged();
     const ids: number[] = [];
     const bounds = { from: sessionKey(0), to: sessionKey(Number.MAX_SAFE_INTEGER) };

@@ -13,10 +13,16 @@
  *   5. The revision grows by one per command that changes something, per expiry, and per step of a
  *      secondary index. Only restores, mirrors and `skipLostEntries` make it jump.
  *   6. A command has the same effect on every build that knows the state's feature level.
- *   7. The work of an entry is bounded (`work/DESIGN.md`).
+ *   7. The work of an entry is bounded (`work/DESIGN.md`). Writes beyond its work budget are
+ *      deferred: they are not applied, and their gateway sends them again. Their session is paused
+ *      meanwhile, which defers its later writes too, so that they keep their order.
  *
- * The replica provides durability, chooses the entries, and waits for an index or a revision. The
- * gateway checks permissions. Apply only makes sure that the gateway used the current access rules.
+ * Two kinds of retry get their first outcome again. A gateway's repeated batch is recognized by its
+ * session and number, and a client's repeated write by its idempotency key.
+ *
+ * The class also answers reads of the applied state. The replica provides durability, chooses the
+ * entries, and waits for an index or a revision. The gateway checks permissions. Apply only makes
+ * sure that the gateway used the current access rules.
  */
 import {
   assert,
@@ -123,8 +129,7 @@ export class StateMachine {
   #hasBackgroundWork = false;
   /**
    * Whether the writes of the current batch must be deferred, because an earlier batch of its
-   * session ran out of work budget. A deferred write is not applied, and its gateway sends it again
-   * (see `#mustDefer`).
+   * session ran out of work budget (invariant 7).
    */
   #isSessionPaused = false;
   #batchHasDeferred = false;
@@ -260,7 +265,8 @@ export class StateMachine {
 
   /**
    * Whether background work remains after the last entry: removing expired items, counting or
-   * indexing. If so, another entry should follow soon.
+   * indexing. If so, another entry should follow soon. Unlike `nextDue`, this ignores work that is
+   * due only later.
    */
   get hasBackgroundWork(): boolean {
     return this.#hasBackgroundWork;

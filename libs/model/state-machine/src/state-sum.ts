@@ -1,7 +1,7 @@
 /**
  * A checksum over a slice of the state, by which replicas find out whether they store the same
- * data. A slice begins at a key and ends after a number of pairs or bytes, so equal replicas end at
- * the same key.
+ * data. A slice begins at a key and ends after a number of pairs or bytes (or with its space, see
+ * below), so equal replicas end at the same key.
  *
  * A checksum covers the history between two revisions, `oldest` and `revision`. The first byte of a
  * stored key names its space. The key-value pairs of the spaces are checksummed ("summed") in turn:
@@ -14,6 +14,9 @@
  * in several steps while entries are applied, as long as its oldest readable revision is not above
  * `oldest`. Data that is needed only by reads below `oldest` is left out: replicas drop it at
  * different times.
+ *
+ * A key's versions are sorted newest first. The last one to sum is the one that a read at `oldest`
+ * finds. For example, with `oldest` 10 and versions at 12, 8 and 5, only 12 and 8 are summed.
  */
 import { compareBytes, type Revision, xxh32 } from '@kvstore/std';
 import {
@@ -68,7 +71,10 @@ export class StateSum {
   readonly #limits: SumLimits;
   /** The space of this slice. A slice never spans two spaces. */
   readonly #spacePrefix: number;
-  /** The next key to examine. Earlier pairs are already summed or are excluded. */
+  /**
+   * The lowest key that may still be summed, which need not exist. Earlier pairs are already summed
+   * or are excluded.
+   */
   #nextKey: Uint8Array;
   #isSliceComplete = false;
   #pairCount = 0;
@@ -130,11 +136,9 @@ export class StateSum {
       const first = changeKey((oldest + 1) as Revision, 0);
       return compareBytes(from, first) < 0 ? first : from;
     }
-    // The previous slice may have ended among the versions of one key, which are sorted newest
-    // first. The last version to sum is the one that a read at `oldest` finds. For example, with
-    // `oldest` 10 and versions at 12, 8 and 5, only 12 and 8 are summed. A slice that ends
-    // after 12 leaves the revision 11 in `from`. A revision below `oldest` shows that the last
-    // version was handled too, so skip the rest of the key.
+    // The previous slice may have ended among the versions of one key: if it ends after the version
+    // at 12, it leaves the revision 11 in `from`. A revision below `oldest` shows that the last
+    // version to sum was handled too, so skip the rest of the key.
     const isWithinVersions =
       this.#spacePrefix === Space.versions && from.length > VERSIONS_START.length;
     return isWithinVersions && revisionOf(from) < oldest
@@ -152,7 +156,8 @@ export class StateSum {
     }
     // Lets the scan skip a key's remaining versions after one at or below `oldest`. Returns the
     // length of the prefix that all versions of the key share, and the scan skips the pairs with
-    // that prefix. 0 skips nothing.
+    // that prefix. 0 skips nothing. This only saves time, because `#visit` excludes those versions
+    // too.
     const unwantedAfter = (key: Uint8Array): number =>
       revisionOf(key) <= oldest ? versionPrefixLength(key) : 0;
     return { from, to: VERSIONS_END, unwantedAfter };

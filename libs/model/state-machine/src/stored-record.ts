@@ -7,7 +7,8 @@
  *
  * A live version has the kind `value`, or the kind `extended` if it has optional attributes such as
  * a lease. Builds of feature level 1 do not know those attributes. A tombstone has the kind
- * `deleted` or `expired`.
+ * `deleted` or `expired`. A decoded record has only two kinds: 'value' for any live version (a
+ * "value record"), and 'tombstone'.
  *
  *   all kinds:  @0 u8 kind · @1 u64 mod revision
  *   tombstone:  @9 u64 log time
@@ -21,7 +22,8 @@
  *               · u32+value (empty if stored in chunks) · content type and tags as in `value`
  *
  * The fields that the state machine reads from an earlier version (`readLiveVersion`) have fixed
- * offsets, except the lease and the chunks.
+ * offsets, except the lease and the chunks. Such `read…` functions pick fields out of the bytes,
+ * whereas `decodeRecord` and `RecordView` decode and validate a whole record.
  */
 import {
   type ByteReader,
@@ -98,14 +100,15 @@ export interface ValueRecord {
   readonly restoredAt?: LogTimeMs;
 }
 
-type RareField = 'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks' | 'restoredAt';
+type OptionalAttribute =
+  'contentEncoding' | 'lease' | 'leaseAlias' | 'checksum' | 'chunks' | 'restoredAt';
 
 /**
- * The input for encoding a record. Rarely used attributes may be undefined, so that all these
+ * The input for encoding a record. The optional attributes may be undefined, so that all these
  * objects have the same V8 shape.
  */
-type RecordFields = Omit<ValueRecord, 'kind' | RareField> & {
-  readonly [Name in RareField]?: ValueRecord[Name] | undefined;
+type RecordFields = Omit<ValueRecord, 'kind' | OptionalAttribute> & {
+  readonly [Name in OptionalAttribute]?: ValueRecord[Name] | undefined;
 };
 
 export interface Chunks {
@@ -322,7 +325,10 @@ function encodeOptionalAttributes(record: RecordFields): Uint8Array {
   return writer.u32(value.length).finish();
 }
 
-/** Builds a later version of a key with the same value, but a different expiry and lease. */
+/**
+ * Builds a later version of a key with the same value, but a different expiry and lease. No restore
+ * writes that version, so it has no `restoredAt`.
+ */
 export function withExpiry(
   record: Uint8Array,
   successor: Pick<
@@ -443,8 +449,9 @@ export class RecordView {
   #bytes: Uint8Array = NOTHING;
   #view: DataView = NO_VIEW;
   /**
-   * Where the last decoded content type begins in `#bytes`, including its length byte. `NO_OFFSET`
-   * if none has been decoded from this buffer yet.
+   * Adjacent records usually have the same content type, so the last decoded one is reused. This is
+   * where it begins in `#bytes`, including its length byte. `NO_OFFSET` if none has been decoded
+   * from this buffer yet.
    */
   #lastTypeOffset = NO_OFFSET;
   #valueStart = 0;
@@ -565,10 +572,7 @@ export class RecordView {
     return tags;
   }
 
-  /**
-   * Adjacent records usually have the same content type, so compare with the previous record before
-   * decoding.
-   */
+  /** Keeps `contentType` if this record repeats it. */
   #readContentType(): void {
     const at = this.#offset;
     const length = this.#readU8();

@@ -1,6 +1,7 @@
 /**
  * The positions and counters of the state, in one record. It is read when the state machine is
- * created, and written at the end of every entry together with the entry's other writes.
+ * created, and written at the end of every entry together with the entry's other writes. The class
+ * also issues new revisions and ids.
  *
  * Invariants
  *   1. No field ever decreases, except `keys` and `bytes`. The times may also go back when a
@@ -54,7 +55,10 @@ export class SystemState {
    * moves it far ahead, so that ids which clients still hold are not issued again.
    */
   idBase = 0;
-  /** The last id that was derived from log time (see `nextId`), or 0 if there is none. */
+  /**
+   * Ids are derived from the entry's index at first, and from log time in later feature levels.
+   * This is the last id that was derived from log time, or 0 if there is none.
+   */
   #lastTimedId = 0;
   /** Reused for every entry, because the store copies what it is given. */
   readonly #writer = new ByteWriter(META_BYTES_MAX);

@@ -1,7 +1,8 @@
 /**
  * Values that are too large for one command arrive as chunks. The chunks of an upload are staged
- * here, until a final command makes them the value of a key. Only small uploads are concatenated
- * into one record (`uploaded-values.ts`).
+ * here, until a final command makes them the value of a key. The chunks then stay in this table,
+ * and the key's record refers to them by the upload's id. Only small uploads are concatenated into
+ * one record (`uploaded-values.ts`).
  *
  * In the stored formats, `·` means "followed by", `u8+x` is a u8 length followed by the bytes of x,
  * and brackets mark an optional field.
@@ -16,7 +17,9 @@
  *      change of a time to live copies the record, so successive versions may share the chunks.
  *   3. Ids increase, and none is reused.
  *
- * Chunks that are not needed any more are removed later (`ended-chunks.ts`).
+ * Chunks that are not needed any more are "released", and removed later (`ended-chunks.ts`). Those
+ * of a replaced value stay as long as a readable revision has that value. Those of a discarded
+ * upload can go at once.
  */
 import {
   assert,
@@ -279,9 +282,8 @@ export class UploadTable {
 }
 
 /**
- * The revision that is recorded for discarded chunks. Other chunks are kept as long as a readable
- * revision still has their value. No version ever referred to discarded chunks, so revision 0 lets
- * them be removed at once.
+ * The revision that is recorded for discarded chunks. No version ever referred to discarded chunks,
+ * so revision 0 lets them be removed at once.
  */
 const DISCARDED_REVISION = 0 as Revision;
 

@@ -6,6 +6,8 @@
  * as if the value had come in the command. So lists, watches and indexes treat it like any other
  * value. A larger value stays in chunks.
  *
+ * A command refers to its uploads like this:
+ *
  *   once in the command:                       u16 uploads × u64 id
  *   in each operation with an uploaded value:  u64 size · u32 chunk count · u32 CRC-32C
  *

@@ -1,6 +1,7 @@
 /**
  * The checks that every command must pass to store values: leases, then the work limit, then value
- * constraints such as indexes, then quotas.
+ * constraints such as indexes, then quotas. A command can insert two steps of its own through a
+ * `WritePlan`, and they may refuse it too.
  *
  * Invariants
  *   1. The checks run before the first write of a command, because nothing is rolled back.

@@ -3,7 +3,8 @@
  * therefore advances the revision of the still empty store, and drops all history.
  *
  * From feature level 8 on, a store that has only leased keys counts as empty. Those keys are kept,
- * so a restore does not release locks. From level 18 on, a restore sends `skip-ahead` instead.
+ * so a restore does not release locks. Restores use this command only below level 18, and
+ * `skip-ahead` from then on.
  *
  * The command affects the whole store: its namespace is used only for routing. A retried command is
  * refused, because the revision has already been reached.

@@ -154,7 +154,7 @@ export function levelOfChange(
 
 /**
  * Returns the rule that the change violates, or undefined if the change is valid. A gateway checks
- * this first, because only valid changes can be encoded.
+ * this before the state machine does, because only valid changes can be encoded.
  */
 export function invalidDefinitionChange(
   kinds: DefinitionKinds,

@@ -60,7 +60,10 @@ const HEADER_LEVEL = 2;
 const TRACE_BYTES = 25;
 const HEADER_BYTES_MAX = 1 + 8 + TRACE_BYTES + 8;
 
-/** Optional metadata sent with a command. */
+/**
+ * The header fields that the sender passes separately. The schemas' digest is taken from the
+ * command itself.
+ */
 export interface CommandHeader {
   /** Revision of the access rules that allowed the command. */
   readonly allowedBy?: number;
@@ -107,6 +110,7 @@ export function encodeCommand(
       if (hasHeader) encodeHeader(writer, header);
       return;
     case 'raise-level':
+      // This kind exists only from level 2 on, so it always has a header.
       encodeHeader(writer.u8(RAISE_LEVEL), header);
       return encodeRaise(writer, command);
     default: {

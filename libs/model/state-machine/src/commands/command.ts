@@ -80,8 +80,8 @@ export type WriteRequest = WithoutDigest<WriteCommand>;
 export type EncodableCommand = WithoutDigest<Exclude<Command, MalformedCommand>>;
 
 /**
- * Commands of one gateway and one event-loop turn. Session 0 means "none": then only registrations
- * are allowed.
+ * Commands that one gateway sends together. Session 0 means "none": then only registrations are
+ * allowed.
  */
 export interface Batch {
   readonly session: number;

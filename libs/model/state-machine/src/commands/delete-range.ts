@@ -1,7 +1,8 @@
 /**
- * Deletes the keys of a range in one revision. One command deletes 1,000 keys at most, and fewer if
- * they are expensive to delete, so that other entries need not wait long. Its outcome says where
- * the next command continues. `notAfter` protects keys that were written after the first command.
+ * Deletes the keys of a range. Each command takes one revision, and a large range needs several
+ * commands. One command deletes 1,000 keys at most, and fewer if they are expensive to delete, so
+ * that other entries need not wait long. Its outcome says where the next command continues. The
+ * later commands set `notAfter`, which protects keys that were written after the first command.
  *
  * The encoded fields follow in this order. `u16+x` is `x` preceded by its length.
  *

@@ -1,6 +1,8 @@
 /**
- * JSON Merge Patch (RFC 7396) on text, in one pass over the patch and one over the value. Nothing is
- * converted: numbers keep their digits, and members keep their order. New members come last.
+ * JSON Merge Patch (RFC 7396) on text, in one pass over the patch and one over the value. Nothing
+ * is converted: numbers keep their digits, and members keep their order. New members come last.
+ * Both texts are validated beforehand. A value is refused if one of its objects has a patched
+ * member twice.
  *
  * Each replica computes the result itself, so all releases must produce exactly the same bytes. The
  * output is therefore fixed by the feature level, and must never change.
@@ -131,7 +133,9 @@ class Merge {
   }
 }
 
-/** The result of a patch whose target is missing, or is not an object. */
+/**
+ * The result if there is nothing to merge: the target is missing, or either side is not an object.
+ */
 function newValue(patch: Patch): string {
   return typeof patch === 'string' ? patch : `{${newMembers(patch)}}`;
 }

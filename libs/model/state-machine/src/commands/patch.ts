@@ -1,6 +1,7 @@
 /**
  * Applies a JSON merge patch to the value of a key. The state machine does the merge, so concurrent
- * patches never conflict. The key keeps its content type and tags.
+ * patches do not conflict, except under a schema: the gateway must then validate the result
+ * beforehand (`validatedFor`). The key keeps its content type and tags.
  *
  * In the command's format, a part in brackets is present only if the flag before it has that value:
  *

@@ -1,7 +1,7 @@
 /**
- * Replaces a key's value and all its attributes. `wire-fields.ts` defines the fields below. `level`
- * is the feature level at which the command is encoded. The "extras" are the attributes that level
- * 1 cannot express: keeping the TTL, a content encoding, a lease, and restored metadata.
+ * Replaces a key's value and its attributes. `wire-fields.ts` defines the fields below. `level` is
+ * the feature level at which the command is encoded. The "extras" are the attributes that level 1
+ * cannot express: keeping the TTL, a content encoding, a lease, and restored metadata.
  *
  *   u16+key · idempotency key · conditions · content · (from level 2 on) extras
  */

@@ -10,8 +10,8 @@
  *   extras:     u8 flags · [2: u8+content encoding] · [4: u64 lease]
  *               · [8: u64 version · u64 created at · u64 updated at · u64 expires at (0: never)]
  *
- * The flags of the extras:
- *   1  The key keeps its current expiry. This flag has no field.
+ * The extras are the fields of a `Content` that feature level 1 lacks. Their flags:
+ *   1  The key keeps its current expiry. This flag has no field, and the content's ttl is 0.
  *   2  The value is compressed.
  *   4  The key has a lease (from feature level 3 on).
  *   8  The key is restored, with the version and times that it had in a backup (from level 26 on).

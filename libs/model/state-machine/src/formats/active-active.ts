@@ -1,7 +1,8 @@
 /**
  * In an active-active namespace, the stores of two regions both accept writes, and exchange them.
- * Each is the other's peer. This command turns that on (`add`) or off (`remove`), or applies one
- * step of the exchange (`merge`, `report`, `offer`). `active-state.ts` explains the fields.
+ * Each is the other's peer. This command turns that on (`add`) or off (`remove`), or takes part in
+ * the exchange: `merge` applies writes of the peer, `report` records a problem, and `offer`
+ * prepares to send local writes. `active-state.ts` explains the fields.
  *
  * In the encoding below, `·` means "followed by", and `u8+x` is a u8 length followed by the bytes
  * of x. `emptyAt` is present only if the flag before it is 1.
@@ -56,9 +57,8 @@ export type ActiveAction =
   | (Step & { readonly kind: 'report'; readonly problem: string });
 
 /**
- * The common fields of `merge`, which applies writes of the peer, and `report`, which records a
- * problem with the exchange. `step` is a sequence number: the command is refused unless it equals
- * the namespace's current `step`. `holder` is the gateway that sends the command.
+ * The common fields of `merge` and `report`. `step` is a sequence number: the command is refused
+ * unless it equals the namespace's current `step`. `holder` is the gateway that sends the command.
  */
 type Step = Pick<ActiveState, 'step' | 'holder'>;
 

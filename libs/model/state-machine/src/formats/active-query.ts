@@ -50,7 +50,7 @@ export interface StampedWrite<Record> {
   /** The write's logical timestamp, or 0 if the key was written before the namespace became active-active. */
   readonly stamp: number;
   readonly key: Uint8Array;
-  /** The key's current record. */
+  /** The key's current record, if it has one. */
   readonly record: Record;
 }
 

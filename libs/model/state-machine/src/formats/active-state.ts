@@ -4,7 +4,8 @@
  * when this replication is set up for it.
  *
  * A stamp is the logical timestamp of a write. The backlog lists the local writes that the peer
- * region has not acknowledged.
+ * region has not acknowledged. The state covers both directions: the fields from `clock` to
+ * `backlogMax` are for sending, and those from `cursor` on are for receiving.
  *
  * The encoding uses the field names of `ActiveState`. `·` means "followed by", and `u8+x` means x
  * preceded by its length as a u8.
@@ -52,7 +53,10 @@ export interface ActivePosition {
 export interface ActiveState {
   readonly namespace: string;
   readonly phase: (typeof PHASES)[number];
-  /** A random id, chosen each time the namespace is added. Unrelated to the epoch of the log archive. */
+  /**
+   * A random id, chosen each time the namespace is added. Unrelated to the epoch of the log
+   * archive.
+   */
   readonly epoch: number;
   /** The id of the other cluster. */
   readonly peer: string;

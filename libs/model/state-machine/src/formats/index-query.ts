@@ -46,7 +46,9 @@ export interface IndexQuery {
   readonly keysOnly: boolean;
   /** The page has a count and no items. */
   readonly countOnly?: boolean;
-  /** Only keys with this prefix match. */
+  /**
+   * Only keys with this prefix match. An index has a prefix of its own, which this one may narrow.
+   */
   readonly prefix?: Uint8Array | undefined;
   /**
    * The maximum number of keys in the page. With 0, the page has no keys, and only the resume
@@ -85,7 +87,7 @@ export interface IndexResult {
   readonly leftOut: number | undefined;
   /**
    * True if the page's resume position may name a key outside the query's prefix. That key must not
-   * be revealed to the caller.
+   * be revealed to a caller who may read only the prefix.
    */
   readonly resumesOutside: boolean;
 }

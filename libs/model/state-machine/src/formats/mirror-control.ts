@@ -1,8 +1,9 @@
 /**
  * The format of the command that changes a store's role: primary, demoted (a former primary), or
  * mirror of another store, its source. A standby mirrors a whole store, and an edge one key range.
- * The command also lets a gateway claim the job of copying the source. The feature `regions`
- * applies the command. Its namespace is used only for routing.
+ * The command also lets a gateway claim the job of copying the source, announces a restore, or
+ * advances a primary's revision. The feature `regions` applies the command. Its namespace is used
+ * only for routing. A store's `turn` counts its claims and role changes.
  *
  *   u8 action
  *     follow   u8 is an edge · u8+source · u64 source's lineage · u8+namespace · u16+prefix
@@ -32,8 +33,8 @@ import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
 export type MirrorAction =
   | FollowAction
   /**
-   * Lets the gateway `holder` run the mirror, and increments `turn`, the store's counter of claims
-   * and role changes. Refused while another gateway holds a claim that has not expired.
+   * Lets the gateway `holder` run the mirror, and increments `turn`. Refused while another gateway
+   * holds a claim that has not expired.
    */
   | { readonly kind: 'claim'; readonly holder: string }
   | { readonly kind: 'promote'; readonly how: Promotion }

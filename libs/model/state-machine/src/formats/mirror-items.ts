@@ -7,6 +7,9 @@
  * items and then a `put-chunks`. A full copy of all keys has four steps: `copy`, pages of puts that
  * each end with `copied`, `sweep` items that delete leftover keys, and `copy-end`.
  *
+ * The mirror "stages" each change, in this same format, until the next `commit` or `copied`. The
+ * last four kinds below carry no keys, but the mirror's status and the source's settings.
+ *
  * `commands/wire-fields.ts` defines `content` and `extras`.
  *
  *   item: u8 kind

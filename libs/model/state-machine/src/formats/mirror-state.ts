@@ -1,6 +1,7 @@
 /**
  * A store's role and mirroring progress, as stored and as returned by the `mirror` query. A standby
  * mirrors a whole store, and an edge mirrors one key range. The store that is copied is the source.
+ * A demoted store is a former primary.
  *
  * One gateway at a time, the holder, does the copying, under a claim that expires. `turn` is a
  * counter that rises whenever a gateway takes that claim or the store's role changes.
@@ -50,8 +51,8 @@ export interface MirrorState {
   readonly namespace: string;
   readonly prefix: Uint8Array;
   /**
-   * At a mirror: the last revision of the source that has been copied. At a demoted store (a former
-   * primary): the last of its own revisions that its successor has copied.
+   * At a mirror: the last revision of the source that has been copied. At a demoted store: the last
+   * of its own revisions that its successor has copied.
    */
   readonly cursor: Revision;
   /** The newest revision of the source that the mirror has seen. */

@@ -6,6 +6,10 @@
  *   3. Commit: `commitTransaction` checks the steps together, and then calls `#write`.
  *
  * Range reads are only checked here. The gateway reads them from history afterwards.
+ *
+ * The only writes before stage 3 are removals of expired keys that the checks come across. A "span"
+ * is one key or a range of keys. Comparisons and range deletes share one limit on scanned keys,
+ * which is therefore checked after each of the two.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import {

@@ -1,8 +1,8 @@
 /**
  * The transaction of etcd's API: comparisons and deletes cover ranges, and an operation may be
- * another transaction. Such an inner transaction is a "branch", and any other operation is a
- * "leaf". All comparisons see the state before the outermost transaction, and all changes share one
- * revision.
+ * another transaction. A transaction at any depth, including the outermost one, is a "branch", and
+ * any other operation is a "leaf". All comparisons see the state before the outermost transaction,
+ * and all changes share one revision.
  *
  * Outcomes must stay small, because every replica stores them. So they contain no range results.
  * Instead the outcome has the read point (revision and log time) just before the writes, and the
@@ -101,8 +101,8 @@ export const nestedTransaction: WriteType<NestedTransactionCommand> = {
 };
 
 /**
- * Returns the rule that the transaction violates, whichever branches are taken. Returns undefined
- * if it is valid.
+ * Returns the rule that the transaction violates, however its comparisons turn out. Returns
+ * undefined if it is valid.
  */
 export function invalidBranch(root: Branch): string | undefined {
   const { compares, leaves, nestedBranchCount, depth } = flattenBranch(root);

@@ -1,6 +1,7 @@
 /**
- * Reads the spans (single keys or key ranges) of one nested transaction. All spans share one limit
- * on the number of scanned keys.
+ * Reads the spans (single keys or key ranges) of one nested transaction. The ranges share one limit
+ * on the number of scanned keys, which is separate from the work budget, `keyspace.work`. A single
+ * key counts towards it only if the chunks of a large value are read.
  *
  * Invariant: all replicas reach the limit at the same key, because only keys that every replica
  * stores are counted. Keys deleted before the oldest readable revision do not count, as some
@@ -34,7 +35,7 @@ export class SpanReader {
     this.#namespace = namespace;
   }
 
-  /** Whether the limit is exceeded. All later results are incomplete. */
+  /** Whether the limit is exceeded. All later results for ranges are incomplete. */
   get isLimitExceeded(): boolean {
     return this.#scanBudget < 0;
   }
@@ -93,8 +94,7 @@ export class SpanReader {
   }
 
   /**
-   * Charges the scan limit for one key and its bytes. This limit is separate from the work budget,
-   * `keyspace.work`.
+   * Charges the scan limit for one key and its bytes.
    */
   #spendScanBudget(bytes: number): void {
     this.#scanBudget -= 1 + Math.floor(bytes / BYTES_PER_SCANNED_KEY);

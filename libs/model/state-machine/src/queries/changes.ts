@@ -41,7 +41,7 @@ import type { Slice } from './slice.ts';
 
 export interface ChangesQuery {
   readonly kind: 'changes';
-  /** Empty selects the keys of all namespaces, and the other bounds are then ignored. */
+  /** Empty selects the keys of all user namespaces, and the other bounds are then ignored. */
   readonly namespace: string;
   /** Inclusive lower bound. Empty means no bound. */
   readonly from: Uint8Array;
@@ -157,6 +157,7 @@ export function runChanges(
   const bounds = { from: changeKey(startPosition.revision, startPosition.taken), to: CHANGES_END };
   for (const { key, value: identity } of store.scan(bounds)) {
     const position = decodeChangeKey(key);
+    // `isSpent` stays false until `recordProgress`, so every page moves past at least one change.
     slice.spend(1);
     if (slice.isSpent) {
       next = position;
@@ -174,8 +175,6 @@ export function runChanges(
       writer.bytes16(identity).bytes32(record);
       count += 1;
     }
-    // `isSpent` stays false until progress is recorded, so every page moves past at least one
-    // change.
     slice.recordProgress();
   }
   writer.patchU32(countOffset, count);

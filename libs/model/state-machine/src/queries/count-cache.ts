@@ -18,6 +18,7 @@ import type { Slice } from './slice.ts';
 
 /** The `validSince` of a block whose count is unknown. No revision reaches it. */
 const UNCOUNTED = Infinity;
+/** A scan ends its block after this many keys. */
 const BLOCK_KEYS = 32;
 /** The memory of a block, excluding its key. */
 const BLOCK_BYTES = 256;
@@ -48,6 +49,7 @@ interface RangeCount {
 export class CountCache {
   readonly #store: OrderedStore;
   #blocks = [uncountedBlock(new Uint8Array(0))];
+  /** The memory of the blocks that were split off. While it is 0, no count is cached. */
   #cacheBytes = 0;
 
   constructor(store: OrderedStore) {

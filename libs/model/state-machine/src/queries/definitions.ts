@@ -4,6 +4,8 @@
  *
  *   query:  u8 parts × u8+text · u16+resume at (empty: the first page)
  *   result: u16 definitions × (definition · u16+state) · u16+resume at (empty: the last page)
+ *
+ * `state` is the definition's current status, as encoded by its kind. Some kinds have none.
  */
 import {
   type ByteReader,
@@ -63,7 +65,6 @@ export function runDefinitions(
     }
     const definition = decodeDefinition(pair.value);
     const { id } = definition;
-    // `state` is the definition's current status, as encoded by its kind. Some kinds have none.
     const state =
       keyspace.featureTable(DefinitionKinds).byName(id.kind).encodeStatus?.(keyspace, id) ??
       NOTHING;

@@ -6,9 +6,9 @@
  * one key are adjacent, newest first. A version is "visible" if it is at or below the read point's
  * revision, and the newest visible version is the wanted one.
  *
- * The walk steps over unwanted versions one by one, and after `STEPS_MAX` steps seeks past the
- * rest. When ascending, the store itself skips the versions older than the wanted one. So a key
- * with many versions costs little extra.
+ * The walk steps over unwanted versions one by one, and after `STEPS_MAX` steps looks up the wanted
+ * version directly, and seeks past the rest. When ascending, the store itself skips the versions
+ * older than the wanted one. So a key with many versions costs little extra.
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { isSameUserKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
@@ -59,7 +59,7 @@ export class KeyWalk {
   readonly #logTime: LogTimeMs | undefined;
   readonly #bounds: WalkBounds;
   #cursor: PairCursor | undefined;
-  /** The first pair of the next key. */
+  /** The pair at the cursor. Between calls, that is the first pair of the next key. */
   #lookahead: PairView | undefined;
 
   constructor(store: OrderedStore, bounds: WalkBounds, at: ReadPoint, workBudget: Slice) {

@@ -1,7 +1,8 @@
 /**
- * Counts the live keys of each namespace, and their bytes. Each query does a bounded part of the
- * counting, called a slice. All slices use the same read point (revision and log time), so their
- * sum is consistent.
+ * Counts the live keys of each namespace, and their bytes. For the current state, all counts can
+ * sometimes be derived at once from the store's totals. Otherwise each query does a bounded part of
+ * the counting, called a slice. All slices use the same read point (revision and log time), so
+ * their sum is consistent.
  *
  * In the encoding, `·` means "followed by", and `u8+x` means x preceded by its length as a u8.
  *

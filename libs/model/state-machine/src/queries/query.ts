@@ -5,7 +5,8 @@
  *
  * A query is encoded as a u8 kind (`QueryKind`), followed by the fields of that kind. Its result
  * starts with the same kind, followed by the result's fields. The exceptions:
- *   - A `WIDE_LEASE` query gets a result of the kind `lease`.
+ *   - A lease query by an etcd id is sent as the kind `WIDE_LEASE`, but its result has the kind
+ *     `lease`.
  *   - If the revision is compacted, the result is kind 4, followed by the oldest revision as a u64.
  *   - If the revision is in the future, the result is only the kind 5.
  */

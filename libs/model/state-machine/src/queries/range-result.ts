@@ -1,9 +1,10 @@
 /**
  * A page of a range as a storage sends it. A gateway writes its answer straight from these bytes,
- * so decoding checks the items but keeps no object for them.
+ * so decoding checks the items but keeps objects only for the prefixes.
  *
  * Below, `·` means "followed by", and `u16+x` is a u16 length followed by the bytes of x. An item
- * is an entry, a key or a prefix, and begins with its `ItemKind`.
+ * is an entry, a key or a prefix, and begins with its `ItemKind`. Outside this format, "entry"
+ * covers the first two kinds: a key item is an entry without its record.
  *
  *   result  read point · u32 count · u32 number of items · items · u16+resumeAt (empty: none)
  *   entry   u8 1 · u16+key · u32+stored record

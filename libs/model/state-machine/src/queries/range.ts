@@ -2,6 +2,12 @@
  * The keys of a range in one namespace, as they were at one read point (a revision and a log time).
  * Results come in pages, ascending or descending. `range-result.ts` has their format.
  *
+ * A query normally walks the keys. A log time in the read point makes it check each key for expiry.
+ * Counting has two shortcuts:
+ * - The current count of a whole namespace may be derived from the store's total.
+ * - With `countsRest`, the count cache is used. That cache ignores expiry, so it serves only a read
+ *   point without a log time. A count of the current keys drops its log time if no key has expired.
+ *
  * In the format of the query, `·` means "followed by", and `u16+x` is a u16 length followed by the
  * bytes of x. An absent `to`, `delimiter` or `resumeAt` is encoded as empty. The high bit of `give`
  * holds `countsRest`.
@@ -81,8 +87,8 @@ export interface RangeQuery {
   readonly resumeAt: Uint8Array | undefined;
   /**
    * Asks that the `count` of a full page also include the keys after the page (`count-cache.ts`).
-   * If time runs out while those keys are counted, `count` covers only the page. Not supported with
-   * a delimiter.
+   * If the cache cannot be used, or time runs out while those keys are counted, `count` covers only
+   * the page. Not supported with a delimiter.
    */
   readonly countsRest?: boolean;
 }
@@ -174,8 +180,8 @@ export function runRange(
 }
 
 /**
- * A log time in the read point makes a query check each key for expiry. A count of the current keys
- * can skip that if no key has expired. Later pages reuse the read point, so they skip it too.
+ * Drops the log time for a count of the current keys, if no key has expired. Later pages reuse the
+ * read point, so they skip the expiry checks too.
  */
 function withoutNeedlessLogTime(source: RangeSource, query: RangeQuery, at: ReadPoint): ReadPoint {
   const isCounting = query.give === 'count' || query.countsRest === true;
@@ -247,8 +253,6 @@ class RangePage {
   #read({ store, countCache }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
     const { revision, logTime } = this.#readPoint;
-    // A log time in the read point hides the keys that had expired by then. The count cache ignores
-    // expiry, so it cannot serve such a read.
     const usesCountCache = query.countsRest === true && logTime === undefined;
     if (!usesCountCache) return this.#walk(store, slice);
     // An ascending count needs no items, so the cache answers the whole query.

@@ -120,7 +120,10 @@ class RestoredRecords implements OrderedStore {
     this.#store.delete(key);
   }
 
-  /** Whether `key` belongs to a version from before the restore. */
+  /**
+   * Whether `key` belongs to a version from before the restore. Where the stored key is known, this
+   * check skips newer records without a look at their values.
+   */
   predatesRestore(key: Uint8Array, length: number): boolean {
     return key[0] === Space.versions && revisionOf(key, length) < this.#restore.revision;
   }
@@ -130,7 +133,8 @@ class RestoredRecords implements OrderedStore {
    * revision.
    *
    * `key` may be the record's key or the key that was searched for. Only its first byte is used, to
-   * check that the record is a version of a user's key.
+   * check that the record is a version of a user's key. So the age is checked by the record's own
+   * revision, and not with `predatesRestore`.
    */
   adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
     const { revision: restoreRevision, reset } = this.#restore;

@@ -1,6 +1,7 @@
 /**
- * Turns the state of a backup into the first state of a new cluster, without rewriting its keys.
- * The result is the same as writing the keys, settings and definitions into an empty store.
+ * Turns the state of a backup into the first state of a new cluster, without rewriting the keys
+ * that stay. Their records keep their old revisions, and a marker makes them read as having the new
+ * one. The result is the same as writing the keys, settings and definitions into an empty store.
  *
  * Removed: leases with their keys, expired keys, unfinished uploads, sessions, idempotency keys,
  * the claims that gateways hold on definitions such as sinks, and all history. The store becomes a
@@ -130,8 +131,7 @@ export function* startOver(
   retention.jumpToRevision(firstRevision);
   retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
-  // The stored records keep their old revisions. With this marker, they are read as having the new
-  // one (`withRestoredRecords`).
+  // `withRestoredRecords` reads this marker.
   markRestored(store, firstRevision);
   endStep();
   yield;

@@ -30,6 +30,7 @@ import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './o
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
 export const TOTAL_RECORD_BYTES_MAX = 16 * 1024;
+/** What `earlierWrites` gives for an operation whose key no earlier operation writes. */
 const NO_EARLIER_WRITE = -1;
 
 export function runFlatTransaction(
@@ -85,11 +86,14 @@ interface Step {
   readonly lease: number | undefined;
   readonly isRead: boolean;
   /**
-   * For a get, the key's record before the transaction. Undefined if there is no record, or it
-   * exceeds `RECORD_BYTES_MAX`.
+   * For a get, the key's record before the transaction. A get that follows a write of the same key
+   * reads it again later. Undefined if there is no record, or it exceeds `RECORD_BYTES_MAX`.
    */
   readonly record: Uint8Array | undefined;
-  /** The value that a put or an addition (`add`, which increments an integer value) stores. */
+  /**
+   * The value that a put or an addition (`add`, which increments an integer value) stores. For an
+   * addition or an uploaded value, it is filled in during the commit.
+   */
   content: NewValue | undefined;
   /** The result of an addition. */
   sum: number;
@@ -144,7 +148,8 @@ function resolveUploads(uploads: UploadedValues, steps: readonly Step[]): Reject
 
 /**
  * Carries out the steps. `earlierWriteIndexes` has, for each step, the index of an earlier step
- * that writes the same key. A get omits its record if the sum exceeds `TOTAL_RECORD_BYTES_MAX`.
+ * that writes the same key. A get omits its record if the records together would exceed
+ * `TOTAL_RECORD_BYTES_MAX`.
  */
 function runSteps(
   keyspace: Keyspace,

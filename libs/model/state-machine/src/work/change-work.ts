@@ -7,7 +7,10 @@ interface WithFeatures {
   readonly features: KeyspaceHooks;
 }
 
-/** A change writes two key-value pairs: the key's new version, and its entry in the change list. */
+/**
+ * Every change writes at least two key-value pairs: the key's new version, and its entry in the
+ * change list.
+ */
 const PAIRS_PER_CHANGE = 2;
 
 /**

@@ -26,8 +26,8 @@ export class EntryEstimate {
   work = 0;
   readonly #keyspace: Keyspace;
   /**
-   * Counting stops once `work` exceeds this amount. Infinite while the store does not enforce its
-   * work limit.
+   * Counting stops once `work` exceeds this amount, except within the keys of one lease. Infinite
+   * while the store does not enforce its work limit.
    */
   readonly #workMax: number;
   /** The number of keys that may still be scanned, for all ranges and leases together. */

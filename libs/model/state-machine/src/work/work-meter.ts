@@ -3,7 +3,9 @@
  * Entries are applied one at a time, so an expensive one would delay all that follow it.
  *
  * Work that can be divided stops at `STEP_WORK_BUDGET`. One atomic change cannot be divided, and
- * has a larger bound, the work limit (`work-limit.ts`). The meter only stores that limit.
+ * has a larger bound, the work limit (`work-limit.ts`). The meter only stores that limit. An atomic
+ * change can still be abandoned before its first write, if its lookups have to remove too many
+ * expired keys (`runInterruptibly`).
  *
  * Invariants
  *   1. The count depends only on data that every replica has, so all stop at the same point.
@@ -134,8 +136,8 @@ export class WorkMeter {
   }
 
   /**
-   * Records the work that a lookup spent on an expired key. Within `runInterruptibly`, this may throw
-   * to abandon the run.
+   * Records the work that a lookup spent on an expired key. This is a separate count, which does
+   * not add to `spent`. Within `runInterruptibly`, this may throw to abandon the run.
    */
   recordExpiryWork(work: number): void {
     if (this.#expiryWork === undefined) return;

@@ -1,7 +1,7 @@
 /**
- * Enforces the work limit on changes that must be atomic. A command is refused if its own writes
- * exceed the limit. It is also refused if it attaches so much to a lease that deleting the lease's
- * keys, on expiry or revocation, would exceed the limit.
+ * Enforces the work limit on changes that must be atomic. A command that changes several keys is
+ * refused if its own writes exceed the limit. Any command is refused if it attaches so much to a
+ * lease that deleting the lease's keys, on expiry or revocation, would exceed the limit.
  *
  * The check runs while the command is applied, so it sees exactly the indexes that the write would
  * update.
@@ -40,8 +40,8 @@ export function workLimitText({ work }: Keyspace): string {
 }
 
 /**
- * Whether the writes exceed the work limit. Stops at the first write that passes the limit, because
- * estimating a write's work computes the key's index terms, which then stay in memory.
+ * Whether the writes exceed the work limit. Stops at the first write that exceeds the limit,
+ * because estimating a write's work computes the key's index terms, which then stay in memory.
  */
 function exceedsLimit(keyspace: Keyspace, writes: readonly KeyWrite[], otherWork: number): boolean {
   let remainingWork = keyspace.work.limit.bytes - otherWork;
