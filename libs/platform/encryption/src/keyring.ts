@@ -48,8 +48,8 @@ export interface SealedData {
   /** The data keys stored in this data's files, possibly repeated. */
   keys(): readonly WrappedKey[];
   /**
-   * Re-encrypts the data under the current master key. Runs while serving, and is safe to repeat or
-   * interrupt. Afterwards no live byte is plain text or under another master key.
+   * Brings the data under the current master key. Runs while serving, and is safe to repeat or
+   * interrupt. Afterwards no live byte is plain text, and every data key is wrapped by that key.
    */
   reseal(): Promise<void>;
 }

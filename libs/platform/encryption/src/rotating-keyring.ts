@@ -5,21 +5,23 @@
  *
  * A master key is "unavailable" during an outage of its key service. It is "lost" if the service
  * works, but refuses to unwrap existing data keys, as when the key was recreated under the same
- * name.
+ * name. In contrast, a new version of a master key has a new name. When the keyring sees one, it
+ * rotates the data key at once.
  *
  * Invariants
  *   1. A data key becomes current only after a test unwrap by its master key has succeeded.
  *   2. Every start generates a new data key, which is replaced when it is `rotationMs` old. So
  *      restarts never extend the use of a key, and no key file is needed.
- *   3. While the master key is unavailable, the current data key stays in use. Only `rewrap`,
- *      `reseal`, and `open` of an uncached key need the master key.
+ *   3. While the master key is unavailable, the current data key stays in use. Rotation waits, and
+ *      only `rewrap`, `reseal`, and `open` of an uncached key fail.
  *   4. A reseal succeeds only after the master key has unwrapped every data key of the resealed
  *      files.
  *   5. The data keys of files passed to `monitor` stay in memory, so a reseal can rescue the files
  *      if their master key is lost.
- *   6. Only a reseal moves stored data away from a lost master key. A rotation would put new files
- *      under the recreated key, and leave old files under the lost key of the same name. Restoring
- *      the lost key would then lock out the new files.
+ *   6. Only a reseal moves monitored data away from a lost master key, and the periodic rotation
+ *      stops until then. A rotation would put new files under the recreated key, and leave old
+ *      files under the lost key of the same name. Restoring the lost key would then lock out the
+ *      new files.
  */
 import { randomBytes } from 'node:crypto';
 import { type Clock, crash, equalBytes, type Timer, type Timers } from '@kvstore/std';
@@ -37,13 +39,16 @@ export interface KeyringOptions {
   readonly rotationMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Called with an error when the master key becomes unavailable, and with undefined when it recovers. */
+  /**
+   * Called with an error when the master key becomes unavailable or lost, and with undefined when
+   * it recovers.
+   */
   readonly onFailure: (error: KeyUnavailableError | undefined) => void;
   readonly onFatal: (error: unknown) => void;
 }
 
 const RETRY_MS = 5_000;
-const CACHED_KEYS_MAX = 4_096;
+const UNUSED_KEYS_MAX = 4_096;
 /**
  * A periodic check unwraps at most this many stored keys, because KMS bills each request. The next
  * check continues with the others.
@@ -207,7 +212,7 @@ export class RotatingKeyring implements Keyring {
   }
 
   /**
-   * Drops the oldest unused secrets, so that at most `CACHED_KEYS_MAX` of them remain. A secret is
+   * Drops the oldest unused secrets, so that at most `UNUSED_KEYS_MAX` of them remain. A secret is
    * unused if it is not the current one and no monitored file needs it.
    */
   #trimCache(): void {
@@ -216,7 +221,7 @@ export class RotatingKeyring implements Keyring {
     const unused = [...this.#secrets.keys()].filter(
       (cacheKey) => cacheKey !== current && !stored.has(cacheKey),
     );
-    for (const cacheKey of unused.slice(0, -CACHED_KEYS_MAX)) this.#secrets.delete(cacheKey);
+    for (const cacheKey of unused.slice(0, -UNUSED_KEYS_MAX)) this.#secrets.delete(cacheKey);
   }
 
   #scheduleCheck(delayMs: number): void {

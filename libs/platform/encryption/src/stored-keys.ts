@@ -39,7 +39,7 @@ export class StoredKeys {
 
   /** The error of a stored key that cannot be unwrapped, if any. */
   failure(): KeyUnavailableError | undefined {
-    return [...this.all().keys()].map((name) => this.#results.get(name)).find(Boolean);
+    return [...this.all().keys()].map((text) => this.#results.get(text)).find(Boolean);
   }
 
   hasFailed(key: WrappedKey): boolean {
@@ -47,10 +47,10 @@ export class StoredKeys {
   }
 
   recordCheck(key: WrappedKey, failure: KeyUnavailableError | undefined): void {
-    const name = wrappingText(key);
+    const text = wrappingText(key);
     // Deleting first moves the key to the end of the map's order.
-    this.#results.delete(name);
-    this.#results.set(name, failure);
+    this.#results.delete(text);
+    this.#results.set(text, failure);
   }
 
   /**
@@ -61,13 +61,13 @@ export class StoredKeys {
     const stored = this.all();
     const failed: WrappedKey[] = [];
     const passed: WrappedKey[] = [];
-    for (const [name, failure] of this.#results) {
-      const key = stored.get(name);
-      if (key === undefined) this.#results.delete(name);
+    for (const [text, failure] of this.#results) {
+      const key = stored.get(text);
+      if (key === undefined) this.#results.delete(text);
       else if (failure === undefined) passed.push(key);
       else failed.push(key);
     }
-    const unchecked = [...stored].flatMap(([name, key]) => (this.#results.has(name) ? [] : [key]));
+    const unchecked = [...stored].flatMap(([text, key]) => (this.#results.has(text) ? [] : [key]));
     return [...failed, ...unchecked, ...passed];
   }
 }

@@ -1,7 +1,9 @@
 /**
  * One of the gateway threads of a node, and its messages to the others (ADR 41). Every pair of
  * threads has a MessagePort. Messages posted in the same tick are cloned and sent as one batch when
- * the tick ends.
+ * the tick ends. The main thread has such an object too.
+ *
+ * A message to the own index calls the handler directly: without cloning, and even before `start`.
  *
  * Invariants
  *   1. Messages between two threads arrive in order, across all topics, unless a thread has closed.
@@ -135,7 +137,10 @@ export class GatewayThread {
     };
   }
 
-  /** Starts passing messages to the handlers. Replies are delivered even before this call. */
+  /**
+   * Starts passing other threads' messages to the handlers. Replies are delivered even before this
+   * call.
+   */
   start(): void {
     this.#isStarted = true;
     for (const [from, call] of this.#callsBeforeStart.splice(0)) this.#handleAndReply(from, call);

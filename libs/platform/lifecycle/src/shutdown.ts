@@ -1,5 +1,6 @@
 /**
- * Orderly shutdown of a process, on a stop signal or a fatal event.
+ * Orderly shutdown of a process, on a stop signal or a fatal event, or before the process restarts
+ * itself.
  *
  * Steps run one after another in the reverse order of their registration (what started last stops
  * first), so a server stops accepting and finishes what is in flight before the storage under it

@@ -79,8 +79,8 @@ export async function exchange<Answer>(
       .on('socket', () => clearTimeout(socketWaitTimer))
       .on('timeout', () => expire(silenceMs));
   }
-  // Ignore errors here, because without a listener an error after the response would end the
-  // process.
+  // An error before the response rejects `once` below. This empty listener is for errors after the
+  // response, which would otherwise end the process.
   request.on('error', () => undefined).end(body);
   try {
     const [response] = (await once(request, 'response')) as [IncomingMessage];

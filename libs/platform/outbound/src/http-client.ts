@@ -3,6 +3,7 @@
  *
  * Invariants
  *   1. A URL and the addresses that its name resolves to are checked before a connection is made.
+ *      The option `allow` relaxes this, and a user of `agentOf` must check the URL itself.
  *   2. Only `setProxy` sets a proxy. The global agent is never used, as it may obey proxy
  *      variables.
  *   3. TLS sessions are not resumed: resuming would keep replaced certificates in use.

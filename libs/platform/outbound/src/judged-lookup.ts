@@ -1,7 +1,8 @@
 /**
  * Resolves host names for outgoing connections, and refuses forbidden addresses, such as those of
  * cloud metadata servers. The connection goes to the address that was checked, so a DNS change in
- * between cannot redirect it.
+ * between cannot redirect it. Only `checkHostAllowed` lacks this guarantee, because its caller
+ * resolves the name again.
  */
 import type { LookupAddress } from 'node:dns';
 import { isIP } from 'node:net';

@@ -3,8 +3,8 @@
  *
  * Invariants
  *   1. Only the constructor reads synchronously.
- *   2. Each thread runs one background read at a time. A read that hangs occupies a thread of
- *      libuv's pool, which the Raft log also needs for its disk writes.
+ *   2. Each JavaScript thread runs one background read at a time, across all instances. A read that
+ *      hangs occupies a thread of libuv's pool, which the Raft log also needs for its disk writes.
  */
 import { readFileSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

@@ -3,6 +3,9 @@
  * have more network access than the people who configure it, so an option could make it fetch the
  * machine's credentials from a cloud metadata server. Private networks are allowed, because
  * identity providers run there.
+ *
+ * A configured URL is checked by `refusedAddress`, and a bare host by `refusedHost`. Neither
+ * resolves a name, so `refusedIp` checks the resulting IP address later.
  */
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { isLoopback, withoutBrackets } from '@kvstore/std';
@@ -55,9 +58,9 @@ export function refusedAddress(
 }
 
 /**
- * Like `refusedAddress`, for the host of a server that is not named by an HTTP URL. Only IP
- * addresses are checked here; a name is checked later, when it is resolved. `0.0.0.0` and `::` are
- * allowed: servers print them as their address, and they lead to this machine.
+ * Like `refusedAddress`, for the host of a server that is not named by an HTTP URL. Only this check
+ * allows the unspecified addresses `0.0.0.0` and `::`: servers print them as their address, and
+ * they lead to this machine.
  */
 export function refusedHost(host: string): string | undefined {
   const normalized = targetOf(`tcp://${isIPv6(host) ? `[${host}]` : host}`)?.host ?? host;

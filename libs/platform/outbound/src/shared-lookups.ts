@@ -1,14 +1,15 @@
 /**
  * Prevents a DNS look-up that hangs from delaying other look-ups. libuv runs only two look-ups at a
  * time by default, and cannot cancel one, even if its connection was abandoned. So hanging look-ups
- * would pile up, and healthy names would wait behind them.
+ * would pile up, and healthy names would wait behind them. A look-up has "timed out" if it ends
+ * without an answer after more than `CACHE_FALLBACK_MS`.
  *
  * Invariants
  *   1. A name has at most one look-up in flight, and a pause follows each failure.
  *   2. Names that have timed out are retried one at a time, so that the retries take only one of
  *      libuv's two slots.
- *   3. A prompt answer is always used, even "no such name". Cached addresses are used only if no
- *      answer arrives.
+ *   3. A prompt answer is always used, even "no such name". Cached addresses are used only if the
+ *      look-up is slow, or fails for another reason.
  */
 import type { LookupAddress } from 'node:dns';
 import { systemCodeOf } from '@kvstore/std';

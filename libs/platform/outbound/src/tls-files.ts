@@ -6,7 +6,7 @@
  *      which does not make that root or its other intermediates trusted.
  *   2. When the files change, new connections use the new content within a second. A valid
  *      certificate is never replaced by an invalid one.
- *   3. No connection waits for a file.
+ *   3. No connection waits for a file. The files are read in the background.
  */
 import { X509Certificate } from 'node:crypto';
 import { isIP, type TcpNetConnectOpts } from 'node:net';
@@ -83,8 +83,8 @@ export function reloadingTlsFiles<Files extends TlsFiles>(
     });
   }
   return () => {
-    // Start a background reload. If this connection fails because the files are outdated, its retry
-    // gets the new ones.
+    // The files are polled every second, and each connection starts one more background read. If
+    // this connection fails because the files are outdated, its retry gets the new ones.
     files.poll();
     return files.current;
   };

@@ -73,8 +73,8 @@ export function asDiskError(error: unknown, what: string): unknown {
   if (error instanceof DiskError) return error;
   const system = systemCodeOf(error);
   if (system === undefined) return error;
-  const [, unnamed] = describeUnnamedError(error) ?? [];
-  const message = unnamed === undefined ? (error as Error).message : `${system}: ${unnamed}`;
+  const [, ownMessage] = describeUnnamedError(error) ?? [];
+  const message = ownMessage === undefined ? (error as Error).message : `${system}: ${ownMessage}`;
   return new DiskError(CODES.get(system) ?? 'OTHER', `${what}: ${message}`, error);
 }
 
@@ -85,8 +85,8 @@ export function systemCodeOf(error: unknown): string | undefined {
   const code = 'code' in error ? error.code : undefined;
   // The pattern excludes Node's own codes, such as ERR_INVALID_ARG_TYPE.
   if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code;
-  const [unnamed] = describeUnnamedError(error) ?? [];
-  return unnamed ?? ('cause' in error ? systemCodeOf(error.cause) : undefined);
+  const [codeOfErrno] = describeUnnamedError(error) ?? [];
+  return codeOfErrno ?? ('cause' in error ? systemCodeOf(error.cause) : undefined);
 }
 
 function describeUnnamedError(error: unknown): readonly [string, string] | undefined {

@@ -1,9 +1,12 @@
 /**
- * Parses user-supplied JSON. `JSON.parse` alone is unsafe in Node.js 24 and 25: if a member name
- * contains a backslash escape, `JSON.parse` may return a name from a previously parsed text instead
- * (nodejs/node#63785). For texts with such a name `JSON.parse` only checks the syntax, and the
- * value is built here. `parseJsonText` and `parseExactJson` throw the `SyntaxError` of
- * `JSON.parse`.
+ * Parses user-supplied JSON. `JSON.parse` alone falls short in two ways:
+ *   - It is unsafe in Node.js 24 and 25: if a member name contains a backslash escape, `JSON.parse`
+ *     may return a name from a previously parsed text instead (nodejs/node#63785). Both parsers
+ *     here avoid that.
+ *   - It rewrites some numbers and reorders some members. `parseExactJson` also avoids that.
+ *
+ * For an affected text, `JSON.parse` only checks the syntax, and the value is built here.
+ * `parseJsonText` and `parseExactJson` throw the `SyntaxError` of `JSON.parse`.
  */
 import { skipJsonString, skipJsonValue, unquote } from './json-text.ts';
 

@@ -3,9 +3,9 @@
  * connections as it does without TLS. The server gets each socket after a successful handshake, and
  * treats it like a plain socket.
  *
- * Invariant: what a peer sends is passed on only after its certificate was accepted, if one is
- * asked for. With client certificates, sessions are never resumed: resuming would skip the check of
- * a certificate that may have expired since.
+ * Invariant: what a peer sends is passed on only after the peer has passed the certificate check
+ * that `ClientAuth` selects. With client certificates, sessions are never resumed: resuming would
+ * skip the check of a certificate that may have expired since.
  */
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -49,6 +49,7 @@ const LINGER_MS = 1_000;
 
 export class TlsListener {
   readonly #options: TlsListenerOptions;
+  /** Only runs handshakes, and never listens: `accept` feeds it the sockets. */
   readonly #server: Server;
   /** All open sockets, both during and after their handshake. */
   readonly #sockets = new Set<Socket>();

@@ -6,6 +6,9 @@
  * Invariant: the SDK connects only to the receiver of traces. Every component of the SDK is
  * configured explicitly, because by default the SDK also exports metrics and logs, and reports the
  * command line of the process.
+ *
+ * The serving thread (`main`) creates and samples the spans, and sends them here when they have
+ * ended. This thread replays each into the SDK, and reports back the spans that get lost.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import {

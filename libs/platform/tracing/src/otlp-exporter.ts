@@ -1,7 +1,8 @@
 /**
- * Runs the SDK's exporters over the connections of `libs/platform/outbound`, with its trusted authorities,
- * TLS file reloading and address checks. Encoding, compression, time limits and retries stay with
- * the SDK, because OTLP specifies them.
+ * Runs the SDK's exporters by the rules of `libs/platform/outbound`: its trusted authorities, TLS
+ * file reloading, proxy and address checks. The HTTP exporters use that library's connections. The
+ * gRPC exporter opens its own, so this file passes it the TLS files and the proxy. Encoding,
+ * compression, time limits and retries stay with the SDK, because OTLP specifies them.
  */
 import { credentials } from '@grpc/grpc-js';
 import { ExportResultCode } from '@opentelemetry/core';
@@ -93,6 +94,7 @@ async function checkAddressAndSetProxy(url: URL): Promise<void> {
   const host = withoutBrackets(url.hostname);
   const port = Number(url.port || (url.protocol === 'http:' ? 80 : 443));
   const proxy = currentProxy();
+  // For a proxied host, `shouldUseProxy` makes the address check itself.
   if (proxy === undefined || !(await shouldUseProxy(proxy, { host, port })))
     return checkHostAllowed(host);
   const address = new URL(proxy.url);

@@ -2,6 +2,9 @@
  * Hands spans in batches to the export thread, which sends them to an OTLP receiver. This class
  * runs on the thread that serves requests. If the receiver is slow or down, or the export thread
  * exits, spans are lost but nothing else is affected.
+ *
+ * The class also logs what the export thread reports, and registers the exporter's certificates for
+ * expiry monitoring.
  */
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -119,8 +119,9 @@ export class Tracer {
 
   /**
    * `sampleRate`: the fraction of requests that is traced. With `isParentBased`, the `sampled` flag
-   * in a caller's `traceparent` decides instead. The limit on traces per second is split among the
-   * gateway's `threads`.
+   * in a caller's `traceparent` decides instead. Without that option, the rate is applied to the
+   * trace id in the `traceparent`, so that all gateways decide alike. The limit on traces per
+   * second is split among the gateway's `threads`.
    */
   constructor(
     sampleRate: number,
@@ -180,7 +181,7 @@ export class Tracer {
 
 /**
  * Maps the trace id to [0, 1) by XORing its four 32-bit words, as OpenTelemetry's ratio sampler
- * does. So all gateways keep the same traces.
+ * does.
  */
 function traceIdRatio(traceparent: string): number {
   let folded = 0;

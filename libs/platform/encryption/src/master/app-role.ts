@@ -6,7 +6,8 @@
  *
  * The nodes cannot coordinate their logins, because they first need Vault to decrypt their
  * encryption keys. So each node records expired and refused secret ids in a local file, the
- * `SecretIdNote`.
+ * `SecretIdNote`. A refusal comes from a login. The expiry comes from a separate lookup, which
+ * needs the token of a successful login.
  *
  * Invariants, for all processes that share a `SecretIdNote`
  *   1. A secret id that Vault has shown to be expired or gone is never sent.
@@ -55,7 +56,10 @@ export class AppRole {
   readonly #send: Send;
   readonly #mount: string;
   readonly #note: SecretIdNote;
-  /** Set when Vault seems to have locked the role. Logins fail with `error` until `untilMs`. */
+  /**
+   * Set when Vault seems to have locked the role. Logins with `secretId` fail with `error` until
+   * `untilMs`.
+   */
   #lockout:
     { readonly secretId: string; readonly untilMs: number; readonly error: Error } | undefined;
   /**

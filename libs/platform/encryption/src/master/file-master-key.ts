@@ -12,7 +12,10 @@ const NAME_BYTES = 8;
 const NO_SALT = new Uint8Array(0);
 
 export class FileMasterKey implements MasterKey {
-  /** The key's name, with which it labels the data keys that it wraps. */
+  /**
+   * The key's name, with which it labels the data keys that it wraps. The keyring matches labels by
+   * prefix. For a file key, the prefix is the whole label.
+   */
   readonly prefix: string;
   /** How often the keyring checks that this key still works. */
   readonly checkMs = 10_000;

@@ -14,7 +14,7 @@ import type { MasterKey, Wrapping } from './master-key.ts';
 import { fieldOf, type KeyService, requestJson } from './request-json.ts';
 
 export interface KmsSettings {
-  /** The region of a key that is not named by its ARN. */
+  /** The region of a key that is not named by its ARN. Also used to fetch credentials. */
   readonly region: string;
   readonly serviceIn: (region: string) => KeyService;
 }

@@ -1,7 +1,8 @@
 /**
  * Records whether the secret id (the password) of a Vault AppRole has expired or was refused. The
  * record is a file, which the threads and processes of one data directory share across restarts.
- * The file holds a hash of the id, never the id.
+ * The file holds a hash of the id, never the id. Its users can take turns through a lock next to
+ * the file (`withLock`).
  *
  * This record (the note) only serves to avoid needless logins. If the file cannot be written, the
  * note is kept in memory. An unreadable file counts as empty.

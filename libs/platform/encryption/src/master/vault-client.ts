@@ -31,6 +31,7 @@ export class VaultClient {
   readonly #settings: VaultSettings;
   /** Undefined if a token is configured instead of an AppRole. */
   readonly #appRole: AppRole | undefined;
+  /** The token of the last login or renewal attempt, to which the renewal fields refer. */
   #token: string | undefined;
   #renewAtMs = 0;
   #pendingLogin: Promise<string> | undefined;

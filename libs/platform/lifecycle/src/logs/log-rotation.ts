@@ -3,13 +3,16 @@
  *
  * Invariant: every line that a process logs is in one of its files, until the oldest one is deleted.
  *
- * In a local cluster, each process's standard output and error point directly at its log file. (A
- * pipe to the supervisor would block the process whenever the supervisor is slow or suspended.)
+ * A log whose writer has exited or can reopen it is simply renamed (`rotateByRename`).
+ *
+ * But in a local cluster, each process's standard output and error point directly at its log file.
+ * (A pipe to the supervisor would block the process whenever the supervisor is slow or suspended.)
  * Node.js cannot redirect either stream later. If the log were renamed, all output, including the
  * fatal errors of Node.js itself, would still go to the renamed file.
  *
- * So a running process copies its log and then truncates it. The last bytes are copied and the log
- * is truncated under a lock. Other threads take the same lock for each line that they write.
+ * So a running process copies its log and then truncates it (`rotateOwnLog`). The last bytes are
+ * copied and the log is truncated under a lock. Other threads take the same lock for each line that
+ * they write.
  */
 import {
   appendFileSync,

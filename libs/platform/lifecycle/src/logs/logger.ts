@@ -34,12 +34,16 @@ const FRAMEWORK_CONTEXTS: ReadonlySet<string> = new Set([
   'RoutesResolver',
 ]);
 
+/** The contexts in which Nest logs a start-up error that it also rethrows. */
 const STARTUP_ERROR_CONTEXTS: ReadonlySet<string> = new Set([
   'ExceptionHandler',
   'NestApplication',
 ]);
 
-/** Has the methods of Nest's `LoggerService`. */
+/**
+ * Has two kinds of callers. Our code calls `event`. Nest calls the methods of its `LoggerService`,
+ * from `log` to `fatal`.
+ */
 export class KvLogger implements EventLog {
   /**
    * Returns true for an event that another thread has already logged, which is then dropped. Set

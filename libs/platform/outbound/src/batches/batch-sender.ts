@@ -61,7 +61,10 @@ export class BatchSender {
     this.#limit = countMax;
   }
 
-  /** Sends one batch. Calls must not overlap. Never rejects. */
+  /**
+   * Sends one batch. Calls must not overlap. Never rejects. An abort through `stopped` is reported
+   * like a timeout.
+   */
   async sendBatch(makeBatch: MakeBatch, stopped?: AbortSignal): Promise<Outcome> {
     const attempt = new AbortController();
     const abort = (): void => attempt.abort();

@@ -2,8 +2,10 @@
  * Finds TCP ports that stay free while their server restarts.
  *
  * The ports are below the range of ephemeral ports. Otherwise the kernel could give the port of a
- * stopped server to an outgoing connection, or to a server that listens on port 0. Each port is
- * also reserved, so that no other process that uses this module picks it.
+ * stopped server to an outgoing connection, or to a server that listens on port 0.
+ *
+ * Each port is also reserved, so that no other process that uses this module picks it. A
+ * reservation binds the UDP port of the same number, which leaves the TCP port free.
  */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -32,9 +34,9 @@ export async function reserveFreePorts(
   const found: number[] = [];
   for (let tries = 0; found.length < count && tries < TRIES_MAX; tries++) {
     const port = random(low, high);
-    // Claim the port before probing it. The probe listens on the port for a moment, which would
+    // Reserve the port before probing it. The probe listens on the port for a moment, which would
     // break the start of a server for which another process has reserved the port.
-    if (isExcluded(port) || !(await claim(port))) continue;
+    if (isExcluded(port) || !(await reserve(port))) continue;
     if ((await probeListenError(LOOPBACK, port)) === undefined) found.push(port);
   }
   return found;
@@ -57,12 +59,8 @@ export async function probeListenError(host: string, port: number): Promise<stri
   return undefined;
 }
 
-/**
- * Reserves a port against other processes, and returns false if it is already reserved. The
- * reservation binds the UDP port of the same number, which leaves the TCP port free. It lasts until
- * this process exits.
- */
-async function claim(port: number): Promise<boolean> {
+/** Reserves a port until this process exits. Returns false if it is already reserved. */
+async function reserve(port: number): Promise<boolean> {
   const socket = createSocket('udp4').unref();
   try {
     await once(socket.bind({ address: LOOPBACK, port, exclusive: true }), 'listening');
