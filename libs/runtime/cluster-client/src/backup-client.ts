@@ -4,7 +4,8 @@
  * no service (it is "absent"), the failure is not retryable, and comes without a long wait.
  *
  * Invariant: a service that is still starting, or whose reply was lost, is never reported as
- * absent.
+ * absent. A service counts as starting while there is a reason to expect one
+ * (`#isServiceExpected`).
  */
 import {
   type AddressedBackupRequest,

@@ -28,8 +28,9 @@ export interface ClusterChoiceOptions {
    */
   readonly listenMs?: number | undefined;
   /**
-   * Called for each mark of another cluster with the same name. `detail` describes the conflict for
-   * the user, and calls a cluster a "store".
+   * Called on a mark of another cluster with the same name: always if there is local data, and
+   * otherwise only while both clusters send marks. `detail` describes the conflict for the user,
+   * and calls a cluster a "store".
    */
   readonly onOtherStore?: ((detail: string) => void) | undefined;
 }
@@ -50,8 +51,9 @@ interface SeenCluster {
 }
 
 /**
- * Time without marks after which a cluster counts as silent: several times the longest pause
- * between two marks of a leader.
+ * How long the followed cluster must be silent before the gateway switches to a rival: several
+ * times the longest pause between two marks of a leader. The longer `CLUSTER_FORGOTTEN_MS` applies
+ * before it switches to any other cluster, and before it disregards a silent rival.
  */
 export const CLUSTER_SILENT_MS = 5_000;
 

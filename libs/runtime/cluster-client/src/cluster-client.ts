@@ -1,6 +1,15 @@
 /**
  * A gateway's client for its cluster. Implements `KvClient` over the bus, with a `Writer` and a
  * `Reader` that share one `Routing`.
+ *
+ * The client also:
+ *   - serves watches, through a `WatchHub`
+ *   - sends the control requests for status, members, `kvstore init` and backups. A status request
+ *     doubles as the carrier for clocks, encryption requests and the gateways' reports.
+ *   - raises the cluster's feature level, and holds back each request until the level that it needs
+ *     is reached. A single node may put off the raise until a request needs it, and its queries
+ *     never wait for a level.
+ *   - tracks log time and the work limit, if the options ask for that
  */
 import {
   tryRequestControl,
@@ -160,8 +169,8 @@ export class ClusterClient implements KvClient, FeedSource {
   readonly #hosts = new Map<NodeId, string>();
   readonly #routing: Routing;
   /**
-   * Namespaces that have had schemas. Writes to them by the cluster's own services are marked as
-   * exempt from schema validation.
+   * Writes by the cluster's own services are exempt from schema validation, but must be marked as
+   * such in a namespace with schemas. A namespace is added here when it rejects an unmarked write.
    */
   readonly #namespacesWithSchemas = new Set<string>();
   readonly #writer: Writer;
@@ -223,7 +232,7 @@ export class ClusterClient implements KvClient, FeedSource {
     this.#featureLevels = new FeatureLevelTracker({
       buildLevel: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
-      ownClaim: () => this.#selfDescription,
+      ownClaim: () => this.#ownClaim,
       requestStatuses: (timeoutMs) => this.#nodeStatuses(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
       onLevelRaised: () => {
@@ -582,7 +591,7 @@ export class ClusterClient implements KvClient, FeedSource {
    * This gateway's description of itself for other processes: its sessions, and the highest feature
    * level that it supports.
    */
-  get #selfDescription(): GatewayClaim | undefined {
+  get #ownClaim(): GatewayClaim | undefined {
     const { session, formerSessions } = this.#writer;
     const { gateway: name } = this.#options;
     return session === undefined
@@ -639,7 +648,7 @@ export class ClusterClient implements KvClient, FeedSource {
     timeoutMs: number,
     extraFields: StatusRequest = {},
   ): Promise<readonly NodeStatus[]> {
-    const request = { gateway: this.#selfDescription, ...extraFields };
+    const request = { gateway: this.#ownClaim, ...extraFields };
     return Promise.all(
       this.#routing.members.map((node) => this.#nodeStatus(node, request, timeoutMs)),
     );

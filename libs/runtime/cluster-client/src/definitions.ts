@@ -2,8 +2,8 @@
  * Reads and changes stored definitions (such as quotas, indexes and schemas), for a gateway or the
  * backup service. Reads are linearizable by default. Failures are returned, not thrown.
  *
- * Changes need feature level 9, to which a store of a single node is raised on demand. While a
- * cluster is below that level, every call fails with UNAVAILABLE.
+ * Definitions need feature level 9. A change raises a store of a single node to that level on
+ * demand. While a cluster of several nodes is below it, every call fails with UNAVAILABLE.
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {

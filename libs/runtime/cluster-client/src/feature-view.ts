@@ -30,8 +30,9 @@ export interface FeatureView {
 const LEVEL_MIN = 1;
 
 /**
- * If a participant's name ends with one of these three texts, `needsUpgrade` does not count it as
- * running an older version.
+ * A participant can block a level without running an older version: it may not have reported yet,
+ * or be a leftover session. Callers pass on only the names, so these three texts mark such
+ * participants in their names, where `needsUpgrade` finds them.
  */
 const NO_ANSWER_SUFFIX = ' (no answer)';
 const RESTARTED_GATEWAY_LABEL = 'former sessions of restarted gateways (they end within a minute)';

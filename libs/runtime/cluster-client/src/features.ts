@@ -3,14 +3,17 @@
  * an old one cannot read. So the replicated state has a feature level (the "state level"), and each
  * build has a highest level that it supports (its "build level").
  *
- * This file tracks the state level for a gateway. While that is below the build level, the tracker
- * polls all members. Once every process supports a higher level, it writes the command to raise it.
+ * This file tracks the state level (`level`) for a gateway, and raises it towards the build level:
+ *   - In a cluster, the tracker polls all members. Once every process supports a higher level, it
+ *     writes the command to raise it.
+ *   - A lone process has no members to ask, so its "poll" only writes that command. If the raise
+ *     would rule out a downgrade to the first release, it waits until a request needs the level.
  *
  * Invariants
  *   1. `level` is never above the state's, and never falls.
  *   2. A request that needs more than `level` is not sent to processes that may not support it:
  *      callers first await `waitForLevel`.
- *   3. Once the level is this build's own, no requests are sent and no timer runs.
+ *   3. Once the level is this build's own, the tracker no longer polls, and no timer runs.
  */
 import { type Failure, failure, type GatewayClaim } from '@kvstore/contract';
 import { FIRST_RELEASE_LEVEL } from '@kvstore/state-machine';

@@ -152,8 +152,8 @@ export interface KvClient {
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult>;
   get(request: GetRequest, timeoutMs: number): Promise<GetResult>;
   /**
-   * Reads one page of a range, a history or the namespace counts. The result says where the next
-   * page begins.
+   * Runs one query, such as for a page of a range, a history or the namespace counts, or for a
+   * chunk. A paged result says where the next page begins.
    */
   query<Asked extends Query>(
     query: Asked,
@@ -180,7 +180,7 @@ export interface KvClient {
    * disks are empty.
    */
   init(timeoutMs: number): Promise<InitResult>;
-  /** Applies the requested membership change, and returns the resulting members. */
+  /** Applies the requested membership change, if any, and returns the resulting members. */
   members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure>;
   /**
    * Sends a request to the backup service, which replies immediately and does long-running work in

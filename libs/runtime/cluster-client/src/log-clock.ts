@@ -1,10 +1,13 @@
 /**
  * A clock whose `wallMs` is log time (the cluster's clock), for a process that applies no entries
  * (ADR 42). It asks the leader periodically, and runs on the monotonic clock in between. Each
- * request tells the leader this machine's clock, so that the leader can report clock skew.
+ * request tells the leader this machine's clock, so that the leader can report clock skew. A leader
+ * on 0.3.0 or earlier reports no time, so log time is then estimated from the last entry's
+ * timestamp and this machine's clock.
  *
  * Invariants
- *   1. Once the leader has answered, a jump of this machine's clock does not move `wallMs`.
+ *   1. Once the leader has reported its time, a jump of this machine's clock does not move
+ *      `wallMs`.
  *   2. `wallMs` goes back only for a correction of more than a minute, as when the cluster was
  *      replaced.
  */

@@ -54,7 +54,7 @@ export class MemberClient {
     const { clock, routing } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     // True once a leader has answered `unsettled`: the change may have begun, but its result is not
-    // known yet.
+    // known yet. This flag matters only if the deadline passes without a final answer.
     let hadUnsettledAnswer = false;
     // True once an attempt has got no answer. That attempt may still be carried out, even if a
     // later one is refused.

@@ -12,9 +12,9 @@
  * Reads of all kinds are gathered for a few turns of the event loop, so that they travel together.
  * A single client would gain nothing from that, so its rounds start at once (`LONE_READS_MIN`).
  *
- * The `ReadSink` keeps only a few range queries in flight, and queues the rest. If all reads of a
- * new round would just join that queue, the round is put off until the queue is sent. By then the
- * round covers more reads.
+ * The `ReadSink`, which sends reads to the storage, keeps only a few range queries in flight, and
+ * queues the rest. If all reads of a new round would just join that queue, the round is put off
+ * until the queue is sent. By then the round covers more reads.
  *
  * Invariants
  *   1. A round answers only reads that arrived before it started. A `lease` read also gets its
@@ -23,8 +23,8 @@
  *   2. If a round is overdue or refused, or a new term begins, the round is abandoned, and its
  *      reads join a fresh one. A late answer to the abandoned round is still used if it comes
  *      first, so reads are served even if every answer of a busy leader is overdue.
- *   3. A read keeps its index when it is retried. A newer index for each retry would stay ahead of
- *      storages that lag steadily.
+ *   3. If no storage answers a read, it is sent again with the same index, without a new round. A
+ *      newer index for each retry would stay ahead of storages that lag steadily.
  */
 import {
   type Bus,
@@ -105,7 +105,10 @@ export class ReadRounds {
   #directReads: WaitingRead[] = [];
   /** `lease` reads. They skip the round if the leader's lease is valid when they are sent. */
   #leaseReads: WaitingRead[] = [];
-  /** Unanswered reads, grouped by the log index that a storage must have applied for them. */
+  /**
+   * Reads that no storage answered, grouped by the log index that a storage must have applied for
+   * them.
+   */
   #retriesByIndex = new Map<LogIndex, WaitingRead[]>();
   /** The round whose answer is awaited, if any. */
   #openRound: Round | undefined;
@@ -135,7 +138,7 @@ export class ReadRounds {
     this.#enqueue(read);
     const isLoneRead = wasIdle && this.#awaitingRound.length === 1;
     this.#loneReadStreak = isLoneRead ? this.#loneReadStreak + 1 : 0;
-    if (this.#loneReadStreak > LONE_READS_MIN) this.#startRound();
+    if (this.#loneReadStreak > LONE_READS_MIN) this.#tryStartRound();
     else this.#gathering.begin();
   }
 
@@ -148,7 +151,7 @@ export class ReadRounds {
 
   /** Starts a round that was put off. */
   resume(): void {
-    this.#startRound();
+    this.#tryStartRound();
   }
 
   /**
@@ -187,7 +190,7 @@ export class ReadRounds {
     this.#directReads = [];
     this.#sink.send(direct, ANY_INDEX);
     if (this.#leaseReads.length > 0) this.#sendLeased();
-    this.#startRound();
+    this.#tryStartRound();
   }
 
   #sendLeased(): void {
@@ -198,7 +201,7 @@ export class ReadRounds {
     else this.#sink.send(reads, index);
   }
 
-  #startRound(): void {
+  #tryStartRound(): void {
     if (this.#openRound !== undefined || this.#awaitingRound.length === 0 || this.#stopped) return;
     if (this.#sink.wouldQueue(this.#awaitingRound)) return;
     const { leader, home } = this.#options.routing;
@@ -235,10 +238,12 @@ export class ReadRounds {
     const reads = round.reads.filter(needsIndex);
     for (const read of reads) read.hasIndex = true;
     this.#sink.send(reads, index);
-    this.#startRound();
+    this.#tryStartRound();
   }
 
-  /** Requeues the reads for a fresh round, which starts at the next sweep or leader change. */
+  /**
+   * Requeues the reads for a fresh round, but does not start it. The next sweep, read or term does.
+   */
   #abandonRound(reads: readonly WaitingRead[]): void {
     this.#openRound = undefined;
     this.#awaitingRound.push(...reads);

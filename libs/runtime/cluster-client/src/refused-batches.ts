@@ -2,7 +2,8 @@
  * The batches for which the leader had no room, and when each is proposed again.
  *
  * Invariant: refused batches are retried one at a time and in order, because a later one may write
- * the same keys.
+ * the same keys. If such a later batch may be in the log already, the refused one is not retried at
+ * all, and the writer fails it.
  */
 import { backoffMs } from '@kvstore/std';
 import type { OutstandingBatch } from './outstanding-batch.ts';
@@ -55,7 +56,7 @@ export class RefusedBatches {
   }
 
   /**
-   * Called when a batch ends, to keep the writes of each key in order.
+   * Called when any batch ends, refused or not, to keep the writes of each key in order.
    *
    * For example, batches 1 and 2 write the same key. Batch 2 reaches the log, and the leader's
    * refusal of batch 1 arrives afterwards. A retry of batch 1 would overwrite the newer value. So

@@ -6,7 +6,7 @@
  *   - The legacy form carries no feature level, so every build can apply it. A cluster above level
  *     1 refuses it.
  *   - The newer form states the highest level that the gateway supports. The gateway sends it once
- *     it has learned that the cluster is above level 1.
+ *     it has learned that the cluster is above level 1, e.g. from a refusal of the legacy form.
  *
  * Each retry of a registration may begin another session. The gateway uses one, but reports
  * ("claims") all as its own. An unclaimed session might belong to a gateway of an older version, so
@@ -52,8 +52,8 @@ const PROPOSE_TIMEOUT_MS = 1_000;
 /** Without an outcome after this time the registration is retried. */
 const RETRY_MS = 250;
 /**
- * Retry interval after a refusal. It is long, because refusals continue until the gateway is
- * upgraded, and each attempt adds a log entry.
+ * Retry interval after a refusal that shows this gateway to be too old for the cluster. It is long,
+ * because such refusals continue until the gateway is upgraded, and each attempt adds a log entry.
  */
 const REFUSED_RETRY_MS = 5_000;
 /**
@@ -64,7 +64,7 @@ const REMEMBERED_MAX = 32;
 
 export class Registration {
   readonly #options: RegistrationOptions;
-  /** Batch number of the registration in progress. */
+  /** The random batch number of the registration in progress. All its retries use this number. */
   #currentBatchNo: number | undefined;
   /**
    * True if any attempt of the current registration used the legacy form, which may be refused
@@ -76,7 +76,7 @@ export class Registration {
   /** The ids of the sessions that recent registrations have begun. */
   #claimedSessions: readonly number[] = [];
   #sentAtMs = Number.NEGATIVE_INFINITY;
-  /** The reason why this gateway was refused a session, if it was. */
+  /** The reason for the refusal, if this gateway is too old for the cluster. */
   refusal: string | undefined;
 
   constructor(options: RegistrationOptions) {

@@ -4,11 +4,14 @@
  * periodic status messages).
  *
  * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen
- * (`home-choice.ts`) among those that send beacons, are healthy, not too far behind, and answer.
+ * (`home-choice.ts`) among those that send beacons, are healthy, not too far behind, and answer. If
+ * none qualifies, a lagging or failing storage stands in. A storage that reports itself unhealthy
+ * is used only as `fallbackStorage`.
  *
  * Invariants
- *   1. The term never goes back: marks of older leaders are ignored. So are those of another cluster with the same name
- *      (`cluster-choice.ts`).
+ *   1. Within one cluster, the term never goes back: marks of older leaders are ignored. So are
+ *      those of another cluster with the same name, unless `ClusterChoice` switches to that
+ *      cluster, which resets the term.
  *   2. A storage whose circuit breaker is open (after repeated failures) is asked only when there
  *      is no other.
  *   3. A storage is never asked if its node is not a member, or if its data belongs to another cluster than the followed one.
@@ -175,7 +178,7 @@ export class Routing {
     if (this.#leader === refusedBy) this.#leader = leader;
   }
 
-  /** The home storage. Undefined while no storage is sending beacons. */
+  /** The home storage. Undefined while `storagesByPreference` is empty. */
   get home(): NodeId | undefined {
     return this.storagesByPreference()[0];
   }

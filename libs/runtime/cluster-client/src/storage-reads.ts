@@ -1,10 +1,13 @@
 /**
  * Sends reads to storages: first to the gateway's preferred storage (its home), and to another if
- * the home does not answer or lags. Key reads are batched, and queries are sent individually.
+ * the home does not answer or lags. Key reads are batched, and queries are sent individually. A
+ * reply that shows newer access rules than the gateway has is held until the gateway has fetched
+ * them.
  *
  * Only a few range queries are in flight at a time. The rest wait in a queue here. Without that
  * limit, a busy gateway would send its home so many queries that some time out. The gateway would
- * take the timeouts for a failure of its home, and switch to a remote storage.
+ * take the timeouts for a failure of its home, and switch to a remote storage. A range query that
+ * may have to wait for its revision is exempt from the limit.
  *
  * A ReadIndex round is one `read-index` request to the leader, shared by several linearizable
  * reads. The "backlog" consists of the queued range queries whose round is complete. While there is
@@ -61,7 +64,7 @@ export interface StorageReadsOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** The component that passes reads to `StorageReads`, and runs their ReadIndex rounds. */
+/** `Reader`, which passes reads to `StorageReads`, and runs their ReadIndex rounds. */
 export interface ReadSource {
   /** Takes back reads that no storage has answered. */
   retryLater(reads: readonly WaitingRead[], minIndex: LogIndex): void;

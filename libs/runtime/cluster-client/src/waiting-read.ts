@@ -99,6 +99,7 @@ export function settleQuery(read: WaitingQuery, answer: QueryAnswer<Query>): voi
   read.resolve = ignore;
 }
 
+/** Leaves `resolve` in place, since a failure holds no value that is worth freeing early. */
 export function failRead(read: WaitingRead, why: Failure): void {
   if (read.settled) return;
   read.settled = true;

@@ -5,7 +5,8 @@
  *
  * Invariants
  *   1. The limit rises only if the storages of all members have answered.
- *   2. While the limit is right, no requests are sent and no timer runs.
+ *   2. A check is repeated until it confirms the limit. From then on, no requests are sent and no
+ *      timer runs until the next of the events above.
  */
 import {
   type WorkLimit,
@@ -21,7 +22,10 @@ const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
 
 /** The work limit and the memory that it is based on, as the storages report them. */
 export interface WorkLimitView {
-  /** The limit reported by the most up-to-date storage. Undefined if none is set yet. */
+  /**
+   * The limit reported by the most up-to-date storage. Undefined while that storage is below the
+   * feature level that introduced the limit.
+   */
   readonly limit: WorkLimit | undefined;
   readonly smallestMember: string;
   readonly memoryBytes: number;

@@ -1,7 +1,10 @@
 /**
  * Fetches the timings of each hop for traced writes: asks the leader and the storage how long they
- * spent on each entry. One request to each covers all writes that were answered within `GATHER_MS`.
- * Writes never wait for these requests (ADR 24).
+ * spent on each entry. Writes never wait for these requests (ADR 24).
+ *
+ * Answered writes are collected for a period of `GATHER_MS`, up to a limit. They then wait one more
+ * period, because the leader's reply with their log index often arrives after the outcome. Then one
+ * request to each process covers them all.
  */
 import {
   type ConsensusStatus,
@@ -28,8 +31,8 @@ export interface WriteTimingsOptions {
 
 interface TracedWrite {
   /**
-   * The write's leader, log index and home storage, filled in as the write proceeds. The route may
-   * still be incomplete, because the leader's answer often arrives after the outcome.
+   * The write's leader, log index and home storage, filled in as the write proceeds. The leader and
+   * the index may be added after the write is answered.
    */
   readonly route: WriteRoute;
   readonly queuedMs: number;
@@ -42,10 +45,6 @@ const REQUEST_TIMEOUT_MS = 1_000;
 
 export class WriteTimings {
   readonly #options: WriteTimingsOptions;
-  /**
-   * The writes answered in the current `GATHER_MS` period. They then wait one more period in
-   * `#previousPeriodWrites`, so that the leader's reply with their log index has time to arrive.
-   */
   #currentPeriodWrites: TracedWrite[] = [];
   #previousPeriodWrites: TracedWrite[] = [];
   #timer: Timer | undefined;

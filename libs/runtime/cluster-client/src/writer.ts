@@ -7,6 +7,9 @@
  * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
  * because the state machine recognises a batch by its session and number.
  *
+ * The writer also maintains that session. It registers one, renews it with keep-alives, and
+ * registers another if the session is lost. Writes wait in the queue while there is none.
+ *
  * The window is the set of outstanding batches: those that were sent and have not ended. A periodic
  * sweep (`#sweep`) enforces deadlines, and acts on each batch at its `nextActionMs`. Two fields of
  * a batch give its state:
@@ -23,11 +26,12 @@
  * Invariants
  *   1. Every request is answered exactly once, at the latest at its deadline.
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
- *   3. A batch is never sent under another session, and never again after `Session.end`.
- *   4. Queue and window are bounded. Above their limits the answer is OVERLOADED at once. A batch
- *      for which the leader has no room waits in the window, and is proposed again until its
- *      deadline. The batch fails instead once a later batch that writes one of the same keys may be
- *      in the log.
+ *   3. A batch is never sent under another session, and never again once it has ended.
+ *   4. Queue and window are bounded. While the window is full, writes wait in the queue. If the
+ *      queue is full, or both together hold too many bytes, the answer is OVERLOADED at once.
+ *   5. A batch for which the leader has no room waits in the window, and is proposed again until
+ *      its deadline. The batch fails instead once a later batch that writes one of the same keys
+ *      may be in the log.
  */
 import {
   type BatchOutcomeBytes,
@@ -144,13 +148,17 @@ export class Writer {
    */
   readonly #deferrals = new Deferrals();
   readonly #outstanding = new Map<number, OutstandingBatch>();
-  /** The batches for which the leader had no room. No new batch is sent until all of them have ended. */
+  /**
+   * The batches for which the leader had no room. No queued write is sent until all of them have
+   * ended.
+   */
   readonly #refusedBatches = new RefusedBatches(this.#outstanding);
   #session: Session | undefined;
   readonly #registration: Registration;
   /**
-   * The time of the last proposal, on the monotonic clock (`atMs`) and on the wall clock. Both are
-   * needed, because the monotonic clock stands still while a machine sleeps.
+   * When the session was last used, by a proposal or its registration, on the monotonic clock
+   * (`atMs`) and on the wall clock. Both are needed, because the monotonic clock stands still while
+   * a machine sleeps.
    */
   #lastSent = { atMs: 0, wallMs: 0 };
   /**
@@ -272,6 +280,7 @@ export class Writer {
    * or a leader, or while refused batches wait.
    */
   #sendQueued(): void {
+    // After a long pause of this process, replace the session before a write relies on it.
     if (this.#sessionMayHaveExpired) this.#onSessionLost();
     if (this.#session === undefined) return;
     if (this.#options.routing.leader === undefined) {
@@ -378,9 +387,9 @@ export class Writer {
   }
 
   /**
-   * Updates the batch after one proposal. `possibleLogCopies` is decremented if this proposal certainly did
-   * not reach the log. A refusal applies only to the attempt that it answers: an earlier copy of
-   * the batch may still be in the log.
+   * Updates the batch after one proposal. `possibleLogCopies` is decremented if this proposal
+   * certainly did not reach the log. A refusal applies only to the attempt that it answers: an
+   * earlier copy of the batch may still be in the log.
    */
   #onProposeReply(
     batch: OutstandingBatch,
@@ -516,7 +525,10 @@ export class Writer {
     this.#sentBytes -= batch.bytesMax;
   }
 
-  /** The session has expired. The fate of batches that were outstanding under it will never be known. */
+  /**
+   * Drops a session that is, or may be, no longer valid, and registers another. The fate of batches
+   * that were outstanding under it will never be known.
+   */
   #onSessionLost(): void {
     this.#session = undefined;
     const lost = [...this.#outstanding.values()];

@@ -2,6 +2,9 @@
  * The command-line parser of every program. Options may appear anywhere before `--`. Negative
  * numbers are positional arguments: `kvstore incr stock -5`.
  *
+ * `readArguments` parses the line and checks the options. `checkPositionals` separately checks the
+ * other arguments against a usage text.
+ *
  * Input that a command would ignore is refused before the command runs: an unknown option, an empty
  * value (an unset shell variable), an option with two different values, and options that exclude
  * each other. An `Option` can allow an empty value with `mayBeEmpty`, and several values with
@@ -44,7 +47,7 @@ export class UsageError extends Error {
 export class Arguments {
   /** The positional arguments. */
   readonly words: readonly string[];
-  /** The command line after `--`. */
+  /** The command line after `--`, if the command starts a program. Otherwise empty. */
   readonly program: readonly string[];
   readonly #valuesByOption: ReadonlyMap<string, readonly string[]>;
 

@@ -1,11 +1,16 @@
 /**
  * Reads the configuration. The sources, from highest to lowest precedence, are flags, `KVSTORE_`
  * variables, `kvstore.yaml` and defaults. For tracing, `OTEL_` variables come just before the
- * defaults.
+ * defaults. If `host` or `node_id` is not set, its default may come from the container image or
+ * from `peers`.
  *
- * Nothing is ignored silently. An unknown flag, variable or key is an error that suggests the
- * nearest name. An invalid value is an error too. All inputs come in through `ConfigSources`, so
- * that tests can control them; nothing is read when this module is imported.
+ * For a secret, a flag or YAML key names a file. In the environment, `KVSTORE_X` holds the secret
+ * itself, and `KVSTORE_X_FILE` names a file.
+ *
+ * An unknown flag, variable or key is an error that suggests the nearest name. An invalid value is
+ * an error too. Only the variables that Kubernetes sets for each Service ("service links") are
+ * tolerated as unknown names. All inputs come in through `ConfigSources`, so that tests can control
+ * them; nothing is read when this module is imported.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -176,8 +181,7 @@ function parseSetting(
   if (!(value instanceof Invalid)) {
     return option.type === pathType ? expandPath(String(value), setting.origin, sources) : value;
   }
-  // Kubernetes sets variables for each Service ("service links"), and their names can collide with
-  // those of options.
+  // The name of a service link can collide with that of an option.
   const linkFault = serviceLinkFault(setting.origin, String(setting.value));
   if (linkFault !== undefined) throw startError(linkFault);
   const given = JSON.stringify(setting.value);

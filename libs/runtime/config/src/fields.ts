@@ -1,7 +1,7 @@
 /**
  * Reads the fields of one list item in the configuration, such as a destination of the audit log or
  * of sinks. The item is a mapping of field names to values. `${NAME}` in a value expands to the
- * environment variable NAME.
+ * environment variable NAME, except in a `choice`.
  *
  * Every method throws `StartError`, whose message quotes no values except paths, because values may
  * be secrets.

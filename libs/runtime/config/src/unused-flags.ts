@@ -1,6 +1,10 @@
 /**
  * Detects flags that would have no effect. Only flags are checked: a file or a variable is often
  * shared by processes that use different parts of it.
+ *
+ * The `refuse…` functions stop the start, and the `…Warning` functions return text to log. Each
+ * kind has one check for flags that depend on another option, and one for flags that a standalone
+ * node ignores.
  */
 import { StartError } from '@kvstore/lifecycle';
 import type { FeatureOptions, OptionRow } from '@kvstore/options';
@@ -127,6 +131,7 @@ export function refuseUnusedFlags<Values>(
     if (givenField !== undefined && !isMet(config))
       throw unusedFlagError(CORE_OPTIONS[givenField], needs);
   }
+  // Features declare their own dependencies, each for a whole section of options.
   for (const [field, option] of Object.entries(configTable(features))) {
     if (!fieldsSetByFlag.has(field)) continue;
     const unmet = features.dependencies.find(

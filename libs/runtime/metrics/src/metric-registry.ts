@@ -1,6 +1,6 @@
 /**
- * The metrics of one process: counters and histograms as plain numbers, and values that are read
- * only at a scrape.
+ * The metrics of one thread: counters and histograms as plain numbers, and "observed" values that
+ * are read only at a scrape. A family is all the series of one name.
  *
  * Why not the instruments of the OpenTelemetry SDK: each `record(value, attributes)` builds an
  * attribute set and looks it up by hash, once per request. Here a caller resolves name and labels
@@ -9,7 +9,8 @@
  *
  * Invariants
  *   1. one name has one kind and one help text
- *   2. one name and label set is one series; asking again returns the same object
+ *   2. one name and label set is one series; asking again for a counter or histogram returns the
+ *      same object
  */
 import { assert } from '@kvstore/std';
 

@@ -110,7 +110,8 @@ export async function answerMetrics(response: ServerResponse, source: MetricSour
 }
 
 // Numeric values of OpenTelemetry's enums `DataPointType`, `AggregationTemporality` and
-// `ValueType`. They are copied because `sdk-metrics` is only an indirect dependency.
+// `ValueType`. They are copied because `sdk-metrics` is only an indirect dependency. The serializer
+// does not support summaries, so they are passed as gauges.
 const POINT_TYPE = { histogram: 0, gauge: 2, summary: 2, counter: 3 } as const;
 const CUMULATIVE = 1;
 const DOUBLE = 1;
@@ -127,8 +128,7 @@ async function serialize(families: readonly MetricFamily[]): Promise<string> {
   // Why the cast: `Resource` is an interface with methods that the serializer never calls.
   const collection = { resource, scopeMetrics: [{ scope: { name: 'kvstore' }, metrics }] };
   let text = serializer.serialize(collection as unknown as ResourceMetrics);
-  // The serializer does not support summaries. Their series look like gauges, so only the type line
-  // is patched.
+  // A summary's series look like those of a gauge, so only its type line needs a patch.
   for (const { name } of families.filter(({ kind }) => kind === 'summary')) {
     text = text.replace(`# TYPE ${name} gauge\n`, `# TYPE ${name} summary\n`);
   }

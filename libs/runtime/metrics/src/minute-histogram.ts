@@ -5,7 +5,10 @@
  */
 
 export const MINUTE_SECONDS = 60;
-/** One extra slot holds the current, incomplete second. */
+/**
+ * One slot more than `lastMinute` reads, so that `addTo` can also cover 60 complete seconds before
+ * the current one.
+ */
 const SLOTS = MINUTE_SECONDS + 1;
 const SHORTEST_MS = 0.016;
 const BUCKETS_PER_DOUBLING = 4;

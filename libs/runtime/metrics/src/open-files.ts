@@ -1,8 +1,8 @@
 /**
  * Exports file descriptor metrics, and logs an error when connections use up the last descriptors.
  *
- * There is no error to catch: when no descriptor is left, libuv accepts a connection and closes it
- * at once, and Node is never notified. But the system gives each new descriptor the lowest free
+ * There is no exception to catch: when no descriptor is left, libuv accepts a connection and closes
+ * it at once, and Node is never notified. But the system gives each new descriptor the lowest free
  * number. So a connection whose number is near the limit shows that all lower numbers are in use,
  * without counting them.
  */

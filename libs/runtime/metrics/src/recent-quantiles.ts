@@ -6,8 +6,11 @@
  * quantile is computed for the current and for the previous interval, and the larger result is
  * reported.
  *
- * So every value stays visible for at least a minute. A reader that polls once a minute misses
- * nothing, however often other readers poll.
+ * So every value is taken into account for at least a minute. A reader that polls once a minute
+ * misses nothing, however often other readers poll.
+ *
+ * Except in the first interval, the quantiles of fewer than `COUNT_MIN` values count as 0. Such an
+ * interval contributes only its maximum.
  */
 import type { Observation } from './metric-registry.ts';
 

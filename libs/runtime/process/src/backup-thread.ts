@@ -4,6 +4,9 @@
  *
  * Why a thread: backups and restores pass all data through large buffers, which on the serving
  * thread would cause a full GC several times a second.
+ *
+ * The service starts in two steps. It opens its destination at once (`untilOpened`), and starts
+ * working only after `begin`.
  */
 import { join } from 'node:path';
 import { openPort, type PortEnd, PortServer } from '@kvstore/bus';

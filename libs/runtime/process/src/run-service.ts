@@ -1,6 +1,7 @@
 /**
  * The startup code shared by every `main`: loads the configuration, handles --help and --version,
- * and installs signal handlers.
+ * plans memory and threads, sets up logging, signal handlers and encryption keys, starts the
+ * services, and then tunes V8.
  */
 import { availableParallelism } from 'node:os';
 import {

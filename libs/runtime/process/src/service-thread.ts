@@ -2,9 +2,9 @@
  * A service in its own thread: `ServiceThread` is the main thread's side, `threadStart` the
  * worker's.
  *
- * Invariant: neither thread outlives the other. When the service's thread exits, the process exits
- * with the same code. Code 0 becomes 1, because the exit was not requested. The thread is never
- * restarted alone.
+ * Invariant: neither thread outlives the other. When the service's thread exits without a call of
+ * `stop`, the process exits with the same code. Code 0 becomes 1, because the exit was not
+ * requested. The thread is never restarted alone.
  *
  * Exception: if `mayEnd` is set, the process continues without the thread.
  */

@@ -5,7 +5,9 @@
  *
  * Invariants
  *   1. After a deferral nothing is sent until all outstanding batches have finished. The state
- *      machine defers those batches too, so the writes are requeued in their original order.
+ *      machine defers those batches too, so the writes are requeued in their original order. Then
+ *      one flow (group of related writes, see `flows.ts`) moves to the end of the queue: the flow
+ *      that probably used up the work limit.
  *   2. Sending resumes with a window of one batch, which doubles after each fully applied batch. So
  *      deferred writes add little to the log.
  */
@@ -23,7 +25,7 @@ export class Deferrals {
   readonly #batchOf = new Map<PendingWrite, number>();
   #window: number = Limits.sessionBatchesMax;
   /**
-   * The flow (group of related writes, see `flows.ts`) of the last applied write. That write
+   * The flow of the last applied write. That write
    * probably exhausted its entry's work limit, so `resume` moves its flow to the end of the queue.
    */
   #lastFlow: Flow | undefined;

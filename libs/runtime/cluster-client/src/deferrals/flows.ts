@@ -8,6 +8,8 @@
  * otherwise all writes with the same kind, principal and namespace.
  *
  * Invariant: the writes of one principal to one key keep their order, as pipelined requests expect.
+ * That takes a test of whether writes may touch the same key. `mayShareKey` offers the same test
+ * for whole batches.
  */
 import { type EncodableCommand, flattenBranch, type WriteRequest } from '@kvstore/state-machine';
 import { compareBytes, xxh32 } from '@kvstore/std';
@@ -20,7 +22,7 @@ export interface Flow extends Pick<WriteRequest, 'kind' | 'principal' | 'namespa
 
 /**
  * A single key if `end` is undefined, otherwise the range from `key` to `end`. An empty `end` means
- * unbounded.
+ * unbounded. This file treats `end` as inclusive, which at worst finds an overlap too many.
  */
 interface Span {
   readonly key: Uint8Array;
@@ -110,8 +112,8 @@ function spansOf(command: WriteRequest): readonly Span[] {
 }
 
 /**
- * An approximate set of keys and ranges, with constant-time overlap tests. A false positive only
- * delays a write.
+ * An approximate set of keys and ranges, with constant-time overlap tests. A test may report an
+ * overlap where there is none, but never misses one.
  */
 class SpanSet {
   readonly #singleKeyHashes = new Set<number>();

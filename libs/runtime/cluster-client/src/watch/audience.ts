@@ -2,6 +2,9 @@
  * Finds the watchers of a key among thousands. Each watcher is registered as a `Listener`. Watchers
  * of the same range form a group, so that a revision's changes to the range are collected and
  * rendered once for all of them. Keys are compared as Latin-1 strings, which make fast `Map` keys.
+ *
+ * If a revision is too costly to match, the watchers of prefixes and ranges are "dismissed": they
+ * leave the audience, and read that revision by themselves.
  */
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';

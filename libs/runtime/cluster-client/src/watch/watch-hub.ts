@@ -1,11 +1,15 @@
 /**
- * Fans changes out to all watchers of one gateway. A single long poll fetches the next changes from
- * the gateway's preferred storage, however many watchers there are. Each change goes to the
- * watchers whose range contains it.
+ * Fans changes out to all watchers of one gateway thread. A single long poll fetches the next
+ * changes from the gateway's preferred storage, however many watchers there are. Each change goes
+ * to the watchers whose range contains it.
  *
- * A watcher that is behind reads by itself until it has caught up (`watcher.ts`). It then joins the
- * hub as a listener. A listener that the hub dismisses goes back to reading by itself. In this
- * file, a sink is a `WatchSink`, the receiver of one watch's changes.
+ * A watcher that is behind makes its own reads until it has caught up (`watcher.ts`). Those reads
+ * go through the hub's `read`, which limits how many run at once. The watcher then joins the hub as
+ * a listener. A listener that the hub dismisses goes back to reading by itself. In this file, a
+ * sink is a `WatchSink`, the receiver of one watch's changes.
+ *
+ * The hub polls, and has a position, only while it has listeners. The first listener to join sets
+ * the position. A periodic sweep ends the watchers whose clients have stopped reading.
  *
  * Invariants
  *   1. While any watcher is listening, the hub's position (`delivered`) never decreases, and every
@@ -56,7 +60,8 @@ const LONG_POLL_MS = 500;
 const RETRY_PAUSE_MS = 100;
 /**
  * The hub pauses between polls, so that changes accumulate and share socket writes. The pause grows
- * with the number of watchers that were just notified: 5 ms for 50 watchers.
+ * with the number of watchers that were just notified: 5 ms for 50 watchers. If none was, it grows
+ * with the number of revisions read.
  */
 const GATHER_MS_PER_WATCHER = 0.1;
 const GATHER_MS_MAX = 10;
@@ -90,7 +95,7 @@ export class WatchHub {
   #timeSliceStartMs = 0;
   #isPolling = false;
   /**
-   * True if the changes after `delivered` cannot be read and all watchers were dismissed. The next
+   * True if the changes after `delivered` cannot be read and all listeners were dismissed. The next
    * watcher to join sets the position.
    */
   #isPositionLost = false;

@@ -3,6 +3,10 @@
  * all watchers share. If it falls behind, it goes back to reading. It keeps no queue: its position
  * is a revision. Here the "sink" is the consumer of the watch, not the feature of that name.
  *
+ * History is read in pages, but only whole revisions are delivered. If a page ends within a
+ * revision, that revision is read again from its start. One that is larger than a page goes through
+ * `LargeRevisions`, where watchers share the read.
+ *
  * Invariant: after `sink.open(revision)`, the watcher delivers every later revision of its key
  * range, in order, exactly once and in full.
  */
@@ -19,6 +23,7 @@ import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 
 /** The part of the hub that a watcher uses. */
 export interface WatcherHub {
+  /** The revision up to which the hub has fed its listeners. */
   readonly delivered: Revision;
   readonly nowMs: number;
   readonly largeRevisions: LargeRevisions;
@@ -55,7 +60,10 @@ export class Watcher implements Watch, Listener {
    * sink calls `resume`.
    */
   #state: 'reading' | 'listening' | 'paused' | 'ended' = 'reading';
-  /** The sink has received all changes up to this revision. Undefined until the watch has opened. */
+  /**
+   * The sink has received all changes up to this revision. Undefined until the watch has opened.
+   * While listening, the getter `delivered` may be further ahead.
+   */
   #delivered: Revision | undefined;
   #pausedSinceMs = 0;
   /**

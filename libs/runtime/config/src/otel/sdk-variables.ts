@@ -1,7 +1,7 @@
 /**
- * Selects the `OTEL_*` variables that the export thread reads itself, and warns of all others. They
- * are validated here because the SDK drops some invalid values silently, and reports others without
- * naming the variable.
+ * Selects the `OTEL_*` variables that the export thread reads itself, and warns of the remaining
+ * ones, unless their values are harmless. The selected variables are validated here because the SDK
+ * drops some invalid values silently, and reports others without naming the variable.
  */
 import { integer, oneOf, type OptionType, optionType, text } from '@kvstore/options';
 import { manualPage } from '@kvstore/std';

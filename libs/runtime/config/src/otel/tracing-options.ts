@@ -62,10 +62,10 @@ export function readOtelSettings(
   const isDisabled =
     isSdkDisabled(variables, explicitOptions) || !selectsOtlp(variables, explicitOptions);
   const hasEndpoint = explicitOptions.has('tracingEndpoint') || variables.hasOtlp('ENDPOINT');
+  // The endpoint is returned even if tracing is disabled. Otherwise the caller would reject any
+  // tracing flags for lack of an endpoint. The caller clears the endpoint after that check.
   const receiver = hasEndpoint ? takeReceiver(variables, config, explicitOptions) : undefined;
   if (isDisabled) {
-    // Return the endpoint although tracing is off. Otherwise the caller would reject any tracing
-    // flags for lack of an endpoint. The caller clears the endpoint after that check.
     return { options: receiver ?? {}, isDisabled, sdkVariables: {}, warnings };
   }
   if (receiver?.tracingEndpoint === undefined) {

@@ -1,6 +1,9 @@
 /**
  * Builds a keyring from the `encryption.*` options. Incomplete options are refused: they must never
  * silently disable encryption.
+ *
+ * The keyring has one current master key, which wraps (encrypts) new data keys. Previous master
+ * keys only unwrap older data keys. Each master key is in a file, in Vault or in AWS KMS.
  */
 import { closeSync, existsSync, globSync, openSync, readSync, statSync } from 'node:fs';
 import { resolve, sep } from 'node:path';
@@ -106,9 +109,9 @@ function currentMasterFromFile(path: string, dataDir: string): MasterKey {
 
 /**
  * Loads a master key from a file. To detect that the file was lost or replaced, the file is read
- * again before the operation that `recheckBefore` names. For the current master key, that is `wrap`
- * (encrypting a data key). A previous master key never wraps, so it is rechecked before `unwrap`. A
- * pipe is not rechecked, because it can be read only once.
+ * again before the operation that `recheckBefore` names. For the current master key, that is
+ * `wrap`. A previous master key never wraps, so it is rechecked before `unwrap`. A pipe is not
+ * rechecked, because it can be read only once.
  */
 function openFileKey(
   option: string,

@@ -1,6 +1,11 @@
 /**
- * Reloads certificates when their files change, and registers them with `CertificatesInUse`. A
- * valid certificate is never replaced by an expired or not yet valid one.
+ * Reloads certificates when their files change, and registers them with `CertificatesInUse`.
+ *
+ * A new certificate may have one of two kinds of problem:
+ * - A refusal keeps the old certificate in use. A valid certificate is never replaced by one that
+ *   is expired or not yet valid. With `sharesAuthorities`, a certificate that a trusted CA has
+ *   signed is also never replaced by one that none has signed.
+ * - A mismatch (`mismatchOf`) only causes a warning, because the change may be intended.
  */
 import { StartError } from '@kvstore/lifecycle';
 import {
@@ -18,8 +23,8 @@ interface Options<Content> extends ReloadOptions<Content> {
   /** Whether peers verify this certificate against the same CAs that this process trusts. */
   readonly sharesAuthorities?: boolean;
   /**
-   * Returns why peers will refuse a new certificate, if they will. A mismatch only causes a
-   * warning, because the change may be intended.
+   * Returns why peers will not accept a new certificate that has passed the checks here, if any
+   * reason is known.
    */
   readonly mismatchOf?: (next: Content) => string | undefined;
 }

@@ -5,6 +5,7 @@
  *
  *   identity.json   {format, cluster, node, incarnation, disk, established,
  *                    cluster_id?, founders?, cluster_tag?, yielded_to?, checksum?}
+ *   cluster-secret  the key that authenticates frames, used if none is configured
  *
  * `disk` is a random id generated with the directory: it distinguishes this directory from a later
  * one under the same name. `cluster_id` and `founders` are set once the cluster is founded. A
@@ -24,8 +25,8 @@
  * as damaged. `format` becomes 3 before the first encrypted byte is written, so that a version
  * without encryption (commit `540eda48`) refuses the directory in the same way.
  *
- * The file is replaced atomically (temporary file, fsync, rename, fsync of the directory) before
- * anything of the new incarnation leaves the process.
+ * `identity.json` is replaced atomically (temporary file, fsync, rename, fsync of the directory)
+ * before anything of the new incarnation leaves the process.
  */
 import { randomBytes } from 'node:crypto';
 import { clusterTagOf, type FrameSecret, type MemberHello } from '@kvstore/contract';

@@ -3,6 +3,9 @@
  * accepting writes after they are deleted, moved or hidden by a mount, and those writes would be
  * lost at the next start.
  *
+ * `run` checks that `identity.json` is still the one that this process wrote, and checks each path
+ * that was added with `pin` or `requireWhileInUse`.
+ *
  * Invariant: a fault is reported only if it is certain. Any other error of the file system is
  * passed on.
  */

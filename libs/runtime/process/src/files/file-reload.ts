@@ -1,6 +1,9 @@
 /**
  * Polls files and reloads them when they change. Invalid files change nothing, and are logged once.
  *
+ * A poll compares twice. Only if the raw bytes have changed are the files parsed (`read`). Only if
+ * the parsed content differs too (`isSame`) is it applied, and sent to the other gateway threads.
+ *
  * Why not `fs.watch`: it misses files that are replaced by swapping a symlink, as Kubernetes does,
  * and files on network drives.
  */
@@ -16,7 +19,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crash } from '@kvstore/std';
 
 export interface ReloadOptions<Content> {
-  /** `read` is called only when the content of one of these files has changed. */
+  /** The files whose bytes are polled. */
   readonly paths: readonly string[];
   /** The content read at startup. */
   readonly first: Content;
@@ -44,7 +47,7 @@ const CONTENT_REQUEST = undefined;
 
 /**
  * Starts polling. Returns a function that reports why the files are currently unusable, or
- * undefined if they are fine.
+ * undefined if they are fine. On a thread that does not poll, it always reports undefined.
  */
 export function reloadOnChange<Content>(options: ReloadOptions<Content>): () => string | undefined {
   const { shutdown, lookMs = POLL_MS } = options;
@@ -64,7 +67,7 @@ class FileReloader<Content> {
   /** The channel between the gateway threads. A message is new content, or `CONTENT_REQUEST`. */
   readonly #threadChannel: ThreadChannel<Content | undefined> | undefined;
   #content: Content;
-  /** The raw file contents from which `#content` was parsed. */
+  /** The raw file contents from which `#content` was parsed. Empty until the first poll. */
   #rawContents = '';
   /** The last error logged, so that not every poll repeats it. Empty while the files are fine. */
   #fault = '';

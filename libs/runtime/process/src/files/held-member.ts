@@ -3,7 +3,8 @@
  *
  * Normally the node takes the name that `peers` lists for its `link_address`. But `peers` can be
  * outdated, as after `helm rollback`, and the data directory then holds a member with another name.
- * The node runs as that stored member, instead of starting empty next to its data.
+ * The node runs as that stored member, instead of starting empty next to its data. The exception is
+ * a data directory that is shared with other nodes.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,13 +1,14 @@
 /**
  * Tunes V8's garbage collector, to correct two defaults (ADR 28).
  *
- * V8 starts full collections too often. It begins marking as soon as the old generation has less
- * free room than the size of the young generation, which is large under load. A gateway with
- * 37 MiB of live objects then marks after every second scavenge (minor GC). `tuneHeaps` sets
- * percentage triggers instead.
+ * Under load, V8 starts full collections that have little to free. It begins marking as soon as the
+ * old generation has less free room than the size of the young generation, which is large under
+ * load. A gateway with 37 MiB of live objects then marks after every second scavenge (minor GC).
+ * `tuneHeaps` sets percentage triggers instead, and caps the young generation.
  *
  * V8 also keeps too much garbage: about 130 MiB off the heap (requests, frames and blocks), and on
- * the heap several times the size of the live objects. `limitGarbage` forces collections earlier.
+ * the heap several times the size of the live objects. `limitGarbage` forces a collection whenever
+ * the garbage exceeds a budget. So full collections follow the amount of garbage.
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import {
@@ -81,7 +82,7 @@ export function tuneHeaps(budget: GarbageBudget): void {
 }
 
 /**
- * Keeps the old garbage of this thread at about half of `garbageBytes`. After every scavenge, this
+ * Keeps the old garbage of this thread at about half of `garbageBytes`. After every GC, this
  * function checks how much has accumulated since the last full GC, and starts a full GC if needed.
  * An idle thread is not woken.
  *

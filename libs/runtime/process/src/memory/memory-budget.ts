@@ -2,9 +2,13 @@
  * Divides a process's memory limit among its buffers and caches. Pure: the limit and the operator's
  * settings in, sizes out.
  *
- * The baseline of a process without data is measured (`BASELINE_MIB`). The rest is divided by weight,
- * and each size is capped at its default, so a large machine gets the defaults. Sizes that the
- * operator has set are kept, and the others share the remainder.
+ * The baseline of a process without data is measured (`BASELINE_MIB`). The rest is divided by
+ * weight, and each size is capped at its default, so a large machine gets the defaults. Sizes that
+ * the operator has set are kept, and the others share the remainder.
+ *
+ * Under `tuning: auto`, a second step joins the memory of the memtables and the block cache into
+ * one pool, unless the operator has set the size of the cache. The total stays the same, but a
+ * memtable may then exceed its default size.
  */
 import { autoThreads } from '../gateway-threads/auto-threads.ts';
 
@@ -117,6 +121,7 @@ const KERNEL_SHARE = 0.05;
  * amount, times the number of gateway threads, exceeds `GARBAGE_SHARE` of the limit.
  */
 const V8_DEFAULT_GARBAGE_BYTES = 130 * MIB;
+/** The share of the limit for `garbageBytes`, within the bounds below. */
 const GARBAGE_SHARE = 0.1;
 /**
  * How far `pauseAboveBytes` lies below the usable memory. The margin leaves room for the garbage of
@@ -138,7 +143,10 @@ const FLUSH_COPIES = 2;
  */
 const MEMTABLE_BYTES_PREFERRED = 16 * MIB;
 const MEMTABLE_BYTES_MIN = 2 * MIB;
-/** The share of the limit for memtables of a configured size, about what `WEIGHTS` would give them. */
+/**
+ * If the operator sets only the size of a memtable, their number is chosen to fit this share of the
+ * limit. That is about what `WEIGHTS` would give them.
+ */
 const MEMTABLES_SHARE = 1 / 4;
 /**
  * The share of the pool that the block cache keeps even when all memtables are full and waiting for
@@ -199,6 +207,7 @@ function withMemtableCount(options: MemoryBudgetOptions): Partial<MemorySettings
     const allMemtableBytes = memoryNeededFor({ memtableBytes, numMemtables });
     return neededBytes <= limitBytes && allMemtableBytes <= limitBytes * MEMTABLES_SHARE;
   };
+  // Start with the number that unlimited memory would give.
   let numMemtables = memtablesWithin(Number.POSITIVE_INFINITY, configured).numMemtables;
   while (numMemtables > 1 && !fits(numMemtables)) numMemtables -= 1;
   return { ...configured, numMemtables };
@@ -255,6 +264,8 @@ function unpooledBudget(options: MemoryBudgetOptions): MemoryBudget {
   const configuredBytes = memoryNeededFor(configured);
   const spareBytes = usableBytes - baselineBytes;
   const entryBytes = options.parts.includes('storage') ? limitBytes * ENTRY_SHARE : 0;
+  // A consumer that takes no part in the division gets Infinity, and so ends up with its configured
+  // or default size.
   const bytesFor = divideByWeight(
     spareBytes - configuredBytes - entryBytes,
     consumersToSize(options),

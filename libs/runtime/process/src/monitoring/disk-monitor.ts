@@ -2,6 +2,11 @@
  * Reports a disk that is full, stalled or failing, and a data directory that is gone: a log line when
  * that begins and ends, metrics, and a note in `/readyz?verbose`. The process stays ready: it serves
  * what it has, and resumes when the fault ends.
+ *
+ * There are three independent sources:
+ *   - The process's own writes fail, as on a full disk. Their error is a "refusal" (`DiskReport`).
+ *   - The probe's test writes hang or fail, or the directory is gone: a "fault" (`ProbeReport`).
+ *   - The free space is measured, only for the metrics (`DiskSpace`).
  */
 import { statfs } from 'node:fs/promises';
 import { isDirectoryFault } from '@kvstore/contract';

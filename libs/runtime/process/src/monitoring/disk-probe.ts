@@ -3,6 +3,9 @@
  * two checks: the directory is in place (not removed or replaced), and a small write becomes
  * durable.
  *
+ * Other users of the disk can also wait for a missing directory to return (`untilInPlace`). They
+ * make the directory check themselves, outside the rounds.
+ *
  * Invariants
  *   1. One round runs at a time, so blocked threads do not pile up on a stalled disk.
  *   2. A stall is measured by counting calls of `tick`, not by a clock. A paused or busy process

@@ -1,10 +1,11 @@
 /**
  * Whether this process is alive and ready, as determined by named checks.
  *
- * A check is synchronous and cheap: it only reads state that its owner maintains. Live means that
- * the process need not be restarted; ready, that it can serve requests now. A note is a check that
- * is reported but does not affect readiness. An async note may query other processes, and runs only
- * when a request asks for it.
+ * An ordinary check is synchronous and cheap: it only reads state that its owner maintains. Live
+ * means that the process need not be restarted; ready, that it can serve requests now. A note is a
+ * check that is reported but does not affect readiness. An async note may query other processes,
+ * and runs only when a request asks for it. One async note, the catch-up check, does affect
+ * readiness if the request asks for that.
  */
 export interface Check {
   readonly name: string;

@@ -20,6 +20,7 @@ const PROBE_MS = 10_000;
 const CONFIRM_MS = 1_000;
 
 export class NatsMonitor {
+  /** Lets other code find the monitor of its process, given only that process's log. */
   static readonly #byLog = new WeakMap<EventLog, NatsMonitor>();
   readonly #log: EventLog;
   readonly #problems = new Map<Probe, string>();

@@ -2,7 +2,7 @@
  * Reports the frames from the bus that this process refuses. A metric counts them by reason. A
  * warning is logged half a second after the first refusal, and then every ten seconds while
  * refusals continue. Frames are never logged one by one, because any publisher could then fill the
- * disk.
+ * disk. Refusals for the reason `archiveMac` are counted but not logged.
  */
 import { type FrameCodec, FrameRefusal } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';

@@ -1,6 +1,7 @@
 /**
- * Reports secret files that are lost while the process runs. Secrets are loaded only at startup, so
- * the next restart would fail.
+ * Reports secret files that become unreadable or empty while the process runs, and a changed backup
+ * key. Secrets are loaded only at startup, so the damage would otherwise show only at the next
+ * restart.
  */
 import { statSync } from 'node:fs';
 import type { ConfigField } from '@kvstore/config';

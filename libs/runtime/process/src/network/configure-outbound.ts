@@ -1,4 +1,10 @@
-/** Applies the options of outgoing connections to this process, before it opens one or starts a thread. */
+/**
+ * Applies the options of outgoing connections to this process, before it opens one or starts a
+ * thread.
+ *
+ * Only `outbound_proxy` selects a proxy: variables such as `HTTPS_PROXY` are ignored, with a
+ * warning. `NO_PROXY` is used, as the default of `outbound_no_proxy`.
+ */
 import { readFileSync } from 'node:fs';
 import type { Config } from '@kvstore/config';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -14,7 +20,7 @@ export function configureOutbound<Values>(
   env = process.env,
 ): void {
   setDialDefaults();
-  const usesHttp = sendsHttp(config) || features.sendsHttp(config);
+  const usesHttp = coreSendsHttp(config) || features.sendsHttp(config);
   if (usesHttp) monitorExtraAuthorities(env['NODE_EXTRA_CA_CERTS'], log);
   const {
     outboundProxy: url,
@@ -69,7 +75,7 @@ function warnOfUnusedVariable(config: Config, log: EventLog, env: NodeJS.Process
   );
 }
 
-function sendsHttp(config: Config): boolean {
+function coreSendsHttp(config: Config): boolean {
   return [
     config.auditDestinations?.find(({ type }) => type === 'webhook'),
     config.jwtIssuer,

@@ -1,4 +1,8 @@
-/** Logs the events of direct links. Without a link, NATS carries a consensus process's messages. */
+/**
+ * Logs the events of direct links. The wording depends on what a missing link means:
+ *   - With NATS (`logLinkEvent`), Raft messages go through NATS instead.
+ *   - In a mesh (`logMeshEvent`), which has no NATS, the peer is cut off.
+ */
 import type { LinkCall, LinkEvent, LinkFault, LinkRefusal } from '@kvstore/bus';
 import type { Lanes } from '@kvstore/contract';
 import { type EventLog, rarely } from '@kvstore/lifecycle/logs';

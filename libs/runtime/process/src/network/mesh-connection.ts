@@ -1,6 +1,11 @@
 /**
  * Connects a node to a cluster without nats-servers: its consensus thread links directly to those
  * of the other nodes, and carries the messages of all its services.
+ *
+ * Refused links reveal three kinds of misconfiguration:
+ *   - The peer has a different cluster secret: `OtherStoreAlarm` is raised.
+ *   - The peer expected another node at this address: the name goes into `namesExpectedHere`.
+ *   - Another process uses this node's name: `NameConflictMonitor` stops this process.
  */
 import { join, resolve } from 'node:path';
 import {

@@ -4,7 +4,7 @@
  *
  * A connection is checked for liveness more often while it is active. The control lane sends
  * heartbeats even in an idle cluster (`hasBeats`), so its own traffic says nothing about activity.
- * The control lane therefore follows the activity of the data lane, as its `companion`.
+ * The data lane therefore passes its activity on to the control lane, which is its `companion`.
  */
 import { Subjects, type SenderRole, type Lanes } from '@kvstore/contract';
 import {

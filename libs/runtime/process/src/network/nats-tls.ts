@@ -1,6 +1,6 @@
 /**
- * TLS to the nats-servers, from the `nats_tls` options. Replaced files apply to new connections;
- * open ones stay.
+ * TLS to the nats-servers, from the `nats_tls` options. Direct links between processes use the same
+ * certificates. Replaced files apply to new connections; open ones stay.
  */
 import type { NatsTls, ReadTls, TlsFaultCode } from '@kvstore/bus';
 import type { Config } from '@kvstore/config';

@@ -6,6 +6,8 @@
  * Each time a process dials a peer, it first sends the peer a `hello` request over NATS. The reply
  * has the peer's link address, if there is one. So no list of members is needed, and processes
  * without links still work.
+ *
+ * A node that runs without NATS uses only `openLinkListener` and `LINKS_OPEN_HELP` from this file.
  */
 import { hostname } from 'node:os';
 import {
@@ -40,7 +42,8 @@ export interface LinksOptions {
   readonly secret: FrameSecret;
   /**
    * A value that frames carry instead of a MAC while they stay within this process (see
-   * `FrameIdentity`). `lanes` must give such frames a real MAC when they leave the process.
+   * `FrameIdentity`). The NATS connections in `lanes` must give such frames a real MAC when they
+   * leave the process.
    */
   readonly localTag: Uint8Array | undefined;
   /** The cluster's certificates. If undefined, links are encrypted with the cluster secret. */

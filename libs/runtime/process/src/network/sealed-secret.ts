@@ -1,7 +1,7 @@
 /**
- * Encrypts a secret for one receiver, over a connection that others may read. The receiver creates
- * an ephemeral key pair. The cipher is AES-256-GCM, with a key derived by X25519 and HKDF. Each key
- * is used only once, so the nonce can be zero.
+ * Encrypts a secret for one receiver, over a connection that others may read. Both sides create an
+ * ephemeral key pair, the sender a new one for each secret. The cipher is AES-256-GCM, with a key
+ * derived by X25519 and HKDF. That key is used only once, so the nonce can be zero.
  *
  *   sealed: public key of the sender (44 bytes, SPKI) · ciphertext · 16 bytes tag, in base64
  */
@@ -15,7 +15,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 
-const KEY_BYTES = 44;
+const SPKI_BYTES = 44;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
 const NONCE = Buffer.alloc(12);
@@ -34,9 +34,9 @@ export function secretReceiver(): SecretReceiver {
     publicKey: ownPublicKey.toString('base64'),
     open(sealed) {
       const bytes = Buffer.from(sealed, 'base64');
-      const senderSpki = bytes.subarray(0, KEY_BYTES);
+      const senderSpki = bytes.subarray(0, SPKI_BYTES);
       const key = publicKeyOf(senderSpki);
-      if (key === undefined || bytes.length < KEY_BYTES + TAG_BYTES) return undefined;
+      if (key === undefined || bytes.length < SPKI_BYTES + TAG_BYTES) return undefined;
       const decipher = createDecipheriv(
         CIPHER,
         deriveKey(privateKey, key, ownPublicKey, senderSpki),
@@ -44,7 +44,7 @@ export function secretReceiver(): SecretReceiver {
       );
       decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
       try {
-        const ciphertext = bytes.subarray(KEY_BYTES, -TAG_BYTES);
+        const ciphertext = bytes.subarray(SPKI_BYTES, -TAG_BYTES);
         return Buffer.concat([decipher.update(ciphertext), decipher.final()]);
       } catch {
         return undefined;

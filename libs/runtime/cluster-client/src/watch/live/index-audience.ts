@@ -2,7 +2,8 @@
  * Finds the live queries of one index that a change affects. A live query watches the keys that
  * have a given prefix, and a term (an indexed value) in a given range. If a key's indexed status
  * changes from "open" to "paid", a query for "paid" gets a put, and a query for "open" a removal.
- * So matching needs the key's terms both before and after the change.
+ * So matching needs the key's terms both before and after the change. The previous terms come from
+ * a cache (`RecentTerms`), or else from a storage (`previousTerms`).
  *
  * Queries are looked up by prefix and then by term, so those that a change does not match are never
  * visited. Listeners with the same query form a group, and share their events.
@@ -52,7 +53,10 @@ export class Matches {
 export class IndexAudience {
   readonly index: WatchedIndex;
   readonly listeners = new Set<Listener>();
-  /** Each key's terms before its change, read from a storage for the revisions being delivered. */
+  /**
+   * Each key's terms before its change, for the revisions being delivered. `LiveQueries` reads them
+   * from a storage, and fills this map.
+   */
   readonly previousTerms = new Map<Change, readonly string[]>();
   readonly #random: Random;
   /** The groups by the length of their prefix, then by the prefix, then by their term range. */

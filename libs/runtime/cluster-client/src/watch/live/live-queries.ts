@@ -12,7 +12,8 @@
  *
  * Each live query has a listener, and all listeners of one index form its "audience". To dismiss a
  * listener is to stop notifying it. The listener then reads the changes by itself, or learns that
- * the index is gone.
+ * the index is gone. This class notices the removal of an index through its reads: every answer of
+ * a storage also says whether the index still exists.
  *
  * Invariants
  *   1. Memory does not grow with the size of the queries' results.
@@ -131,7 +132,7 @@ export class LiveQueries {
       if (!wereEventsAdded) this.#dismissAudience(audience);
     });
     let notifiedCount = 0;
-    // Each group of listeners gets the same events, and shares one `WatchedRevision`.
+    // The listeners that get the same events share one `WatchedRevision`.
     for (const [listeners, events] of matches.events) {
       const watched = new WatchedRevision(revision, events);
       notifiedCount += listeners.size;
@@ -149,6 +150,7 @@ export class LiveQueries {
     if (this.#isCheckingIndexes) return;
     this.#isCheckingIndexes = true;
     for (const audience of this.#allAudiences()) {
+      // A read of no versions only checks the index. `terms` is undefined if it is gone.
       const answer = await this.#readTerms(audience, []);
       if (isFailure(answer)) break;
       if (answer.result.terms === undefined) this.#dismissAudience(audience);
