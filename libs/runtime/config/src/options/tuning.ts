@@ -72,7 +72,7 @@ export const tuningOptions = {
     'level_size_multiplier',
     integer('integer', 2, 100),
     '10',
-    'Size ratio between each LSM level and the level above it.',
+    'Size ratio between each LSM level and the level above it; values above 5 act as 5.',
   ),
   numCompactors: badgerRow(
     'num_compactors',
