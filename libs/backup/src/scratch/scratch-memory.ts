@@ -68,7 +68,8 @@ export function replayMemoryGuard(
     },
     // Called when an entry's work exceeds `threshold`.
     onHeavyWork() {
-      // If the cluster that wrote the entry managed with no higher a limit, so can this process.
+      // The threshold is only an estimate. The cluster that wrote the entry has applied it, so this
+      // process can too, if its limit is at least as high as that cluster's.
       const writerLimit = machine.workLimit?.bytes ?? Infinity;
       if (writerLimit <= ownLimit) return;
       throw new BackupError(

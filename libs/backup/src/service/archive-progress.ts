@@ -26,8 +26,9 @@ export class ArchiveProgress {
    */
   lastArchivedIndex: LogIndex | undefined;
   /**
-   * Unlike `lastArchivedIndex`, this does not move back when archiving restarts at a gap. `reset`
-   * leaves it too: the service clears it whenever it chooses a history.
+   * The index up to which a health check must find the log in the archive. Unlike
+   * `lastArchivedIndex`, this index does not move back when archiving restarts at a gap. Only
+   * `BackupService` sets it back to 0, each time it chooses the folder to archive into.
    */
   highestArchivedIndex = 0;
   readonly #options: ArchiveProgressOptions;

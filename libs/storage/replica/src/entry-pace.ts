@@ -24,12 +24,13 @@ import { SLICE_MS, TurnTime } from './turn-time.ts';
 const SLOW_ENTRY_MS = 5;
 const SLOW_COMMAND_MS = 0.1;
 /**
- * After a slow entry, a countdown starts at this value. The keys of every entry are read ahead
- * until it reaches 0. Slow reading ahead restarts it too. An entry normally lowers it by 1.
- *
- * Reading ahead wastes up to 25% of the time if the keys are already cached. So an entry that
- * needed no file read lowers the countdown by its number of commands. Ten such entries of 100
- * commands end it.
+ * Reading ahead wastes up to 25% of the time if the keys are already cached, so a countdown of
+ * points turns it off again. The keys of every entry are read ahead while points are left.
+ *   - A slow entry sets the countdown to this value. So does reading ahead, if it reads files and
+ *     uses up a time slice.
+ *   - An entry whose keys were all cached costs one point per command. Ten such entries of 100
+ *     commands end the countdown.
+ *   - Any other entry costs one point.
  */
 const COUNTDOWN_START = 1_000;
 

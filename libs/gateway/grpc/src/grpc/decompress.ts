@@ -44,7 +44,7 @@ export class Decompressor {
   readonly #heldBytesMax: number;
   /**
    * The decompressed bytes that calls still hold. Small and large messages are counted separately,
-   * so that small messages do not wait for large ones.
+   * so that a small message can skip the queue while the budget for small ones has room.
    */
   readonly #heldBytes = { small: 0, large: 0 };
   readonly #waiting = new Set<CompressedCall>();

@@ -76,8 +76,8 @@ type Traversal {
   "The number of graph edges that \`traverse\` examined."
   edges: BigInt!
   """
-  The number of graph edges that were skipped because their target field is missing or invalid. The
-  \`follow\` argument names that field.
+  The number of graph edges that were skipped because they name no valid target node. For example,
+  with \`follow: "/to"\`, an edge is skipped if its JSON value has no string \`to\`.
   """
   skippedEdges: BigInt!
   """

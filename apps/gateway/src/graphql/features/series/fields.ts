@@ -22,7 +22,9 @@ extend type Query {
     \`step\`. Default: AVG.
     """
     aggregate: SeriesAggregate
-    "Whether to return the time series newest first. Default: false."
+    """
+    If true, the newest samples come first. Default: false.
+    """
     reverse: Boolean
     """
     The maximum number of samples in a page, up to 10,000. Default: 1,000. If \`step\` is set, each
