@@ -144,13 +144,13 @@ longTest().each([
     '{ generation }: Region): number {\n    const nowMs = this.#clock.wallMs()',
   ],
   ['any lock counts as the bound one', 'lock.id === binding?.lock', 'binding !== undefined'],
-  ['a lock promises before it is confirmed', 'isConfirmed &&\n', '\n'],
+  ['a lock promises before it is confirmed', ' && state.isConfirmed === true', ''],
   [
     'a promoted standby does not wait',
     "region.role === 'primary' && hasPeerYielded(region, peer)",
     "region.role === 'primary'",
   ],
-  ['a lock is confirmed before the standby has it', 'if (isBindingAgreed === true)', ''],
+  ['a lock is confirmed before the standby has it', 'if (isBindingAgreed)', ''],
 ])(
   'the simulation catches it if %s',
   async (_title, find, replacement) => {
