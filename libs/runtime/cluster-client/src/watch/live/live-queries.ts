@@ -219,7 +219,7 @@ export class LiveQueries {
         readCount += 1;
       }
     }
-    return true;
+    return readCount === changes.length;
   }
 
   /**
