@@ -25,7 +25,7 @@ export interface RunningService {
 /**
  * The backup state of the other nodes. In `BackupDuties`, `isRunning` says whether one of them runs
  * the service, `node` names that node, and `standby` lists those that are ready to take it over.
- * `troubles` lists the blocked nodes.
+ * `troubles` lists the nodes that report a problem.
  */
 export interface PeerBackupState extends BackupDuties {
   /**

@@ -4,7 +4,7 @@
  * Meanwhile it refuses every request with the reason.
  *
  * An empty directory may mean a lost disk, and a store founded on it would be a second store beside
- * the real one. So the node waits if `join` or `wait_for_init` is set, or if it has had a "call": a
+ * the real one. So the node waits if `wait_for_init` is set, or if it has had a "call": a
  * connection attempt by a cluster that expects one of its members at this address.
  *
  * While it waits, the node polls ("surveys") the nodes listed in `join`, and asks any that has a

@@ -17,7 +17,7 @@ export interface Tenure {
    */
   requestedStartIndex: LogIndex;
   stream: OpenStream | undefined;
-  /** The streams of all epochs before this one have been deleted. 0: deletion is still due. */
+  /** The last epoch in which obsolete streams were deleted, or 0 if that is still due. */
   cleanedUpEpoch: number;
   /**
    * When the stream was first seen to be damaged. The stream is treated as lost only if the damage

@@ -65,7 +65,7 @@ function knewByFollowing(formerStandby: Status, source: Status): boolean {
 function knewByHandingOver(source: Status, formerStandby: Status): boolean {
   const recordedTurn = knownTurn(formerStandby, source);
   if (recordedTurn === undefined) return false;
-  // Only a forced promotion sets `lost_from`.
+  // On a primary, only a forced promotion sets `lost_from`.
   const wasPlannedSwitch = formerStandby.lost_from === undefined;
   // The turn of a source on an earlier release is recorded only when it is seen demoted. So for
   // such a source, `recordedTurn` itself proves the demotion.

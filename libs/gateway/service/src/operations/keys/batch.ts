@@ -131,7 +131,7 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
 
 /**
  * Reads the keys in groups of `READS_AT_ONCE`. The first group uses the requested consistency.
- * Later groups only wait for the newest revision that an earlier group has seen.
+ * Once a read has returned a revision, later groups only wait for the newest such revision.
  */
 export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const { keys } = request;
