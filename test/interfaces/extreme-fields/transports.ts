@@ -14,6 +14,7 @@ export interface Answer {
 const NO_ANSWER = { status: 'none', text: '' };
 /** The rest of an answer is dropped: a Txn of many ranges can exceed the longest string. */
 const TEXT_LENGTH_MAX = 4_000_000;
+const SMALL_MESSAGE_BYTES = 256;
 
 export function sendHttp(
   origin: string,
@@ -60,7 +61,11 @@ export function sendGrpc(
     };
     stream.on('response', onHeaders).on('trailers', onHeaders);
     stream.on('error', onEnd).on('close', onEnd);
-    // A large answer takes as long as the machine needs.
-    stream.on('data', () => timer.refresh()).end(Buffer.concat([prefix, message]));
+    // A large answer takes as long as the machine needs. Small messages do not extend the wait,
+    // because a watch's progress reports would then keep its stream open forever.
+    stream.on('data', (chunk: Buffer) => {
+      if (chunk.length > SMALL_MESSAGE_BYTES) timer.refresh();
+    });
+    stream.end(Buffer.concat([prefix, message]));
   });
 }
