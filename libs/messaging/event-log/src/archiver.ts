@@ -88,7 +88,7 @@ export interface ArchiverOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** What a step of the loop returns: the milliseconds until the next step, or `WAIT_FOR_ENTRIES`. */
+/** The result of a loop step: the milliseconds until the next step, or `WAIT_FOR_ENTRIES`. */
 type Pause = number | typeof WAIT_FOR_ENTRIES;
 const WAIT_FOR_ENTRIES = 'wait-for-entries';
 const NO_PAUSE = 0;

@@ -72,7 +72,7 @@ export interface ReadSource {
   onBacklogSent(): void;
 }
 
-/** What a storage must have reached before it answers, and how long it may wait for that. */
+/** The position that a storage must reach before it answers, and how long it may wait. */
 interface WaitCondition {
   readonly minIndex: LogIndex;
   readonly minRevision: Revision;

@@ -31,7 +31,7 @@ interface BlockSlice {
   readonly isUnfinishedNearDeadline: boolean;
 }
 
-/** What `keyRanges` returns for an open start or end. */
+/** The bound that `keyRanges` returns for an open start or end. */
 const UNBOUNDED = '';
 
 export class BlockScan {

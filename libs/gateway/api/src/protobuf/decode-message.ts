@@ -22,7 +22,7 @@ const ITEMS_MAX = 100_000;
  * the longest keys fits. Maps are not counted: they hold only tags, which have their own limits.
  */
 const TEXT_CHARS_MAX = 7 * 1024 * 1024;
-/** What `nextField` returns after the last field. */
+/** The result of `nextField` after the last field. */
 const END = 0;
 const NANOS_MAX = 999_999_999;
 const UINT32_MAX = 2 ** 32 - 1;

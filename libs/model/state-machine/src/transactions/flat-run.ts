@@ -30,7 +30,7 @@ import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './o
 export const RECORD_BYTES_MAX = 1024;
 /** The limit for all records in one outcome. */
 export const TOTAL_RECORD_BYTES_MAX = 16 * 1024;
-/** What `earlierWrites` gives for an operation whose key no earlier operation writes. */
+/** The index in `earlierWrites` for an operation whose key no earlier operation writes. */
 const NO_EARLIER_WRITE = -1;
 
 export function runFlatTransaction(

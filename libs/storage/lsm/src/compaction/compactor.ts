@@ -94,7 +94,7 @@ export interface CompactionStatistics {
   readonly writtenBytes: number;
 }
 
-/** What the concurrent parts of one merge share. */
+/** The state that the concurrent parts of one merge share. */
 interface RunningMerge {
   readonly compaction: Compaction;
   /** The inputs. Each run is a sorted list of segments that do not overlap. */

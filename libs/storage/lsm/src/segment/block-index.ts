@@ -24,7 +24,7 @@ export function encodeBlockIndex(blocks: readonly IndexedBlock[]): Uint8Array {
 }
 
 const SIZE_AND_COUNT_BYTES = 8;
-/** What a block takes in the index if both of its keys are empty. */
+/** The size of a block's index entry if both of its keys are empty. */
 const BYTES_PER_BLOCK_MIN = 12;
 
 const firstKeySlot = (block: number): number => 2 * block;

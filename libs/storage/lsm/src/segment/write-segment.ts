@@ -9,7 +9,7 @@ import type { SegmentProperties } from './segment-metadata.ts';
 import { SegmentWriter, type SegmentOptions } from './segment-writer.ts';
 import { ValueSeparator, type SegmentSinks } from './value-separator.ts';
 
-/** What `nextOf` returns after the last node of a memtable. */
+/** The result of `nextOf` after the last node of a memtable. */
 const NO_NODE = 0;
 
 /**
