@@ -22,6 +22,7 @@ import {
   chain,
   type Chain,
   DecodeError,
+  joinParts,
   logIndex,
   type LogIndex,
   term,
@@ -44,7 +45,13 @@ export interface LogEntry {
 const ENTRY_OVERHEAD_BYTES = 29;
 
 export function encodeEntry(writer: ByteWriter, entry: LogEntry): void {
-  writer.u64(entry.index).u64(entry.term).u8(entry.kind).u64(entry.chain).bytes32(entry.body);
+  encodeEntryHead(writer, entry).raw(entry.body);
+}
+
+/** Writes all of an entry but its body. */
+export function encodeEntryHead(writer: ByteWriter, entry: LogEntry): ByteWriter {
+  const { index, term: entryTerm, kind, chain: entryChain, body } = entry;
+  return writer.u64(index).u64(entryTerm).u8(kind).u64(entryChain).u32(body.length);
 }
 
 export function decodeEntry(reader: ByteReader): LogEntry {
@@ -67,19 +74,20 @@ export interface Live {
 
 export const LIVE: BodyFormat<Live> = {
   kind: FrameKind.live,
-  encode: encodeLive,
+  encode: liveParts,
   decode: decodeLive,
 };
 
 export function encodeLive(live: Live): Uint8Array {
+  return joinParts(liveParts(live));
+}
+
+function liveParts({ clusterTag, entry, routes }: Live): readonly Uint8Array[] {
+  const head = encodeEntryHead(ByteWriter.pooled(8 + ENTRY_OVERHEAD_BYTES).u64(clusterTag), entry);
   // The initial capacity allows 98 bytes for each route, which holds two names.
-  const writer = ByteWriter.pooled(
-    8 + ENTRY_OVERHEAD_BYTES + live.entry.body.length + 2 + live.routes.length * 98,
-  ).u64(live.clusterTag);
-  encodeEntry(writer, live.entry);
-  writer.u16(live.routes.length);
-  for (const route of live.routes) encodeRoute(writer, route);
-  return writer.finish();
+  const tail = ByteWriter.pooled(2 + routes.length * 98).u16(routes.length);
+  for (const route of routes) encodeRoute(tail, route);
+  return [head.finish(), entry.body, tail.finish()];
 }
 
 export function decodeLive(body: Uint8Array): Live {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { ByteReader, InvariantError, nodeId, term } from '@kvstore/std';
+import { ByteReader, InvariantError, joinParts, nodeId, term } from '@kvstore/std';
 import {
   FrameCodec,
   FrameKind,
@@ -30,6 +30,19 @@ describe('frames', () => {
       term: 9,
     });
     expect(Buffer.compare(frame!.body, body)).toBe(0);
+  });
+
+  test.each([
+    ['large', 10_000, newLocalTag(), true],
+    ['small', 10, newLocalTag(), false],
+    ['signed', 10_000, undefined, false],
+  ])('have the same bytes in parts, with a %s body', (_, bytes, localTag, isUncopied) => {
+    const frames = codec('consensus', { localTag });
+    const body = [Uint8Array.of(1, 2), new Uint8Array(bytes).fill(7)];
+    const parts = frames.sealInParts(FrameKind.raft, term(1), body);
+    const whole = frames.seal(FrameKind.raft, term(1), joinParts(body));
+    expect(Buffer.compare(joinParts(parts), whole)).toBe(0);
+    expect(Array.isArray(parts) && parts.includes(body[1])).toBe(isUncopied);
   });
 
   test('name their own sender, however many senders the receiver has seen', () => {

@@ -23,10 +23,13 @@
 import { randomBytes } from 'node:crypto';
 import {
   assert,
+  type ByteParts,
   ByteReader,
   ByteWriter,
   DecodeError,
   encodeUtf8,
+  partsLength,
+  partsOf,
   pooledBytes,
   type Term,
   term,
@@ -38,6 +41,8 @@ const VERSION = 1;
 /** Version, kind, incarnation, term and the length of the body. */
 const FIXED_BYTES = 1 + 1 + 8 + 8 + 4;
 const RECENT_SENDERS_MAX = 64;
+/** A smaller body is cheaper to copy into its frame than to pass on as a part. */
+const UNCOPIED_BODY_BYTES_MIN = 4 * 1024;
 /** Fills the MAC's place in a frame until `sign` overwrites it. */
 const MAC_PLACEHOLDER = new Uint8Array(MAC_BYTES);
 
@@ -158,7 +163,7 @@ export interface Frame<Body = Uint8Array> {
  */
 export interface BodyFormat<Body> {
   readonly kind: FrameKind;
-  readonly encode: (body: Body) => Uint8Array;
+  readonly encode: (body: Body) => ByteParts;
   /** Throws `DecodeError`. */
   readonly decode: (bytes: Uint8Array) => Body;
 }
@@ -275,23 +280,42 @@ export class FrameCodec {
     return this.#secondSecretCounts;
   }
 
-  seal(kind: FrameKind, atTerm: Term, body: Uint8Array): Uint8Array {
-    const { sender, localTag } = this.#identity;
-    assert(sendersOf[kind].includes(sender.role), 'this role may not send this kind');
-    const tag = ALWAYS_SIGNED.has(kind) ? undefined : localTag;
-    const frame = ByteWriter.pooled(
-      FIXED_BYTES + this.#encodedOwnNames.length + body.length + MAC_BYTES,
-    )
-      .u8(VERSION)
-      .u8(kind)
-      .u64(sender.incarnation)
-      .u64(atTerm)
-      .raw(this.#encodedOwnNames)
-      .bytes32(body)
+  seal(kind: FrameKind, atTerm: Term, body: ByteParts): Uint8Array {
+    const tag = this.#localTagFor(kind);
+    const frame = this.#beginFrame(kind, atTerm, partsLength(body) + MAC_BYTES)
+      .parts32(body)
       .raw(tag ?? MAC_PLACEHOLDER)
       .finish();
     if (tag === undefined) this.#mac.sign(frame);
     return frame;
+  }
+
+  /**
+   * Like `seal`, but a large body that needs no MAC is not copied. It must never change afterwards.
+   * The last part is then the local tag.
+   */
+  sealInParts(kind: FrameKind, atTerm: Term, body: ByteParts): ByteParts {
+    const tag = this.#localTagFor(kind);
+    const bodyBytes = partsLength(body);
+    if (tag === undefined || bodyBytes < UNCOPIED_BODY_BYTES_MIN)
+      return this.seal(kind, atTerm, body);
+    return [this.#beginFrame(kind, atTerm, 0).u32(bodyBytes).finish(), ...partsOf(body), tag];
+  }
+
+  #localTagFor(kind: FrameKind): Uint8Array | undefined {
+    return ALWAYS_SIGNED.has(kind) ? undefined : this.#identity.localTag;
+  }
+
+  /** Writes the fields before the body's length, and leaves room for it and for `moreBytes`. */
+  #beginFrame(kind: FrameKind, atTerm: Term, moreBytes: number): ByteWriter {
+    const { sender } = this.#identity;
+    assert(sendersOf[kind].includes(sender.role), 'this role may not send this kind');
+    return ByteWriter.pooled(FIXED_BYTES + this.#encodedOwnNames.length + moreBytes)
+      .u8(VERSION)
+      .u8(kind)
+      .u64(sender.incarnation)
+      .u64(atTerm)
+      .raw(this.#encodedOwnNames);
   }
 
   /** The frame, or undefined when it is refused. `kinds` lists the accepted frame kinds. */
@@ -449,7 +473,7 @@ class ValueFrame<Body> implements Frame<Body> {
     return this.format.kind;
   }
 
-  encode(): Uint8Array {
-    return this.codec.seal(this.kind, this.term, this.format.encode(this.body));
+  encode(): ByteParts {
+    return this.codec.sealInParts(this.kind, this.term, this.format.encode(this.body));
   }
 }

@@ -94,6 +94,7 @@ export {
   decodePullReply,
   encodeArchived,
   encodeEntry,
+  encodeEntryHead,
   encodeLive,
   encodePull,
   encodePullReply,
@@ -122,7 +123,7 @@ export {
   SenderRole,
 } from './frame.ts';
 export { endsWithTag, MAC_BYTES } from './frame-mac.ts';
-export { payloadBytes } from './payload.ts';
+export { payloadBytes, payloadParts } from './payload.ts';
 export type { Payload } from './payload.ts';
 export type { Frame, FrameIdentity, FrameSecret, Sender } from './frame.ts';
 export { LeaseBoard } from './lease-board.ts';

@@ -16,6 +16,7 @@ import {
   encodeName,
   encodeUtf8,
   isNodeId,
+  joinParts,
   logIndex,
   type LogIndex,
   type NodeId,
@@ -47,14 +48,18 @@ export function decodeRoute(reader: ByteReader): OutcomeRoute {
 
 export const PROPOSE: BodyFormat<Propose> = {
   kind: FrameKind.propose,
-  encode: encodePropose,
+  encode: proposeParts,
   decode: decodePropose,
 };
 
 export function encodePropose(propose: Propose): Uint8Array {
-  const writer = ByteWriter.pooled(128 + propose.batch.length);
-  encodeRoute(writer, propose.route);
-  return writer.bytes32(propose.batch).finish();
+  return joinParts(proposeParts(propose));
+}
+
+function proposeParts({ route, batch }: Propose): readonly Uint8Array[] {
+  const head = ByteWriter.pooled(128);
+  encodeRoute(head, route);
+  return [head.u32(batch.length).finish(), batch];
 }
 
 export function decodePropose(body: Uint8Array): Propose {

@@ -6,6 +6,7 @@
  * numbers; above 2^53-1 they are refused when writing and when reading.
  */
 import { assert, InvariantError } from './assert.ts';
+import { type ByteParts, partsLength } from './byte-parts.ts';
 import { pooledBytes } from './byte-pool.ts';
 import { isCount } from './identity.ts';
 
@@ -126,6 +127,14 @@ export class ByteWriter {
   /** Four length bytes, then the bytes. */
   bytes32(bytes: Uint8Array): this {
     return this.u32(bytes.length).raw(bytes);
+  }
+
+  /** Like `bytes32`, for bytes that may be in parts. */
+  parts32(bytes: ByteParts): this {
+    if (ArrayBuffer.isView(bytes)) return this.bytes32(bytes);
+    this.u32(partsLength(bytes));
+    for (const part of bytes) this.raw(part);
+    return this;
   }
 
   /**

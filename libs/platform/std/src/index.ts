@@ -15,6 +15,7 @@ export {
 export { assert, assertNever, InvariantError } from './assert.ts';
 export { crash, crashIfInvariant } from './crash.ts';
 export { Backoff, backoffMs } from './backoff.ts';
+export { type ByteParts, joinParts, partsLength, partsOf } from './byte-parts.ts';
 export { pooledBytes, pooledCopy } from './byte-pool.ts';
 export { ByteReader } from './byte-reader.ts';
 export { ByteWriter, compareBytes, DecodeError, equalBytes, plainBytes } from './bytes.ts';

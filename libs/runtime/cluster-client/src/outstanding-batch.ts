@@ -24,7 +24,11 @@ export interface PendingWrite {
 
 export interface OutstandingBatch {
   readonly batchNo: number;
-  readonly bytes: Uint8Array;
+  /**
+   * Emptied when the batch ends. A resized `Map` refers to its former entries until the next full
+   * garbage collection, and would keep these bytes that long.
+   */
+  bytes: Uint8Array;
   /**
    * The batch's writes, one per command, in order. An element becomes undefined once its write is
    * answered.

@@ -6,6 +6,9 @@ import type { BatchLimits } from './batch-limits.ts';
 import type { PendingWrite } from './outstanding-batch.ts';
 import type { Session } from './session.ts';
 
+/** How much of `bytesMax` is for fields that most writes lack, such as an idempotency key. */
+const USUAL_SLACK_BYTES = 448;
+
 /** Upper bound of the encoded size of all requests. */
 export function bytesOf(requests: readonly PendingWrite[]): number {
   return requests.reduce((sum, request) => sum + request.bytesMax, 0);
@@ -34,7 +37,7 @@ export function encodeBatch(
 ): Uint8Array {
   // The capacity is only an estimate: the writer grows if needed.
   let capacity = 64;
-  for (const request of requests) capacity += 4 + Math.min(request.bytesMax, 512);
+  for (const request of requests) capacity += Math.max(request.bytesMax - USUAL_SLACK_BYTES, 64);
   const writer = ByteWriter.pooled(capacity);
   beginBatch(writer, {
     session: session.id,

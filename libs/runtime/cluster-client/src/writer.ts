@@ -118,6 +118,7 @@ export interface WriterOptions {
 const DISK_FULL = 'the disk of the leader is full: nothing was written';
 const DIRECTORY_LOST =
   'the data directory was removed or replaced: nothing was written. Do not stop the store: save its data with `kvstore export`, then see `kvstore status`';
+const NO_BYTES = new Uint8Array(0);
 const KEEP_ALIVE_BYTES = 16;
 /** An unused session is certain to survive for this fraction of its TTL, even if log time runs 10% fast. */
 const SESSION_SAFE_FRACTION = 0.8;
@@ -523,6 +524,7 @@ export class Writer {
     this.#session?.end(batch.batchNo);
     this.#heldBytes -= batch.bytesMax;
     this.#sentBytes -= batch.bytesMax;
+    batch.bytes = NO_BYTES;
   }
 
   /**

@@ -22,11 +22,14 @@ export interface Proposal {
   readonly answer: (reply: ProposeReply) => void;
 }
 
+/** Without the batch, whose bytes are in the entry by now. */
+type AppendedProposal = Omit<Proposal, 'batch'>;
+
 export class Proposals {
   readonly #queueBytesMax: number;
   #queue: Proposal[] = [];
   #queueBytes = 0;
-  readonly #pending = new Map<LogIndex, readonly Proposal[]>();
+  readonly #pending = new Map<LogIndex, readonly AppendedProposal[]>();
 
   constructor(queueBytesMax: number) {
     this.#queueBytesMax = queueBytesMax;
@@ -74,7 +77,10 @@ export class Proposals {
   }
 
   recordAppended(index: LogIndex, proposals: readonly Proposal[]): void {
-    this.#pending.set(index, proposals);
+    this.#pending.set(
+      index,
+      proposals.map(({ route, answer }) => ({ route, answer })),
+    );
   }
 
   /**
@@ -103,7 +109,7 @@ export class Proposals {
   }
 }
 
-export function answerAll(proposals: readonly Proposal[], reply: ProposeReply): void {
+export function answerAll(proposals: readonly AppendedProposal[], reply: ProposeReply): void {
   for (const proposal of proposals) proposal.answer(reply);
 }
 

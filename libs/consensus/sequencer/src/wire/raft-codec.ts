@@ -12,20 +12,22 @@
  * A message of another format is refused, because missing fields cannot be guessed. Decoding throws
  * `DecodeError`. A well-formed message with wrong content is refused by the Raft core.
  */
-import { decodeEntry, encodeEntry } from '@kvstore/contract';
+import { decodeEntry, encodeEntryHead } from '@kvstore/contract';
 import {
   assertNever,
+  type ByteParts,
   ByteReader,
   ByteWriter,
   chain,
   DecodeError,
   encodeUtf8,
+  joinParts,
   logIndex,
   type NodeId,
   term,
   type Term,
 } from '@kvstore/std';
-import type { AppendResponse, Message } from '@kvstore/raft';
+import type { AppendResponse, Entry, Message } from '@kvstore/raft';
 import { decodeNode } from './configuration-codec.ts';
 import { decodeLogBase, encodeLogBase } from './log-base-codec.ts';
 import { REST_MS } from '../ticker.ts';
@@ -66,11 +68,16 @@ export interface Envelope {
   readonly restMs: number;
 }
 
-export function encodeMessage(
+export function encodeMessage(envelope: Envelope, message: Message): Uint8Array {
+  return joinParts(messageParts(envelope, message));
+}
+
+/** The bodies of an append's entries are parts of their own, and are not copied. */
+export function messageParts(
   { clusterTag, wallMs, restMs }: Envelope,
   message: Message,
-): Uint8Array {
-  const writer = ByteWriter.pooled(capacityOf(message)).u64(clusterTag).u64(wallMs);
+): ByteParts {
+  const writer = ByteWriter.pooled(BYTES_WITHOUT_ENTRIES).u64(clusterTag).u64(wallMs);
   const writeHeader = (kind: number): ByteWriter =>
     writer
       .u8(FORMAT)
@@ -103,8 +110,7 @@ export function encodeMessage(
         .u64(message.previousChain)
         .u64(message.commitIndex)
         .u16(message.entries.length);
-      for (const entry of message.entries) encodeEntry(writer, entry);
-      return writer.finish();
+      return withEntries(writer.finish(), message.entries);
     case 'append-response':
       encodeResult(writeHeader(Kind.appendResponse), message.result);
       return writer.finish();
@@ -124,15 +130,15 @@ export function encodeMessage(
   }
 }
 
-/**
- * Sizes the buffer in advance, because a buffer that grows by doubling copies every body of a large
- * append several times.
- */
-function capacityOf(message: Message): number {
-  let bytes = BYTES_WITHOUT_ENTRIES;
-  if (message.kind !== 'append-request') return bytes;
-  for (const { body } of message.entries) bytes += ENTRY_OVERHEAD_BYTES + body.length;
-  return bytes;
+function withEntries(head: Uint8Array, entries: readonly Entry[]): ByteParts {
+  const parts = [head];
+  for (const entry of entries) {
+    parts.push(
+      encodeEntryHead(ByteWriter.pooled(ENTRY_OVERHEAD_BYTES), entry).finish(),
+      entry.body,
+    );
+  }
+  return parts;
 }
 
 function encodeResult(writer: ByteWriter, result: AppendResponse['result']): void {

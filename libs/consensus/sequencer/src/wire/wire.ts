@@ -53,10 +53,10 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { Message } from '@kvstore/raft';
-import { isNodeId, type NodeId, type Term } from '@kvstore/std';
+import { type ByteParts, isNodeId, type NodeId, type Term } from '@kvstore/std';
 import type { DiskState } from '../members/member-disks.ts';
 import { FormerStarts } from '../start/former-starts.ts';
-import { decodeMessage, encodeMessage, type Envelope } from './raft-codec.ts';
+import { decodeMessage, type Envelope, messageParts } from './raft-codec.ts';
 import type { SequencerOptions } from '../sequencer-options.ts';
 
 /** Receives decoded messages. Each `reply` callback is called once, synchronously or later. */
@@ -191,7 +191,7 @@ export class Wire {
       isBulk ? 'data' : 'control',
       this.#subjects.consensus(message.to, operation),
       FrameKind.raft,
-      encodeMessage(
+      messageParts(
         {
           clusterTag: this.#clusterTag,
           wallMs: this.#options.clock.wallMs(),
@@ -339,8 +339,10 @@ export class Wire {
     return false;
   }
 
-  #publish(lane: keyof Lanes, subject: string, kind: FrameKind, body: Uint8Array): void {
-    this.#options.lanes[lane].publish(subject, this.#signedFrame(kind, body));
+  #publish(lane: keyof Lanes, subject: string, kind: FrameKind, body: ByteParts): void {
+    const frame = this.frames.sealInParts(kind, this.#currentTerm(), body);
+    const payload = ArrayBuffer.isView(frame) ? frame : { encode: () => frame };
+    this.#options.lanes[lane].publish(subject, payload);
   }
 
   #signedFrame(kind: FrameKind, body: Uint8Array): Uint8Array {

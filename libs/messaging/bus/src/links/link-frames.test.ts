@@ -16,6 +16,8 @@ import { MemoryBus } from '../memory/memory-bus.ts';
 import { SigningBus } from '../signing-bus.ts';
 import { dialLink } from './dial-link.ts';
 import type { LinkIdentity } from './handshake.ts';
+import { linkFrames } from './link-frames.ts';
+import { encodeMessage } from './link-wire.ts';
 import {
   HOST,
   identityOf,
@@ -139,4 +141,21 @@ test('a peer with the old secret gets no link once that secret is dropped', asyn
   a.bus.publish(subjectOf('b'), frameOf({}));
   await eventually('it is refused', () => a.events.length > 0);
   expect(a.events).toMatchObject([{ kind: 'failed', why: 'secret' }]);
+});
+
+test.each([
+  ['is the last part', 16],
+  ['lies within the last part', 40],
+  ['spans two parts', 5],
+])('the local tag of a frame in parts stays in the process if it %s', (_, lastPartBytes) => {
+  const frame = frameOf({ localTag: TAG_A }, 10_000);
+  const payload = [frame.subarray(0, -lastPartBytes), frame.subarray(-lastPartBytes)];
+  const sent = (linkTag: Uint8Array | undefined) =>
+    Buffer.concat(
+      linkFrames({ secret: OLD, localTag: TAG_A }, linkTag).encode({ subject: 's', payload }),
+    );
+  const expected = (localTag: Uint8Array | undefined) =>
+    Buffer.concat(encodeMessage({ subject: 's', payload: frameOf({ localTag }, 10_000) }));
+  expect(sent(TAG_B).equals(expected(TAG_B))).toBe(true);
+  expect(sent(undefined).equals(expected(undefined))).toBe(true);
 });

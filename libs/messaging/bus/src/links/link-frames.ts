@@ -19,11 +19,12 @@
  *   3. A message is not changed by sending it: it may be sent again over the fallback bus.
  */
 import { endsWithTag, type FrameIdentity, frameSigner } from '@kvstore/contract';
-import { encodeMessage, type LinkMessage } from './link-wire.ts';
+import { type ByteParts, joinParts } from '@kvstore/std';
+import { encodeMessage, type OutgoingMessage } from './link-wire.ts';
 
 export interface LinkFrames {
   /** Returns the buffers to write. */
-  encode(message: LinkMessage): readonly Uint8Array[];
+  encode(message: OutgoingMessage): readonly Uint8Array[];
   /** Prepares a received payload, in place, for the codecs of this process. */
   accept(payload: Uint8Array): void;
 }
@@ -36,15 +37,24 @@ export function linkFrames(
   if (linkTag === undefined) {
     const sign = frameSigner(secret, localTag);
     return {
-      encode: ({ subject, payload }) => encodeMessage({ subject, payload: sign(payload) }),
+      encode: ({ subject, payload }) =>
+        encodeMessage({ subject, payload: sign(joinParts(payload)) }),
       accept: () => undefined,
     };
   }
   return {
-    encode: (message) =>
-      encodeMessage(message, endsWithTag(message.payload, localTag) ? linkTag : undefined),
+    encode: ({ subject, payload: bytes }) => {
+      // Other parts are joined, so that a tag across two of them is replaced too (invariant 1).
+      const payload = endsWithTag(lastPartOf(bytes), localTag) ? bytes : joinParts(bytes);
+      const tag = endsWithTag(lastPartOf(payload), localTag) ? linkTag : undefined;
+      return encodeMessage({ subject, payload }, tag);
+    },
     accept: (payload) => {
       if (endsWithTag(payload, linkTag)) payload.set(localTag, payload.length - localTag.length);
     },
   };
+}
+
+function lastPartOf(bytes: ByteParts): Uint8Array {
+  return ArrayBuffer.isView(bytes) ? bytes : (bytes.at(-1) as Uint8Array);
 }

@@ -22,7 +22,17 @@
  * The receipt `NAME_TAKEN` means that another process has the dialer's name, and closes the link.
  */
 import { Limits } from '@kvstore/contract';
-import { assert, ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
+import {
+  assert,
+  type ByteParts,
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  decodeUtf8,
+  encodeUtf8,
+  partsLength,
+  partsOf,
+} from '@kvstore/std';
 
 export const NONCE_BYTES = 32;
 /** Maximum size of a piece before the peer has authenticated. */
@@ -49,10 +59,12 @@ export interface Greeting {
   readonly to: string;
 }
 
-export interface LinkMessage {
+export interface LinkMessage<Bytes = Uint8Array> {
   readonly subject: string;
-  readonly payload: Uint8Array;
+  readonly payload: Bytes;
 }
+
+export type OutgoingMessage = LinkMessage<ByteParts>;
 
 export function encodeGreeting({ nonce, cluster, group, lane, from, to }: Greeting): Uint8Array {
   const writer = new ByteWriter().u8(VERSION).raw(nonce);
@@ -82,30 +94,37 @@ export function encodePiece(bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Encodes a message as one piece, in up to three buffers. If `tag` is given, it replaces the
- * payload's last bytes, which authenticate the frame.
+ * Encodes a message as one piece, without copying a large payload. If `tag` is given, it replaces
+ * the payload's last bytes, which authenticate the frame, and must lie in its last part.
  */
 export function encodeMessage(
-  { subject, payload }: LinkMessage,
+  { subject, payload }: OutgoingMessage,
   tag?: Uint8Array,
 ): readonly Uint8Array[] {
   assert(subject.length <= 0xff, 'a subject on a link must have at most 255 characters');
   const headBytes = LENGTH_BYTES + 1 + subject.length;
-  const isJoined = payload.length <= JOINED_BYTES_MAX;
-  const head = Buffer.allocUnsafe(headBytes + (isJoined ? payload.length : 0));
-  head.writeUInt32BE(headBytes - LENGTH_BYTES + payload.length, 0);
+  const payloadBytes = partsLength(payload);
+  const isJoined = ArrayBuffer.isView(payload) && payloadBytes <= JOINED_BYTES_MAX;
+  const head = Buffer.allocUnsafe(headBytes + (isJoined ? payloadBytes : 0));
+  head.writeUInt32BE(headBytes - LENGTH_BYTES + payloadBytes, 0);
   head[LENGTH_BYTES] = subject.length;
   // Subjects are ASCII.
   for (let i = 0; i < subject.length; i++) head[LENGTH_BYTES + 1 + i] = subject.charCodeAt(i);
-  if (!isJoined) return tag ? [head, payload.subarray(0, -tag.length), tag] : [head, payload];
+  if (!isJoined) return [head, ...withTag(partsOf(payload), tag)];
   head.set(payload, headBytes);
   if (tag) head.set(tag, head.length - tag.length);
   return [head];
 }
 
+function withTag(parts: readonly Uint8Array[], tag: Uint8Array | undefined): readonly Uint8Array[] {
+  if (tag === undefined) return parts;
+  const untagged = (parts.at(-1) as Uint8Array).subarray(0, -tag.length);
+  return [...parts.slice(0, -1), ...(untagged.length > 0 ? [untagged] : []), tag];
+}
+
 /** The bytes that a receipt counts for a message. */
-export function messageBytes({ subject, payload }: LinkMessage): number {
-  return LENGTH_BYTES + 1 + subject.length + payload.length;
+export function messageBytes({ subject, payload }: OutgoingMessage): number {
+  return LENGTH_BYTES + 1 + subject.length + partsLength(payload);
 }
 
 /** Decodes a piece; the payload is a view into it. Throws `DecodeError`. */

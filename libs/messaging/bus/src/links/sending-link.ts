@@ -10,7 +10,7 @@
  *   3. A link without unacknowledged messages sets no new timer: it never wakes an idle process.
  */
 import type { Socket } from 'node:net';
-import { DecodeError } from '@kvstore/std';
+import { DecodeError, joinParts } from '@kvstore/std';
 import type { AuthenticatedLink } from './handshake.ts';
 import type { LinkFault } from './link-error.ts';
 import type { LinkFrames } from './link-frames.ts';
@@ -19,6 +19,7 @@ import {
   type LinkMessage,
   messageBytes,
   NAME_TAKEN,
+  type OutgoingMessage,
   PieceReader,
   RECEIPT_BYTES,
 } from './link-wire.ts';
@@ -34,7 +35,7 @@ export interface SendingOptions {
 }
 
 interface UnackedMessage {
-  readonly message: LinkMessage;
+  readonly message: OutgoingMessage;
   /** The stream offset at which the message ends. */
   readonly end: number;
 }
@@ -82,7 +83,7 @@ export class SendingLink {
   }
 
   /** Returns false if the link is full or no longer writable. */
-  send(message: LinkMessage): boolean {
+  send(message: OutgoingMessage): boolean {
     const bytes = messageBytes(message);
     const unackedBytes = this.#sentBytes - this.#ackedBytes;
     if (unackedBytes + bytes > WINDOW_BYTES || !this.#socket.writable) return false;
@@ -182,7 +183,10 @@ export class SendingLink {
   }
 
   #reportPossiblyLost(): void {
-    const messages = this.#keptForLossReport.map(({ message }) => message);
+    const messages = this.#keptForLossReport.map(({ message: { subject, payload } }) => ({
+      subject,
+      payload: joinParts(payload),
+    }));
     this.#keptForLossReport = [];
     this.#keptBytes = 0;
     if (messages.length > 0) this.#options.onPossiblyLost?.(messages);

@@ -23,9 +23,9 @@ import {
   type BusSubscription,
   Limits,
   type Payload,
-  payloadBytes,
+  payloadParts,
 } from '@kvstore/contract';
-import { assert, DecodeError, isLoopback } from '@kvstore/std';
+import { assert, type ByteParts, DecodeError, isLoopback, partsLength } from '@kvstore/std';
 import type { LinkEndpoint } from '../links/dial-link.ts';
 import type { LinkListener } from '../links/link-listener.ts';
 import type { LinkMessage } from '../links/link-wire.ts';
@@ -129,8 +129,8 @@ export class MeshBus implements Bus {
   }
 
   publish(subject: string, outgoing: Payload): boolean {
-    const payload = payloadBytes(outgoing);
-    assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
+    const payload = payloadParts(outgoing);
+    assert(partsLength(payload) <= Limits.frameBytesMax, 'a payload must fit in one frame');
     if (this.#isClosed) return false;
     // The request id is 0, because this is not a request.
     const header = encodeMeshHeader(MeshKind.publish, 0, subject);
@@ -147,9 +147,9 @@ export class MeshBus implements Bus {
   }
 
   request(subject: string, outgoing: Payload, timeoutMs: number): Promise<Uint8Array> {
-    const payload = payloadBytes(outgoing);
+    const payload = payloadParts(outgoing);
     return this.#requests.sendAndWait(subject, timeoutMs, (id) => {
-      assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
+      assert(partsLength(payload) <= Limits.frameBytesMax, 'a payload must fit in one frame');
       if (this.#isClosed) return false;
       const peer = this.#subscriberOf(subject);
       if (peer !== undefined) {
@@ -206,7 +206,7 @@ export class MeshBus implements Bus {
   }
 
   /** `header`, an encoded `MeshHeader`, travels in the subject field of the link's message. */
-  #send(peer: string, header: string, payload: Uint8Array): boolean {
+  #send(peer: string, header: string, payload: ByteParts): boolean {
     const link = this.#links.get(peer)?.currentLink;
     return link !== undefined && link.send({ subject: header, payload });
   }
@@ -359,7 +359,7 @@ export class MeshBus implements Bus {
   #onRequest(from: string, id: number, subject: string, payload: Uint8Array): void {
     let isUnanswered = true;
     const respond = (outgoing: Payload): void => {
-      const answer = payloadBytes(outgoing);
+      const answer = payloadParts(outgoing);
       assertAnswerFits(answer);
       if (isUnanswered && !this.#isClosed)
         this.#send(from, encodeMeshHeader(MeshKind.answer, id), answer);
@@ -385,7 +385,7 @@ export class MeshBus implements Bus {
       subject,
       payload,
       isRequest: respond !== undefined,
-      respond: respond ?? assertAnswerFits,
+      respond: respond ?? ((answer) => assertAnswerFits(payloadParts(answer))),
     };
     // Iterate over a copy, so that a handler that subscribes meanwhile gets only later messages.
     for (const each of Array.from(handlers)) if (handlers.has(each)) each.handler(message);
@@ -393,6 +393,6 @@ export class MeshBus implements Bus {
   }
 }
 
-function assertAnswerFits(answer: Payload): void {
-  assert(payloadBytes(answer).length <= Limits.frameBytesMax, 'a payload must fit in one frame');
+function assertAnswerFits(answer: ByteParts): void {
+  assert(partsLength(answer) <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }

@@ -13,9 +13,9 @@ import {
   type BusSubscription,
   Limits,
   type Payload,
-  payloadBytes,
+  payloadParts,
 } from '@kvstore/contract';
-import { assert } from '@kvstore/std';
+import { assert, type ByteParts, partsLength } from '@kvstore/std';
 import { PendingRequests } from '../pending-requests.ts';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
 import { FAILURES, PortOperation } from './port-operation.ts';
@@ -53,12 +53,12 @@ export class PortBus implements Bus {
 
   /** Returns true even if the real bus is disconnected, because it may have local subscribers. */
   publish(subject: string, payload: Payload): boolean {
-    return this.#send(PortOperation.publish, UNUSED, UNUSED, subject, payloadBytes(payload));
+    return this.#send(PortOperation.publish, UNUSED, UNUSED, subject, payloadParts(payload));
   }
 
   request(subject: string, payload: Payload, timeoutMs: number): Promise<Uint8Array> {
     return this.#requests.sendAndWait(subject, timeoutMs, (id) =>
-      this.#send(PortOperation.request, id, timeoutMs, subject, payloadBytes(payload)),
+      this.#send(PortOperation.request, id, timeoutMs, subject, payloadParts(payload)),
     );
   }
 
@@ -101,7 +101,7 @@ export class PortBus implements Bus {
     requestId: number,
     timeoutMs: number,
     subject: string,
-    payload: Uint8Array,
+    payload: ByteParts,
   ): boolean {
     assertFitsFrame(payload);
     return !this.#isClosed && this.#channel.send(kind, requestId, timeoutMs, subject, payload);
@@ -128,7 +128,7 @@ export class PortBus implements Bus {
     const { subject, handler } = subscribed;
     const isRequest = token !== UNUSED;
     const respond = (sent: Payload): void => {
-      const answer = payloadBytes(sent);
+      const answer = payloadParts(sent);
       if (isRequest) this.#send(PortOperation.respond, token, UNUSED, '', answer);
       // An answer to a published message is dropped, but its size is still checked.
       else assertFitsFrame(answer);
@@ -137,6 +137,6 @@ export class PortBus implements Bus {
   }
 }
 
-function assertFitsFrame(payload: Uint8Array): void {
-  assert(payload.length <= Limits.frameBytesMax, 'a payload must fit in one frame');
+function assertFitsFrame(payload: ByteParts): void {
+  assert(partsLength(payload) <= Limits.frameBytesMax, 'a payload must fit in one frame');
 }

@@ -14,7 +14,14 @@
  * that both share. That memory also holds the status of the bus.
  */
 import type { BusStatus } from '@kvstore/contract';
-import { assert, ByteReader, ByteWriter, encodeName } from '@kvstore/std';
+import {
+  assert,
+  type ByteParts,
+  ByteReader,
+  ByteWriter,
+  encodeName,
+  partsLength,
+} from '@kvstore/std';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
 /** One end of a channel. Can be passed to a new thread, with `port` in its transfer list. */
@@ -26,12 +33,12 @@ export interface PortEnd {
 }
 
 /** The channel does not interpret `kind`, `id` and `detail`. `PortOperation` defines their meaning. */
-export interface Operation {
+export interface Operation<Bytes = Uint8Array> {
   readonly kind: number;
   readonly id: number;
   readonly detail: number;
   readonly subject: string;
-  readonly payload: Uint8Array;
+  readonly payload: Bytes;
 }
 
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
@@ -57,7 +64,7 @@ export class PortChannel {
   readonly #shared: Int32Array;
   readonly #side: number;
   readonly #onOperation: (operation: Operation) => void;
-  #queue: Operation[] = [];
+  #queue: Operation<ByteParts>[] = [];
   #queueBytes = 0;
   /** Total bytes sent. Wraps around at 32 bits, like the count of consumed bytes. */
   #sentBytes = 0;
@@ -92,8 +99,8 @@ export class PortChannel {
   }
 
   /** The payload must not change afterwards. Returns false if the channel is closed or full. */
-  send(kind: number, id: number, detail: number, subject: string, payload: Uint8Array): boolean {
-    const bytes = HEADER_BYTES + subject.length + payload.length;
+  send(kind: number, id: number, detail: number, subject: string, payload: ByteParts): boolean {
+    const bytes = HEADER_BYTES + subject.length + partsLength(payload);
     if (this.#isClosed || this.waitingBytes + bytes > WAITING_BYTES_MAX) return false;
     this.#queue.push({ kind, id, detail, subject, payload });
     this.#queueBytes += bytes;
@@ -114,7 +121,7 @@ export class PortChannel {
     // Do not use a pooled buffer: the transfer would take the whole slab with it.
     const writer = new ByteWriter(this.#queueBytes);
     for (const { kind, id, detail, subject, payload } of this.#queue) {
-      writer.u8(kind).u32(id).u32(detail).bytes8(encodeName(subject)).bytes32(payload);
+      writer.u8(kind).u32(id).u32(detail).bytes8(encodeName(subject)).parts32(payload);
     }
     assert(writer.length === this.#queueBytes, 'subjects must be ASCII');
     const buffer = writer.finish().buffer as ArrayBuffer;

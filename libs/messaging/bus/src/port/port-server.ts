@@ -9,7 +9,7 @@ import {
   BusError,
   type BusMessage,
   type BusSubscription,
-  payloadBytes,
+  payloadParts,
 } from '@kvstore/contract';
 import { crash } from '@kvstore/std';
 import { type Operation, PortChannel, type PortEnd } from './port-channel.ts';
@@ -102,7 +102,7 @@ export class PortServer {
   ): Promise<void> {
     try {
       const answer = await this.#bus.request(subject, payload, timeoutMs);
-      this.#channel.send(PortOperation.answer, id, 0, '', payloadBytes(answer));
+      this.#channel.send(PortOperation.answer, id, 0, '', payloadParts(answer));
     } catch (error) {
       if (!(error instanceof BusError)) throw error;
       const code = FAILURES.indexOf(error.code);
@@ -119,7 +119,7 @@ export class PortServer {
       subscription,
       token,
       '',
-      payloadBytes(message.payload),
+      payloadParts(message.payload),
     );
   }
 
