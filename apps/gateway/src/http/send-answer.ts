@@ -116,7 +116,7 @@ async function sendWhenReserved(
 interface Measured {
   readonly bytes: number;
   /** Undefined if the pieces were dropped, and must be encoded again. */
-  readonly keptPieces: readonly Buffer[] | undefined;
+  readonly keptPieces: Buffer[] | undefined;
 }
 
 /**
@@ -172,9 +172,13 @@ function canWriteImmediately({ socket }: KeyExchange, body: Uint8Array): boolean
   return body.length <= COALESCED_BYTES_MAX && socket.writableLength === 0;
 }
 
-/** Splits buffers, so that a slow client can read each part within the stall timeout. */
-async function* slicesOf(buffers: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  for (const buffer of buffers) {
+/**
+ * Splits buffers, so that a slow client can read each part within the stall timeout. Empties the
+ * list: a request that has waited is in V8's old generation, and would keep the buffers until a full
+ * garbage collection.
+ */
+async function* slicesOf(buffers: Uint8Array[]): AsyncGenerator<Uint8Array> {
+  for (let buffer = buffers.shift(); buffer !== undefined; buffer = buffers.shift()) {
     for (let at = 0; at < buffer.length; at += PIECE_BYTES_MAX)
       yield buffer.subarray(at, at + PIECE_BYTES_MAX);
   }

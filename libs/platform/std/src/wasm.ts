@@ -27,6 +27,7 @@ export const Op = {
   localSet: 0x21,
   load: 0x28,
   loadByte: 0x2d,
+  store: 0x36,
   const: 0x41,
   isZero: 0x45,
   isLess: 0x49,
@@ -34,6 +35,7 @@ export const Op = {
   add: 0x6a,
   multiply: 0x6c,
   and: 0x71,
+  or: 0x72,
   xor: 0x73,
   shiftLeft: 0x74,
   shiftRight: 0x76,
@@ -81,6 +83,11 @@ export function wasmFunction(pages: number, locals: number, code: Code): WasmFun
  */
 export function load(address: Code, offset: number): Code {
   return [...address, Op.load, 0, ...unsignedLeb128(offset)];
+}
+
+/** Stores an i32 at any address. */
+export function store(address: Code, value: Code): Code {
+  return [...address, ...value, Op.store, /* alignment */ 0, /* offset */ 0];
 }
 
 export function binary(operation: number, left: Code, right: Code): Code {

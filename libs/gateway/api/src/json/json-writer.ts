@@ -5,6 +5,7 @@
  * writes the punctuation, as `literal`s.
  */
 import { isUtf8 } from 'node:buffer';
+import { ESCAPED_INPUT_BYTES_MAX, escapeForJson } from '@kvstore/std';
 import { type Literal, LITERAL_SLACK_BYTES, putLiteral, viewOf } from '../literal.ts';
 import { textOfBytes } from './encoding.ts';
 import { INT_BYTES_MAX, putInt } from './json-numbers.ts';
@@ -79,45 +80,50 @@ export class JsonWriter {
   /**
    * Writes `bytes[from, to)` as a string. Returns false, and writes nothing, if they are not UTF-8.
    *
-   * Plain ASCII is copied. The first non-ASCII byte triggers one UTF-8 check of all remaining
-   * bytes. Control characters, quotes and backslashes are escaped.
+   * Plain ASCII is copied. The first other byte triggers one UTF-8 check of all remaining bytes.
+   * Control characters, quotes and backslashes are escaped.
    */
   tryUtf8(bytes: Uint8Array, from: number, to: number): boolean {
     const start = this.#offset;
     this.#ensureCapacity(to - from + 2);
-    let into = this.#buffer;
-    let isUtf8Checked = false;
-    into[start] = QUOTE;
-    // A long value is first copied whole. The loop then rewrites what follows its plain prefix.
-    const plainLength =
-      to - from > UTF8_LOOP_BYTES_MAX
-        ? this.#copyAndMeasurePlainPrefix(bytes, from, to, start + 1)
-        : 0;
-    let at = start + 1 + plainLength;
-    for (let i = from + plainLength; i < to; i++) {
-      const byte = bytes[i] as number;
-      if (isPlainAscii(byte)) {
-        into[at++] = byte;
-      } else if (byte >= 0x80) {
-        if (!isUtf8Checked && !isUtf8(bytes.subarray(i, to))) {
-          this.#offset = start;
-          return false;
-        }
-        isUtf8Checked = true;
-        into[at++] = byte;
-      } else {
-        // An escape needs more room than was reserved. Advance the offset first, because
-        // `#ensureCapacity` may replace the buffer, and keeps only the bytes before the offset.
-        this.#offset = at;
-        this.#ensureCapacity(ESCAPE_BYTES_MAX + to - i);
-        into = this.#buffer;
-        const escape = ESCAPES[byte] as string;
-        for (let n = 0; n < escape.length; n++) into[at++] = escape.charCodeAt(n);
+    this.#buffer[start] = QUOTE;
+    const plainLength = this.#copyPlainPrefix(bytes, from, to, start + 1);
+    this.#offset = start + 1 + plainLength;
+    if (from + plainLength < to) {
+      const rest = bytes.subarray(from + plainLength, to);
+      if (!isUtf8(rest)) {
+        this.#offset = start;
+        return false;
       }
+      this.#writeEscaped(rest);
     }
-    into[at++] = QUOTE;
-    this.#offset = at;
+    this.#buffer[this.#offset++] = QUOTE;
     return true;
+  }
+
+  /** Leaves room for the closing quote. */
+  #writeEscaped(utf8: Uint8Array): void {
+    for (let from = 0; from < utf8.length; from += ESCAPED_INPUT_BYTES_MAX) {
+      const slice = utf8.subarray(from, from + ESCAPED_INPUT_BYTES_MAX);
+      const escaped = slice.length > UTF8_LOOP_BYTES_MAX ? escapeForJson(slice) : undefined;
+      if (escaped === undefined) {
+        this.#writeEscapedByByte(slice);
+        continue;
+      }
+      this.#ensureCapacity(escaped.length + 1);
+      this.#buffer.set(escaped, this.#offset);
+      this.#offset += escaped.length;
+    }
+  }
+
+  #writeEscapedByByte(utf8: Uint8Array): void {
+    for (const byte of utf8) {
+      this.#ensureCapacity(ESCAPE_BYTES_MAX + 1);
+      const into = this.#buffer;
+      const escape = ESCAPES[byte];
+      if (escape === undefined) into[this.#offset++] = byte;
+      else for (let n = 0; n < escape.length; n++) into[this.#offset++] = escape.charCodeAt(n);
+    }
   }
 
   /** Writes the bytes as a base64 string. */
@@ -155,11 +161,19 @@ export class JsonWriter {
     return this;
   }
 
-  /**
-   * Copies the bytes to offset `at`, and returns the length of the prefix that is known to need no
-   * escaping.
-   */
-  #copyAndMeasurePlainPrefix(bytes: Uint8Array, from: number, to: number, at: number): number {
+  /** Copies the leading bytes that are plain ASCII to offset `at`, and returns their number. */
+  #copyPlainPrefix(bytes: Uint8Array, from: number, to: number, at: number): number {
+    const into = this.#buffer;
+    // A JSON object or a list of strings has a quote as its second byte, and would be copied in vain.
+    const mayBePlain = to - from > UTF8_LOOP_BYTES_MAX && bytes[from + 1] !== QUOTE;
+    let count = mayBePlain ? this.#copyAndMeasureWords(bytes, from, to, at) : 0;
+    for (; from + count < to && isPlainAscii(bytes[from + count] as number); count++)
+      into[at + count] = bytes[from + count] as number;
+    return count;
+  }
+
+  /** Copies all the bytes, and returns the length of the leading words that are plain ASCII. */
+  #copyAndMeasureWords(bytes: Uint8Array, from: number, to: number, at: number): number {
     const length = to - from;
     this.#buffer.set(length === bytes.length ? bytes : bytes.subarray(from, to), at);
     const view = this.#view;
