@@ -195,7 +195,7 @@ class Rows implements SegmentSink {
   readonly rows = new Map<number, ChecksummedBytes>();
 
   addBlock(number: number, bytes: Uint8Array, checksum: number): void {
-    this.rows.set(number, { bytes, checksum });
+    this.rows.set(number, { bytes: bytes.slice(), checksum });
   }
 
   addPart(part: SegmentPart, bytes: Uint8Array, checksum: number): void {

@@ -17,6 +17,7 @@ export { crash, crashIfInvariant } from './crash.ts';
 export { Backoff, backoffMs } from './backoff.ts';
 export { type ByteParts, joinParts, partsLength, partsOf } from './byte-parts.ts';
 export { ESCAPED_INPUT_BYTES_MAX, escapeForJson } from './json-escape.ts';
+export { copyFromShared } from './shared-copy.ts';
 export { pooledBytes, pooledCopy } from './byte-pool.ts';
 export { ByteReader } from './byte-reader.ts';
 export { ByteWriter, compareBytes, DecodeError, equalBytes, plainBytes } from './bytes.ts';

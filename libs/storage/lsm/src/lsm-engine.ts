@@ -39,7 +39,9 @@ import { levelSizes, type LsmStatistics, valueFileStatistics } from './lsm-stati
 import { inOnePass } from './one-pass.ts';
 import { ownerState, type OwnerState } from './owner-state.ts';
 import { cacheLimit } from './memory-pool.ts';
+import { CHUNK_SIZES } from './memtable/arena.ts';
 import { Memtable } from './memtable/memtable.ts';
+import { SpareChunks } from './memtable/spare-chunks.ts';
 import { type KeyBounds, type KeyValue, PairCursor, pairsOf, type ScanBounds } from './scan.ts';
 import { hashPrefix } from './segment/bloom-filter.ts';
 import { ByteBoundedCache } from './segment/byte-bounded-cache.ts';
@@ -96,6 +98,8 @@ export class LsmEngine {
   readonly #flusher: Flusher;
   readonly #largeValueBurst: LargeValueBurst;
   readonly #garbage: FlushGarbage;
+  /** Undefined with a memory pool, where the block cache gets the memory of a flushed memtable. */
+  readonly #spareChunks: SpareChunks | undefined;
   readonly #progress: ApplyProgress;
   readonly #liveSegments: LiveSegments;
   readonly #filterPrefixLength: FilterPrefixLength;
@@ -127,10 +131,14 @@ export class LsmEngine {
     this.#liveSegments = live;
     this.#caches = caches;
     this.#filterPrefixLength = filterPrefixLengthOf(options.keys);
+    this.#spareChunks = options.config.poolBytes === 0 ? new SpareChunks(CHUNK_SIZES) : undefined;
     this.#superVersion = new SuperVersion(this.#freshMemtable(), [], live.levels);
     this.#applied = live.state.position;
     this.#largeValueBurst = new LargeValueBurst(options.timers, () => this.#flushBurst());
-    this.#garbage = new FlushGarbage(options.timers, () => options.onGarbage?.());
+    this.#garbage = new FlushGarbage(options.timers, {
+      dropSpares: () => this.#spareChunks?.clear(),
+      collect: () => options.onGarbage?.(),
+    });
     this.#flusher = new Flusher({
       segments: options.segments,
       manifest: options.manifest,
@@ -445,7 +453,7 @@ export class LsmEngine {
     // A rejection can be ignored: either the engine was closed, or `onFatal` has received the
     // error.
     this.#waitUntil(() => this.durable.index >= target).then(
-      () => this.#garbage.requestCollection(),
+      () => this.#garbage.freeAll(),
       () => undefined,
     );
   }
@@ -513,8 +521,9 @@ export class LsmEngine {
     this.#applyOwnerState(sealed.ownerState);
     this.#liveSegments.recordFlush(segments, edit);
     this.#superVersion = this.#superVersion.withFlushed(sealed.memtable, this.#liveSegments.levels);
+    sealed.memtable.release();
     if (this.#terminationReason === undefined)
-      this.#garbage.recordFlush(sealed.memtable.bytes, sealed.logBytes);
+      this.#garbage.recordFlush(sealed.memtable, sealed.logBytes);
     if (this.#isSealPending) this.#sealWhenPossible();
     this.#resizeCache();
     this.#settleWaiters();
@@ -572,6 +581,6 @@ export class LsmEngine {
   }
 
   #freshMemtable(): Memtable {
-    return new Memtable(this.#filterPrefixLength);
+    return new Memtable(this.#filterPrefixLength, this.#spareChunks);
   }
 }

@@ -4,7 +4,7 @@
  *
  * zstd comes with Node; Snappy and LZ4 are packages, which are loaded on first use.
  */
-import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
+import { constants, zstdDecompressSync } from 'node:zlib';
 import { Compression } from '@kvstore/lsm';
 import { DecodeError, DiskError } from '@kvstore/std';
 import {
@@ -13,6 +13,7 @@ import {
   decompressLz4,
   decompressSnappy,
 } from './block-codec-addons.ts';
+import { compressZstd } from './zstd-encoder.ts';
 
 /** Compression must save at least this fraction of a block to be worth the cost of decompressing it. */
 const SAVING_MIN = 1 / 8;
@@ -25,13 +26,16 @@ const SAMPLED_BYTES_MIN = 128 * 1024;
 const SAMPLES = 8;
 const SAMPLE_BYTES = 2 * 1024;
 
-/** Returns undefined if the block shrinks by less than an eighth, and so is better stored uncompressed. */
+/**
+ * The result is valid until the next call. Undefined if the block shrinks by less than an eighth,
+ * and so is better stored uncompressed.
+ */
 export function compress(compression: Compression, bytes: Uint8Array): Uint8Array | undefined {
   if (compression === Compression.none || looksRandom(compression, bytes)) return undefined;
   const compressed = encode(compression, bytes);
   const isWorthIt =
     compressed !== undefined && compressed.length <= bytes.length * (1 - SAVING_MIN);
-  return isWorthIt ? withOwnMemory(compressed) : undefined;
+  return isWorthIt ? compressed : undefined;
 }
 
 /**
@@ -64,7 +68,7 @@ function encode(compression: Compression, bytes: Uint8Array): Uint8Array | undef
     case Compression.lz4:
       return compressLz4(bytes);
     case Compression.zstd:
-      return zstdCompressSync(bytes, compressOptions(bytes.length));
+      return compressZstd(bytes);
   }
 }
 
@@ -106,14 +110,6 @@ function decode(compression: Compression, bytes: Uint8Array, rawLength: number):
 /** The smallest `chunkSize` that zlib accepts. */
 const CHUNK_BYTES_MIN = 64;
 
-/** Without `chunkSize`, each call would allocate and fill its output in several steps. */
-const chunkSizeOption = (length: number) => ({ chunkSize: Math.max(CHUNK_BYTES_MIN, length) });
-
-const compressOptions = (length: number) => ({
-  ...chunkSizeOption(length),
-  params: { [constants.ZSTD_c_compressionLevel]: 1 },
-});
-
 /**
  * Limits the decompression window to 2^20 bytes. Compression level 1 needs 512 KiB at most, but a
  * damaged frame could ask for much more.
@@ -121,7 +117,8 @@ const compressOptions = (length: number) => ({
 const ZSTD_WINDOW_LOG_MAX = 20;
 
 const decompressOptions = (rawLength: number) => ({
-  ...chunkSizeOption(rawLength),
+  // Without `chunkSize`, each call would allocate and fill its output in several steps.
+  chunkSize: Math.max(CHUNK_BYTES_MIN, rawLength),
   maxOutputLength: Math.max(1, rawLength),
   // By default, Node.js 24.23 ignores bytes after the frame.
   rejectGarbageAfterEnd: true,

@@ -285,6 +285,8 @@ export class SegmentDirectory implements SegmentStore {
         for (const piece of pieces) {
           await handle.write(bytes, piece);
           bytes += piece.length;
+          // Frees the piece now. Otherwise it would take a full garbage collection.
+          piece.buffer.transfer(0);
           if (bytes - syncedBytes < SYNC_BYTES) continue;
           await runSync(file, () => handle.sync());
           syncedBytes = bytes;

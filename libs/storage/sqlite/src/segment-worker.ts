@@ -83,7 +83,8 @@ port.on('message', (task: SegmentTask) => {
   );
   // Collect garbage in a later event-loop turn, because the task's data, such as a memtable, is
   // still referenced in this one.
-  answered.finally(() => setImmediate(freeMemory)).catch(crash);
+  const sharedBytes = task.kind === 'build' ? task.memtable.garbageBytes : 0;
+  answered.finally(() => setImmediate(freeMemory, sharedBytes)).catch(crash);
 });
 
 /**

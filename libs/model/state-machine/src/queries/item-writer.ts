@@ -6,7 +6,7 @@
  * two reasons: it needs a new view object for each record, and V8 makes it copy byte by byte if the
  * source is shared memory, such as a memtable.
  */
-import type { ByteWriter } from '@kvstore/std';
+import { type ByteWriter, copyFromShared } from '@kvstore/std';
 import { ItemKind } from './range-result.ts';
 
 /** Longer records are copied faster by `set`. */
@@ -84,7 +84,7 @@ export class ItemWriter {
 
   #copy(bytes: Uint8Array, from: number, at: number, length: number): void {
     if (length > LOOP_BYTES_MAX) {
-      this.#target.set(bytes.subarray(from, from + length), at);
+      copyFromShared(bytes.subarray(from, from + length), this.#target, at);
       return;
     }
     if (bytes !== this.#source) {

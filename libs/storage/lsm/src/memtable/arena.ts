@@ -11,6 +11,7 @@
  * into a larger buffer would stall the writer.
  */
 import { assert } from '@kvstore/std';
+import type { SpareChunks } from './spare-chunks.ts';
 
 export const CHUNK_WORDS_LOG2 = 18;
 export const WORD_MASK = (1 << CHUNK_WORDS_LOG2) - 1;
@@ -21,6 +22,7 @@ const CHUNK_BYTES = WORD_BYTES << CHUNK_WORDS_LOG2;
  * is allocated.
  */
 const FIRST_CHUNK_BYTES = 64 * 1024;
+export const CHUNK_SIZES = [FIRST_CHUNK_BYTES, CHUNK_BYTES];
 /** Keeps addresses within non-negative 32-bit integers: 2^13 chunks of 1 MiB. */
 const CHUNKS_MAX = 1 << (31 - CHUNK_WORDS_LOG2);
 
@@ -29,6 +31,7 @@ export class Arena {
   readonly words: Int32Array[] = [];
   readonly bytes: Uint8Array[] = [];
   readonly #buffers: SharedArrayBuffer[] = [];
+  readonly #spares: SpareChunks | undefined;
   #currentChunkIndex = -1;
   #nextWord = 0;
   /** Number of words in the current chunk. 0 at first, so that the first allocation begins one. */
@@ -36,7 +39,8 @@ export class Arena {
   #usedBytes = 0;
 
   /** To read the arena of another thread, pass its `chunks`. */
-  constructor(chunks: readonly SharedArrayBuffer[] = []) {
+  constructor(chunks: readonly SharedArrayBuffer[] = [], spares?: SpareChunks) {
+    this.#spares = spares;
     for (const buffer of chunks) this.#addChunk(buffer);
   }
 
@@ -49,7 +53,7 @@ export class Arena {
     return this.#buffers;
   }
 
-  /** Allocates `byteLength` zeroed bytes and returns their address. */
+  /** Allocates `byteLength` bytes and returns their address. They are zeros, unless there are `spares`. */
   allocate(byteLength: number): number {
     const wordCount = Math.max(1, Math.ceil(byteLength / WORD_BYTES));
     const paddedBytes = wordCount * WORD_BYTES;
@@ -64,7 +68,7 @@ export class Arena {
     return address;
   }
 
-  /** Returns a view of allocated bytes. The view stays valid, because chunks never move. */
+  /** Returns a view of allocated bytes. Later allocations leave it valid, because chunks never move. */
   view(address: number, byteLength: number): Uint8Array {
     const chunk = this.bytes[address >>> CHUNK_WORDS_LOG2] as Uint8Array;
     const start = (address & WORD_MASK) * WORD_BYTES;
@@ -74,7 +78,9 @@ export class Arena {
   #beginChunkFor(byteLength: number): void {
     const isFirst = this.#chunkWords === 0;
     const chunkBytes = isFirst && byteLength <= FIRST_CHUNK_BYTES ? FIRST_CHUNK_BYTES : CHUNK_BYTES;
-    this.#currentChunkIndex = this.#addChunk(new SharedArrayBuffer(chunkBytes));
+    this.#currentChunkIndex = this.#addChunk(
+      this.#spares?.take(chunkBytes) ?? new SharedArrayBuffer(chunkBytes),
+    );
     this.#chunkWords = chunkBytes / WORD_BYTES;
     this.#nextWord = 0;
   }

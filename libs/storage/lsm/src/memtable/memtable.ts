@@ -43,6 +43,7 @@ import { KEY_BYTES_MAX, TOMBSTONE, type FilterPrefixLength, type Stored } from '
 import { Arena, CHUNK_WORDS_LOG2, WORD_MASK } from './arena.ts';
 import { MemtableCursor } from './memtable-cursor.ts';
 import { PrefixIndex } from './prefix-index.ts';
+import type { SpareChunks } from './spare-chunks.ts';
 
 const HEIGHT_MAX = 12;
 /** One node in four is also on the next level. */
@@ -76,11 +77,14 @@ export interface SharedMemtable {
   readonly values: readonly SharedArrayBuffer[];
   readonly entries: number;
   readonly bytes: number;
+  /** The part of `bytes` that is not reused after the flush. */
+  readonly garbageBytes: number;
 }
 
 export class Memtable implements Layer {
   readonly #nodes: Arena;
   readonly #values: Arena;
+  readonly #spares: SpareChunks | undefined;
   readonly #measureFilterPrefix: FilterPrefixLength;
   readonly #random = new SeededRandom(0x6d65_6d74);
   readonly #hashIndex = new PrefixIndex();
@@ -101,14 +105,15 @@ export class Memtable implements Layer {
   #searchLength = 0;
   #searchPrefixLength = 0;
 
-  constructor(filterPrefixLength: FilterPrefixLength);
+  constructor(filterPrefixLength: FilterPrefixLength, spares?: SpareChunks);
   /** Opens a read-only view of a memtable that another thread has shared. */
   constructor(shared: SharedMemtable);
-  constructor(from: FilterPrefixLength | SharedMemtable) {
+  constructor(from: FilterPrefixLength | SharedMemtable, spares?: SpareChunks) {
+    this.#spares = spares;
     this.#fingers.fill(HEAD);
     if (typeof from === 'function') {
       this.#nodes = new Arena();
-      this.#values = new Arena();
+      this.#values = new Arena([], spares);
       this.#measureFilterPrefix = from;
       // Allocate the node at `HEAD`.
       this.#nodes.allocate((COLD_WORDS + LINKS + HEIGHT_MAX) * 4);
@@ -152,7 +157,20 @@ export class Memtable implements Layer {
       values: this.#values.chunks,
       entries: this.#entries,
       bytes: this.#bytes,
+      garbageBytes: this.garbageBytes,
     };
+  }
+
+  /** The part of `bytes` that `release` leaves to the garbage collector. */
+  get garbageBytes(): number {
+    const isReused = this.#values.chunks.every((chunk) => this.#spares?.accepts(chunk) === true);
+    return isReused ? this.#nodes.usedBytes : this.#bytes;
+  }
+
+  /** Gives the memory of the values to later memtables. No thread may read this one afterwards. */
+  release(): void {
+    assert(this.#isSealed || this.#entries === 0, 'only a flushed memtable may be released');
+    this.#spares?.add(this.#values.chunks);
   }
 
   /** Inserts or overwrites an entry. Key and value are copied. */

@@ -10,7 +10,7 @@
  * must cover the longest such prefix, because searches and merges rely on that. 2^16 is added to
  * `unshared` if the value is a reference to a value file (`value-reference.ts`).
  */
-import { assert, InvariantError } from '@kvstore/std';
+import { assert, copyFromShared, InvariantError } from '@kvstore/std';
 import { KEY_BYTES_MAX, type Stored } from '../stored.ts';
 import { placedEntry, type PlacedEntry } from './placed-entry.ts';
 import { putU32 } from './u32.ts';
@@ -96,7 +96,7 @@ export class BlockWriter {
     if (valueLength > 0) {
       const { bytes, valueOffset } = entry;
       if (valueLength > LOOP_BYTES_MAX)
-        into.set(bytes.subarray(valueOffset, valueOffset + valueLength), at);
+        copyFromShared(bytes.subarray(valueOffset, valueOffset + valueLength), into, at);
       else for (let i = 0; i < valueLength; i++) into[at + i] = bytes[valueOffset + i] as number;
       at += valueLength;
     }
@@ -105,7 +105,7 @@ export class BlockWriter {
     this.#entries += 1;
   }
 
-  /** Returns the block, which the caller owns, and begins the next one. */
+  /** Returns the block, and begins the next one. The block is valid until an entry is added. */
   finish(): Uint8Array {
     const bytes = this.#bytes;
     let at = this.#length;
@@ -114,7 +114,7 @@ export class BlockWriter {
     this.#restarts = [];
     this.#entries = 0;
     this.#length = 0;
-    return bytes.slice(0, at);
+    return bytes.subarray(0, at);
   }
 
   #sortsAfterLastKey(key: Uint8Array, keyLength: number, sharedWithLast: number): boolean {

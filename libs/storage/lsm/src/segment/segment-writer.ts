@@ -76,6 +76,7 @@ export interface SegmentOptions {
 export interface SegmentSink {
   /** The stored size of the blocks. Undefined if the sink stores them unchanged. */
   readonly storedBytes?: number | undefined;
+  /** `bytes` are valid only during the call. */
   addBlock(number: number, bytes: Uint8Array, checksum: number): void;
   addPart(part: SegmentPart, bytes: Uint8Array, checksum: number): void;
 }
