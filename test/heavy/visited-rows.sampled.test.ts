@@ -51,6 +51,7 @@ const countingStore: OrderedStore = {
   get: (key) => counted(engine.get(key)),
   first: (from, length) => counted(engine.first(from, length)),
   newest: (from, length) => counted(engine.newest(from, length)),
+  newestHead: (from, length) => counted(engine.newestHead(from, length)),
   *scan(bounds) {
     for (const pair of engine.scan(bounds)) yield counted(pair);
   },

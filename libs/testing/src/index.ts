@@ -36,7 +36,7 @@ export { Stopwatch } from './stopwatch.ts';
 export { plain, positionAt } from './log-positions.ts';
 export { orderedStoreConformance, replicaStoreConformance } from './ordered-store-conformance.ts';
 export type { StoreLifecycle } from './ordered-store-conformance.ts';
-export { MemoryOrderedStore } from './ordered-store-memory.ts';
+export { MemoryOrderedStore, shortestHead } from './ordered-store-memory.ts';
 export { cursorOver } from './pair-cursor-memory.ts';
 export { changes, history, lease, range } from './queries.ts';
 export { MemoryReplicaStore } from './replica-store-memory.ts';

@@ -3,7 +3,14 @@
  * write, which the port forbids.
  */
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
-import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from '@kvstore/state-machine';
+import {
+  KEY_RULES,
+  type KeyBounds,
+  type KeyValue,
+  type OrderedStore,
+  type PairCursor,
+  type ValueHead,
+} from '@kvstore/state-machine';
 import { cursorOver } from './pair-cursor-memory.ts';
 
 export class MemoryOrderedStore implements OrderedStore {
@@ -35,6 +42,10 @@ export class MemoryOrderedStore implements OrderedStore {
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     return this.first(from, prefixLength)?.value;
+  }
+
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    return shortestHead(this.newest(from, prefixLength));
   }
 
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {
@@ -86,4 +97,9 @@ export class MemoryOrderedStore implements OrderedStore {
     }
     return low;
   }
+}
+
+/** As little as the port allows, so that tests notice a caller that reads beyond a head. */
+export function shortestHead(value: Uint8Array | undefined): ValueHead | undefined {
+  return value && { bytes: value.subarray(0, KEY_RULES.valueHeads.bytes), length: value.length };
 }

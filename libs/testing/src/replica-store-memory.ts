@@ -21,8 +21,8 @@ import type {
   ReplicaStoreStatistics,
   StoreSnapshot,
 } from '@kvstore/replica';
-import type { KeyBounds, KeyValue, PairCursor } from '@kvstore/state-machine';
-import { MemoryOrderedStore } from './ordered-store-memory.ts';
+import type { KeyBounds, KeyValue, PairCursor, ValueHead } from '@kvstore/state-machine';
+import { MemoryOrderedStore, shortestHead } from './ordered-store-memory.ts';
 
 const NO_CACHE = { bytes: 0, hits: 0, misses: 0 };
 
@@ -102,6 +102,10 @@ export class MemoryReplicaStore implements ReplicaStore {
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     return this.#live.newest(from, prefixLength);
+  }
+
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    return shortestHead(this.newest(from, prefixLength));
   }
 
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {

@@ -112,6 +112,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-25': { level: 25, hasLives: true },
   'level-26': { level: 26, hasLives: true },
   'level-27': { level: 27, hasLives: true },
+  'level-28': { level: 28, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */

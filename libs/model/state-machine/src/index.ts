@@ -176,7 +176,14 @@ export {
   versionPrefixLength,
   writeAsciiText,
 } from './ordered-keys.ts';
-export type { KeyBounds, KeyValue, OrderedStore, PairCursor, PairView } from './ordered-store.ts';
+export type {
+  KeyBounds,
+  KeyValue,
+  OrderedStore,
+  PairCursor,
+  PairView,
+  ValueHead,
+} from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
 export {
   type AccessSetOutcome,

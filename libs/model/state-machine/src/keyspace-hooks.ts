@@ -14,6 +14,7 @@ import type { Instances, Revision } from '@kvstore/std';
 import type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';
 import type { Outcome, Rejected } from './outcome.ts';
 import type { RetentionHooks } from './retention.ts';
+import type { LiveVersion } from './stored-record.ts';
 
 export interface KeyspaceHooks extends RetentionHooks {
   /**
@@ -37,13 +38,14 @@ export interface KeyspaceHooks extends RetentionHooks {
 
   /**
    * Returns the data that a feature derives from a key, which becomes `LoadedKey.derived`. At most
-   * one feature has this hook. `liveRecord` is the key's stored record, or undefined if the key has
-   * no value.
+   * one feature has this hook. `live` is undefined if the key has no value. Otherwise
+   * `readRecord` returns a view of its stored record, which may take a read from disk.
    */
   readonly lookUpDerived: (
     namespace: string,
     key: Uint8Array,
-    liveRecord: Uint8Array | undefined,
+    live: LiveVersion | undefined,
+    readRecord: () => Uint8Array,
   ) => object | undefined;
   /**
    * Called when a key with derived data gets a new value or is removed. `content` is undefined for

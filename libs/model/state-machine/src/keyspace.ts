@@ -69,6 +69,7 @@ import { Retention } from './retention.ts';
 import { Scratch } from './scratch.ts';
 import { Slab } from './slab.ts';
 import {
+  coversLiveVersion,
   decodeRecord,
   encodeTombstone,
   encodeValueRecord,
@@ -181,9 +182,26 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
 
   /** Looks a key up and changes nothing, so an expired key is found as live. */
   peek(namespace: string, key: Uint8Array): LoadedKey {
-    const loadedKey = this.loadFromRecord(namespace, key, this.#newestRecord(namespace, key));
+    const loadedKey = this.lookUp(namespace, key);
     this.work.spend(PAIR_WORK + readWork(loadedKey.recordBytes));
     return loadedKey;
+  }
+
+  /**
+   * Like `peek`, but spends no work. Of a large record only the head is read, so that a write does
+   * not load the value that it replaces.
+   */
+  lookUp(namespace: string, key: Uint8Array): LoadedKey {
+    const probe = newestVersionKey(namespace, key, this.#versionKeyScratch);
+    const head = this.#store.newestHead(probe, versionPrefixLength(probe));
+    if (head === undefined || head.bytes.length === head.length)
+      return this.loadFromRecord(namespace, key, head?.bytes);
+    const readRecord = () => this.#newestRecord(namespace, key) as Uint8Array;
+    const isHeadEnough = head.length > HELD_RECORD_BYTES_MAX && coversLiveVersion(head.bytes);
+    const live = isHeadEnough ? readLiveVersion(head.bytes) : undefined;
+    if (live === undefined) return this.loadFromRecord(namespace, key, readRecord());
+    const derived = this.features.lookUpDerived(namespace, key, live, readRecord);
+    return { namespace, key, live, smallRecord: undefined, recordBytes: head.length, derived };
   }
 
   /** Like `peek`, for a key whose newest record the caller has read. */
@@ -194,7 +212,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const record = live === undefined ? undefined : newest;
     const recordBytes = record?.length ?? 0;
     const smallRecord = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
-    const derived = this.features.lookUpDerived(namespace, key, record);
+    const derived = this.features.lookUpDerived(namespace, key, live, () => record as Uint8Array);
     return { namespace, key, live, smallRecord, recordBytes, derived };
   }
 

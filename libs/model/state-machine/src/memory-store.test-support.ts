@@ -5,9 +5,9 @@
  */
 import { filterPrefixLengthOf } from '@kvstore/lsm';
 import { assert, compareBytes, equalBytes } from '@kvstore/std';
-import { cursorOver } from '@kvstore/testing';
+import { cursorOver, shortestHead } from '@kvstore/testing';
 import { KEY_RULES } from './ordered-keys.ts';
-import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from './ordered-store.ts';
+import type { KeyBounds, KeyValue, OrderedStore, PairCursor, ValueHead } from './ordered-store.ts';
 
 const filterPrefixLength = filterPrefixLengthOf(KEY_RULES);
 
@@ -30,6 +30,10 @@ export class MemoryStore implements OrderedStore {
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     return this.first(from, prefixLength)?.value;
+  }
+
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    return shortestHead(this.newest(from, prefixLength));
   }
 
   first(from: Uint8Array, prefixLength: number): KeyValue | undefined {

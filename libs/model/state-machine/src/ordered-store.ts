@@ -14,6 +14,13 @@ export interface KeyValue {
   readonly value: Uint8Array;
 }
 
+/** The leading bytes of a value: at least `KEY_RULES.valueHeads.bytes` of them, or all. */
+export interface ValueHead {
+  readonly bytes: Uint8Array;
+  /** The length of the whole value. */
+  readonly length: number;
+}
+
 export interface KeyBounds {
   /** Inclusive. */
   readonly from: Uint8Array;
@@ -77,6 +84,8 @@ export interface OrderedStore {
    * prefix, each new key sorts before the older ones, and no key is overwritten or deleted.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined;
+  /** Like `newest`, for a caller that needs only the start of the value, which may save a read. */
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined;
   /**
    * Yields the pairs in byte order, or descending with `reverse`. A scan must not be continued
    * after a write to the store.

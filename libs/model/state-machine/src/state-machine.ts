@@ -37,7 +37,7 @@ import {
   type Term,
 } from '@kvstore/std';
 import type { ApplyFeature } from './apply-feature.ts';
-import { invalidSession } from './command-validity.ts';
+import { invalidSession, isKey, isNamespace } from './command-validity.ts';
 import { levelOfChange } from './commands/change-definition.ts';
 import { requiredLevelOf } from './commands/command-codec.ts';
 import type { Batch, Command, WriteCommand } from './commands/command.ts';
@@ -281,6 +281,11 @@ export class StateMachine {
   /** Reads the key's current value, or its value at `atRevision`. */
   get(namespace: string, key: Uint8Array, atRevision?: Revision): ReadResult {
     return this.#keyspace.read(namespace, key, atRevision);
+  }
+
+  /** Reads what a put or a delete of the key would read, so that the store caches it. */
+  readAheadOfWrite(namespace: string, key: Uint8Array): void {
+    if (isNamespace(namespace) && isKey(key)) this.#keyspace.lookUp(namespace, key);
   }
 
   /**

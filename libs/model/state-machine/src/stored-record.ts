@@ -63,6 +63,8 @@ const WORD_BYTES = 4;
  * `extended` has its flags.
  */
 const FIXED_FIELDS_END = 53;
+/** The lease, the checksum and the chunks of a record of kind `extended`. */
+const LEASE_TO_CHUNKS_BYTES_MAX = 8 + 4 + 12;
 const TOMBSTONE_BYTES = 17;
 const MOD_REVISION_OFFSET = 1;
 const REMOVED_AT_OFFSET = 9;
@@ -159,6 +161,14 @@ export function readLiveVersion(record: Uint8Array): LiveVersion | undefined {
     valueLength: readValueLength(record),
     chunks,
   };
+}
+
+/** Whether these leading bytes of a record are enough for `readLiveVersion`. */
+export function coversLiveVersion(head: Uint8Array): boolean {
+  if (head[0] !== RecordKind.extended) return head.length >= FIXED_FIELDS_END;
+  const hasEncoding = ((head[FIXED_FIELDS_END] ?? 0) & AttributeFlag.contentEncoding) !== 0;
+  const encodingBytes = hasEncoding ? 1 + (head[FIXED_FIELDS_END + 1] ?? 0) : 0;
+  return head.length >= FIXED_FIELDS_END + 1 + encodingBytes + LEASE_TO_CHUNKS_BYTES_MAX;
 }
 
 /**

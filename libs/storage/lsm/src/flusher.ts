@@ -189,7 +189,9 @@ export class Flusher {
       blockBytes: config.blockBytes,
       history,
       values:
-        ids.values === undefined ? undefined : valueOptions(config, ids.values, supersededBytes),
+        ids.values === undefined
+          ? undefined
+          : valueOptions(config, ids.values, supersededBytes, ownerState.headBytes),
       mayEncrypt: ownerState.mayEncrypt,
     };
     // `skipPauses` covers only one task, so the call in `hurry` is repeated for each memtable.

@@ -16,6 +16,11 @@ export interface KeyRules {
   readonly filters: readonly FilterRule[];
   /** If undefined, no pair counts as history, and only overwritten pairs are dropped. */
   readonly history?: HistoryRules | undefined;
+  /**
+   * From the feature level `level` on, a reference to a value file repeats the first `bytes` bytes
+   * of the value, at most 255. `newestHead` returns them without reading that file.
+   */
+  readonly valueHeads?: { readonly bytes: number; readonly level: number };
 }
 
 /**

@@ -5,10 +5,10 @@
  * becomes read-only, and is queued to be flushed to segment files. After a crash `applied` equals
  * `durable`, and the owner (the code that uses the engine) applies the later entries again.
  *
- * The engine reads three settings from keys that the owner has stored (the "owner state"): the
- * watermark (the oldest readable revision), the segment format, and whether encryption is allowed.
- * They are read when a memtable is sealed, and apply to the live segments only once that memtable
- * is on disk.
+ * The engine reads four settings from keys that the owner has stored (the "owner state"): the
+ * watermark (the oldest readable revision), the segment format, whether references have heads, and
+ * whether encryption is allowed. They are read when a memtable is sealed, and apply to the live
+ * segments only once that memtable is on disk.
  *
  * Invariants
  *   1. A memtable holds whole entries: it is sealed between two entries.
@@ -49,7 +49,7 @@ import type { SegmentMetadata } from './segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from './segment/segment-reader.ts';
 import type { SegmentStore } from './segment/segment-store.ts';
 import { ValueFiles } from './segment/value-files.ts';
-import { TOMBSTONE, type FilterPrefixLength } from './stored.ts';
+import { TOMBSTONE, type FilterPrefixLength, ValueHead } from './stored.ts';
 import { LiveSegments } from './version/live-segments.ts';
 import { ManifestError } from './version/manifest-error.ts';
 import type { Manifest, ManifestEdit, ManifestState } from './version/manifest.ts';
@@ -297,9 +297,21 @@ export class LsmEngine {
    * as with the versions of a user key.
    */
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
+    return this.#newest(from, prefixLength, false) as Uint8Array | undefined;
+  }
+
+  /** Like `newest`, but reads no value file if the reference has a head (`KeyRules.valueHeads`). */
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    const found = this.#newest(from, prefixLength, true);
+    return found === undefined || found instanceof ValueHead
+      ? found
+      : new ValueHead(found, found.length);
+  }
+
+  #newest(from: Uint8Array, prefixLength: number, acceptsHead: boolean) {
     assert(prefixLength <= from.length, 'the prefix must not be longer than its key');
     const filterPrefixBytes = this.#filterPrefixLength(from);
-    const stored = this.#superVersion.newest(from, prefixLength, filterPrefixBytes);
+    const stored = this.#superVersion.newest(from, prefixLength, filterPrefixBytes, acceptsHead);
     assert(stored !== TOMBSTONE, 'a key that is written once was deleted');
     return stored;
   }
@@ -534,6 +546,7 @@ export class LsmEngine {
   #applyOwnerState(durable: OwnerState): void {
     this.#liveSegments.watermark = durable.watermark;
     this.#liveSegments.mayEncrypt = durable.mayEncrypt;
+    this.#liveSegments.headBytes = durable.headBytes;
   }
 
   #onCompacted(): void {

@@ -23,6 +23,7 @@ import type { KeyRules } from './key-rules.ts';
 import { LsmEngine } from './lsm-engine.ts';
 import type { LsmStatistics } from './lsm-statistics.ts';
 import type { KeyBounds, KeyValue, PairCursor, ScanBounds } from './scan.ts';
+import type { ValueHead } from './stored.ts';
 import { Scrubber } from './scrubber.ts';
 import { SegmentError } from './segment/segment-error.ts';
 import type { SegmentMetadata } from './segment/segment-metadata.ts';
@@ -149,6 +150,10 @@ export class LsmStore {
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     return this.#engine.newest(from, prefixLength);
+  }
+
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    return this.#engine.newestHead(from, prefixLength);
   }
 
   scan(bounds: ScanBounds): Iterable<KeyValue> {

@@ -14,6 +14,8 @@ export interface OwnerState {
   readonly format: SegmentFormat;
   /** Whether new segments may be encrypted. */
   readonly mayEncrypt: boolean;
+  /** How many leading bytes of a large value a new reference repeats. */
+  readonly headBytes: number;
 }
 
 /**
@@ -21,11 +23,12 @@ export interface OwnerState {
  * `levelOfEncryption` are feature levels of the cluster, not LSM levels.
  */
 export function ownerState(
-  { history }: KeyRules,
+  { history, valueHeads }: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,
 ): OwnerState {
   // An owner without history rules has no state record, so no feature level restricts the formats.
-  if (history === undefined) return { watermark: 0, format: 2, mayEncrypt: true };
+  if (history === undefined)
+    return { watermark: 0, format: 2, mayEncrypt: true, headBytes: valueHeads?.bytes ?? 0 };
   const {
     key,
     watermarkAt: watermarkOffset,
@@ -35,9 +38,10 @@ export function ownerState(
   } = history.state;
   const state = get(Uint8Array.from(key));
   // The record has not been written yet, so use only what every release can read.
-  if (state === undefined) return { watermark: 0, format: 1, mayEncrypt: false };
+  if (state === undefined) return { watermark: 0, format: 1, mayEncrypt: false, headBytes: 0 };
   const featureLevel = new ByteReader(state.subarray(featureLevelOffset)).u16();
   const watermark = new ByteReader(state.subarray(watermarkOffset)).u64();
   const mayEncrypt = featureLevel >= (levelOfEncryption ?? levelOfFormat2);
-  return { watermark, format: featureLevel >= levelOfFormat2 ? 2 : 1, mayEncrypt };
+  const headBytes = valueHeads && featureLevel >= valueHeads.level ? valueHeads.bytes : 0;
+  return { watermark, format: featureLevel >= levelOfFormat2 ? 2 : 1, mayEncrypt, headBytes };
 }

@@ -21,6 +21,18 @@ export class SeparatedValue {
   }
 }
 
+/** The leading bytes of a value, or all of it. */
+export class ValueHead {
+  readonly bytes: Uint8Array;
+  /** The length of the whole value. */
+  readonly length: number;
+
+  constructor(bytes: Uint8Array, length: number) {
+    this.bytes = bytes;
+    this.length = length;
+  }
+}
+
 /** The content of a segment's block for one key: a value, a tombstone, or a reference to a value file. */
 export type Placed = Stored | SeparatedValue;
 

@@ -15,12 +15,17 @@ const HISTORY_VALUE_BYTES = 64;
 const VALUE_FILE_FRACTION_MIN = 1 / 16;
 
 /** `id` is the id of the value file. `supersededBytes` is an upper estimate of the superseded versions in the input. */
-export function valueOptions(config: LsmConfig, id: number, supersededBytes: number): ValueOptions {
+export function valueOptions(
+  config: LsmConfig,
+  id: number,
+  supersededBytes: number,
+  headBytes: number,
+): ValueOptions {
   const { valueThreshold: threshold, compression } = config;
   const historyThreshold = justifiesValueFile(config, supersededBytes)
     ? Math.min(threshold, HISTORY_VALUE_BYTES)
     : threshold;
-  return { id, threshold, historyThreshold, compression };
+  return { id, threshold, historyThreshold, compression, headBytes };
 }
 
 export function justifiesValueFile({ memtableBytes }: LsmConfig, historyBytes: number): boolean {

@@ -58,7 +58,7 @@ export class EntryPace {
    * identified by its chain hash, because it may arrive as two objects, by broadcast and by a pull.
    * A wrong match would only read the wrong keys ahead.
    */
-  #pendingReadAhead: { readonly chain: Chain; readonly keys: UserKey[] } | undefined;
+  #pendingReadAhead: { readonly chain: Chain; readonly keys: UsedKey[] } | undefined;
 
   /**
    * The decoded content of the next entry, kept so that applying need not decode it again. Here a
@@ -124,8 +124,7 @@ export class EntryPace {
       const keys = this.#keysLeftToRead(entry, machine);
       const { fileReads: fileReadsAtStart } = this.#store;
       for (let next = keys.pop(); next !== undefined; next = keys.pop()) {
-        // The result is not needed: the read only fills the cache.
-        machine.get(next.namespace, next.key);
+        readIntoCache(next, machine);
         if (this.#clock.monotonicMs() - startMs < SLICE_MS) continue;
         // The time slice is used up. If files were read in it, applying would have been slow, so
         // treat this like a slow entry.
@@ -140,7 +139,7 @@ export class EntryPace {
   }
 
   /** The keys that are still to be read ahead. The first call for an entry chooses all or none. */
-  #keysLeftToRead(entry: LogEntry, machine: StateMachine): UserKey[] {
+  #keysLeftToRead(entry: LogEntry, machine: StateMachine): UsedKey[] {
     const { chain } = entry;
     if (this.#pendingReadAhead?.chain !== chain) {
       const content = decodeEntryContent(entry);
@@ -153,13 +152,12 @@ export class EntryPace {
   }
 
   /** Samples a few evenly spaced keys, and stops as soon as reading is slow. */
-  #isSlowToRead(keys: readonly UserKey[], machine: StateMachine): boolean {
+  #isSlowToRead(keys: readonly UsedKey[], machine: StateMachine): boolean {
     if (keys.length < MANY_KEYS) return false;
     const { fileReads: fileReadsAtStart } = this.#store;
     const startMs = this.#clock.monotonicMs();
     for (let sample = 0; sample < SAMPLED_KEYS; sample++) {
-      const { namespace, key } = keys[Math.floor((sample * keys.length) / SAMPLED_KEYS)] as UserKey;
-      machine.get(namespace, key);
+      readIntoCache(keys[Math.floor((sample * keys.length) / SAMPLED_KEYS)] as UsedKey, machine);
       if (this.#clock.monotonicMs() - startMs >= SLOW_SAMPLE_MS)
         return this.#hasReadFilesSince(fileReadsAtStart);
     }
@@ -179,8 +177,16 @@ function commandCountOf({ batches }: Applied): number {
   return batches.reduce((sum, batch) => sum + batch.commands.length, 0);
 }
 
-function keysOf({ batches }: EntryContent): UserKey[] {
-  const keys: UserKey[] = [];
+/** `kind` is that of the command or operation that uses the key, if known. */
+type UsedKey = UserKey & { readonly kind?: string };
+
+function readIntoCache({ namespace, key, kind }: UsedKey, machine: StateMachine): void {
+  if (kind === 'put' || kind === 'delete') machine.readAheadOfWrite(namespace, key);
+  else machine.get(namespace, key);
+}
+
+function keysOf({ batches }: EntryContent): UsedKey[] {
+  const keys: UsedKey[] = [];
   for (const { commands } of batches) {
     for (const command of commands) {
       if ('key' in command) keys.push(command);
@@ -191,7 +197,8 @@ function keysOf({ batches }: EntryContent): UserKey[] {
       }
       if (command.kind !== 'transaction') continue;
       const { namespace, compares, success, failure } = command;
-      for (const { key } of [...compares, ...success, ...failure]) keys.push({ namespace, key });
+      for (const { key } of compares) keys.push({ namespace, key });
+      for (const { key, kind } of [...success, ...failure]) keys.push({ namespace, key, kind });
     }
   }
   return keys;

@@ -43,7 +43,8 @@ export const indexes: ApplyFeature = {
         ),
       derivedWork: updateWork,
       derivedRemovalWork: removalWork,
-      lookUpDerived: (namespace, key, live) => table.lookUp(namespace, key, live),
+      lookUpDerived: (namespace, key, live, readRecord) =>
+        table.lookUp(namespace, key, live, readRecord),
       // `indexStatesOf` returns what `lookUpDerived` found: the key's state in each of its indexes.
       updateDerived: (loadedKey, revision, content) =>
         table.updateRows(indexStatesOf(loadedKey), loadedKey.key, revision, content),

@@ -29,7 +29,7 @@ import {
   type DefinitionTable,
   INDEX_OPTIONS_LEVEL,
   readU64,
-  readValueLength,
+  type LoadedKey,
   type TrackedStore,
   type WorkMeter,
 } from '@kvstore/state-machine';
@@ -213,7 +213,8 @@ export class IndexTable {
   lookUp(
     namespace: string,
     key: Uint8Array,
-    currentRecord: Uint8Array | undefined,
+    live: LoadedKey['live'],
+    readRecord: () => Uint8Array,
   ): readonly IndexedKey[] | undefined {
     const indexes = this.#byNamespace.get(namespace);
     if (indexes === undefined) return undefined;
@@ -229,7 +230,7 @@ export class IndexTable {
         rows: this.rows,
         work: this.#workMeter,
         key,
-        record: currentRecord && copyIfSmall(currentRecord),
+        record: live && copyIfSmall(live.valueLength, readRecord),
       };
       indexedKeys ??= [];
       indexedKeys.push(new IndexedKey(index, isMaintained, sharedLookup));
@@ -324,6 +325,6 @@ export class IndexTable {
  * (`needsReverseRow`), returns only 'large': its terms are stored separately, and can be looked up by
  * key.
  */
-function copyIfSmall(view: Uint8Array): LookedUpKey['record'] {
-  return needsReverseRow(readValueLength(view)) ? 'large' : new Uint8Array(view);
+function copyIfSmall(valueLength: number, readRecord: () => Uint8Array): LookedUpKey['record'] {
+  return needsReverseRow(valueLength) ? 'large' : new Uint8Array(readRecord());
 }

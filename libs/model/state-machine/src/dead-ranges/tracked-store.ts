@@ -4,7 +4,7 @@
  * The store's own reads skip nothing.
  */
 import { Space } from '../ordered-keys.ts';
-import type { KeyBounds, KeyValue, OrderedStore, PairCursor } from '../ordered-store.ts';
+import type { KeyBounds, KeyValue, OrderedStore, PairCursor, ValueHead } from '../ordered-store.ts';
 import { isValueRecord } from '../stored-record.ts';
 import type { SystemState } from '../system-state.ts';
 import { type DeadRangeLimits, DeadRanges } from './dead-ranges.ts';
@@ -47,6 +47,10 @@ export class TrackedStore implements OrderedStore {
 
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     return this.#store.newest(from, prefixLength);
+  }
+
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    return this.#store.newestHead(from, prefixLength);
   }
 
   scan(bounds: KeyBounds): Iterable<KeyValue> {

@@ -27,7 +27,14 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { RESET_BY_RESTORE_KEY, RESTORED_KEY, revisionOf, Space } from '../ordered-keys.ts';
-import type { KeyBounds, KeyValue, OrderedStore, PairCursor, PairView } from '../ordered-store.ts';
+import type {
+  KeyBounds,
+  KeyValue,
+  OrderedStore,
+  PairCursor,
+  PairView,
+  ValueHead,
+} from '../ordered-store.ts';
 import { Slab } from '../slab.ts';
 import { asCreatedAt, isValueRecord, readModRevision } from '../stored-record.ts';
 
@@ -102,6 +109,12 @@ class RestoredRecords implements OrderedStore {
   newest(from: Uint8Array, prefixLength: number): Uint8Array | undefined {
     const stored = this.#store.newest(from, prefixLength);
     return stored && this.adjustRecord(from, stored);
+  }
+
+  newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
+    const head = this.#store.newestHead(from, prefixLength);
+    // Only fixed fields are adjusted, and every head has them.
+    return head && { bytes: this.adjustRecord(from, head.bytes), length: head.length };
   }
 
   *scan(bounds: KeyBounds): Iterable<KeyValue> {

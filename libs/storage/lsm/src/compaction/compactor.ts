@@ -72,6 +72,7 @@ export interface CompactorOptions {
   readonly watermark: () => number;
   /** Whether the durable state allows encrypted segments. */
   readonly mayEncrypt: () => boolean;
+  readonly headBytes: () => number;
   /**
    * Called in the turn after the commit. If only a segment's metadata changed, such as its level,
    * the segment is in both `removed` and `added`.
@@ -369,7 +370,7 @@ export class Compactor {
 
   /** Takes two ids: one for the segment, and one for the value file that may be written with it. */
   #nextOutputOptions(compaction: Compaction): SegmentOptions {
-    const { config, label, nextId, mayEncrypt } = this.#options;
+    const { config, label, nextId, mayEncrypt, headBytes } = this.#options;
     const { from: sourceLevel, to: targetLevel, upper, lower } = compaction;
     // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
     // worth compressing.
@@ -382,7 +383,7 @@ export class Compactor {
       level: targetLevel,
       position: newestPosition([...upper, ...lower]),
       blockBytes: config.blockBytes,
-      values: valueOptions(config, nextId(), sizeOf(upper)),
+      values: valueOptions(config, nextId(), sizeOf(upper), headBytes()),
       mayEncrypt: mayEncrypt(),
     };
   }

@@ -29,7 +29,7 @@ import { compareSlice } from '../segment/byte-slice.ts';
 import type { PlacedEntry } from '../segment/placed-entry.ts';
 import { SegmentPart, type SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentSource } from '../segment/segment-store.ts';
-import { REFERENCE_BYTES } from '../segment/value-reference.ts';
+import { isReferenceLength } from '../segment/value-reference.ts';
 import { corruptionOf, verifiedBytes } from '../segment/verified-bytes.ts';
 import { KEY_BYTES_MAX } from '../stored.ts';
 
@@ -176,7 +176,7 @@ export class MergeInput implements PlacedEntry {
     this.#nextEntryAt = end;
     this.valueOffset = valueAt;
     this.valueLength = valueLength;
-    if (this.isSeparated && valueLength !== REFERENCE_BYTES)
+    if (this.isSeparated && !isReferenceLength(valueLength))
       throw this.#corruptionError('reference');
     this.#setKey(at, shared, shared + suffixLength, isRestart);
   }

@@ -60,7 +60,7 @@ class File implements SegmentSource {
 
   constructor() {
     const keep = (number: number, bytes: Uint8Array, checksum: number): void => {
-      this.parts.set(number, { bytes, checksum });
+      this.parts.set(number, { bytes: bytes.slice(), checksum });
     };
     this.sink = { addBlock: keep, addPart: keep };
   }
@@ -430,7 +430,7 @@ function readsOf(files: readonly File[]): (userKey: number[], revision: number) 
   return (userKey, revision) => {
     const from = versionKey(userKey, revision);
     const prefix = from.length - REVISION_BYTES;
-    const stored = version.newest(from, prefix, prefix);
+    const stored = version.newest(from, prefix, prefix) as Stored | undefined;
     if (stored === undefined || stored === TOMBSTONE || isRemoval(stored)) return 'nothing';
     return `${stored.length} ${crc32c(stored)}`;
   };

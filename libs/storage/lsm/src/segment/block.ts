@@ -23,7 +23,7 @@ import { TOMBSTONE, type Placed } from '../stored.ts';
 import { RESTART_INTERVAL, SEPARATED_FLAG } from './block-writer.ts';
 import { compareSlice } from './byte-slice.ts';
 import { u32At } from './u32.ts';
-import { readReference, REFERENCE_BYTES } from './value-reference.ts';
+import { isReferenceLength, readReference } from './value-reference.ts';
 
 /** The offset that means "no such entry". */
 const NO_ENTRY = -1;
@@ -322,7 +322,7 @@ export class Block {
     entry.valueOffset = this.#suffixAt + this.#suffixLength;
     entry.valueLength = this.#valueLength;
     entry.isSeparated = this.#isSeparated && this.#valueLength >= 0;
-    if (entry.isSeparated && this.#valueLength !== REFERENCE_BYTES) {
+    if (entry.isSeparated && !isReferenceLength(this.#valueLength)) {
       throw new DecodeError('invalid reference to a value');
     }
   }

@@ -10,7 +10,7 @@
 import { assert, compareBytes, DecodeError, equalBytes, prefixEnd } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor, Layer } from '../cursor.ts';
-import { SeparatedValue, type Stored } from '../stored.ts';
+import { SeparatedValue, type Stored, type ValueHead } from '../stored.ts';
 import type { ByteBoundedCache } from './byte-bounded-cache.ts';
 import { BlockIndex } from './block-index.ts';
 import { BlockSeparators } from './block-separators.ts';
@@ -26,6 +26,7 @@ import {
 } from './segment-metadata.ts';
 import type { SegmentSource } from './segment-store.ts';
 import type { ValueFiles } from './value-files.ts';
+import { readHead } from './value-reference.ts';
 import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
 
 /**
@@ -124,15 +125,24 @@ export class SegmentReader implements Layer {
 
   /**
    * The value of the first key at or after `from`. Undefined unless that key and `from` have the
-   * same first `prefixLength` bytes.
+   * same first `prefixLength` bytes. With `acceptsHead`, a value file is not read if the reference
+   * has the value's head.
    */
-  first(from: Uint8Array, prefixLength: number): Stored | undefined {
+  first(
+    from: Uint8Array,
+    prefixLength: number,
+    acceptsHead = false,
+  ): Stored | ValueHead | undefined {
     const { index } = this.#indexAndFilter();
     const block = index.blockAtOrAfter(from);
     if (block === index.blockCount) return undefined;
     try {
       const entry = this.block(block).first(from, prefixLength, scratchEntry);
       if (entry === undefined) return undefined;
+      const { bytes, valueOffset, valueLength, isSeparated } = entry;
+      const head =
+        acceptsHead && isSeparated ? readHead(bytes, valueOffset, valueLength) : undefined;
+      if (head !== undefined) return head;
       // If the value is in a value file, `loadedValue` fetches it by calling
       // `entry.referrer.valueOf`.
       entry.referrer = this;

@@ -42,6 +42,8 @@ export interface ValueOptions {
    */
   readonly historyThreshold: number;
   readonly compression: Compression;
+  /** How many leading bytes of a large value its reference repeats. Default: none. */
+  readonly headBytes?: number;
 }
 
 /**

@@ -51,6 +51,8 @@ export class LiveSegments {
    * `watermark`.
    */
   mayEncrypt = false;
+  /** `OwnerState.headBytes` of the durable state. */
+  headBytes = 0;
   /** Called after obsolete files have been deleted. */
   onFilesRemoved: () => void = () => undefined;
   readonly #options: LiveSegmentsOptions;
@@ -77,6 +79,7 @@ export class LiveSegments {
       levels: () => this.#levels,
       watermark: () => this.watermark,
       mayEncrypt: () => this.mayEncrypt,
+      headBytes: () => this.headBytes,
       onCompacted: (removed, added, edit) => this.#applyCompaction(removed, added, edit),
       onIdle: () => this.onIdle(),
     });

@@ -13,7 +13,7 @@ import type { Memtable } from '../memtable/memtable.ts';
 import { MergeCursor } from '../merge-cursor.ts';
 import { hashPrefix, type PrefixHash } from '../segment/bloom-filter.ts';
 import type { SegmentReader } from '../segment/segment-reader.ts';
-import type { FilterPrefixLength, Stored } from '../stored.ts';
+import type { FilterPrefixLength, Stored, ValueHead } from '../stored.ts';
 import { type CursorBounds, type Levels, indexAtOrAfter, RunCursor } from './levels.ts';
 
 export class SuperVersion {
@@ -80,9 +80,15 @@ export class SuperVersion {
    * sort first within the prefix, as the versions of a user key do.
    *
    * `bloomBytes` is how many leading bytes of `from` the Bloom filters cover, or 0. Memtables have
-   * no filter, but index their keys by the same bytes.
+   * no filter, but index their keys by the same bytes. Only with `acceptsHead` can the result be a
+   * `ValueHead`.
    */
-  newest(from: Uint8Array, prefixLength: number, bloomBytes: number): Stored | undefined {
+  newest(
+    from: Uint8Array,
+    prefixLength: number,
+    bloomBytes: number,
+    acceptsHead = false,
+  ): Stored | ValueHead | undefined {
     // A match may have only `prefixLength` bytes in common with `from`. A filter that covers more
     // bytes could wrongly rule that match out, so such a filter is not used (0).
     const usableBloomBytes = bloomBytes <= prefixLength ? bloomBytes : 0;
@@ -95,14 +101,14 @@ export class SuperVersion {
     if (this.levels.isEmpty) return undefined;
     const bloomHash = usableBloomBytes > 0 ? hashPrefix(from, usableBloomBytes) : undefined;
     for (const segment of this.levels.levelZero) {
-      const stored = firstIn(segment, from, prefixLength, bloomHash);
+      const stored = firstIn(segment, from, prefixLength, bloomHash, acceptsHead);
       if (stored !== undefined) return stored;
     }
     for (const run of this.levels.runs) {
       // Only one segment of a run can have the first key at or after `from`: the first segment
       // whose last key is not below `from`.
       const segment = run[indexAtOrAfter(run, from)];
-      const stored = segment && firstIn(segment, from, prefixLength, bloomHash);
+      const stored = segment && firstIn(segment, from, prefixLength, bloomHash, acceptsHead);
       if (stored !== undefined) return stored;
     }
     return undefined;
@@ -139,7 +145,8 @@ function firstIn(
   from: Uint8Array,
   prefixLength: number,
   bloomHash: PrefixHash | undefined,
-): Stored | undefined {
+  acceptsHead: boolean,
+): Stored | ValueHead | undefined {
   const { firstKey, lastKey } = segment.metadata;
   if (compareBytes(lastKey, from) < 0) return undefined;
   // Skip a segment that begins after all keys with the prefix.
@@ -147,5 +154,5 @@ function firstIn(
     return undefined;
   }
   if (bloomHash !== undefined && !segment.mayContain(bloomHash)) return undefined;
-  return segment.first(from, prefixLength);
+  return segment.first(from, prefixLength, acceptsHead);
 }

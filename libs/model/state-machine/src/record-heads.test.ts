@@ -1,0 +1,36 @@
+import { logTimeMs, revision } from '@kvstore/std';
+import { KEY_RULES } from './ordered-keys.ts';
+import { coversLiveVersion, encodeValueRecord, readLiveVersion } from './stored-record.ts';
+
+const PLAIN = {
+  modRevision: revision(9),
+  createRevision: revision(3),
+  version: 2,
+  createdAt: logTimeMs(1_000),
+  updatedAt: logTimeMs(2_000),
+  expiresAt: undefined,
+  contentType: 'text/plain',
+  tags: [{ name: 'a', value: 'b'.repeat(200) }],
+  value: new Uint8Array(2_000).fill(0xff),
+};
+const CHUNKED = {
+  value: new Uint8Array(0),
+  checksum: 7,
+  chunks: { upload: 5, count: 4, bytes: 1e6 },
+};
+
+test.each([
+  ['no attribute', {}],
+  ['a lease', { lease: 12, leaseAlias: 7n }],
+  ['every attribute', { ...CHUNKED, lease: 12, contentEncoding: 'zstd' }],
+])('the head of a record with %s has the fields that a write needs', (_, attributes) => {
+  const record = encodeValueRecord({ ...PLAIN, ...attributes });
+  const head = record.slice(0, KEY_RULES.valueHeads.bytes);
+  expect(coversLiveVersion(head)).toBe(true);
+  expect(readLiveVersion(head)).toEqual(readLiveVersion(record));
+});
+
+test('a head is not used if a long content encoding pushes the lease beyond it', () => {
+  const record = encodeValueRecord({ ...PLAIN, lease: 12, contentEncoding: 'x'.repeat(40) });
+  expect(coversLiveVersion(record.slice(0, KEY_RULES.valueHeads.bytes))).toBe(false);
+});

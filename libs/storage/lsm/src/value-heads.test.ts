@@ -1,0 +1,93 @@
+import { ManualTimers, MemoryManifest, MemorySegmentStore, positionAt } from '@kvstore/testing';
+import type { KeyRules } from './key-rules.ts';
+import { lsmConfig } from './lsm-config.ts';
+import { LsmEngine } from './lsm-engine.ts';
+
+const STATE_KEY = Uint8Array.of(0);
+const VERSIONS = 1;
+const HEAD = { bytes: 20, level: 7 };
+const RULES: KeyRules = {
+  filters: [{ begins: [VERSIONS], leavesOut: 8 }],
+  history: {
+    versions: { begins: VERSIONS, removed: [] },
+    changes: { begins: 2 },
+    state: { key: [...STATE_KEY], levelAt: 0, watermarkAt: 2, levelOfFormat2: 5 },
+  },
+  valueHeads: HEAD,
+};
+
+/** Later revisions sort first. */
+const versionKey = (revision: number) =>
+  Uint8Array.of(VERSIONS, 9, ...Array<number>(7).fill(255), 255 - revision);
+const NEWEST = Uint8Array.of(VERSIONS, 9, ...new Uint8Array(8));
+const valueOf = (revision: number) => Uint8Array.from({ length: 3_000 }, (_, at) => at + revision);
+
+let engine: LsmEngine;
+
+beforeEach(async () => {
+  const manifest = new MemoryManifest();
+  engine = await LsmEngine.open({
+    config: lsmConfig({ blockCacheBytes: 0 }),
+    segments: new MemorySegmentStore(),
+    manifest,
+    recovered: manifest.state,
+    timers: new ManualTimers(),
+    label: 'test',
+    keys: RULES,
+    onFatal: (error) => {
+      throw error;
+    },
+  });
+});
+afterEach(() => engine.close());
+
+async function writeAndFlush(revision: number, level: number): Promise<void> {
+  engine.put(STATE_KEY, Uint8Array.of(0, level, ...new Uint8Array(8)));
+  engine.put(versionKey(revision), valueOf(revision));
+  engine.endEntry(positionAt(revision), 10);
+  await engine.flush();
+}
+
+function fileReadsOf(read: () => unknown): number {
+  read();
+  const before = engine.fileReads;
+  read();
+  return engine.fileReads - before;
+}
+
+test('the head of a large value is read without its value file', async () => {
+  for (const revision of [1, 2, 3]) await writeAndFlush(revision, HEAD.level);
+  expect(engine.newestHead(NEWEST, 2)).toEqual({
+    bytes: valueOf(3).subarray(0, HEAD.bytes),
+    length: 3_000,
+  });
+  expect(fileReadsOf(() => engine.newestHead(NEWEST, 2))).toBe(1);
+  expect(fileReadsOf(() => engine.newest(NEWEST, 2))).toBe(2);
+  for (const revision of [1, 2, 3])
+    expect(engine.get(versionKey(revision))).toEqual(valueOf(revision));
+});
+
+test('below the feature level, references stay as earlier versions read them', async () => {
+  await writeAndFlush(1, HEAD.level - 1);
+  expect(engine.newestHead(NEWEST, 2)).toEqual({ bytes: valueOf(1), length: 3_000 });
+});
+
+test('a memtable reuses the memory of a flushed one, but not before the flush', async () => {
+  const put = (revision: number): ArrayBufferLike | undefined => {
+    engine.put(versionKey(revision), valueOf(revision));
+    engine.endEntry(positionAt(revision), 10);
+    return engine.get(versionKey(revision))?.buffer;
+  };
+  const first = put(1);
+  const flushing = engine.flush();
+  expect(put(2)).not.toBe(first);
+  await flushing;
+  await engine.flush();
+  const reused = [put(3)];
+  const flushingAgain = engine.flush();
+  reused.push(put(4));
+  await flushingAgain;
+  expect(reused.some((buffer) => buffer === first)).toBe(true);
+  for (const revision of [1, 2, 3, 4])
+    expect(engine.get(versionKey(revision))).toEqual(valueOf(revision));
+});
