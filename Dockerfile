@@ -36,8 +36,8 @@ COPY --from=build /out /usr/local/bin/
 RUN install -d -o node -g root -m 770 /data /secrets /backups /var/log/kvstore
 USER node
 ENV KVSTORE_DATA_DIR=/data
-# Otherwise glibc keeps the holes between large buffers.
-ENV MALLOC_MMAP_THRESHOLD_=40960 MALLOC_ARENA_MAX=2
+# glibc reuses the buffers of log entries, and returns larger ones to the system.
+ENV MALLOC_MMAP_THRESHOLD_=1048576 MALLOC_TRIM_THRESHOLD_=16777216 MALLOC_ARENA_MAX=2
 # A stalled disk can block all four default threads, which logins and compression need too.
 ENV UV_THREADPOOL_SIZE=8
 # HTTP (REST, GraphQL and the console), gRPC and metrics.

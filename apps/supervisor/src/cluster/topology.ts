@@ -297,9 +297,10 @@ function servicePlan(
     app,
     node,
     environment: {
-      // Without these settings, glibc never releases the memory of large values. `npm start` sets
-      // them too.
-      MALLOC_MMAP_THRESHOLD_: '40960',
+      // glibc reuses the buffers of log entries, and returns larger ones to the system. `npm start`
+      // sets the same.
+      MALLOC_MMAP_THRESHOLD_: '1048576',
+      MALLOC_TRIM_THRESHOLD_: '16777216',
       MALLOC_ARENA_MAX: '2',
       ...inheritedVariables(environment),
       ...secretVariables('KVSTORE_CLUSTER_SECRET', environment, () =>

@@ -1,4 +1,5 @@
-import { lowMemoryCommand } from './re-exec.ts';
+import { readFileSync } from 'node:fs';
+import { lowMemoryCommand, REUSING_ALLOCATOR } from './re-exec.ts';
 
 test('a process re-executes itself once, with a fixed threshold and without large pages', () => {
   const lean = lowMemoryCommand({
@@ -8,6 +9,23 @@ test('a process re-executes itself once, with a fixed threshold and without larg
   expect(lean?.args).toEqual(['--inspect']);
   expect(lean?.env).toMatchObject({ HOME: '/', MALLOC_MMAP_THRESHOLD_: '40960' });
   expect(lowMemoryCommand(lean!)).toBeUndefined();
+});
+
+test('the settings of the start commands give way to the lean ones', () => {
+  const lean = lowMemoryCommand({ args: [], env: REUSING_ALLOCATOR });
+  expect(lean).toEqual(lowMemoryCommand({ args: [], env: {} }));
+  expect(lowMemoryCommand(lean!)).toBeUndefined();
+});
+
+test.each([
+  'package.json',
+  'Dockerfile',
+  'scripts/kvstore.bin',
+  'apps/supervisor/src/cluster/topology.ts',
+])('%s starts processes with the settings that are recognized as ours', (file) => {
+  const text = readFileSync(new URL(`../../../../../${file}`, import.meta.url), 'utf8');
+  for (const [name, value] of Object.entries(REUSING_ALLOCATOR))
+    expect(text).toMatch(new RegExp(`${name}(=|-|: ')${value}\\b`));
 });
 
 test("the user's own allocator settings take precedence", () => {
