@@ -3,6 +3,8 @@ import { ByteReader } from '@kvstore/std';
 
 export interface PeekedFrame {
   readonly kind: number;
+  /** Role and name, not decoded. */
+  readonly sender: Uint8Array;
   readonly body: Uint8Array;
 }
 
@@ -13,6 +15,6 @@ export function peekFrame(bytes: Uint8Array): PeekedFrame {
   const kind = reader.u8();
   reader.u64();
   reader.u64();
-  for (let name = 0; name < 3; name++) reader.bytes8();
-  return { kind, body: reader.bytes32() };
+  for (let name = 0; name < 2; name++) reader.bytes8();
+  return { kind, sender: reader.bytes8(), body: reader.bytes32() };
 }

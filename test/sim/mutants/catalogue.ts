@@ -4,6 +4,7 @@ import { LEASE_MUTANTS } from './lease-mutants.ts';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { CONTROLS, RAFT_MUTANTS } from './raft-mutants.ts';
+import { ROUND_MUTANTS } from './round-mutants.ts';
 import { SERVICE_MUTANTS } from './service-mutants.ts';
 
 export { CONTROLS };
@@ -13,6 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...SERVICE_MUTANTS,
   ...LEASE_MUTANTS,
+  ...ROUND_MUTANTS,
 ];
 
 export const NOT_YET: Readonly<Record<string, string>> = {

@@ -148,8 +148,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'read-index/read-rounds',
-        'if (round === undefined || confirmed < round.heartbeatRound) return [];',
-        'if (round === undefined) return [];',
+        'if (confirmed < round.heartbeatRound) break;',
+        'if (confirmed < 0) break;',
       ),
     ],
   },
@@ -171,8 +171,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     edits: [
       inRaft(
         'read-index/read-rounds',
-        'if (round === undefined || confirmed < round.heartbeatRound) return [];',
-        'if (round === undefined || confirmed < round.heartbeatRound - 1) return [];',
+        'if (confirmed < round.heartbeatRound) break;',
+        'if (confirmed < round.heartbeatRound - 1) break;',
       ),
     ],
   },

@@ -33,6 +33,7 @@ export function startGateway(options: GatewayOptions): ClusterClient {
     timers: process.timers,
     random: new SeededRandom(options.seed),
     busyReadsMin: options.isBusy ? 1 : undefined,
+    longRoundTripMs: options.isBusy ? 0 : undefined,
     ...(lease !== undefined && { lease }),
   });
   client.start();

@@ -101,7 +101,10 @@ export interface SimOptions {
   /** Nodes that run and may be admitted. */
   readonly spares: number;
   readonly gateways: number;
-  /** Gateways say that they are busy, so that a leader holds the reads of three or more. */
+  /**
+   * Gateways say that they are busy, so that a leader holds the reads of three or more. Read rounds
+   * overlap, however short the round trip is.
+   */
   readonly busyGateways: boolean;
   readonly safetyMs: number;
   /** Clients stop this long before the faults do, so that no later write can mask the last loss. */
@@ -245,6 +248,7 @@ export function optionsOf(seed: number, reduction: Reduction = NO_REDUCTION): Si
       cutPeriodMs: dice.pick([50, 500]),
       yieldTicks: dice.pick([5, 20, 300]),
       unappliedEntriesMax: dice.pick([10, 200, 10_000]),
+      ...(busyGateways && { longRoundTripMs: 0 }),
     },
     workload: { ...workload, clients: Math.min(workload.clients, clientsMax) },
     network: networkOf(new Dice(seed, 'network-options'), has),

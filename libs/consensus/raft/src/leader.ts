@@ -203,6 +203,10 @@ export class Leader {
     return this.#reads.add(context);
   }
 
+  overlapReadRound(): void {
+    this.#reads.allowOverlap();
+  }
+
   get lease(): HeldLease | undefined {
     if (this.#transfer !== undefined || !this.#membershipChanges.hasCommittedInTerm)
       return undefined;

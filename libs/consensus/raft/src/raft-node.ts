@@ -137,6 +137,14 @@ export class RaftNode {
   }
 
   /**
+   * Lets the reads that wait now start their round with the next `Ready`, even if other rounds are
+   * open. Otherwise they wait for those, and share their round with later reads.
+   */
+  overlapReadRound(): void {
+    this.#roles.leaderRole?.overlapReadRound();
+  }
+
+  /**
    * The leader's lease, or undefined if this replica has none. No other replica can lead before the
    * lease expires. Until then, a linearizable read needs no heartbeat round, and only waits for the
    * lease's index.

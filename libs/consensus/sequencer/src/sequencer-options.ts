@@ -5,6 +5,7 @@ import {
   type Lanes,
   type LeaseBoard,
   Limits,
+  LONG_ROUND_TRIP_MS,
   type StorageLanes,
 } from '@kvstore/contract';
 import type { Clock, NodeId, Random, Timers } from '@kvstore/std';
@@ -109,6 +110,8 @@ export interface SequencerConfig {
   readonly logBytesMax: number;
   /** How often to check whether the log can be compacted. */
   readonly cutPeriodMs: number;
+  /** The shortest round trip at which read rounds overlap. */
+  readonly longRoundTripMs: number;
 }
 
 /**
@@ -134,4 +137,5 @@ export const defaultSequencerConfig: SequencerConfig = {
   expectsBackups: false,
   logBytesMax: 8 * 1024 * 1024 * 1024,
   cutPeriodMs: 1_000,
+  longRoundTripMs: LONG_ROUND_TRIP_MS,
 };

@@ -106,6 +106,7 @@ export class Sequencer {
     batchesProposed: 0,
     proposalsRefused: 0,
     readIndexRequests: 0,
+    readIndexGroups: 0,
     pullsServed: 0,
     reconnects: 0,
     resignations: 0,
@@ -180,7 +181,13 @@ export class Sequencer {
     this.#ticker = new Ticker({ clock, timers, random, tickMs, onTick: () => this.#tick() });
     this.archive = this.#newArchiveSource();
     this.#raft = createCore(options, this.#config, this.#headers, clusterClock);
-    this.#reads = new ReadRequests(this.#raft);
+    this.#reads = new ReadRequests({
+      raft: this.#raft,
+      clock,
+      timers,
+      longRoundTripMs: this.#config.longRoundTripMs,
+      advance: () => this.#advance(),
+    });
     this.#readBarrier = new ReadBarrier(clock, timers, (requests) => {
       // The barrier holds back read-index requests so that several share one ReadIndex round, and
       // then passes them to this callback.
@@ -189,6 +196,7 @@ export class Sequencer {
       // its buffered entries. Doing that when a request arrives would be too early: more entries
       // may be committed while the request is held.
       for (const { gateway } of requests) this.#liveLane?.onReadIndexRequest(gateway);
+      this.counters.readIndexGroups += 1;
       this.#requestReads(requests.map(({ answer }) => answer));
     });
     const { leaseBoard } = options;
@@ -309,6 +317,7 @@ export class Sequencer {
     this.#leaseKeeper?.withdraw();
     this.#ticker.stop();
     this.#readBarrier.flush();
+    this.#reads.stop();
     this.#outgoing.flush();
     this.#liveLane?.flush();
     this.#wire.stop();
@@ -958,7 +967,7 @@ export class Sequencer {
     for (const answer of answers) {
       if (this.#reads.add(this.#softState.leader, answer)) this.counters.readIndexRequests += 1;
     }
-    this.#advance();
+    this.#reads.startRound();
   }
 
   async #servePull(

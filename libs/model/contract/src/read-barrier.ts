@@ -2,8 +2,8 @@
  * Makes busy gateways share ReadIndex rounds, as group commit makes writers share an fsync (ADR
  * 33).
  *
- * A gateway has at most one ReadIndex request in flight, and a busy gateway sends the next as soon
- * as it has the answer. If each request started a round, the leader would send heartbeats as fast
+ * A busy gateway sends its next ReadIndex request as soon as it has the answer, or earlier if the
+ * leader is distant. If each request started a round, the leader would send heartbeats as fast
  * as it can, with only a few reads per round. So requests wait here until most of the busy gateways
  * have asked. The leader has one barrier for all gateways, and each node has another for its own
  * gateway threads.

@@ -120,6 +120,8 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
    * is busy (ADR 33). Default: `BUSY_READS_MIN`.
    */
   readonly busyReadsMin?: number | undefined;
+  /** The shortest round trip at which read rounds overlap. Default: `LONG_ROUND_TRIP_MS`. */
+  readonly longRoundTripMs?: number | undefined;
   readonly lanes: Lanes;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -292,6 +294,7 @@ export class ClusterClient implements KvClient, FeedSource {
       ...sharedOptions,
       lease: options.lease,
       busyReadsMin: options.busyReadsMin,
+      longRoundTripMs: options.longRoundTripMs,
       waitingReadsMax: WAITING_READS_MAX,
       waitingQueriesMax: WAITING_QUERIES_MAX,
     });

@@ -4,7 +4,8 @@
  * A linearizable read must see every write that was committed before it arrived. So the gateway
  * first asks the leader for its commit index, and the storage answers once it has applied that
  * index. One such request to the leader is a round (Raft's ReadIndex). All waiting reads share it.
- * While a round is open, new reads wait for the next one.
+ * While a round is open, new reads wait for the next one. That starts early only if round trips
+ * are long (`RoundPace`).
  *
  * Session and eventual reads need no round. Neither do `lease` reads, while a leader in this
  * process has a valid lease.
@@ -34,9 +35,12 @@ import {
   encodeReadIndexRequest,
   type FrameCodec,
   FrameKind,
+  OPEN_ROUNDS_MAX,
+  RoundPace,
   type Subjects,
 } from '@kvstore/contract';
 import {
+  Alarm,
   type Clock,
   DecodeError,
   logIndex,
@@ -62,6 +66,7 @@ export interface ReadRoundsOptions {
    * that it is busy. The leader combines the requests of busy gateways (ADR 33).
    */
   readonly busyReadsMin?: number | undefined;
+  readonly longRoundTripMs?: number | undefined;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -78,11 +83,12 @@ export interface ReadSink {
 
 interface Round {
   readonly reads: readonly WaitingRead[];
-  readonly overdueAtMs: number;
+  readonly startedAtMs: number;
 }
 
-/** After this time without an answer, the next round starts. */
+/** A round is abandoned after this time without an answer, plus twice a long round trip. */
 const ROUND_OVERDUE_MS = 100;
+const ROUND_OVERDUE_MS_MAX = 1_000;
 /** An overdue answer is still used within this time. */
 const ROUND_TIMEOUT_MS = 5_000;
 /** A minimum index that every storage has reached. */
@@ -110,8 +116,10 @@ export class ReadRounds {
    * them.
    */
   #retriesByIndex = new Map<LogIndex, WaitingRead[]>();
-  /** The round whose answer is awaited, if any. */
-  #openRound: Round | undefined;
+  /** The rounds whose answers are awaited, oldest first. */
+  #openRounds: readonly Round[] = [];
+  readonly #pace: RoundPace;
+  readonly #overlapAlarm: Alarm;
   /** How many reads the last round had. */
   #lastRoundSize = 0;
   /** How many reads in a row needed a round, and found no other read waiting for one. */
@@ -122,6 +130,8 @@ export class ReadRounds {
   constructor(options: ReadRoundsOptions, sink: ReadSink) {
     this.#options = options;
     this.#sink = sink;
+    this.#pace = new RoundPace(options.longRoundTripMs);
+    this.#overlapAlarm = new Alarm(options.clock, options.timers, () => this.#tryStartRound());
     this.#gathering = new Gathering(
       options.timers,
       () => this.#awaitingRound.length + this.#directReads.length + this.#leaseReads.length,
@@ -131,10 +141,11 @@ export class ReadRounds {
 
   stop(): void {
     this.#stopped = true;
+    this.#overlapAlarm.cancel();
   }
 
   add(read: WaitingRead): void {
-    const wasIdle = this.#openRound === undefined && this.#awaitingRound.length === 0;
+    const wasIdle = this.#openRounds.length === 0 && this.#awaitingRound.length === 0;
     this.#enqueue(read);
     const isLoneRead = wasIdle && this.#awaitingRound.length === 1;
     this.#loneReadStreak = isLoneRead ? this.#loneReadStreak + 1 : 0;
@@ -161,8 +172,10 @@ export class ReadRounds {
    */
   sweep(): void {
     const { clock, routing } = this.#options;
-    if (this.#openRound !== undefined && this.#openRound.overdueAtMs <= clock.monotonicMs()) {
-      this.#abandonRound(this.#openRound.reads);
+    const overdueMs = Math.min(ROUND_OVERDUE_MS + 2 * this.#pace.distanceMs, ROUND_OVERDUE_MS_MAX);
+    for (const round of this.#openRounds) {
+      if (round.startedAtMs + overdueMs > clock.monotonicMs()) break;
+      this.#abandonRound(round);
       routing.wakeFollowers();
     }
     this.#awaitingRound = this.#awaitingRound.filter(needsIndex);
@@ -172,9 +185,9 @@ export class ReadRounds {
     this.#gathering.begin();
   }
 
-  /** Retries an open round at the new leader, at once. */
+  /** Retries the open rounds at the new leader, at once. */
   onNewTerm(): void {
-    if (this.#openRound !== undefined) this.#abandonRound(this.#openRound.reads);
+    for (const round of this.#openRounds) this.#abandonRound(round);
     this.#gathering.begin();
   }
 
@@ -202,7 +215,8 @@ export class ReadRounds {
   }
 
   #tryStartRound(): void {
-    if (this.#openRound !== undefined || this.#awaitingRound.length === 0 || this.#stopped) return;
+    if (this.#awaitingRound.length === 0 || this.#stopped) return;
+    if (this.#openRounds.length > 0 && !this.#mayOverlapNow()) return;
     if (this.#sink.wouldQueue(this.#awaitingRound)) return;
     const { leader, home } = this.#options.routing;
     // A round also needs a storage. Without one, its reads could not be sent, and would return
@@ -211,10 +225,10 @@ export class ReadRounds {
       this.#options.routing.wakeFollowers();
       return;
     }
-    const overdueAtMs = this.#options.clock.monotonicMs() + ROUND_OVERDUE_MS;
-    const round = { reads: this.#awaitingRound, overdueAtMs };
+    const round = { reads: this.#awaitingRound, startedAtMs: this.#options.clock.monotonicMs() };
     this.#awaitingRound = [];
-    this.#openRound = round;
+    this.#openRounds = [...this.#openRounds, round];
+    this.#pace.recordStart(round.startedAtMs);
     // Load is measured over two rounds, because a client that misses one round is in the next. With
     // 40 clients, for example, rounds of 2 and of 38 reads may alternate.
     const isBusy =
@@ -223,10 +237,19 @@ export class ReadRounds {
     this.#requestReadIndex(leader, isBusy).then(
       (index) => {
         if (index !== undefined) this.#onIndexGranted(round, index);
-        else if (this.#openRound === round) this.#abandonRound(round.reads);
+        else if (this.#openRounds.includes(round)) this.#abandonRound(round);
       },
       (error: unknown) => this.#options.onFatal(error),
     );
+  }
+
+  /** If a round may start beside the open ones only later, sets the alarm for that time. */
+  #mayOverlapNow(): boolean {
+    if (this.#openRounds.length >= OPEN_ROUNDS_MAX) return false;
+    const nowMs = this.#options.clock.monotonicMs();
+    const waitMs = this.#pace.waitMs(nowMs);
+    if (waitMs > 0 && Number.isFinite(waitMs)) this.#overlapAlarm.set(nowMs + waitMs);
+    return waitMs === 0;
   }
 
   /**
@@ -234,7 +257,8 @@ export class ReadRounds {
    * round are also in a later one (invariant 2), so `hasIndex` keeps them from being sent twice.
    */
   #onIndexGranted(round: Round, index: LogIndex): void {
-    if (this.#openRound === round) this.#openRound = undefined;
+    this.#close(round);
+    this.#pace.recordAnswer(round.startedAtMs, this.#options.clock.monotonicMs());
     const reads = round.reads.filter(needsIndex);
     for (const read of reads) read.hasIndex = true;
     this.#sink.send(reads, index);
@@ -244,9 +268,13 @@ export class ReadRounds {
   /**
    * Requeues the reads for a fresh round, but does not start it. The next sweep, read or term does.
    */
-  #abandonRound(reads: readonly WaitingRead[]): void {
-    this.#openRound = undefined;
-    this.#awaitingRound.push(...reads);
+  #abandonRound(round: Round): void {
+    this.#close(round);
+    this.#awaitingRound.push(...round.reads);
+  }
+
+  #close(round: Round): void {
+    this.#openRounds = this.#openRounds.filter((open) => open !== round);
   }
 
   /** The index that the leader has granted; undefined when there is no answer or a refusal. */

@@ -1,5 +1,5 @@
 import { InvariantError, logIndex } from '@kvstore/std';
-import { ReadRounds, WAITING_READS_MAX } from './read-rounds.ts';
+import { OPEN_ROUNDS_MAX, ReadRounds, WAITING_READS_MAX } from './read-rounds.ts';
 
 function rounds(...contexts: readonly number[]): ReadRounds {
   const reads = new ReadRounds();
@@ -36,6 +36,35 @@ describe('read rounds', () => {
     reads.start(2, logIndex(9));
     expect(reads.confirm(1)).toEqual([]);
     expect(reads.confirm(2)).toEqual([{ context: 2, index: 9 }]);
+  });
+
+  test('an overlapping round has its own index, and is not confirmed by earlier heartbeats', () => {
+    const reads = rounds(1);
+    reads.start(1, logIndex(7));
+    for (const context of [2, 3]) {
+      reads.add(context);
+      expect(reads.canStart).toBe(false);
+      reads.allowOverlap();
+      reads.start(context, logIndex(7 + context));
+    }
+    expect(reads.confirm(1)).toEqual([{ context: 1, index: 7 }]);
+    expect(reads.confirm(3)).toEqual([
+      { context: 2, index: 9 },
+      { context: 3, index: 10 },
+    ]);
+    expect(reads.isEmpty).toBe(true);
+  });
+
+  test('the number of open rounds is bounded', () => {
+    const reads = rounds();
+    for (let round = 1; round <= OPEN_ROUNDS_MAX + 1; round++) {
+      reads.add(round);
+      reads.allowOverlap();
+      if (round <= OPEN_ROUNDS_MAX) reads.start(round, logIndex(1));
+    }
+    expect(reads.canStart).toBe(false);
+    reads.confirm(1);
+    expect(reads.canStart).toBe(true);
   });
 
   test('abandoning covers both the reads of the round and the waiting reads', () => {

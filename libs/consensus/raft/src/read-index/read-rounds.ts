@@ -11,15 +11,17 @@
  *   1. A read round answers only reads that arrived before it started.
  *   2. A read round is confirmed only by responses to heartbeats sent after it started. Each
  *      heartbeat round has a number of its own (etcd#20418).
- *   3. One read round is in progress at a time. Any later heartbeat round can confirm it too.
+ *   3. A read round starts beside open ones only after `allowOverlap`, and up to `OPEN_ROUNDS_MAX`.
+ *      Any later heartbeat round can confirm it too.
  *   4. A read round starts only after the leader has committed an entry of its own term
  *      (etcd#7331). The caller ensures this, because this class does not see the log.
  */
 import { assert, type LogIndex } from '@kvstore/std';
 import type { ReadGrant } from '../ready.ts';
 
-/** The maximum number of pending reads, including those of the current round. */
+/** The maximum number of pending reads, including those of the open rounds. */
 export const WAITING_READS_MAX = 4096;
+export const OPEN_ROUNDS_MAX = 32;
 
 interface ReadRound {
   readonly index: LogIndex;
@@ -31,22 +33,31 @@ interface ReadRound {
 
 export class ReadRounds {
   #waiting: number[] = [];
-  #round: ReadRound | undefined;
+  /** The open rounds, oldest first. */
+  #rounds: ReadRound[] = [];
+  #readCount = 0;
+  #mayOverlap = false;
 
   /** Returns false when too many reads wait already. */
   add(context: number): boolean {
-    const inRound = this.#round?.contexts.length ?? 0;
-    if (this.#waiting.length + inRound >= WAITING_READS_MAX) return false;
+    if (this.#readCount >= WAITING_READS_MAX) return false;
+    this.#readCount += 1;
     this.#waiting.push(context);
     return true;
   }
 
   get isEmpty(): boolean {
-    return this.#round === undefined && this.#waiting.length === 0;
+    return this.#readCount === 0;
+  }
+
+  /** Lets the reads that wait now start their round before the open ones have ended. */
+  allowOverlap(): void {
+    this.#mayOverlap = this.#waiting.length > 0;
   }
 
   get canStart(): boolean {
-    return this.#round === undefined && this.#waiting.length > 0;
+    const roundsMax = this.#mayOverlap ? OPEN_ROUNDS_MAX : 1;
+    return this.#rounds.length < roundsMax && this.#waiting.length > 0;
   }
 
   /**
@@ -54,9 +65,10 @@ export class ReadRounds {
    * sent now.
    */
   start(heartbeats: number, index: LogIndex): void {
-    assert(this.canStart, 'a read round must have reads, and must not start during another round');
-    this.#round = { index, contexts: this.#waiting, heartbeatRound: heartbeats };
+    assert(this.canStart, 'a read round must have reads, and must be allowed to overlap another');
+    this.#rounds.push({ index, contexts: this.#waiting, heartbeatRound: heartbeats });
     this.#waiting = [];
+    this.#mayOverlap = false;
   }
 
   /**
@@ -64,17 +76,22 @@ export class ReadRounds {
    * later one.
    */
   confirm(confirmed: number): readonly ReadGrant[] {
-    const round = this.#round;
-    if (round === undefined || confirmed < round.heartbeatRound) return [];
-    this.#round = undefined;
-    return round.contexts.map((context) => ({ context, index: round.index }));
+    const grants: ReadGrant[] = [];
+    for (let round = this.#rounds[0]; round !== undefined; round = this.#rounds[0]) {
+      if (confirmed < round.heartbeatRound) break;
+      this.#rounds.shift();
+      for (const context of round.contexts) grants.push({ context, index: round.index });
+    }
+    this.#readCount -= grants.length;
+    return grants;
   }
 
   /** Drops all pending reads, which will never be granted, and returns their contexts. */
   abandon(): readonly number[] {
-    const abandoned = [...(this.#round?.contexts ?? []), ...this.#waiting];
-    this.#round = undefined;
+    const abandoned = [...this.#rounds.flatMap(({ contexts }) => contexts), ...this.#waiting];
+    this.#rounds = [];
     this.#waiting = [];
+    this.#readCount = 0;
     return abandoned;
   }
 }

@@ -1,20 +1,40 @@
 /**
  * Requests that wait for a ReadIndex round of this leader. Each has a number (`context`), which the
  * core returns with the result. Every request is answered once. The core bounds how many wait.
+ *
+ * The core has no clock, so this class tells it when a round may start beside an open one.
  */
-import type { ReadIndexReply } from '@kvstore/contract';
+import { type ReadIndexReply, RoundPace } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
-import type { NodeId } from '@kvstore/std';
+import { Alarm, type Clock, type NodeId, type Timers } from '@kvstore/std';
 
 export type ReadAnswer = (reply: ReadIndexReply) => void;
 
+export interface ReadRequestsOptions {
+  readonly raft: Pick<RaftNode, 'requestRead' | 'overlapReadRound'>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly longRoundTripMs: number;
+  /** Processes the core's pending effects. */
+  readonly advance: () => void;
+}
+
+interface WaitingRequest {
+  readonly answer: ReadAnswer;
+  readonly arrivedAtMs: number;
+}
+
 export class ReadRequests {
-  readonly #raft: Pick<RaftNode, 'requestRead'>;
-  readonly #waiting = new Map<number, ReadAnswer>();
+  readonly #options: ReadRequestsOptions;
+  readonly #waiting = new Map<number, WaitingRequest>();
+  readonly #pace: RoundPace;
+  readonly #overlapAlarm: Alarm;
   #next = 1;
 
-  constructor(raft: Pick<RaftNode, 'requestRead'>) {
-    this.#raft = raft;
+  constructor(options: ReadRequestsOptions) {
+    this.#options = options;
+    this.#pace = new RoundPace(options.longRoundTripMs);
+    this.#overlapAlarm = new Alarm(options.clock, options.timers, () => this.startRound());
   }
 
   /**
@@ -22,9 +42,10 @@ export class ReadRequests {
    * requests wait.
    */
   add(leader: NodeId | undefined, answer: ReadAnswer): boolean {
+    const { raft, clock } = this.#options;
     const context = this.#next++;
-    this.#waiting.set(context, answer);
-    const requested = this.#raft.requestRead(context);
+    this.#waiting.set(context, { answer, arrivedAtMs: clock.monotonicMs() });
+    const requested = raft.requestRead(context);
     if (requested === 'pending') return true;
     this.answer(
       context,
@@ -33,9 +54,28 @@ export class ReadRequests {
     return false;
   }
 
+  /** Starts one round for the added requests: now if none is open, and otherwise as the pace allows. */
+  startRound(): void {
+    const { raft, clock, advance } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const waitMs = this.#pace.waitMs(nowMs);
+    if (waitMs === 0) {
+      this.#pace.recordStart(nowMs);
+      raft.overlapReadRound();
+    } else if (Number.isFinite(waitMs)) this.#overlapAlarm.set(nowMs + waitMs);
+    advance();
+  }
+
   answer(context: number, reply: ReadIndexReply): void {
-    const answer = this.#waiting.get(context);
+    const request = this.#waiting.get(context);
+    if (request === undefined) return;
     this.#waiting.delete(context);
-    answer?.(reply);
+    if (reply.kind === 'granted')
+      this.#pace.recordAnswer(request.arrivedAtMs, this.#options.clock.monotonicMs());
+    request.answer(reply);
+  }
+
+  stop(): void {
+    this.#overlapAlarm.cancel();
   }
 }
