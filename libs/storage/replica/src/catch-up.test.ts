@@ -2,7 +2,7 @@
 import type { LogEntry } from '@kvstore/contract';
 import { logIndex, type LogIndex, nodeId } from '@kvstore/std';
 import { makeBody, makeEntries, VirtualTime } from '@kvstore/testing';
-import { CatchUp, type CatchUpOptions } from './catch-up.ts';
+import { CatchUp, type CatchUpOptions, FED_MS } from './catch-up.ts';
 
 const [n1, n2] = [nodeId('node-1'), nodeId('node-2')];
 const BEGINS_AT = logIndex(8);
@@ -35,6 +35,7 @@ function start(options: Partial<CatchUpOptions> = {}): CatchUp {
       }),
     },
     archive: { read: async (_, from) => log.slice(from - 1) },
+    clock: time,
     timers: time,
     applied: () => applied,
     isPaused: () => false,
@@ -77,4 +78,25 @@ test.each([
   await pass(100);
   expect(overtakenAt[0]).toBe(BEGINS_AT);
   expect(applied).toBe(0);
+});
+
+test('a storage that its own consensus feeds asks other nodes only when that has paused', async () => {
+  const asked = new Set<string>();
+  const pull: CatchUpOptions['pulls']['pull'] = async (node) => {
+    asked.add(node);
+    const entries = node === n1 ? [] : log;
+    return {
+      clusterTag: 1,
+      commitIndex: logIndex(entries.length),
+      firstIndex: logIndex(1),
+      entries,
+    };
+  };
+  const catchUp = start({ pulls: { nodes: [n1, n2], pull } });
+  catchUp.recordFed();
+  catchUp.ensureAppliedUpTo(logIndex(10));
+  await pass(FED_MS - 5);
+  expect([...asked]).toEqual([n1]);
+  await pass(100);
+  expect(applied).toBe(10);
 });

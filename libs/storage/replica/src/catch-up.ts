@@ -7,13 +7,16 @@
  * the next one waits for `RETRY_DELAY_MS`. After two such rounds, if consensus says that its log begins
  * above the needed entry, a snapshot is requested.
  *
+ * While the consensus of this node feeds the storage, only that one is asked. Marks overtake large
+ * entries on a narrow link, and a pull from another node would send those entries a second time.
+ *
  * The archive can be read only after a mark has named the archive's epoch.
  *
  * Apart from catching up, `oldestAvailableIndex` asks the same sources how far back their entries
  * reach. That method applies nothing.
  */
 import { Limits, type LogEntry } from '@kvstore/contract';
-import { logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
+import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import type { ConsensusPulls } from './consensus-pulls.ts';
 import type { EntryArchive } from './entry-archive.ts';
 
@@ -21,6 +24,7 @@ export interface CatchUpOptions {
   /** The client that fetches entries from the consensus processes. */
   readonly pulls: Pick<ConsensusPulls, 'nodes' | 'pull'>;
   readonly archive: EntryArchive | undefined;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly applied: () => LogIndex;
   /** Nothing is pulled while this is true. */
@@ -40,6 +44,8 @@ export interface CatchUpOptions {
 
 const PULL_DELAY_MS = 5;
 const RETRY_DELAY_MS = 50;
+/** The other sources are asked again when the local consensus has fed no entry for this long. */
+export const FED_MS = 250;
 /**
  * One round without success is not enough to request a snapshot. A consensus process that has just
  * started may have the entry, but not yet know that it is committed.
@@ -60,6 +66,7 @@ export class CatchUp {
    * stands for the archive.
    */
   #currentSource = 0;
+  #fedUntilMs = Number.NEGATIVE_INFINITY;
   #stopped = false;
   /** The number of consecutive rounds in which the needed entry was already compacted. */
   #compactedRounds = 0;
@@ -89,6 +96,11 @@ export class CatchUp {
     const isCheckScheduled = this.#appliedWhenScheduled !== undefined;
     if (isCheckScheduled || this.#isPulling) return;
     this.#scheduleCheck(PULL_DELAY_MS);
+  }
+
+  /** Records that the consensus of this node has sent an entry by itself, without a gap before it. */
+  recordFed(): void {
+    this.#fedUntilMs = this.#options.clock.monotonicMs() + FED_MS;
   }
 
   /** Records the archive's newest epoch, as named by a mark. */
@@ -164,6 +176,8 @@ export class CatchUp {
     let lowestLogStart: LogIndex | undefined;
     while (!this.#stopped && !this.#options.isPaused() && this.#options.applied() < this.#target) {
       const appliedBefore = this.#options.applied();
+      const isFed = this.#options.clock.monotonicMs() < this.#fedUntilMs;
+      if (isFed) this.#currentSource = 0;
       const firstIndex = await this.#pullOnce(logIndex(appliedBefore + 1));
       if (this.#options.applied() !== appliedBefore) {
         failedSources = 0;
@@ -171,6 +185,7 @@ export class CatchUp {
         this.#compactedRounds = 0;
         continue;
       }
+      if (isFed) return;
       const isCompacted = firstIndex !== undefined && firstIndex > appliedBefore + 1;
       if (isCompacted) lowestLogStart = lowerOf(lowestLogStart, firstIndex);
       this.#currentSource = (this.#currentSource + 1) % this.#sourceCount;

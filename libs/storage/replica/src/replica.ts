@@ -404,6 +404,7 @@ export class Replica {
     return new CatchUp({
       pulls: this.#consensusPulls,
       archive: this.#options.archive,
+      clock: this.#options.clock,
       timers: this.#options.timers,
       applied: () => this.#options.store.applied.index,
       isPaused: () => !(this.#acceptsEntries && this.#fence.allowsPulling),
@@ -415,10 +416,13 @@ export class Replica {
 
   #onLive(message: BusMessage): void {
     if (!this.#acceptsEntries) return;
-    const live = this.#frames.unwrap(message.payload, LIVE)?.body;
-    if (live === undefined) return;
+    const frame = this.#frames.unwrap(message.payload, LIVE);
+    if (frame === undefined) return;
+    const live = frame.body;
     if (!this.#isFromOwnCluster(live.clusterTag)) return;
     const { applied } = this.#options.store;
+    if (frame.sender.name === this.#options.node && live.entry.index <= applied.index + 1)
+      this.#catchUp.recordFed();
     if (live.entry.index <= applied.index) {
       // The entry is applied already, perhaps because it was pulled before this live message
       // arrived. If so, send the outcomes that were kept for lack of routes.
