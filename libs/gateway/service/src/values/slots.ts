@@ -3,7 +3,7 @@
  * behind them. Further chunks wait in order of arrival.
  *
  * Each chunk in flight takes a slot. The number of slots is the lower of two limits, called widths:
- *   - `#latencyWidth` keeps chunks from queueing behind each other. This width grows while their
+ *   - `#latencyWidth` keeps the queue of chunks short. This width grows while their
  *     latency stays near its minimum (as in TCP Vegas, Brakmo and Peterson 1995).
  *   - `#shareWidth` protects the small writes, whose latency a `ChunkShare` measures. This width
  *     can fall below 1, which means one chunk at a time, with pauses. A pause is made by releasing
@@ -26,12 +26,20 @@ export interface SlotsOptions {
   readonly timers?: Timers;
 }
 
-/** The factor by which the estimate of the minimum latency may rise with each chunk. */
+/** The factor by which the estimate of the minimum latency may rise with each lone chunk. */
 const BASE_LATENCY_DRIFT = 1.02;
 /** Weight of a chunk in the mean latency. */
 const SMOOTHING = 1 / 16;
-/** `#latencyWidth` shrinks when more than this many chunks are estimated to be queueing. */
-const QUEUED_MAX = 0.6;
+/**
+ * `#latencyWidth` grows while fewer chunks than this are estimated to be queueing. One has to queue,
+ * or the narrowest link idles while a chunk passes the other links and the disks.
+ */
+const QUEUED_MIN = 0.95;
+/**
+ * `#latencyWidth` shrinks above this estimate. On a full link it is too high by about one, because
+ * the news that a chunk is committed travels behind the next chunk.
+ */
+const QUEUED_MAX = 2.4;
 const WIDTH_STEP = 0.25;
 /** The longest window in which the end of a pause waits for a small write. */
 const ALIGNMENT_MS_MAX = 25;
@@ -49,7 +57,7 @@ export class Slots {
   readonly #waiting: (() => void)[] = [];
   /** Slots in use, including those that are held during a pause. */
   #takenSlots = 0;
-  /** How many chunks the path can carry without queueing, from 1 to `#slotsMax`. May be fractional. */
+  /** How many chunks the path can carry with a short queue, from 1 to `#slotsMax`. May be fractional. */
   #latencyWidth = 1;
   /** The latency of a chunk that does not queue. */
   #baseLatencyMs = Infinity;
@@ -151,15 +159,17 @@ export class Slots {
 
   #adjustLatencyWidth(tookMs: number): void {
     this.#meanLatencyMs += (tookMs - this.#meanLatencyMs) * SMOOTHING;
-    // The estimate drifts upward, because the path may have become permanently slower.
-    this.#baseLatencyMs = Math.min(tookMs, this.#baseLatencyMs * BASE_LATENCY_DRIFT);
+    // The estimate drifts upward, because the path may have become permanently slower. It must not
+    // do so while chunks queue, or the queue would come to count as a part of the path.
+    const drift = this.#takenSlots <= 1 ? BASE_LATENCY_DRIFT : 1;
+    this.#baseLatencyMs = Math.min(tookMs, this.#baseLatencyMs * drift);
     // Estimates how many of the chunks in flight are in a queue. Latency above the base is time
     // spent queueing. For example, if a chunk took twice the base latency, half of the chunks count
     // as queued.
     const queuedChunks = this.#takenSlots * (1 - this.#baseLatencyMs / tookMs);
     if (queuedChunks > QUEUED_MAX)
       this.#latencyWidth = Math.max(1, this.#latencyWidth - WIDTH_STEP);
-    else if (queuedChunks < QUEUED_MAX / 2)
+    else if (queuedChunks < QUEUED_MIN)
       this.#latencyWidth = Math.min(this.#slotsMax, this.#latencyWidth + WIDTH_STEP);
   }
 }

@@ -37,6 +37,8 @@ import { type IncomingValue, isChunked, type OutgoingValue, sizeOf } from './val
 
 /** More chunks in flight would delay other writes. */
 export const CHUNKS_AT_ONCE = 4;
+/** More than can be sent, so that the slots stay in use while some uploads begin or end. */
+const CHUNKS_OFFERED = 2 * CHUNKS_AT_ONCE;
 const RETRY_AFTER_MS = 1_000;
 /** The first feature level at which values may consist of chunks. */
 const CHUNKS_LEVEL = 5;
@@ -177,10 +179,10 @@ export class Values {
     try {
       const uploadCount = this.#uploadCount.add(1);
       if (uploadCount > UPLOADS_MAX) return tooMany('large values are being written');
-      // The running uploads divide `CHUNKS_AT_ONCE` among them, with at least one chunk in flight
+      // The running uploads divide `CHUNKS_OFFERED` among them, with at least one chunk in flight
       // each. Further chunks would only wait for a slot, and hold memory meanwhile.
       const chunksPerUpload = (): number =>
-        Math.max(1, Math.floor(CHUNKS_AT_ONCE / this.activeUploads));
+        Math.min(CHUNKS_AT_ONCE, Math.max(1, Math.floor(CHUNKS_OFFERED / this.activeUploads)));
       return await work({
         steps,
         slots: this.#writeSlots,
