@@ -20,7 +20,6 @@ data:
       node: node-1
     cluster: production
     cluster_secret_file: /run/kvstore/secrets/cluster-secret
-    gateway_threads: auto
     host: 0.0.0.0
     initial_cluster:
     - node-1

@@ -32,7 +32,7 @@ spec:
       labels:
         app.kubernetes.io/name: kvstore
       annotations:
-        checksum/config: 26ee3a3ae030111e8109e8918cb7cc63ae0bf20c5cf41d5160a0c4387e11a4a2
+        checksum/config: f42229478efbc42141258aaf4a021ea904859517546dfb2f591d964acbda2e5e
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -89,8 +89,7 @@ mesh: none
 # More options of kvstore.yaml: docs/reference/configuration.md. A change restarts the pods, one at a time.
 config:
   request_log: slow_and_failed
-  # Follows resources.limits: docs/operate/threads.md. An image of 0.3.0 or earlier needs null.
-  gateway_threads: auto
+  # gateway_threads: auto # For a saturated node; it follows resources.limits: docs/operate/threads.md.
   # etcd_port: 2379 # The client Service then has this port, too.
   # backup:
   #   storage: { bucket: kvstore-backups, region: eu-central-1 }
