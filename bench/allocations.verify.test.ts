@@ -35,7 +35,7 @@ beforeAll(async () => {
   system = {
     name: 'kvstore',
     title: 'one node',
-    dialect: kvstoreDialect,
+    dialect: kvstoreDialect(),
     probes,
     processes: () => [{ name: 'node', pid: node.pid }],
     endpoints: () => Promise.resolve({ http: node.rest, grpc: node.grpc }),

@@ -22,7 +22,7 @@ export async function benchCompare(args: readonly string[]): Promise<unknown> {
     'base-env': { type: 'string', multiple: true },
   });
   const options = { ...readPairOptions(given), callCounts: !given['no-counts'] };
-  const { layout, atFollower } = options;
+  const { layout, atFollower, values } = options;
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
@@ -37,7 +37,7 @@ export async function benchCompare(args: readonly string[]): Promise<unknown> {
     }));
     const systems = await Promise.all(
       sides.map(async ({ name, variables, checkout }): Promise<System> => {
-        const own = { checkout, variables, certificate, layout, atFollower };
+        const own = { checkout, variables, certificate, layout, atFollower, values };
         const cluster = await startKvstoreCluster(join(directory, name), teardown, own);
         const settings = Object.entries(variables).map((pair) => pair.join('='));
         return { ...cluster, name, title: `${name} (${[given[name], ...settings].join(' ')})` };

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { prefill } from './load/prefill.ts';
 import { requireTools } from './load/tool.ts';
-import { REST_CONNECTIONS, type Work, workLoad, works } from './load/works.ts';
+import { operationsOf, REST_CONNECTIONS, type Work, workLoad, works } from './load/works.ts';
 import { untilRest } from './measure/measurement.ts';
 import { proportionalMemory } from './measure/process-usage.ts';
 import { median } from './measure/statistics.ts';
@@ -148,7 +148,7 @@ async function compareCapacity(
   cases: readonly Case[],
   run: Run,
 ): Promise<Result> {
-  const operations = cases.map(({ work }) => work.operation);
+  const operations = cases.flatMap(({ work }) => operationsOf(work));
   await Promise.all([several, single].map(({ system }) => prefill(system, operations)));
   const pairs: CapacityPair[] = [];
   for (const [place, each] of cases.entries()) {

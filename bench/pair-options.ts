@@ -1,12 +1,14 @@
 /** The options that every comparison of two clusters has. */
 import type { Layout } from '../apps/supervisor/src/cli/arguments.ts';
 import { requireTools } from './load/tool.ts';
+import { SMALL_VALUES, Values } from './load/values.ts';
 import { toolsOf, WORK_GROUPS, works } from './load/works.ts';
 import { layoutOption, type parseOptions, positiveInteger, UsageError } from './options.ts';
 import type { PairsOptions } from './pairs.ts';
 
 export const PAIR_OPTIONS = {
   seconds: { type: 'string', default: '8' },
+  values: { type: 'string', default: SMALL_VALUES.name },
   rounds: { type: 'string', default: '3' },
   // The warm-up is long, because a process that is woken 350 times a second has its hot functions
   // compiled late.
@@ -24,6 +26,7 @@ export interface ClusterPairOptions extends PairsOptions {
   /** Both clusters use TLS and require authentication. */
   readonly tls: boolean;
   readonly layout: Layout;
+  readonly values: Values;
   /** Our clients connect to the gateway on a follower node. */
   readonly atFollower: boolean;
 }
@@ -51,6 +54,7 @@ export function readPairOptions(
     counts: !given['no-counts'],
     tls: given.tls,
     layout: layoutOption(given.layout),
+    values: Values.parse(given.values),
     atFollower: given.follower,
   };
 }

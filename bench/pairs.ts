@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Load } from './load/load.ts';
 import { checkSample, prefill } from './load/prefill.ts';
-import { type Work, workLoad, type WorkLoad } from './load/works.ts';
+import { operationsOf, type Work, workLoad, type WorkLoad } from './load/works.ts';
 import { type CallCounts, countCalls } from './measure/call-counts.ts';
 import {
   count,
@@ -27,6 +27,8 @@ const ONE_CLIENT_SECONDS_MAX = 4;
 const EXTRA_SECONDS = 1;
 /** Longer than the other extra runs, because unoptimized code answers fewer requests. */
 const CALL_COUNT_SECONDS = 3;
+/** Puts under load are warmed up and measured for longer, so that their rounds include merges. */
+const PUT_TIME_FACTOR = 2;
 const IDLE_MS = 1_000;
 
 export interface PairsOptions {
@@ -74,7 +76,7 @@ export async function runPairs(
   teardown: Teardown,
 ): Promise<readonly SystemRun[]> {
   const { works } = options;
-  const operations = [...new Set(works.map(({ operation }) => operation))];
+  const operations = [...new Set(works.flatMap(operationsOf))];
   const sides = await Promise.all(
     systems.map((system) => idleSide(system, options, directory, teardown)),
   );
@@ -85,7 +87,8 @@ export async function runPairs(
 
   progress('putting the keys, warming up');
   await together(({ system }) => prefill(system, operations));
-  for (const work of works) await together((side) => of(side, work).load(options.warmUpSeconds));
+  for (const work of works)
+    await together((side) => of(side, work).load(timeFactorOf(work) * options.warmUpSeconds));
   await together(({ system, idlePercent }) => untilRest(system, idlePercent));
 
   for (let number = 0; number < options.rounds; number++) {
@@ -157,6 +160,11 @@ function prefixed(system: System) {
   return system.processes().map(({ name, pid }) => ({ name: `${system.name} ${name}`, pid }));
 }
 
-function secondsOf({ kind }: Work, { seconds }: PairsOptions): number {
-  return kind === 'throughput' ? seconds : Math.min(seconds, ONE_CLIENT_SECONDS_MAX);
+function secondsOf(work: Work, { seconds }: PairsOptions): number {
+  if (work.kind === 'one-client') return Math.min(seconds, ONE_CLIENT_SECONDS_MAX);
+  return timeFactorOf(work) * seconds;
+}
+
+function timeFactorOf({ kind, operation }: Work): number {
+  return kind === 'throughput' && operation === 'put' ? PUT_TIME_FACTOR : 1;
 }

@@ -4,10 +4,11 @@
  * reported as skipped.
  */
 import type { CertificateFiles } from '../libs/platform/tls/src/authority/index.ts';
-import { parseOptions, profileDirectory, UsageError } from './options.ts';
+import type { Values } from './load/values.ts';
+import { parseOptions, profileDirectory } from './options.ts';
 import { PAIR_OPTIONS, readPairOptions, variablesOf } from './pair-options.ts';
 import { runPairs } from './pairs.ts';
-import { originOf, type Run, writePages } from './report/pages.ts';
+import type { Run } from './report/pages.ts';
 import { pairsReport } from './report/pairs-report.ts';
 import { warn } from './report/table.ts';
 import { findEtcd, startEtcd } from './systems/etcd.ts';
@@ -20,27 +21,23 @@ const OPTIONS = {
   ...PAIR_OPTIONS,
   'no-etcd': { type: 'boolean', default: false },
   'cpu-prof': { type: 'string' },
-  write: { type: 'boolean', default: false },
 } as const;
 
-export async function benchPeers(args: readonly string[]): Promise<unknown> {
+export async function benchPeers(
+  args: readonly string[],
+  onFigures?: (figures: Run) => void,
+): Promise<unknown> {
   const given = parseOptions(args, OPTIONS);
-  if (given.write && (given['no-etcd'] || findEtcd() === undefined)) {
-    throw new UsageError('--write compares with etcd: set ETCD_BIN, and leave out --no-etcd');
-  }
-  const origin = given.write ? originOf(args) : undefined;
-  const figures: Run[] = [];
   const reports = [];
   for (const layout of given.layout === 'both' ? ['nodes', 'services'] : [given.layout]) {
-    reports.push(await measureLayout({ ...given, layout }, (run) => figures.push(run)));
+    reports.push(await measureLayout({ ...given, layout }, onFigures));
   }
-  if (origin !== undefined) writePages(figures, origin);
   return reports.length === 1 ? reports[0] : reports;
 }
 
 async function measureLayout(
   given: ReturnType<typeof parseOptions<typeof OPTIONS>>,
-  onFigures: (figures: Run) => void,
+  onFigures: ((figures: Run) => void) | undefined,
 ): Promise<unknown> {
   const options = readPairOptions(given);
   const variables = variablesOf('env', given.env);
@@ -49,11 +46,11 @@ async function measureLayout(
   try {
     const directory = teardown.temporaryDirectory();
     const certificate = options.tls ? makeCertificate(directory) : undefined;
-    const { layout, atFollower } = options;
-    const own = { cpuProfiles, certificate, layout, atFollower, variables };
+    const { layout, atFollower, values } = options;
+    const own = { cpuProfiles, certificate, layout, atFollower, variables, values };
     const [ours, peer] = await Promise.all([
       startKvstoreCluster(directory, teardown, own),
-      startPeer(!given['no-etcd'], directory, teardown, certificate),
+      startPeer(!given['no-etcd'], directory, teardown, certificate, values),
     ]);
     const systems = typeof peer === 'string' ? [ours] : [ours, peer];
     const runs = await runPairs(systems, options, directory, teardown);
@@ -70,9 +67,10 @@ export async function startPeer(
   directory: string,
   teardown: Teardown,
   certificate: CertificateFiles | undefined,
+  values?: Values,
 ): Promise<System | string> {
   const binary = withEtcd ? findEtcd() : undefined;
-  if (binary !== undefined) return startEtcd(binary, directory, teardown, certificate);
+  if (binary !== undefined) return startEtcd(binary, directory, teardown, certificate, values);
   const skipped = withEtcd
     ? 'etcd SKIPPED: neither ETCD_BIN nor PATH has one that runs (apt-get install etcd-server)'
     : 'etcd SKIPPED: --no-etcd';

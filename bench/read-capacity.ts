@@ -12,7 +12,6 @@ import { growth, threadsOf } from './measure/threads.ts';
 import { parseOptions, positiveInteger, UsageError } from './options.ts';
 import { type Capacity, capacityOf, capacityTable, medianCapacity } from './report/capacity.ts';
 import { machine } from './report/machine.ts';
-import { originOf, writeReadCapacity } from './report/pages.ts';
 import { progress } from './report/table.ts';
 import { builtCheckout, THIS_CHECKOUT } from './systems/checkout.ts';
 import { type KvstoreCluster, startKvstoreCluster } from './systems/kvstore-cluster.ts';
@@ -40,7 +39,6 @@ export async function benchReadCapacity(args: readonly string[]): Promise<unknow
     seconds: { type: 'string', default: '3' },
     rounds: { type: 'string', default: '5' },
     'warm-up': { type: 'string', default: '4' },
-    write: { type: 'boolean', default: false },
   });
   const sizes = given.nodes.split(',').map(clusterSize);
   const plan: Plan = {
@@ -49,11 +47,7 @@ export async function benchReadCapacity(args: readonly string[]): Promise<unknow
     warmUpSeconds: positiveInteger('warm-up', given['warm-up']),
     connections: positiveInteger('connections', given.connections),
   };
-  if (given.write && given.checkout !== THIS_CHECKOUT) {
-    throw new UsageError('--write records the figures of this checkout: leave out --checkout');
-  }
   requireTools(['wrk']);
-  const origin = given.write ? originOf(args) : undefined;
   const teardown = new Teardown();
   try {
     const directory = teardown.temporaryDirectory();
@@ -68,7 +62,6 @@ export async function benchReadCapacity(args: readonly string[]): Promise<unknow
     const table = capacityTable(results);
     const on = machine(directory);
     process.stderr.write(`\n${table}\n\n`);
-    if (origin !== undefined) writeReadCapacity(table, on, origin);
     return { benchmark: 'read-capacity', machine: on, ...plan, results };
   } finally {
     await teardown.run();
@@ -88,7 +81,7 @@ async function measureCluster(
 ): Promise<Capacity> {
   const { connections } = plan;
   const urls = cluster.gateways().map(({ http }) => http);
-  const script = wrkScript(directory, cluster.name, cluster.dialect, 'get');
+  const script = wrkScript(directory, cluster.name, cluster.dialect, ['get']);
   const load = (seconds: number) =>
     Promise.all(urls.map((url) => runWrk({ script, url, connections, seconds }, teardown)));
 

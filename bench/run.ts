@@ -2,26 +2,23 @@
 import { benchAgeing } from './ageing.ts';
 import { benchAnalytics } from './analytics.ts';
 import { benchBackup } from './backup.ts';
-import { benchCold } from './cold.ts';
 import { benchCompare } from './compare.ts';
 import { benchCores } from './cores.ts';
-import { benchCount } from './count.ts';
 import { benchEngine } from './engine.ts';
-import { benchEtcdPort } from './etcd-port.ts';
 import { benchGraphs } from './graphs.ts';
 import { benchIdle } from './idle.ts';
 import { benchIndexes } from './indexes.ts';
 import { benchJobs } from './jobs.ts';
 import { benchLarge } from './large.ts';
+import { benchLinks } from './links.ts';
 import { benchLog } from './log.ts';
-import { benchMirror } from './mirror.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
+import { benchPublished } from './published.ts';
 import { benchReadCapacity } from './read-capacity.ts';
 import { benchSeries } from './series.ts';
 import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
-import { benchSpec } from './spec.ts';
 import { benchStart } from './start.ts';
 import { benchSubscriptions } from './subscriptions.ts';
 import { benchTraces } from './traces.ts';
@@ -29,13 +26,12 @@ import { benchTuning } from './tuning.ts';
 import { benchUploads } from './uploads.ts';
 
 const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
-  spec: benchSpec,
+  published: benchPublished,
   peers: benchPeers,
-  'etcd-port': benchEtcdPort,
+  links: benchLinks,
   compare: benchCompare,
   'read-capacity': benchReadCapacity,
   cores: benchCores,
-  count: benchCount,
   ageing: benchAgeing,
   jobs: benchJobs,
   indexes: benchIndexes,
@@ -44,11 +40,9 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   series: benchSeries,
   subscriptions: benchSubscriptions,
   sinks: benchSinks,
-  mirror: benchMirror,
   idle: benchIdle,
   start: benchStart,
   log: benchLog,
-  cold: benchCold,
   large: benchLarge,
   engine: benchEngine,
   soak: benchSoak,

@@ -62,7 +62,7 @@ export async function benchSinks(args: readonly string[]): Promise<unknown> {
     const variables = { KVSTORE_SINK_DESTINATIONS: await destinations(broker) };
     const options = { layout, variables, cpuProfiles: profileDirectory(given['cpu-prof']) };
     const cluster = await startKvstoreCluster(directory, teardown, options);
-    const load = restLoad('put', REST_CONNECTIONS, cluster, directory, teardown);
+    const load = restLoad(['put'], REST_CONNECTIONS, cluster, directory, teardown);
     const bench = { cluster, load, broker };
     await measure(bench, 'jetstream', WARM_UP_SECONDS);
     const rounds = new Map(DESTINATIONS.map((each): [string, Round[]] => [each, []]));

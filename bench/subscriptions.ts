@@ -13,18 +13,18 @@ import {
   type Transport,
   TRANSPORTS,
 } from './load/subscribers.ts';
+import { SMALL_VALUES } from './load/values.ts';
 import { proportionalMemory } from './measure/process-usage.ts';
 import { median, round, sum } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
 import { cell, printTable } from './report/table.ts';
-import { VALUE_BYTES } from './systems/dialect.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
 import { Teardown } from './teardown.ts';
 
 const WRITERS = 16;
 const DELIVERY_MS_MAX = 60_000;
-const VALUE = MARK.padEnd(VALUE_BYTES, 'v');
+const VALUE = MARK.padEnd(SMALL_VALUES.bytes, 'v');
 
 export async function benchSubscriptions(args: readonly string[]): Promise<unknown> {
   const given = parseOptions(args, {

@@ -1,19 +1,18 @@
 /** Single calls of a system over REST and gRPC, with their answers checked. */
-import { Agent, request } from 'node:http';
+import { once } from 'node:events';
+import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http';
 import { Agent as SecureAgent, request as secureRequest } from 'node:https';
 import { getCACertificates } from 'node:tls';
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { type Operation, RANGE_KEYS, type RestRequest, VALUE } from '../systems/dialect.ts';
+import { filledBody, type Operation, RANGE_KEYS, type RestRequest } from '../systems/dialect.ts';
+import { sum } from '../measure/statistics.ts';
 import type { System } from '../systems/system.ts';
 import type { LoadResult, ToolResult } from './load.ts';
 
 /** Rejects when the call fails; `check` verifies the answer. */
 export interface Caller {
   call(operation: Operation, key: string): Promise<Buffer>;
-  /**
-   * Throws unless the answer holds the requested number of values, each equal to the value shared
-   * by all keys.
-   */
+  /** Throws unless the answer holds the requested number of values, each as it was written. */
   check(operation: Operation, reply: Buffer): void;
   close(): void;
 }
@@ -99,9 +98,15 @@ const VALUES_IN: Readonly<Record<Operation, number>> = {
 };
 
 /** Counts responses as errors if too few bytes were received for them to contain their values. */
-export function checkReceived(operation: Operation, result: ToolResult): LoadResult {
+export function checkReceived(
+  operations: readonly Operation[],
+  valueBytes: number,
+  result: ToolResult,
+): LoadResult {
   const { receivedBytes, succeeded, errors, perSecond, latencyMs } = result;
-  const least = VALUES_IN[operation] * VALUE.length;
+  // Rounded down, because a mix is cut off at any request, and its listings are the last to end.
+  const values = Math.floor(sum(operations.map((each) => VALUES_IN[each])) / operations.length);
+  const least = values * valueBytes;
   if (receivedBytes >= succeeded * least) return { succeeded, errors, perSecond, latencyMs };
   const whole = Math.floor(receivedBytes / least);
   const lacking = succeeded - whole;
@@ -120,32 +125,51 @@ function assertValues(
   values: readonly Buffer[],
 ): void {
   const isWhole = values.length === VALUES_IN[operation];
-  if (isWhole && values.every((value) => VALUE.equals(value))) return;
+  if (isWhole && values.every((value) => system.dialect.values.has(value))) return;
   throw new Error(`${system.name}: a ${operation} over ${protocol} did not answer what was put`);
+}
+
+/** Resolves when the head of the answer has arrived. The caller reads and destroys the stream. */
+export async function restStream(system: Server, asked: RestRequest): Promise<IncomingMessage> {
+  const { http } = await system.endpoints();
+  const sent = startRequest(http, false, asked, system.shown?.rest);
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  if (response.statusCode === 200) return response;
+  response.destroy();
+  throw new Error(`${asked.method} ${http}${asked.path} answered ${response.statusCode}`);
 }
 
 function exchange(
   http: string,
   agent: Agent,
-  { method, path, body }: RestRequest,
-  shown: Readonly<Record<string, string>> = {},
+  asked: RestRequest,
+  shown: Readonly<Record<string, string>> | undefined,
 ): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const length = body === '' ? {} : { 'content-length': Buffer.byteLength(body) };
-    const headers = { ...shown, ...length };
-    const ask = http.startsWith('https:') ? secureRequest : request;
-    const sent = ask(`${http}${path}`, { method, agent, headers }, (response) => {
+    const sent = startRequest(http, agent, asked, shown).once('error', reject);
+    sent.once('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.once('error', reject);
       response.once('end', () => {
         const reply = Buffer.concat(chunks);
         const status = response.statusCode ?? 0;
-        if (status >= 200 && status < 300) resolve(reply);
-        else reject(new Error(`${method} ${http}${path} answered ${status}: ${reply.toString()}`));
+        if (status >= 200 && status < 300) return resolve(reply);
+        const { method, path } = asked;
+        reject(new Error(`${method} ${http}${path} answered ${status}: ${reply.toString()}`));
       });
     });
-    sent.once('error', reject);
-    sent.end(body);
   });
+}
+
+function startRequest(
+  http: string,
+  agent: Agent | false,
+  asked: RestRequest,
+  shown: Readonly<Record<string, string>> = {},
+): ClientRequest {
+  const body = filledBody(asked);
+  const headers = { ...shown, ...(body.length > 0 && { 'content-length': body.length }) };
+  const ask = http.startsWith('https:') ? secureRequest : request;
+  return ask(`${http}${asked.path}`, { method: asked.method, agent, headers }).end(body);
 }

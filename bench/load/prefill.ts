@@ -12,7 +12,8 @@ import { grpcCaller, restCaller, restSender } from './calls.ts';
 import { HOT_KEY } from './h2load.ts';
 
 const IN_FLIGHT = 8;
-const KEYS_PER_REQUEST = 100;
+const KEYS_PER_REQUEST_MAX = 100;
+const REQUEST_BYTES = 200_000;
 const SAMPLE = 20;
 
 /** Writes the keys that the operations need. Throws if reading them back returns other values. */
@@ -25,16 +26,17 @@ export async function prefill(system: System, operations: readonly Operation[]):
   await checkSample(system, operations);
 }
 
-export async function putKeys(
+async function putKeys(
   system: System,
   count: number,
   keyAt: (index: number) => string,
 ): Promise<void> {
   const { send, close } = await restSender(system, IN_FLIGHT);
+  const fitting = Math.ceil(REQUEST_BYTES / system.dialect.values.bytes);
   let next = 0;
   const worker = async (): Promise<void> => {
     while (next < count) {
-      const length = Math.min(KEYS_PER_REQUEST, count - next);
+      const length = Math.min(KEYS_PER_REQUEST_MAX, fitting, count - next);
       await send(system.dialect.putAll(Array.from({ length }, () => keyAt(next++))));
     }
   };
@@ -45,7 +47,7 @@ export async function putKeys(
   }
 }
 
-/** Throws at the first call that fails or answers anything but the value. */
+/** Throws at the first call that fails or answers other values than were written. */
 export async function checkSample(system: System, operations: readonly Operation[]): Promise<void> {
   for (const caller of [await restCaller(system, 1), await grpcCaller(system)]) {
     try {

@@ -10,6 +10,7 @@ import type { Teardown } from '../teardown.ts';
 import { type Caller, checkReceived, grpcCaller, restCaller } from './calls.ts';
 import { grpcBody, runH2load } from './h2load.ts';
 import type { Load } from './load.ts';
+import { besideWatcher, MIXED_OPERATIONS } from './mixed.ts';
 import { runSingleClient } from './single-client.ts';
 import type { Tool } from './tool.ts';
 import { runWrk, wrkScript } from './wrk.ts';
@@ -17,6 +18,7 @@ import { runWrk, wrkScript } from './wrk.ts';
 export const WORK_GROUPS = [
   ...Operations.map((operation) => `rest-${operation}` as const),
   ...Operations.map((operation) => `grpc-${operation}` as const),
+  'mixed',
   'graphql',
   'latency',
 ] as const;
@@ -28,7 +30,12 @@ export interface Work {
   readonly group: WorkGroup;
   readonly kind: 'throughput' | 'one-client';
   readonly protocol: 'rest' | 'grpc' | 'graphql';
-  readonly operation: Operation;
+  /** `mixed` is the workload of `mixed.ts`. */
+  readonly operation: Operation | 'mixed';
+}
+
+export function operationsOf({ operation }: Work): readonly Operation[] {
+  return operation === 'mixed' ? MIXED_OPERATIONS : [operation];
 }
 
 export const REST_CONNECTIONS = 64;
@@ -63,8 +70,16 @@ const LEASE_GET: Work = {
   operation: 'get',
 };
 
+const MIXED: Work = {
+  name: 'mixed',
+  group: 'mixed',
+  kind: 'throughput',
+  protocol: 'rest',
+  operation: 'mixed',
+};
+
 /** All workloads, in the order in which they run. */
-export const works: readonly Work[] = [...overGraphql, ...combined, LEASE_GET];
+export const works: readonly Work[] = [...overGraphql, ...combined, MIXED, LEASE_GET];
 
 export function toolsOf(selected: readonly Work[]): readonly Tool[] {
   const loaded = selected.filter(({ kind }) => kind === 'throughput');
@@ -86,50 +101,53 @@ export function workLoad(
   directory: string,
   teardown: Teardown,
 ): WorkLoad {
-  if (work === LEASE_GET)
-    return { load: oneClient(work, underLease(system)), latencies: undefined };
-  if (work.kind === 'one-client') return { load: oneClient(work, system), latencies: undefined };
-  if (work.protocol !== 'grpc') {
+  const { operation, protocol } = work;
+  if (work.kind === 'one-client' && operation !== 'mixed') {
+    const load = oneClient(protocol, operation, work === LEASE_GET ? underLease(system) : system);
+    return { load, latencies: undefined };
+  }
+  if (protocol !== 'grpc' || operation === 'mixed') {
     const load = restLoad(
-      work.operation,
+      operationsOf(work),
       clientsFactor * REST_CONNECTIONS,
-      work.protocol === 'graphql' ? withGraphql(system) : system,
+      protocol === 'graphql' ? withGraphql(system) : system,
       directory,
       teardown,
     );
-    return { load, latencies: undefined };
+    return { load: work === MIXED ? besideWatcher(system, load) : load, latencies: undefined };
   }
-  const body = grpcBody(directory, system.name, system.dialect, work.operation);
+  const body = grpcBody(directory, system.name, system.dialect, operation);
   const h2load =
     (withLatencies: boolean): Load =>
     async (seconds) => {
       const { grpc } = await system.endpoints();
       const scheme = system.shown === undefined ? 'http' : 'https';
-      const url = `${scheme}://${grpc}${system.dialect.grpc(work.operation).path}`;
+      const url = `${scheme}://${grpc}${system.dialect.grpc(operation).path}`;
       const shown = system.shown?.grpc;
       const connections = clientsFactor * GRPC_CONNECTIONS;
       const result = await runH2load(
         { body, url, connections, seconds, withLatencies, shown },
         teardown,
       );
-      return checkReceived(work.operation, result);
+      return checkReceived([operation], system.dialect.values.bytes, result);
     };
   return { load: h2load(false), latencies: h2load(true) };
 }
 
+/** The generator sends the operations in turn. */
 export function restLoad(
-  operation: Operation,
+  operations: readonly Operation[],
   connections: number,
   system: System,
   directory: string,
   teardown: Teardown,
 ): Load {
-  const script = wrkScript(directory, system.name, system.dialect, operation);
+  const script = wrkScript(directory, system.name, system.dialect, operations);
   return async (seconds) => {
     const { http: url } = await system.endpoints();
     const shown = system.shown?.rest;
     const result = await runWrk({ script, url, connections, seconds, shown }, teardown);
-    return checkReceived(operation, result);
+    return checkReceived(operations, system.dialect.values.bytes, result);
   };
 }
 
@@ -146,7 +164,7 @@ function underLease(system: System): System {
   return { ...system, dialect: { ...dialect, rest } };
 }
 
-function oneClient({ protocol, operation }: Work, system: System): Load {
+function oneClient(protocol: Work['protocol'], operation: Operation, system: System): Load {
   return async (seconds) => {
     const caller: Caller = await (protocol === 'rest' ? restCaller(system, 1) : grpcCaller(system));
     try {

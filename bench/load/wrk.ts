@@ -1,6 +1,7 @@
 /**
  * REST load by wrk with one thread. The requests, one per key, are written out before the start and
  * picked at random, so that the generator spends as little as possible of the cores that it shares.
+ * Only their values are filled in for each request.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,25 +11,43 @@ import {
   KEYS,
   type Operation,
   type RestRequest,
+  VALUE_SLOT,
 } from '../systems/dialect.ts';
 import { headerOptions } from '../systems/security.ts';
 import type { Teardown } from '../teardown.ts';
 import type { ToolResult } from './load.ts';
 import { runTool } from './tool.ts';
 
-/** Writes the script of one workload, and returns its path. */
+/** Writes the script that sends the operations in turn, and returns its path. */
 export function wrkScript(
   directory: string,
   name: string,
   dialect: Dialect,
-  operation: Operation,
+  operations: readonly Operation[],
 ): string {
-  const requests = Array.from({ length: KEYS }, (_, at) => dialect.rest(operation, keyName(at)));
-  const list = join(directory, `${name}-${operation}.requests`);
-  writeFileSync(list, requests.map(({ path, body }) => `${path}\t${body}\n`).join(''));
-  const script = join(directory, `${name}-${operation}.lua`);
-  writeFileSync(script, lua(list, requests[0] as RestRequest));
+  const distinct = [...new Set(operations)];
+  const kinds = distinct.map((operation) => {
+    const requests = Array.from({ length: KEYS }, (_, at) => dialect.rest(operation, keyName(at)));
+    return writeKind(join(directory, `${name}-${operation}`), requests);
+  });
+  const turns = operations.map((operation) => distinct.indexOf(operation) + 1);
+  const script = join(directory, `${name}-${distinct.join('-')}.lua`);
+  writeFileSync(script, lua(kinds, turns));
   return script;
+}
+
+/** Writes the files of one operation, and returns the Lua expression that reads them. */
+function writeKind(stem: string, requests: readonly RestRequest[]): string {
+  const { method, contentType, body, fillings = [] } = requests[0] as RestRequest;
+  const used = body.includes(VALUE_SLOT) ? fillings : [];
+  writeFileSync(`${stem}.requests`, requests.map((one) => `${one.path}\t${one.body}\n`).join(''));
+  writeFileSync(`${stem}.values`, Buffer.concat(used.flatMap((one) => [lengthLine(one), one])));
+  const type = contentType === undefined ? 'nil' : JSON.stringify(contentType);
+  return `kind(${JSON.stringify(stem)}, "${method}", ${type})`;
+}
+
+function lengthLine({ length }: Buffer): Buffer {
+  return Buffer.from(`${length}\n`);
 }
 
 export interface WrkRun {
@@ -42,10 +61,22 @@ export interface WrkRun {
 export async function runWrk(run: WrkRun, teardown: Teardown): Promise<ToolResult> {
   const { script, url, connections, seconds, shown } = run;
   const fields = headerOptions(shown);
-  const args = ['-t1', `-c${connections}`, `-d${seconds}s`, ...fields, '-s', script, url];
+  const args = [
+    '-t1',
+    `-c${connections}`,
+    `-d${seconds}s`,
+    ...fields,
+    '-s',
+    script,
+    '--timeout',
+    TIMEOUT,
+    url,
+  ];
   return parseWrk(await runTool('wrk', args, teardown));
 }
 
+/** wrk counts a slower answer as an error, and leaves it out of the percentiles. */
+const TIMEOUT = '30s';
 const RESULT = 'result: ';
 
 /** The end of every script. `done` sees what wrk prints, and the percentiles that it does not print. */
@@ -59,18 +90,43 @@ export const WRK_REPORT = `function done(summary, latency)
 end
 `;
 
-function lua(list: string, { method, contentType }: RestRequest): string {
+function lua(kinds: readonly string[], turns: readonly number[]): string {
   return `
-${contentType === undefined ? '' : `wrk.headers["Content-Type"] = "${contentType}"`}
-local requests = {}
-function init(args)
-  for line in io.lines(${JSON.stringify(list)}) do
+-- Returns a function that makes a request for any key.
+local function kind(stem, method, contentType)
+  local values, file = {}, io.open(stem .. ".values", "rb")
+  for length in file:lines() do values[#values + 1] = file:read(tonumber(length)) end
+  local headers = { ["Content-Type"] = contentType }
+  for name, value in pairs(wrk.headers) do headers[name] = value end
+  local requests = {}
+  for line in io.lines(stem .. ".requests") do
     local path, body = line:match("([^\\t]*)\\t(.*)")
-    requests[#requests + 1] = wrk.format("${method}", path, nil, body ~= "" and body or nil)
+    local request = { head = wrk.format(method, path, headers):sub(1, -3) }
+    for text in (body .. "${VALUE_SLOT}"):gmatch("(.-)${VALUE_SLOT}") do request[#request + 1] = text end
+    if body == "" then request = request.head .. "\\r\\n" end
+    requests[#requests + 1] = request
+  end
+  return function()
+    local request = requests[math.random(#requests)]
+    if type(request) == "string" then return request end
+    local parts, length = { request.head, "", request[1] }, #request[1]
+    for at = 2, #request do
+      local value = values[math.random(#values)]
+      parts[#parts + 1] = value
+      parts[#parts + 1] = request[at]
+      length = length + #value + #request[at]
+    end
+    parts[2] = "Content-Length: " .. length .. "\\r\\n\\r\\n"
+    return table.concat(parts)
   end
 end
+local kinds, turns, turn = {}, { ${turns.join(', ')} }, 0
+function init(args)
+  kinds = { ${kinds.join(', ')} }
+end
 function request()
-  return requests[math.random(#requests)]
+  turn = turn % #turns + 1
+  return kinds[turns[turn]]()
 end
 ${WRK_REPORT}`;
 }

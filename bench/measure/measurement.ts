@@ -28,6 +28,8 @@ export interface Measurement extends Omit<LoadResult, 'succeeded'> {
   readonly restAfterMs: number | undefined;
   /** CPU used by everything except the `known` processes and the generator, in percent of one core. */
   readonly otherCpuPercent: number;
+  /** The merges that ended during the load, or before the system became idle. */
+  readonly merges: number | undefined;
 }
 
 /** The other activity on the machine during a measurement. */
@@ -46,6 +48,7 @@ export async function measure(
   { known, idlePercent }: Surroundings,
 ): Promise<Measurement> {
   const before = await fetchAnswers(system.metricsUrls(), system.dialect.answers);
+  const mergesBefore = (await system.merges?.()) ?? 0;
   const window = openWindow(known);
   const threadsBefore = threadsOf(system);
   const { succeeded, errors, ...result } = await load(seconds);
@@ -64,6 +67,7 @@ export async function measure(
     afterwardsCpuMicros: rest.micros / succeeded,
     restAfterMs: rest.afterMs,
     otherCpuPercent: otherPercent,
+    merges: system.merges && (await system.merges()) - mergesBefore,
   };
 }
 

@@ -2,11 +2,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Work, works } from '../load/works.ts';
-import { type Run, writePages, writeReadCapacity } from './pages.ts';
+import { type Figures, type Run, writePages } from './pages.ts';
 import type { Row, Side } from './pair-summary.ts';
 
 const PAGES = ['README.md', 'docs/internals/benchmarks.md'];
-const origin = { commit: 'abc1234', args: ['--rounds', '2', '--write'] };
 
 function side(perSecond: number): Side {
   return {
@@ -20,6 +19,7 @@ function side(perSecond: number): Side {
     loaderCpuMicros: 0,
     otherCpuPercent: 0,
     errors: 0,
+    merges: undefined,
   };
 }
 
@@ -36,13 +36,39 @@ function row(name: string, ours: number, etcd: number): Row {
 
 const run: Run = {
   layout: 'nodes',
-  rows: [row('rest-put', 2000, 1000), row('grpc-put', 3000, 4000), row('rest-get-1', 250, 500)],
+  values: 'json:128',
+  rows: [row('rest-put', 2000, 1000), row('grpc-put', 3000, 4000), row('rest-put-1', 250, 500)],
   machine: { cpus: 2, model: 'Some CPU', memoryGB: 8, node: 'v24.0.0', fileSystem: 'ext4' },
   systems: [
     { title: 'KVStore', idleMB: 330, memoryMB: 700 },
     { title: 'etcd 3.5.0, 3 members', idleMB: 50, memoryMB: 300 },
   ],
   warnings: [],
+};
+
+const EVEN = { median: 1, min: 1, max: 1, pairs: [1] };
+const figures: Figures = {
+  commit: 'abc1234',
+  runs: [
+    run,
+    {
+      ...run,
+      values: 'json:2000',
+      rows: ['put', 'get', 'range'].map((each) => row(`rest-${each}`, 3, 2)),
+    },
+    { ...run, values: 'json:16000', rows: [row('rest-put', 9, 10)] },
+    { ...run, layout: 'services', rows: [row('rest-put', 1, 4)], warnings: ['3 requests failed'] },
+  ],
+  networks: [
+    {
+      roundTripMs: 40,
+      mbit: undefined,
+      smallMs: [{ name: 'PUT at the leader', medians: [47, 44], ratio: EVEN }],
+      largeMBPerSecond: undefined,
+      errors: [0, 0],
+      elections: [1, 0],
+    },
+  ],
 };
 
 let root: string;
@@ -58,57 +84,40 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-test('both pages get every workload of the run, including those that etcd wins', () => {
-  writePages([run], origin, root);
+test('the page gets every workload, layout and network, including those that etcd wins', () => {
+  writePages(figures, root);
   const page = squeezed('docs/internals/benchmarks.md');
-  expect(page).toContain('| `rest-put` | 2,000 | 1,000 | 2.00 (2.00–2.00) | 0.5 / 1.0 |');
-  expect(page).toContain('| `grpc-put` | 3,000 | 4,000 | 0.75 (0.75–0.75) |');
-  expect(page).toContain('| `rest-get-1` | 250 | 500 | 0.50 (0.50–0.50) | 4.0 / 2.0 |');
-  expect(squeezed('README.md')).toContain(
-    '| put | 2.00 | 0.75 | - |\n| get, one client | 0.50 | - | - |\n\nThe whole cluster',
-  );
+  expect(page).toContain('| `rest-put` | `json:128` | 2,000/1,000 | 2.00 (2.00–2.00) | 9/9 |');
+  expect(page).toContain('| `grpc-put` | `json:128` | 3,000/4,000 | 0.75 (0.75–0.75) |');
+  expect(page).toMatch(/`services`\n[^]*`rest-put` . `json:128` . 1\/4 /);
+  expect(page).toContain('| PUT at the leader, p50 ms | 47/44 |');
+  expect(page).toContain('| elections | 1/0 |');
 });
 
-test('both pages show each layout, and the README the idle memory', () => {
-  const services = { ...run, layout: 'services', rows: run.rows.with(0, row('rest-put', 1, 4)) };
-  writePages([run, services], origin, root);
-  const facts = [
-    '`nodes` / `services`',
-    '| put | 2.00 / 0.25 |',
-    '330 / 330 MB (etcd: 50 / 50) when idle',
-  ];
+test('the README gets wins and losses in plain words, and the idle memory', () => {
+  writePages(figures, root);
+  const facts = ['| write values of 128 bytes | 2.0 |', 'one at a time | 0.5 |', '330 MB', '50 MB'];
   for (const fact of facts) expect(squeezed('README.md')).toContain(fact);
-  expect(squeezed('docs/internals/benchmarks.md')).toMatch(/`services`:[^]*`rest-put` . 1 . 4 /);
 });
 
-test('the page names the command, commit, machine, versions and warnings', () => {
-  writePages([{ ...run, warnings: ['3 requests failed'] }], origin, root);
-  const facts = ['peers --rounds 2 --write', 'abc1234', 'Some CPU', 'v24.0.0', 'etcd 3.5.0'];
+test('the page names the commit, machine, versions and warnings', () => {
+  writePages(figures, root);
+  const facts = ['abc1234', 'Some CPU', 'v24.0.0', 'etcd 3.5.0', '3 requests failed'];
   for (const fact of facts) expect(read('docs/internals/benchmarks.md')).toContain(fact);
-  expect(read('docs/internals/benchmarks.md')).toContain('Warning: 3 requests failed');
-  expect(read('README.md')).toContain('in a run with warnings');
 });
 
 test('a run replaces the figures of the last one, and nothing around them', () => {
   const around = (name: string) => read(name).split(/<!-- figures -->[^]*<!-- \/figures -->/);
   const before = PAGES.map(around);
-  writePages([run], origin, root);
-  writePages([{ ...run, rows: [row('rest-put', 7, 8)] }], origin, root);
+  writePages(figures, root);
+  writePages({ ...figures, commit: 'def5678' }, root);
   expect(PAGES.map(around)).toEqual(before);
-  for (const name of PAGES) expect(squeezed(name)).not.toMatch(/3,000 . 4,000|2\.00 . 0\.75/);
-});
-
-test('the read capacity has a block of its own, which names its command', () => {
-  writeReadCapacity('THE TABLE', run.machine, origin, root);
-  writePages([run], origin, root);
-  expect(read('docs/internals/benchmarks.md')).toMatch(
-    /<!-- read-capacity -->\s+THE TABLE\s+.*read-capacity --rounds 2/,
-  );
+  expect(read('docs/internals/benchmarks.md')).not.toContain('abc1234');
 });
 
 test('when a page lacks its markers, neither page is changed', () => {
   writeFileSync(join(root, 'README.md'), '# KVStore\n');
   const before = PAGES.map(read);
-  expect(() => writePages([run], origin, root)).toThrow('README.md lacks');
+  expect(() => writePages(figures, root)).toThrow('README.md lacks');
   expect(PAGES.map(read)).toEqual(before);
 });

@@ -1,19 +1,34 @@
 /**
- * `--write` of `peers` and `read-capacity`: puts the figures of one run into docs/internals/benchmarks.md and the README,
- * between the markers that each of them has. The rest of both pages is written by hand.
+ * Puts the figures of `bench published` into docs/internals/benchmarks.md and the README, between the
+ * markers that each of them has. The rest of both pages is written by hand.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { LinksFigure, LinksResult } from '../links.ts';
+import { SMALL_CLIENTS } from '../links/round.ts';
 import type { Machine } from './machine.ts';
 import type { Row, Side } from './pair-summary.ts';
 import { cell, markdownTable, ratioCell } from './table.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
+const BLOCK = /(?<=<!-- figures -->\n)[^]*?(?=<!-- \/figures -->)/;
+
+/** The rows of the README. They are fixed, so that it cannot quote only the wins of a run. */
+const HEADLINES = [
+  ['write values of 128 bytes', 'json:128', 'rest-put'],
+  ['write documents of 2 KB', 'json:2000', 'rest-put'],
+  ['write documents of 16 KB', 'json:16000', 'rest-put'],
+  ['read documents of 2 KB', 'json:2000', 'rest-get'],
+  ['list 100 documents of 2 KB', 'json:2000', 'rest-range'],
+  ['write small values from one client, one at a time', 'json:128', 'rest-put-1'],
+] as const;
 
 export interface Run {
   readonly layout: string;
+  /** As in `--values`. */
+  readonly values: string;
   /** Each row has two sides: ours, then etcd's. */
   readonly rows: readonly Row[];
   readonly machine: Machine;
@@ -25,114 +40,112 @@ export interface Run {
   readonly warnings: readonly string[];
 }
 
-export interface Origin {
+export interface Figures {
   readonly commit: string;
-  readonly args: readonly string[];
+  readonly runs: readonly Run[];
+  readonly networks: readonly LinksResult[];
 }
 
-/** Describes the origin of a run that starts now. */
-export function originOf(args: readonly string[]): Origin {
+export function describeCommit(): string {
   const describe = ['describe', '--always', '--dirty', '--exclude=*'];
-  return { commit: execFileSync('git', describe, { cwd: ROOT, encoding: 'utf8' }).trim(), args };
+  return execFileSync('git', describe, { cwd: ROOT, encoding: 'utf8' }).trim();
 }
 
-/** `runs` has one run for each layout, all with the same workloads. */
-export function writePages(runs: readonly Run[], origin: Origin, root = ROOT): void {
-  const [first] = runs;
-  assert(first !== undefined, 'there is no run to write');
-  const parts = [originLines('peers', first.machine, origin).join('\n'), ...runs.map(fullTable)];
-  writeBlocks(root, [
-    ['docs/internals/benchmarks.md', 'figures', parts.join('\n\n')],
-    ['README.md', 'figures', headline(runs, first)],
-  ]);
-}
-
-export function writeReadCapacity(
-  table: string,
-  machine: Machine,
-  origin: Origin,
-  root = ROOT,
-): void {
-  const text = [table, '', ...originLines('read-capacity', machine, origin)].join('\n');
-  writeBlocks(root, [['docs/internals/benchmarks.md', 'read-capacity', text]]);
-}
-
-type Block = readonly [page: string, marker: string, text: string];
-
-function writeBlocks(root: string, blocks: readonly Block[]): void {
-  const changed = new Map<string, string>();
-  for (const [name, marker, text] of blocks) {
-    const path = join(root, name);
-    const page = changed.get(path) ?? readFileSync(path, 'utf8');
-    const block = new RegExp(`(?<=<!-- ${marker} -->\\n)[^]*?(?=<!-- /${marker} -->)`);
-    if (!block.test(page))
-      throw new Error(`${name} lacks <!-- ${marker} --> … <!-- /${marker} -->`);
-    changed.set(
-      path,
-      page.replace(block, () => `\n${text}\n\n`),
-    );
-  }
-  for (const [path, page] of changed) writeFileSync(path, page);
-}
-
-function fullTable({ layout, rows, systems, warnings }: Run): string {
-  const lines = rows.map(({ work, sides, ratio }) => {
-    const both = (of: (side: Side) => number | undefined, decimals: number): string =>
-      [...sides.values()].map((side) => cell(of(side), decimals)).join(' / ');
-    return [
-      `\`${work.name}\``,
-      ...[...sides.values()].map(({ perSecond }) => perSecond.toLocaleString('en-US')),
-      ratioCell(ratio),
-      both(({ latencyMs }) => latencyMs?.p50, 1),
-      both(({ latencyMs }) => latencyMs?.p99, 1),
-      both(({ cpuMicrosPerRequest }) => cpuMicrosPerRequest, 0),
-      both(({ errors }) => errors, 0),
-    ];
+/** Changes both pages or none. */
+export function writePages(figures: Figures, root = ROOT): void {
+  const blocks = {
+    'docs/internals/benchmarks.md': allFigures(figures),
+    'README.md': headline(figures),
+  };
+  const pages = Object.entries(blocks).map(([name, text]) => {
+    const page = readFileSync(join(root, name), 'utf8');
+    if (!BLOCK.test(page)) throw new Error(`${name} lacks <!-- figures --> … <!-- /figures -->`);
+    return [name, page.replace(BLOCK, () => `\n${text}\n\n`)] as const;
   });
-  const header = ['workload', 'KVStore /s', 'etcd /s', 'ratio (min–max)', 'p50 ms', 'p99 ms'];
-  return [
-    `In the layout \`${layout}\`:`,
-    '',
-    markdownTable([...header, 'CPU µs', 'errors'], lines),
-    '',
-    ...systems.map(
-      ({ title, idleMB, memoryMB }) =>
-        `- ${title}: ${idleMB} MB of memory when idle, ${memoryMB} MB after the run`,
-    ),
-    ...warnings.map((warning) => `- Warning: ${warning}`),
-  ].join('\n');
+  for (const [name, page] of pages) writeFileSync(join(root, name), page);
 }
 
-function originLines(benchmark: string, machine: Machine, { commit, args }: Origin): string[] {
+function allFigures({ commit, runs, networks }: Figures): string {
+  const { machine, systems } = firstOf(runs);
+  const layouts = [...Map.groupBy(runs, ({ layout }) => layout)];
+  const warnings = runs.flatMap(({ layout, values, warnings: own }) =>
+    own.map((warning) => `- Warning (\`${layout}\`, \`${values}\`): ${warning}`),
+  );
   return [
-    `- Command: \`npm run bench -- ${benchmark} ${args.join(' ')}\``,
-    `- Commit: \`${commit}\`, on Node.js ${machine.node}`,
-    `- Machine: ${machine.cpus} cores of ${machine.model ?? 'an unknown CPU'}, ${machine.memoryGB} GB, ${machine.fileSystem}`,
-  ];
+    `Commit \`${commit}\` on Node.js ${machine.node}, beside ${systems[1]?.title}. The machine has ${machine.cpus} cores of ${machine.model ?? 'an unknown CPU'}, ${machine.memoryGB} GB and ${machine.fileSystem}.`,
+    ...layouts.flatMap(([layout, own]) => [`## The layout \`${layout}\``, rateTable(own)]),
+    '## Memory',
+    memoryTable(runs),
+    '## Between hosts',
+    networkTable(networks),
+    ...(warnings.length > 0 ? [warnings.join('\n')] : []),
+  ].join('\n\n');
 }
 
-/** Every workload of the runs, so that the README cannot quote only the wins. */
-function headline(runs: readonly Run[], { rows, machine }: Run): string {
-  const operations = Map.groupBy(rows, ({ work }) => work.name.replace(`${work.protocol}-`, ''));
-  const ofEach = (text: (run: Run) => string): string => runs.map(text).join(' / ');
-  const ratiosOf = (name: string): string =>
-    ofEach((run) => cell(run.rows.find(({ work }) => work.name === name)?.ratio?.median, 2));
-  const lines = [...operations].map(([name, group]) => [
-    name.replace(/-1$/, ', one client'),
-    ...['rest', 'grpc', 'graphql'].map((protocol) => {
-      const row = group.find(({ work }) => work.protocol === protocol);
-      return row === undefined ? '-' : ratiosOf(row.work.name);
+function rateTable(runs: readonly Run[]): string {
+  const lines = runs.flatMap(({ values, rows }) =>
+    rows.map(({ work, sides, ratio }) => {
+      const both = (of: (side: Side) => string) => [...sides.values()].map(of).join('/');
+      return [
+        `\`${work.name}\``,
+        `\`${values}\``,
+        both(({ perSecond }) => perSecond.toLocaleString('en-US')),
+        ratioCell(ratio),
+        both(({ latencyMs }) => cell(latencyMs?.p99)),
+      ];
     }),
+  );
+  return markdownTable(
+    ['workload', 'values', 'requests a second', 'ratio (min–max)', 'p99 ms'],
+    lines,
+  );
+}
+
+function memoryTable(runs: readonly Run[]): string {
+  const lines = runs.map(({ layout, values, systems }) => [
+    `\`${layout}\``,
+    `\`${values}\``,
+    systems.map(({ idleMB }) => idleMB).join('/'),
+    systems.map(({ memoryMB }) => memoryMB).join('/'),
   ]);
-  const memory = (figure: 'idleMB' | 'memoryMB'): string =>
-    `${ofEach(({ systems }) => cell(systems[0]?.[figure]))} MB (etcd: ${ofEach(({ systems }) => cell(systems[1]?.[figure]))})`;
-  const layouts = ofEach(({ layout }) => `\`${layout}\``);
-  const caveat = runs.some(({ warnings }) => warnings.length > 0) ? ', in a run with warnings' : '';
+  return markdownTable(['layout', 'values', 'idle MB', 'MB after the load'], lines);
+}
+
+function networkTable(networks: readonly LinksResult[]): string {
+  const both = (figure: LinksFigure | undefined, decimals: number): string =>
+    figure?.medians.map((each) => cell(each, decimals)).join('/') ?? '-';
+  const row = (name: string, of: (network: LinksResult) => string) => [name, ...networks.map(of)];
+  return markdownTable(
+    row('', ({ mbit, roundTripMs }) =>
+      mbit === undefined ? `round trip ${roundTripMs} ms` : `${mbit} Mbit/s`,
+    ),
+    [
+      ...SMALL_CLIENTS.map(({ name }, at) =>
+        row(`${name}, p50 ms`, ({ smallMs }) => both(smallMs[at], 0)),
+      ),
+      row('PUTs of 1 MB at a follower, MB a second', (each) => both(each.largeMBPerSecond, 1)),
+      row('errors', ({ errors }) => errors.join('/')),
+      row('elections', ({ elections }) => elections.join('/')),
+    ],
+  );
+}
+
+function headline({ runs }: Figures): string {
+  const lines = HEADLINES.map(([words, values, name]) => {
+    const run = runs.find((each) => each.layout === 'nodes' && each.values === values);
+    const row = run?.rows.find(({ work }) => work.name === name);
+    assert(row !== undefined, `the run lacks ${name} with ${values}`);
+    return [words, cell(row.ratio?.median, 1)];
+  });
+  const { machine, systems } = firstOf(runs);
   return [
-    `Requests a second in the layout ${layouts}, as a multiple of etcd's, so below 1 is slower: three nodes each, on one machine with ${machine.cpus} cores${caveat} ([method](docs/internals/benchmarks.md)).`,
-    '',
-    markdownTable(['operation', 'REST', 'gRPC', 'GraphQL'], lines),
-    '',
-    `The whole cluster uses ${memory('idleMB')} when idle, and ${memory('memoryMB')} after the run.`,
-  ].join('\n');
+    `Requests a second over REST, as a multiple of etcd's, so below 1 is slower. Both have three nodes on one machine with ${machine.cpus} cores ([method, and other protocols and layouts](docs/internals/benchmarks.md)).`,
+    markdownTable(['work', 'times etcd'], lines),
+    `An idle cluster uses ${systems[0]?.idleMB} MB of memory, and one of etcd ${systems[1]?.idleMB} MB.`,
+  ].join('\n\n');
+}
+
+function firstOf([first]: readonly Run[]): Run {
+  assert(first !== undefined, 'there is no run to write');
+  return first;
 }

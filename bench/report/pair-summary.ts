@@ -32,6 +32,8 @@ export interface Side {
   /** CPU use of unrelated processes, in the worst round. */
   readonly otherCpuPercent: number;
   readonly errors: number;
+  /** The merges of segments in all rounds. Undefined for a system that has none. */
+  readonly merges: number | undefined;
 }
 
 /** A figure is undefined if it was not counted. */
@@ -74,6 +76,7 @@ function sideOf({ rounds, latencyRun, counts, callCounts }: WorkResult): Side {
     round(median(rounds.map(of)), decimals);
   const all = latencyRun === undefined ? rounds : [...rounds, latencyRun];
   const latencies = all.flatMap(({ latencyMs }) => latencyMs ?? []);
+  const merges = rounds.flatMap((one) => one.merges ?? []);
   return {
     perSecond: middle(({ perSecond }) => perSecond, 0),
     perSecondOfRounds: rounds.map(({ perSecond }) => round(perSecond, 0)),
@@ -93,6 +96,7 @@ function sideOf({ rounds, latencyRun, counts, callCounts }: WorkResult): Side {
     loaderCpuMicros: middle(({ loaderCpuMicros }) => loaderCpuMicros),
     otherCpuPercent: round(Math.max(...rounds.map(({ otherCpuPercent }) => otherCpuPercent)), 0),
     errors: sum(all.map(({ errors }) => errors)),
+    merges: merges.length === 0 ? undefined : sum(merges),
   };
 }
 

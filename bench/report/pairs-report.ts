@@ -7,7 +7,7 @@ import type { ProcessMemory } from '../measure/process-usage.ts';
 import { round, sum } from '../measure/statistics.ts';
 import type { ClusterPairOptions } from '../pair-options.ts';
 import type { SystemRun } from '../pairs.ts';
-import { KEYS, VALUE_BYTES } from '../systems/dialect.ts';
+import { KEYS } from '../systems/dialect.ts';
 import { type Machine, machine } from './machine.ts';
 import type { Run } from './pages.ts';
 import { type Row, type Side, summarize } from './pair-summary.ts';
@@ -26,7 +26,7 @@ export interface PairsReportInput {
   /** Peers that were not measured, and why. */
   readonly skipped?: readonly string[];
   /** Receives the figures for the docs. */
-  readonly onFigures?: (figures: Run) => void;
+  readonly onFigures?: ((figures: Run) => void) | undefined;
 }
 
 /** Prints the tables, and returns the data for the JSON output. */
@@ -51,11 +51,18 @@ export function pairsReport({
   }
   for (const warning of warnings) warn(warning);
   const systems = runs.map(describe);
-  onFigures?.({ layout: options.layout, rows, machine: on, systems, warnings });
+  onFigures?.({
+    layout: options.layout,
+    values: options.values.name,
+    rows,
+    machine: on,
+    systems,
+    warnings,
+  });
   return {
     benchmark,
     machine: on,
-    valueBytes: VALUE_BYTES,
+    values: options.values.name,
     keys: KEYS,
     rounds: options.rounds,
     secondsPerRound: options.seconds,
@@ -114,6 +121,7 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
     'afterwards',
     'loader',
     'errors',
+    'merges',
   ];
   const lines = rows.map(({ work, sides, ratio, cpuRatio }) => {
     const all = [...sides.values()];
@@ -131,6 +139,7 @@ function printWorks(rows: readonly Row[], names: readonly string[]): void {
       beside(({ afterwardsCpuMicros }) => afterwardsCpuMicros, 1),
       beside(({ loaderCpuMicros }) => loaderCpuMicros, 1),
       beside(({ errors }) => errors, 0),
+      beside(({ merges }) => merges, 0),
     ];
   });
   printTable(header, lines);
@@ -144,9 +153,12 @@ function machineWarnings({ fileSystem }: Machine): readonly string[] {
 }
 
 function rowWarnings({ work, sides }: Row): readonly string[] {
-  return [...sides].flatMap(([name, { errors, restAfterMs, otherCpuPercent }]) => {
+  return [...sides].flatMap(([name, { errors, restAfterMs, otherCpuPercent, merges }]) => {
     const found: string[] = [];
     if (errors > 0) found.push(`${errors} requests failed`);
+    if (merges === 0 && work.operation === 'put' && work.kind === 'throughput') {
+      found.push('the rounds were too short to include a merge');
+    }
     if (restAfterMs.includes('never')) found.push('it did not become idle after the load');
     if (otherCpuPercent > OTHER_CPU_PERCENT_MAX) {
       found.push(`something else used ${otherCpuPercent} % of a core`);

@@ -3,11 +3,10 @@
  * under a key, read it back linearizably, read 100 keys from a start key, change three keys and
  * read two of them in one transaction. Everything that a load generator sends is made here.
  */
+import { anyOf, type Values } from '../load/values.ts';
 import type { AnswerSeries } from '../measure/answers.ts';
 
-export const VALUE_BYTES = 128;
 export const KEYS = 10_000;
-export const VALUE = Buffer.alloc(VALUE_BYTES, 'v');
 
 export const Operations = ['put', 'get', 'range', 'rewritten-range', 'transaction'] as const;
 export type Operation = (typeof Operations)[number];
@@ -33,11 +32,27 @@ export function transactionKeys(key: string): { readonly put: string[]; readonly
   return { put: keys.slice(0, 3), get: keys.slice(3) };
 }
 
+/** Stands for a value in the body of a `RestRequest`. */
+export const VALUE_SLOT = '<value>';
+
 export interface RestRequest {
   readonly method: 'PUT' | 'GET' | 'POST';
   readonly path: string;
   readonly body: string;
   readonly contentType?: string;
+  /** Each `VALUE_SLOT` of the body is replaced by any of these: a value, encoded for this body. */
+  readonly fillings?: readonly Buffer[];
+}
+
+export function filledBody({ body, fillings }: RestRequest): Buffer {
+  if (fillings === undefined) return Buffer.from(body);
+  const texts = body.split(VALUE_SLOT).map((text) => Buffer.from(text));
+  return Buffer.concat(texts.flatMap((text, at) => (at === 0 ? [text] : [anyOf(fillings), text])));
+}
+
+/** Returns the values as the contents of JSON strings. */
+export function inJsonStrings({ all }: Values, encoding: 'utf8' | 'base64'): readonly Buffer[] {
+  return all.map((value) => Buffer.from(JSON.stringify(value.toString(encoding)).slice(1, -1)));
 }
 
 export interface GrpcMethod {
@@ -48,14 +63,17 @@ export interface GrpcMethod {
 }
 
 export interface Dialect {
+  readonly values: Values;
   readonly answers: AnswerSeries;
   rest(operation: Operation, key: string): RestRequest;
   /** A system without GraphQL gets its REST request. */
   graphql?(operation: Operation, key: string): RestRequest;
-  /** Puts the value under at most a hundred keys. */
+  /** Puts values under at most a hundred keys. */
   putAll(keys: readonly string[]): RestRequest;
-  /** Counts the keys from `key` onwards; the answer has the field `count`. */
-  countFrom(key: string): RestRequest;
+  /** A request whose answer streams the changes below a prefix. */
+  watch(prefix: string): RestRequest;
+  /** How the key is spelt in that stream. */
+  watchedKey(key: string): string;
   /** A get under the lease of the leader. A system without one gets its usual request. */
   leaseGet?(key: string): RestRequest;
   /** The values in the body of an answer. */

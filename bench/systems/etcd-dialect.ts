@@ -1,13 +1,15 @@
 /** etcd's v3 API: gRPC, and the JSON gateway over it, whose bytes are base64. */
+import { SMALL_VALUES } from '../load/values.ts';
 import {
   type Dialect,
   type GrpcMethod,
+  inJsonStrings,
   type Operation,
   RANGE_KEYS,
   rangeStart,
   type RestRequest,
   transactionKeys,
-  VALUE,
+  VALUE_SLOT,
 } from './dialect.ts';
 import { loadService } from './proto-method.ts';
 
@@ -29,8 +31,9 @@ function requestOf<Bytes>(
   operation: Operation,
   key: string,
   bytes: (value: Buffer) => Bytes,
+  value: () => Bytes,
 ): object {
-  const put = (name: string): object => ({ key: bytes(Buffer.from(name)), value: bytes(VALUE) });
+  const put = (name: string): object => ({ key: bytes(Buffer.from(name)), value: value() });
   const get = (name: string): object => ({ key: bytes(Buffer.from(name)) });
   switch (operation) {
     case 'put':
@@ -57,19 +60,6 @@ function valuesOf<Bytes>(reply: Range<Bytes> & Transaction<Bytes>): readonly Byt
   return ranges.flatMap(({ kvs = [] }) => kvs.map(({ value }) => value));
 }
 
-const grpc = (name: string, operation: Operation): GrpcMethod =>
-  method<Range<Buffer> & Transaction<Buffer>>({
-    method: name,
-    request: (key) => requestOf(operation, key, (value) => value),
-    values: valuesOf,
-  });
-const methods: Readonly<Record<Operation, GrpcMethod>> = {
-  put: grpc('Put', 'put'),
-  get: grpc('Range', 'get'),
-  range: grpc('Range', 'range'),
-  'rewritten-range': grpc('Range', 'rewritten-range'),
-  transaction: grpc('Txn', 'transaction'),
-};
 const PATHS: Readonly<Record<Operation, string>> = {
   put: '/v3/kv/put',
   get: '/v3/kv/range',
@@ -80,27 +70,55 @@ const PATHS: Readonly<Record<Operation, string>> = {
 
 const base64 = (value: Buffer): string => value.toString('base64');
 
-export const etcdDialect: Dialect = {
-  answers: {
-    metric: 'grpc_server_handled_total',
-    label: 'grpc_service="etcdserverpb.KV"',
-    outcomeLabel: 'grpc_code',
-  },
-  rest(operation, key): RestRequest {
-    const body = requestOf(operation, key, base64);
-    return { method: 'POST', path: PATHS[operation], body: JSON.stringify(body) };
-  },
-  putAll(keys) {
-    const success = keys.map((key) => ({ request_put: requestOf('put', key, base64) }));
-    return { method: 'POST', path: PATHS.transaction, body: JSON.stringify({ success }) };
-  },
-  countFrom(key) {
-    const range = { key: base64(Buffer.from(key)), range_end: base64(END), count_only: true };
-    return { method: 'POST', path: PATHS.range, body: JSON.stringify(range) };
-  },
-  restValues(_operation, body) {
-    const reply = JSON.parse(body.toString()) as Range<string> & Transaction<string>;
-    return valuesOf(reply).map((value) => Buffer.from(value, 'base64'));
-  },
-  grpc: (operation) => methods[operation],
-};
+export function etcdDialect(values = SMALL_VALUES): Dialect {
+  const grpc = (name: string, operation: Operation): GrpcMethod =>
+    method<Range<Buffer> & Transaction<Buffer>>({
+      method: name,
+      request: (key) =>
+        requestOf(
+          operation,
+          key,
+          (bytes) => bytes,
+          () => values.any(),
+        ),
+      values: valuesOf,
+    });
+  const methods: Readonly<Record<Operation, GrpcMethod>> = {
+    put: grpc('Put', 'put'),
+    get: grpc('Range', 'get'),
+    range: grpc('Range', 'range'),
+    'rewritten-range': grpc('Range', 'rewritten-range'),
+    transaction: grpc('Txn', 'transaction'),
+  };
+  const fillings = inJsonStrings(values, 'base64');
+  const post = (path: string, body: object): RestRequest => ({
+    method: 'POST',
+    path,
+    body: JSON.stringify(body),
+    fillings,
+  });
+  const json = (operation: Operation, key: string) =>
+    requestOf(operation, key, base64, () => VALUE_SLOT);
+  return {
+    values,
+    answers: {
+      metric: 'grpc_server_handled_total',
+      label: 'grpc_service="etcdserverpb.KV"',
+      outcomeLabel: 'grpc_code',
+    },
+    rest: (operation, key) => post(PATHS[operation], json(operation, key)),
+    putAll: (keys) =>
+      post(PATHS.transaction, { success: keys.map((key) => ({ request_put: json('put', key) })) }),
+    watch(prefix) {
+      const key = Buffer.from(prefix);
+      const range = { key: base64(key), range_end: base64(Buffer.concat([key, Buffer.of(0xff)])) };
+      return post('/v3/watch', { create_request: range });
+    },
+    watchedKey: (key) => base64(Buffer.from(key)),
+    restValues(_operation, body) {
+      const reply = JSON.parse(body.toString()) as Range<string> & Transaction<string>;
+      return valuesOf(reply).map((value) => Buffer.from(value, 'base64'));
+    },
+    grpc: (operation) => methods[operation],
+  };
+}

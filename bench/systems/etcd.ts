@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
 import type { CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
+import type { Values } from '../load/values.ts';
 import type { Teardown } from '../teardown.ts';
 import { answers, Child } from './child.ts';
 import { etcdDialect } from './etcd-dialect.ts';
@@ -13,6 +14,8 @@ import { post, type Shown, USER } from './security.ts';
 import type { System } from './system.ts';
 
 const MEMBERS = 3;
+/** A run with large values fills the default of 2 GiB, after which etcd refuses writes. */
+const QUOTA_BYTES = 8 * 1024 ** 3;
 
 export interface EtcdBinary {
   readonly path: string;
@@ -39,6 +42,7 @@ export async function startEtcd(
   directory: string,
   teardown: Teardown,
   certificate?: CertificateFiles,
+  values?: Values,
 ): Promise<System> {
   const url = (port: number): string => `http${certificate ? 's' : ''}://127.0.0.1:${port}`;
   const ports = await anyFreePorts(2 * MEMBERS);
@@ -63,7 +67,7 @@ export async function startEtcd(
     name: 'etcd',
     shown,
     title: `etcd ${version}, ${MEMBERS} members`,
-    dialect: etcdDialect,
+    dialect: etcdDialect(values),
     processes: () => members.map(({ child }) => child.process),
     roles: async () => {
       const leader = await leaderOf(members, url, shown);
@@ -117,7 +121,7 @@ export async function singleEtcdSystem(
   return {
     name: 'etcd',
     title,
-    dialect: etcdDialect,
+    dialect: etcdDialect(),
     processes: () => [member()],
     endpoints: () => Promise.resolve({ http: address, grpc: new URL(address).host }),
     metricsUrls: () => [],
@@ -131,26 +135,40 @@ function memberArgs(
   certificate?: CertificateFiles,
 ): readonly string[] {
   const own = certificate ? plain(client).replace('http:', 'https:') : plain(client);
+  const urls = { client: own, peer: plain(peer), peerBind: plain(peer) };
+  return [
+    ...memberFlags(name, urls, cluster, directory),
+    ...(certificate
+      ? ['--cert-file', certificate.certFile, '--key-file', certificate.keyFile]
+      : []),
+  ];
+}
+
+export function memberFlags(
+  name: string,
+  urls: Readonly<Record<'client' | 'peer' | 'peerBind', string>>,
+  cluster: string,
+  directory: string,
+): readonly string[] {
   return [
     '--name',
     name,
     '--data-dir',
     join(directory, name),
     '--listen-client-urls',
-    own,
+    urls.client,
     '--advertise-client-urls',
-    own,
-    ...(certificate
-      ? ['--cert-file', certificate.certFile, '--key-file', certificate.keyFile]
-      : []),
+    urls.client,
     '--listen-peer-urls',
-    plain(peer),
+    urls.peerBind,
     '--initial-advertise-peer-urls',
-    plain(peer),
+    urls.peer,
     '--initial-cluster',
     cluster,
     '--initial-cluster-state',
     'new',
+    '--quota-backend-bytes',
+    String(QUOTA_BYTES),
     '--logger',
     'zap',
     '--log-level',

@@ -1,28 +1,32 @@
 /** Our GraphQL API, as an application uses it: constant documents with variables. */
-import { type Operation, RANGE_KEYS, rangeStart, type RestRequest, VALUE } from './dialect.ts';
+import { type Operation, RANGE_KEYS, rangeStart, type RestRequest, VALUE_SLOT } from './dialect.ts';
 
 export const GRAPHQL_OPERATIONS = ['put', 'get', 'range'] as const;
 
-/** The same fields that etcd returns for a key. */
-const ENTRY = '{ key text version createRevision modRevision }';
+/** `value` is the field for bytes, in base64. */
+type ValueField = 'text' | 'value';
 
-export function graphqlRequest(operation: Operation, key: string): RestRequest {
-  const body = JSON.stringify(callOf(operation, key));
-  return { method: 'POST', path: '/graphql', body, contentType: 'application/json' };
+export function graphqlRequests(field: ValueField, fillings: readonly Buffer[]) {
+  return (operation: Operation, key: string): RestRequest => {
+    const body = JSON.stringify(callOf(operation, key, field));
+    return { method: 'POST', path: '/graphql', body, contentType: 'application/json', fillings };
+  };
 }
 
-function callOf(operation: Operation, key: string): object {
+function callOf(operation: Operation, key: string, field: ValueField): object {
+  // The same fields that etcd returns for a key.
+  const entry = `{ key ${field} version createRevision modRevision }`;
   switch (operation) {
     case 'put':
       return {
         query: 'mutation ($input: PutInput!) { put(input: $input) { version revision } }',
-        variables: { input: { key, text: VALUE.toString() } },
+        variables: { input: { key, [field]: VALUE_SLOT } },
       };
     case 'get':
-      return { query: `query ($key: String!) { key(key: $key) ${ENTRY} }`, variables: { key } };
+      return { query: `query ($key: String!) { key(key: $key) ${entry} }`, variables: { key } };
     case 'range':
       return {
-        query: `query ($start: String) { keys(start: $start, first: ${RANGE_KEYS}) { nodes ${ENTRY} } }`,
+        query: `query ($start: String) { keys(start: $start, first: ${RANGE_KEYS}) { nodes ${entry} } }`,
         variables: { start: rangeStart(operation, key) },
       };
     default:

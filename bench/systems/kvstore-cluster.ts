@@ -13,6 +13,8 @@ import {
 } from '../../apps/supervisor/src/files/cluster-file.ts';
 import type { ClusterStatus } from '../../libs/model/contract/src/index.ts';
 import type { CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
+import type { Values } from '../load/values.ts';
+import { metricsOf } from '../measure/metrics.ts';
 import { Probes } from '../measure/probes.ts';
 import type { NamedProcess } from '../measure/process-usage.ts';
 import type { Teardown } from '../teardown.ts';
@@ -44,6 +46,8 @@ export interface ClusterOptions {
   readonly atFollower?: boolean;
   /** If set, the gateway uses TLS and requires authentication. */
   readonly certificate?: CertificateFiles | undefined;
+  /** What the requests of its dialect write. */
+  readonly values?: Values;
 }
 
 export interface KvstoreCluster extends System {
@@ -65,6 +69,7 @@ export async function startKvstoreCluster(
     layout = 'services',
     nodes = 3,
     atFollower = false,
+    values,
   }: ClusterOptions = {},
 ): Promise<KvstoreCluster> {
   const dataDir = join(directory, 'data');
@@ -104,7 +109,7 @@ export async function startKvstoreCluster(
     name: 'kvstore',
     shown,
     title: `KVStore, ${nodes} nodes in the layout ${layout}`,
-    dialect: kvstoreDialect,
+    dialect: kvstoreDialect(values),
     processes: () => runningProcesses(dataDir),
     roles: async () => rolesOf(dataDir, await leaderOf(dataDir, shown), atFollower),
     probes,
@@ -113,6 +118,7 @@ export async function startKvstoreCluster(
         ? gateway
         : ((await besideLeader(dataDir, atFollower, shown)) ?? own).gateway,
     metricsUrls: () => [metrics],
+    merges: () => mergesOf(dataDir),
     gateways: () => readClusterFile(dataDir)?.gateways ?? [],
     stop: () => supervisor.stop(),
   };
@@ -183,6 +189,14 @@ async function besideLeader(dataDir: string, atFollower: boolean, shown?: Shown)
   const leader = await leaderOf(dataDir, shown);
   if (leader === undefined) return undefined;
   return listed(dataDir, ({ node }) => (node === leader) !== atFollower);
+}
+
+async function mergesOf(dataDir: string): Promise<number> {
+  const name = 'kvstore_storage_compactions_total';
+  const processes = readClusterFile(dataDir)?.processes ?? [];
+  const storage = processes.find(({ app }) => app === 'node' || app === 'storage');
+  const page = await (await fetch(String(storage?.metrics))).text();
+  return metricsOf(page, name)[name] ?? 0;
 }
 
 function rolesOf(dataDir: string, leader: string | undefined, atFollower: boolean) {

@@ -1,16 +1,18 @@
 /** The benchmark requests in KVStore's own API. */
 import { join } from 'node:path';
+import { SMALL_VALUES, type Values } from '../load/values.ts';
 import {
   type Dialect,
   type GrpcMethod,
+  inJsonStrings,
   type Operation,
   RANGE_KEYS,
   rangeStart,
   type RestRequest,
   transactionKeys,
-  VALUE,
+  VALUE_SLOT,
 } from './dialect.ts';
-import { graphqlRequest } from './graphql-dialect.ts';
+import { graphqlRequests } from './graphql-dialect.ts';
 import { loadService } from './proto-method.ts';
 
 interface Entry {
@@ -28,54 +30,40 @@ const list = (operation: Operation): GrpcMethod =>
     request: (key) => ({ start: rangeStart(operation, key), limit: RANGE_KEYS }),
     values: ({ entries }) => entries.map(({ value }) => value),
   });
-const methods: Readonly<Record<Operation, GrpcMethod>> = {
-  put: method({
-    method: 'Put',
-    request: (key) => ({ key, value: VALUE }),
-    values: () => [],
-  }),
-  get: method<Entry>({
-    method: 'Get',
-    request: (key) => ({ key }),
-    values: ({ value }) => [value],
-  }),
-  range: list('range'),
-  'rewritten-range': list('rewritten-range'),
-  transaction: method<{ readonly results: readonly { readonly entry?: Entry }[] }>({
-    method: 'Transaction',
-    request: (key) => ({ operations: operationsOf(key, VALUE) }),
-    values: ({ results }) => results.flatMap(({ entry }) => (entry ? [entry.value] : [])),
-  }),
-};
 
-function operationsOf(first: string, value: Buffer | string): readonly object[] {
+function grpcMethods(values: Values): Readonly<Record<Operation, GrpcMethod>> {
+  return {
+    put: method({
+      method: 'Put',
+      request: (key) => ({ key, value: values.any() }),
+      values: () => [],
+    }),
+    get: method<Entry>({
+      method: 'Get',
+      request: (key) => ({ key }),
+      values: ({ value }) => [value],
+    }),
+    range: list('range'),
+    'rewritten-range': list('rewritten-range'),
+    transaction: method<{ readonly results: readonly { readonly entry?: Entry }[] }>({
+      method: 'Transaction',
+      request: (key) => ({ operations: operationsOf(key, () => ({ value: values.any() })) }),
+      values: ({ results }) => results.flatMap(({ entry }) => (entry ? [entry.value] : [])),
+    }),
+  };
+}
+
+function operationsOf(first: string, content: () => object): readonly object[] {
   const { put, get } = transactionKeys(first);
   return [
-    ...put.map((key) => ({ type: 'PUT', key, value })),
+    ...put.map((key) => ({ type: 'PUT', key, ...content() })),
     ...get.map((key) => ({ type: 'GET', key })),
   ];
 }
 
-function rest(operation: Operation, key: string): RestRequest {
-  switch (operation) {
-    case 'put':
-      return { method: 'PUT', path: `/api/v1/keys/${key}`, body: VALUE.toString() };
-    case 'get':
-      return { method: 'GET', path: `/api/v1/keys/${key}`, body: '' };
-    case 'range':
-    case 'rewritten-range': {
-      const path = `/api/v1/keys?start=${rangeStart(operation, key)}&limit=${RANGE_KEYS}`;
-      return { method: 'GET', path, body: '' };
-    }
-    case 'transaction': {
-      const body = JSON.stringify({ operations: operationsOf(key, VALUE.toString()) });
-      return { method: 'POST', path: '/api/v1/transaction', body };
-    }
-  }
-}
-
 interface Shown {
   readonly value: string;
+  readonly encoding: BufferEncoding;
 }
 
 function restValues(operation: Operation, body: Buffer): readonly Buffer[] {
@@ -86,27 +74,44 @@ function restValues(operation: Operation, body: Buffer): readonly Buffer[] {
     readonly results?: readonly { readonly entry?: Shown }[];
   };
   const shown = reply.entries ?? reply.results?.flatMap(({ entry }) => entry ?? []) ?? [];
-  return shown.map(({ value }) => Buffer.from(value));
+  return shown.map(({ value, encoding }) => Buffer.from(value, encoding));
 }
 
-export const kvstoreDialect: Dialect = {
-  answers: {
-    metric: 'kvstore_request_duration_seconds_count',
-    label: '',
-    outcomeLabel: 'code',
-  },
-  rest,
-  graphql: graphqlRequest,
-  putAll(keys) {
-    const entries = keys.map((key) => ({ key, value: VALUE.toString() }));
-    return { method: 'POST', path: '/api/v1/batch/put', body: JSON.stringify({ entries }) };
-  },
-  countFrom: (key) => ({
-    method: 'GET',
-    path: `/api/v1/keys?start=${key}&count_only=true&timeout=60s`,
-    body: '',
-  }),
-  leaseGet: (key) => ({ method: 'GET', path: `/api/v1/keys/${key}?consistency=lease`, body: '' }),
-  restValues,
-  grpc: (operation) => methods[operation],
-};
+const get = (path: string): RestRequest => ({ method: 'GET', path: `/api/v1/${path}`, body: '' });
+
+export function kvstoreDialect(values = SMALL_VALUES): Dialect {
+  const encoding = values.kind === 'json' ? 'utf8' : 'base64';
+  const fillings = inJsonStrings(values, encoding);
+  const content = { value: VALUE_SLOT, ...(encoding === 'base64' && { encoding }) };
+  const post = (path: string, body: object): RestRequest => ({
+    method: 'POST',
+    path: `/api/v1/${path}`,
+    body: JSON.stringify(body),
+    fillings,
+  });
+  const methods = grpcMethods(values);
+  return {
+    values,
+    answers: { metric: 'kvstore_request_duration_seconds_count', label: '', outcomeLabel: 'code' },
+    rest(operation, key) {
+      switch (operation) {
+        case 'put':
+          return { ...get(`keys/${key}`), method: 'PUT', body: VALUE_SLOT, fillings: values.all };
+        case 'get':
+          return get(`keys/${key}`);
+        case 'range':
+        case 'rewritten-range':
+          return get(`keys?start=${rangeStart(operation, key)}&limit=${RANGE_KEYS}`);
+        case 'transaction':
+          return post('transaction', { operations: operationsOf(key, () => content) });
+      }
+    },
+    graphql: graphqlRequests(values.kind === 'json' ? 'text' : 'value', fillings),
+    putAll: (keys) => post('batch/put', { entries: keys.map((key) => ({ key, ...content })) }),
+    watch: (prefix) => get(`watch/${prefix}`),
+    watchedKey: (key) => key,
+    leaseGet: (key) => get(`keys/${key}?consistency=lease`),
+    restValues,
+    grpc: (operation) => methods[operation],
+  };
+}

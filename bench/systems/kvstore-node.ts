@@ -1,13 +1,11 @@
 /** One durable node in one process: what `npm start` runs. */
 import { join } from 'node:path';
+import { REUSING_ALLOCATOR } from '../../libs/runtime/process/src/memory/re-exec.ts';
 import type { Teardown } from '../teardown.ts';
 import { THIS_CHECKOUT } from './checkout.ts';
 import { Child } from './child.ts';
 import { kvstoreDialect } from './kvstore-dialect.ts';
 import type { System } from './system.ts';
-
-/** The same allocator settings as in `npm start`. */
-const ALLOCATOR = { MALLOC_MMAP_THRESHOLD_: '40960', MALLOC_ARENA_MAX: '2' };
 
 export interface KvstoreNode extends System {
   stop(): Promise<void>;
@@ -35,7 +33,7 @@ export async function startKvstoreNode(
         KVSTORE_HTTP_PORT: '0',
         KVSTORE_GRPC_PORT: '0',
         KVSTORE_METRICS_PORT: '0',
-        ...ALLOCATOR,
+        ...REUSING_ALLOCATOR,
         ...settings,
       },
     },
@@ -51,7 +49,7 @@ export async function startKvstoreNode(
   return {
     name: 'kvstore',
     title: 'kvstore, one node',
-    dialect: kvstoreDialect,
+    dialect: kvstoreDialect(),
     processes: () => [child.process],
     endpoints: () => Promise.resolve({ http, grpc }),
     metricsUrls: () => [metrics],

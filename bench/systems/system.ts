@@ -30,4 +30,6 @@ export interface System {
   endpoints(): Promise<Endpoints>;
   /** The URLs of the Prometheus pages that count requests. */
   metricsUrls(): readonly string[];
+  /** The merges of segments that one storage has finished. */
+  merges?(): Promise<number>;
 }

@@ -1,0 +1,42 @@
+/**
+ * The one run behind docs/internals/benchmarks.md and the README, whose figures it replaces. It takes
+ * about half an hour, and needs root for the networks.
+ */
+import { benchLinks, type LinksResult } from './links.ts';
+import { parseOptions, UsageError } from './options.ts';
+import { benchPeers } from './peers.ts';
+import { describeCommit, type Run, writePages } from './report/pages.ts';
+import { findEtcd } from './systems/etcd.ts';
+
+const PUTS = 'rest-put,grpc-put,graphql-put';
+const CLUSTERS = [
+  ['nodes', 'json:128', 'rest-put,rest-get,rest-put-1'],
+  ['nodes', 'json:2000', `${PUTS},rest-get,rest-range,grpc-range,graphql-range,mixed`],
+  ['nodes', 'random:2000', `${PUTS},rest-range`],
+  ['nodes', 'json:16000', `${PUTS},mixed`],
+  ['nodes', 'random:16000', PUTS],
+  ['services', 'json:2000', 'rest-put,rest-range,mixed'],
+  ['services', 'json:16000', 'rest-put'],
+] as const;
+const ROUNDS = '--rounds 5 --seconds 2 --warm-up 5 --no-counts';
+const NETWORKS = [
+  '--round-trip-ms 40 --seconds 2',
+  '--round-trip-ms 160 --seconds 3',
+  '--mbit 100 --seconds 6',
+];
+
+export async function benchPublished(args: readonly string[]): Promise<unknown> {
+  parseOptions(args, {});
+  if (findEtcd() === undefined) throw new UsageError('published compares with etcd: set ETCD_BIN');
+  const commit = describeCommit();
+  const networks: LinksResult[] = [];
+  for (const network of NETWORKS) networks.push(await benchLinks(network.split(' ')));
+  const runs: Run[] = [];
+  for (const [layout, values, only] of CLUSTERS) {
+    const line = `--layout ${layout} --values ${values} --only ${only} ${ROUNDS}`;
+    await benchPeers(line.split(' '), (run) => runs.push(run));
+  }
+  const figures = { commit, runs, networks };
+  writePages(figures);
+  return figures;
+}
