@@ -73,9 +73,9 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('orders/');
     await page.shows('2025/ 30,000 keys folder 2026/ 45,000 keys');
     await page.click('2026/');
-    await page.shows(/TTL 0000000 7 B .* 0000099 8 B \S+ Next page/);
+    await page.shows(/Name Value Size Type TTL 0000000 value 0 7 B .* 0000099 value 99 8 B \S+ Next page/);
     await page.click('Next page');
-    await page.shows(/TTL 0000100 .* 0000199 9 B \S+ Previous page/);
+    await page.shows(/TTL 0000100 .* 0000199 value 199 9 B \S+ Previous page/);
     await page.click('Previous page');
     await page.shows('TTL 0000000');
     await page.fill('Prefix', 'orders/2026/004499');
@@ -91,6 +91,27 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows('2026/ 45,000 keys');
     await browser.evaluate('history.back()');
     expect(await page.valueOf('Value')).toBe('value 44999');
+  });
+
+  test('the list has columns for JSON fields, and loads no large value', async () => {
+    const people = ['Ada', 'Grace', 'Edsger', 'Barbara', 'Donald', '<i id=injected>'];
+    for (const [n, name] of people.entries()) {
+      const person = { name, email: `${name.toLowerCase()}@example.com`, logins: 7 * n };
+      const more = { active: n !== 2, roles: ['editor'], ...(n === 1 && { bio: 'a '.repeat(500) }) };
+      await kv.put(`people/${n}`, { ...person, ...more });
+    }
+    await kv.put('people/export', { rows: 'x'.repeat(2 ** 20) });
+    await kv.put('people/notes', 'Ask before removing anyone.');
+    await kv.put('people/photos/0', PIXEL);
+    const before = browser.requested.length;
+    await page.open(gateway, '#keys?prefix=people/');
+    await page.shows('Name name email logins active roles Other fields Size Type TTL');
+    await page.shows(/ 1 Grace grace@example.com 7 true \["editor"\] bio: "a a .* 5 <i id=injected> /);
+    await page.shows('export (1 MB) 1 MB json notes Ask before removing anyone. 27 B text');
+    await page.look('columns');
+    expect(browser.requested.slice(before).filter((url) => url.includes('export'))).toEqual([]);
+    await page.click('1');
+    await page.shows('Name Size Type TTL');
   });
 
   test('JSON is indented, checked and compared by line, and an old version is restored', async () => {
@@ -247,6 +268,8 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     };
     await page.open(gateway, '#keys');
     await page.click(`${html}/`);
+    await page.shows(`TTL ${html} ${html} `);
+    await expectInert();
     await page.click(html);
     expect(await page.valueOf('Value')).toBe(html);
     await page.shows(`+ ${html}`);
@@ -295,7 +318,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(await kv.count('picked/')).toBe(6);
     await page.click('Delete selected');
     await page.click('Yes, delete selected');
-    await page.shows(/ a 1 B text \d+ min e 1 B .* Deleted 3 keys\.(?!.*History)/);
+    await page.shows(/ a a 1 B text \d+ min e e 1 B .* Deleted 3 keys\.(?!.*History)/);
     await page.click('Select all keys of this page');
     await page.shows('2 selected');
     await page.look('selection');

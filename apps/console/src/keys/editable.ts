@@ -87,10 +87,17 @@ export function textOf(entry: Entry | undefined): string | undefined {
   return editable.kind === 'text' ? editable.text : undefined;
 }
 
+/** False for a value that is binary or compressed, or was left out as too large. */
+export function isText(entry: Entry): boolean {
+  return entry.hasValue && !entry.contentEncoding && entry.toJSON().encoding !== 'base64';
+}
+
 /** Returns a short preview of the value for a table cell. */
 export function previewOf(entry: Entry): string {
-  const isText = entry.hasValue && !entry.contentEncoding && entry.toJSON().encoding !== 'base64';
-  const text = isText ? entry.text() : `(${formatBytes(entry.size)})`;
+  return isText(entry) ? shortened(entry.text()) : `(${formatBytes(entry.size)})`;
+}
+
+export function shortened(text: string): string {
   return text.length > PREVIEW_MAX ? `${text.slice(0, PREVIEW_MAX)}…` : text;
 }
 

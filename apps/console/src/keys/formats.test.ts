@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { compactJson, indentJson, languageOf } from './formats.ts';
+import { compactJson, indentJson, languageOf, membersOf } from './formats.ts';
 
 test('JSON is laid out as JSON.stringify does it', () => {
   fc.assert(
@@ -22,4 +22,21 @@ test.each([
   ['application/x-ndjson', 'a', undefined],
 ])('the type %s and the key %s mean %s', (type, key, language) => {
   expect(languageOf(type, key)).toBe(language);
+});
+
+test('the members of an object are those that JSON.parse finds', () => {
+  fc.assert(
+    fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 })), (object) => {
+      expect([...membersOf(JSON.stringify(object, undefined, 2))!]).toEqual(
+        Object.entries(object).map(([name, value]) => [name, JSON.stringify(value)]),
+      );
+    }),
+  );
+});
+
+test('members keep their order and their digits, also after a byte-order mark', () => {
+  expect([...membersOf('\uFEFF{"id":12345678901234567890,"1":1.0}\r\n')!]).toEqual([
+    ['id', '12345678901234567890'],
+    ['1', '1.0'],
+  ]);
 });

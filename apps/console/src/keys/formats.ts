@@ -61,6 +61,31 @@ export function compactJson(text: string): string {
   return tokensOf(text).join('');
 }
 
+/**
+ * Returns the members of a JSON object, each value as compact JSON, or undefined for any other
+ * text. Numbers and the order of members stay as they are written.
+ */
+export function membersOf(text: string): ReadonlyMap<string, string> | undefined {
+  // Trimming also removes a byte-order mark.
+  const json = text.trimStart();
+  if (!json.startsWith('{') || jsonError(json) !== undefined) return undefined;
+  const members = new Map<string, string>();
+  let member: string[] = [];
+  let depth = 0;
+  for (const token of tokensOf(json).slice(1)) {
+    if (depth === 0 && (token === ',' || token === '}')) {
+      const [name, _colon, ...value] = member;
+      if (name !== undefined) members.set(JSON.parse(name) as string, value.join(''));
+      member = [];
+      continue;
+    }
+    if (opens(token)) depth++;
+    if (closes(token)) depth--;
+    member.push(token);
+  }
+  return members;
+}
+
 const tokensOf = (text: string): readonly string[] => text.match(JSON_TOKEN) ?? [];
 const opens = (token: string | undefined): boolean => token === '{' || token === '[';
 const closes = (token: string | undefined): boolean => token === '}' || token === ']';

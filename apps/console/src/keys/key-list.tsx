@@ -1,13 +1,15 @@
 /** Lists one page of a folder: first its subfolders with their key counts, then its keys. */
 import type { Entry, KvClient } from '@kvstore/client';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ErrorNotice } from '../parts/controls.tsx';
 import { formatBytes, formatCount, plural, timeLeft } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
 import { type Address, folderOf, linkTo } from './address.ts';
-import { pageOf } from './listing.ts';
+import { valueTableOf } from './columns.ts';
+import { type Page, pageOf } from './listing.ts';
 import { SelectionActions, useSelection } from './selection.tsx';
+import { ValueCells, ValueHeadings } from './value-cells.tsx';
 
 interface KeyListProps {
   readonly session: Session;
@@ -43,6 +45,7 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
   const counts = useCounts(kv.namespace(address.namespace), listing.value?.folders);
   const { selected, select, toggle } = useSelection(listing.value?.entries ?? []);
   useEffect(() => select([]), [pageStarts]);
+  const values = useValueTable(listing.value, address);
   const listElement = useRef<HTMLDivElement>(null);
   // Scroll when another key is opened, and when the listing first appears.
   useEffect(() => scrollToOpenKey(listElement.current), [address.key, listing.value === undefined]);
@@ -74,7 +77,7 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
         <p class="faint">No keys here.</p>
       ) : (
         <div class="keys" ref={listElement} key={pageStarts.at(-1)}>
-          <table>
+          <table class={values && 'values'}>
             <thead>
               <tr>
                 <th>
@@ -89,6 +92,7 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
                   )}
                 </th>
                 <th>Name</th>
+                {values && <ValueHeadings of={values} />}
                 <th class="number">Size</th>
                 <th>Type</th>
                 <th class="number">TTL</th>
@@ -99,12 +103,13 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
                 <tr key={`folder ${folder}`}>
                   <td />
                   {nameCell('folder', folder, { prefix: folder, key: undefined })}
+                  {values && <ValueCells of={values} />}
                   <td class="number">{counts.get(folder) ?? '…'}</td>
                   <td>folder</td>
                   <td />
                 </tr>
               ))}
-              {entries.map((entry) => (
+              {entries.map((entry, at) => (
                 <tr key={`key ${entry.key}`}>
                   <td>
                     <input
@@ -115,6 +120,7 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
                     />
                   </td>
                   {nameCell('file', entry.key, { key: entry.key })}
+                  {values && <ValueCells of={values} row={values.rows[at]} />}
                   {hasDetails ? <Details of={entry} /> : <td colSpan={3} />}
                 </tr>
               ))}
@@ -149,6 +155,12 @@ export function KeyList({ session, address, allowedPrefixes, writeCount }: KeyLi
       </p>
     </>
   );
+}
+
+/** Undefined if the page has no values, or if the editor of an open key takes their room. */
+function useValueTable(page: Page | undefined, { key: openKey }: Address) {
+  const isShown = page?.hasDetails === true && page.entries.length > 0 && openKey === undefined;
+  return useMemo(() => (isShown ? valueTableOf(page.entries) : undefined), [page, isShown]);
 }
 
 /** Why not `scrollIntoView`: it would scroll the page, too. */
