@@ -73,7 +73,9 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('orders/');
     await page.shows('2025/ 30,000 keys folder 2026/ 45,000 keys');
     await page.click('2026/');
-    await page.shows(/Name Value Size Type TTL 0000000 value 0 7 B .* 0000099 value 99 8 B \S+ Next page/);
+    await page.shows(
+      /Name Value Size Type TTL 0000000 value 0 7 B .* 0000099 value 99 8 B \S+ Next page/,
+    );
     await page.click('Next page');
     await page.shows(/TTL 0000100 .* 0000199 value 199 9 B \S+ Previous page/);
     await page.click('Previous page');
@@ -97,7 +99,11 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const people = ['Ada', 'Grace', 'Edsger', 'Barbara', 'Donald', '<i id=injected>'];
     for (const [n, name] of people.entries()) {
       const person = { name, email: `${name.toLowerCase()}@example.com`, logins: 7 * n };
-      const more = { active: n !== 2, roles: ['editor'], ...(n === 1 && { bio: 'a '.repeat(500) }) };
+      const more = {
+        active: n !== 2,
+        roles: ['editor'],
+        ...(n === 1 && { bio: 'a '.repeat(500) }),
+      };
       await kv.put(`people/${n}`, { ...person, ...more });
     }
     await kv.put('people/export', { rows: 'x'.repeat(2 ** 20) });
@@ -106,7 +112,9 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     const before = browser.requested.length;
     await page.open(gateway, '#keys?prefix=people/');
     await page.shows('Name name email logins active roles Other fields Size Type TTL');
-    await page.shows(/ 1 Grace grace@example.com 7 true \["editor"\] bio: "a a .* 5 <i id=injected> /);
+    await page.shows(
+      / 1 Grace grace@example.com 7 true \["editor"\] bio: "a a .* 5 <i id=injected> /,
+    );
     await page.shows('export (1 MB) 1 MB json notes Ask before removing anyone. 27 B text');
     await page.look('columns');
     expect(browser.requested.slice(before).filter((url) => url.includes('export'))).toEqual([]);
@@ -154,6 +162,30 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Yes, restore');
     await page.shows('Saved as version 3');
     expect(await kv.get(key)).toMatchObject({ value: CHECKOUT, tags });
+  });
+
+  test('Save and its conflict are in view beside a long value with many tags', async () => {
+    const lines = 'line\n'.repeat(200);
+    const tags = Object.fromEntries(Array.from('abcdef', (name) => [name, name]));
+    const isInView = (selector: string) =>
+      holds(`{
+        const element = document.querySelector('[aria-label=Key] ${selector}');
+        const { x, y, width, height } = element?.getBoundingClientRect() ?? new DOMRect();
+        scrollY === 0 && !!element?.contains(document.elementFromPoint(x + width / 2, y + height - 1));
+      }`);
+    await kv.put('long', lines, { tags });
+    await page.open(gateway, '#keys?key=long');
+    await isInView('.primary');
+    await page.look('long');
+    await page.fill('Value', `mine\n${lines}`);
+    await kv.put('long', `theirs\n${lines}`, { tags });
+    await page.click('Save');
+    await browser.evaluate('scrollTo(0, 0)');
+    await isInView('[role=alert]');
+    await isInView('.primary');
+    await page.look('long-conflict');
+    await page.click('Overwrite');
+    await page.shows('Saved as version 3');
   });
 
   test('a value is checked against the schema of its key while it is typed', async () => {

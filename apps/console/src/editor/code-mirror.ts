@@ -34,7 +34,7 @@ const COLOURS = HighlightStyle.define([
 ]);
 
 const THEME = EditorView.theme({
-  '&': { maxHeight: '60vh' },
+  '&': { maxHeight: 'max(16rem, 100vh - 28rem)' },
   '&.cm-focused': { outline: '2px solid var(--accent)', borderRadius: '6px' },
   '.cm-scroller': { fontFamily: 'ui-monospace, monospace', borderRadius: '6px' },
   '.cm-content, .cm-gutter': { minHeight: '7rem' },

@@ -164,41 +164,45 @@ function Editor({
             <Tags tags={tags} onChange={(tags) => edit({ tags })} />
           </fieldset>
         )}
-        {conflict && <Conflict with={conflict.entry} text={storedAsText && text} />}
-        <div class="row">
-          {mayWrite && <button class="primary">{conflict ? 'Overwrite' : 'Save'}</button>}
-          {isChanged ? (
-            <ConfirmButton
-              label="Discard"
-              question="Discard your changes?"
-              onConfirm={editing.reload}
-            />
-          ) : (
-            <button type="button" onClick={editing.reload}>
-              Reload
-            </button>
-          )}
-          {entry && (
-            <button type="button" onClick={() => action.run(() => download(entry))}>
-              Download
-            </button>
-          )}
-          {mayWrite && <FileButton label="Replace with file" onFiles={replaceWithFile} />}
-          {mayWrite && base && (
-            <button
-              type="button"
-              class="destructive apart"
-              onClick={() => confirmThen('delete', `Delete the key ${place.key}?`, editing.remove)}
-            >
-              Delete
-            </button>
-          )}
+        <div class="pinned">
+          {conflict && <Conflict with={conflict.entry} text={storedAsText && text} />}
+          <div class="row">
+            {mayWrite && <button class="primary">{conflict ? 'Overwrite' : 'Save'}</button>}
+            {isChanged ? (
+              <ConfirmButton
+                label="Discard"
+                question="Discard your changes?"
+                onConfirm={editing.reload}
+              />
+            ) : (
+              <button type="button" onClick={editing.reload}>
+                Reload
+              </button>
+            )}
+            {entry && (
+              <button type="button" onClick={() => action.run(() => download(entry))}>
+                Download
+              </button>
+            )}
+            {mayWrite && <FileButton label="Replace with file" onFiles={replaceWithFile} />}
+            {mayWrite && base && (
+              <button
+                type="button"
+                class="destructive apart"
+                onClick={() =>
+                  confirmThen('delete', `Delete the key ${place.key}?`, editing.remove)
+                }
+              >
+                Delete
+              </button>
+            )}
+          </div>
+          <ActionOutcome of={action} />
         </div>
       </Form>
       {confirmation && (
         <ConfirmDialog {...confirmation} onClose={() => setConfirmation(undefined)} />
       )}
-      <ActionOutcome of={action} />
       {entry && storedAsText && !conflict && text !== storedAsText.text && (
         <section aria-label="Unsaved changes">
           <h2>Unsaved changes</h2>
