@@ -33,7 +33,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     browser = await Browser.start();
     page = new ConsolePage(browser);
   });
-  beforeEach(() => page.open(gateway));
+  beforeEach(() => page.open(gateway, '#cluster'));
   afterEach(() => {
     expect(
       browser.requested.filter((url) => !url.startsWith(gateway) && !/^(data|about):/.test(url)),

@@ -67,7 +67,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   test('folders have counts, pages and links, and the editor loads with the first value', async () => {
     const isEditorLoaded = () => browser.requested.some((url) => url.endsWith('/editor.js'));
-    await page.open(gateway, '#keys');
+    await page.open(gateway);
     await page.shows(/cache\/ 250 keys folder orders\/ 75,000 keys .* users\/ 20,000 keys/);
     await page.look('folders');
     await page.click('orders/');
@@ -405,7 +405,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   });
 
   test('a feature that is not set up says how to set it up, and shows no error', async () => {
-    await page.open(gateway);
+    await page.open(gateway, '#cluster');
     for (const [view, text] of Object.entries({
       Backups: 'KVSTORE_BACKUP_FOLDER=',
       Overview: 'Healthy 1 of 1',

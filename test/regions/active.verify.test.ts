@@ -136,7 +136,7 @@ testInBrowser(
     const browser = await Browser.start();
     try {
       const page = new ConsolePage(browser);
-      await page.open(stopped.url);
+      await page.open(stopped.url, '#cluster');
       await page.shows('Active-active namespace carts: It has stopped');
       await page.shows(/carts stopped \d+ s 0 1/);
     } finally {

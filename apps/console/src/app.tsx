@@ -9,7 +9,7 @@ import { KeyLink } from './keys/key-link.tsx';
 import { Badge, ConfirmButton, Field, Form, ErrorNotice } from './parts/controls.tsx';
 import { useAction } from './parts/hooks.ts';
 import { type Credentials, openSession, type Session } from './session.ts';
-import { HOME, sectionsFor, type View } from './views.ts';
+import { DEFAULT_VIEWS, sectionsFor, type View } from './views.ts';
 
 /**
  * How often the user's permissions are reloaded, because roles may change while the page is open.
@@ -62,7 +62,7 @@ export function App() {
   const sections = activeSession ? sectionsFor(activeSession) : [];
   const views = sections.flatMap((each) => each.views);
   const viewAt = (wanted: string) => views.find((each) => each.hash === wanted);
-  const view = viewAt(hash) ?? viewAt(HOME) ?? views[0];
+  const view = [hash, ...DEFAULT_VIEWS].map(viewAt).find(Boolean) ?? views[0];
   const section = view && sections.find((each) => each.views.includes(view));
   const { cluster, gateway, version } = document.body.dataset;
   return (
@@ -74,7 +74,7 @@ export function App() {
         <nav aria-label="Sections">
           {sections.map((each) => (
             <a
-              href={each.views[0]?.hash ?? HOME}
+              href={each.views[0]?.hash ?? '#'}
               aria-current={each === section ? 'true' : undefined}
             >
               {each.title}

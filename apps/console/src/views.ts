@@ -32,8 +32,8 @@ interface Section {
   readonly views: readonly View[];
 }
 
-/** The default view, shown if the URL names no view that the user may see. */
-export const HOME = '#cluster';
+/** If the URL names no view that the user may see, the first of these that is allowed is shown. */
+export const DEFAULT_VIEWS = ['#keys', '#cluster'];
 
 const DATA: readonly View[] = [
   {
@@ -55,7 +55,7 @@ const DATA: readonly View[] = [
   { title: 'Usage', hash: '#usage', requiresAnyOf: ['kvstore:list'], Content: UsageView },
 ];
 const CLUSTER: readonly View[] = [
-  { title: 'Overview', hash: HOME, requiresAnyOf: ['cluster:read'], Content: ClusterView },
+  { title: 'Overview', hash: '#cluster', requiresAnyOf: ['cluster:read'], Content: ClusterView },
   { title: 'Members', hash: '#members', requiresAnyOf: ['cluster:read'], Content: MembersView },
   { title: 'Sinks', hash: '#sinks', requiresAnyOf: ['cluster:read'], Content: SinksView },
   { title: 'Backups', hash: '#backups', requiresAnyOf: ['backup:read'], Content: BackupsView },
