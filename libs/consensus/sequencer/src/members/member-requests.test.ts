@@ -69,13 +69,29 @@ test('a change that waits for storages times out with that reason, and is retrya
   expect(requests.isAwaitingStorages).toBe(false);
 });
 
-test('a transfer that the leader has given up has an unknown outcome', async () => {
-  const { requests, status } = leading(n2);
-  const answer = requests.answer({ request: { kind: 'transfer', node: n2 }, waitMs: 50 });
-  await new Promise((resolve) => setImmediate(resolve));
-  status.transferringTo = undefined;
-  requests.wake();
-  expect(await answer).toMatchObject({ code: 'COMMIT_UNKNOWN' });
+describe('a transfer that the leader has given up', () => {
+  async function givenUp() {
+    const { requests, status, pass } = leading(n2);
+    const answer = requests.answer({ request: { kind: 'transfer', node: n2 }, waitMs: 5_000 });
+    await new Promise((resolve) => setImmediate(resolve));
+    status.transferringTo = undefined;
+    requests.wake();
+    await new Promise((resolve) => setImmediate(resolve));
+    return { requests, status, pass, answer };
+  }
+
+  test('succeeds if the target takes over a little later', async () => {
+    const { requests, status, answer } = await givenUp();
+    Object.assign(status, { role: 'follower', leader: n2 });
+    requests.wake();
+    expect(await answer).toMatchObject({ leader: n2 });
+  });
+
+  test('otherwise has an unknown outcome', async () => {
+    const { pass, answer } = await givenUp();
+    pass(1_000);
+    expect(await answer).toMatchObject({ code: 'COMMIT_UNKNOWN' });
+  });
 });
 
 describe('a transfer request during a transfer to another node', () => {

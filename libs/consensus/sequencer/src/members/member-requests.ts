@@ -67,6 +67,11 @@ export interface MemberSequencer {
 const WAIT_MS_MAX = 60_000;
 const WAITING_REQUESTS_MAX = 64;
 const HELLO_RETRY_MS = 100;
+/**
+ * How long a request still waits after the Raft core has given up its transfer. Between distant
+ * members, a transfer that succeeds takes longer than an election timeout.
+ */
+const LATE_TAKEOVER_MS = 1_000;
 
 export class MemberRequests {
   readonly #sequencer: MemberSequencer;
@@ -240,8 +245,10 @@ export class MemberRequests {
   // --- leadership -------------------------------------------------------------------------------
 
   async #transfer(to: NodeId, deadlineMs: number): Promise<MemberReply> {
-    const { raft, clock } = this.#sequencer;
+    const { raft, clock, timers } = this.#sequencer;
     let hasStarted = false;
+    let isGivenUp = false;
+    let isTooLate = false;
     for (;;) {
       const status = raft.status();
       if (status.leader === to) return this.#memberListReply();
@@ -252,10 +259,17 @@ export class MemberRequests {
       }
       // This node still leads, and the Raft core has given up the transfer. A slow target may yet
       // receive the order to campaign.
-      if (hasStarted && this.#isLeader && status.transferringTo !== to) {
+      if (!isGivenUp && hasStarted && this.#isLeader && status.transferringTo !== to) {
+        isGivenUp = true;
+        timers.after(LATE_TAKEOVER_MS, () => {
+          isTooLate = true;
+          this.wake();
+        });
+      }
+      if (isTooLate && this.#isLeader) {
         return failure(
           'COMMIT_UNKNOWN',
-          `${to} did not take over within an election timeout, but may still do so: list the members, or retry, which is safe.`,
+          `${to} did not take over in time, but may still do so: list the members, or retry, which is safe.`,
         );
       }
       if (clock.monotonicMs() >= deadlineMs) {
