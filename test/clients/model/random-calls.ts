@@ -3,7 +3,13 @@
  * one key take effect in that order, whenever they are awaited.
  */
 import { crc32 } from 'node:zlib';
-import type { Entry, KvClient, PutOptions, StandardSchema } from '@kvstore/client';
+import {
+  type Entry,
+  type KvClient,
+  KvError,
+  type PutOptions,
+  type StandardSchema,
+} from '@kvstore/client';
 import type { Random } from '@kvstore/std';
 
 export interface Call {
@@ -191,7 +197,8 @@ export class RandomCalls {
       'delete of null': () => kv.delete(null as never),
       'increment by a BigInt': () => kv.increment(key, 1n as never),
       'put with a revision of NaN': () => kv.put(key, '', { ifRevision: NaN }),
-      'put with a tag that the store refuses': () => kv.put(key, '', { tags: { 'A B': '' } }),
+      'put with a tag that the store refuses': () =>
+        kv.put(key, '', { tags: { 'A B': '' } }).catch(throwRefusalOfTag),
       'put that is aborted': () => kv.put(key, '', { signal: AbortSignal.abort(INVALID) }),
       'put of half a surrogate pair': () => kv.put(key, '\ud800'),
       'put of what JSON would lose': () => kv.put(key, lossy),
@@ -277,4 +284,10 @@ function shown(value: unknown): string {
   if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes ${crc32(value as Uint8Array)}`;
   const text = JSON.stringify(value) ?? 'undefined';
   return text.length < 40 ? text : `${text.length} characters ${crc32(text)}`;
+}
+
+/** After a lost attempt, the client reports the store's refusal within an unknown outcome. */
+function throwRefusalOfTag(error: unknown): never {
+  const isWrapped = KvError.is(error, 'COMMIT_UNKNOWN') && /at last: .*tag/.test(error.message);
+  throw isWrapped ? INVALID : error;
 }
