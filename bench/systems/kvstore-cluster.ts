@@ -117,7 +117,8 @@ export async function startKvstoreCluster(
       layout === 'services'
         ? gateway
         : ((await besideLeader(dataDir, atFollower, shown)) ?? own).gateway,
-    metricsUrls: () => [metrics],
+    // The load follows the leader, so any node may have answered it.
+    metricsUrls: () => (layout === 'services' ? [metrics] : metricsOfNodes(dataDir)),
     merges: () => mergesOf(dataDir),
     gateways: () => readClusterFile(dataDir)?.gateways ?? [],
     stop: () => supervisor.stop(),
@@ -189,6 +190,11 @@ async function besideLeader(dataDir: string, atFollower: boolean, shown?: Shown)
   const leader = await leaderOf(dataDir, shown);
   if (leader === undefined) return undefined;
   return listed(dataDir, ({ node }) => (node === leader) !== atFollower);
+}
+
+function metricsOfNodes(dataDir: string): string[] {
+  const processes = readClusterFile(dataDir)?.processes ?? [];
+  return processes.filter(({ app }) => app === 'node').map(({ metrics }) => String(metrics));
 }
 
 async function mergesOf(dataDir: string): Promise<number> {
