@@ -5,7 +5,7 @@
  */
 import { isUsername, USERNAME_FORM } from '@kvstore/std';
 import { checkNamespace } from '../kv/kv-input.ts';
-import { parseClaimPermission } from './claim-permission.ts';
+import { hasClaimPlaceholder, parseClaimPermission, unescapeClaims } from './claim-permission.ts';
 import { parsePermission } from './permission.ts';
 
 /** The ways in which a user can authenticate. */
@@ -21,6 +21,11 @@ export interface Role {
    * ignore this field, and so grant less.
    */
   readonly claim_permissions?: readonly string[];
+  /**
+   * The permissions with the verb `create`, as they were written. Gateways of version 0.4.0 and
+   * older ignore this field. In the other lists, that verb would make the rules unreadable to them.
+   */
+  readonly create_permissions?: readonly string[];
 }
 
 /** The limits of one caller. They apply to each gateway separately. */
@@ -94,14 +99,22 @@ export function isRoleName(name: unknown): name is string {
   return typeof name === 'string' && ROLE_NAME_PATTERN.test(name);
 }
 
-function roleFault({ name, permissions, claim_permissions = [] }: Role): string | undefined {
-  if (!isRoleName(name)) {
+/** All permissions of a role: those for `parsePermission`, and those for `parseClaimPermission`. */
+export function permissionsByForm(role: Role): Record<'literal' | 'withClaims', readonly string[]> {
+  const { permissions, claim_permissions = [], create_permissions: creating = [] } = role;
+  const literalCreating = creating.filter((text) => !hasClaimPlaceholder(text));
+  return {
+    literal: [...permissions, ...literalCreating.map(unescapeClaims)],
+    withClaims: [...claim_permissions, ...creating.filter(hasClaimPlaceholder)],
+  };
+}
+
+function roleFault(role: Role): string | undefined {
+  if (!isRoleName(role.name)) {
     return 'has an invalid name: use up to 63 letters, digits, ".", "_" and "-", beginning with a letter or digit';
   }
-  const parsed = [
-    ...permissions.map(parsePermission),
-    ...claim_permissions.map(parseClaimPermission),
-  ];
+  const { literal, withClaims } = permissionsByForm(role);
+  const parsed = [...literal.map(parsePermission), ...withClaims.map(parseClaimPermission)];
   // For an invalid permission, the parsers return a string with the reason.
   const fault = parsed.find((each) => typeof each === 'string');
   return fault && `has an invalid permission: ${fault}`;

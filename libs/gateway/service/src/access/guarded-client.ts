@@ -70,6 +70,7 @@ import {
   type Transaction,
 } from '../kv/read-only-transaction.ts';
 import type { Access } from './access.ts';
+import { refusalOfExistingKey, withAbsenceChecks } from './creation.ts';
 import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from './guests.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
 import { ALL_KEYS, onlyKey } from './key-range.ts';
@@ -266,6 +267,8 @@ export class GuardedClient implements KvClient, ShareHolder {
       const user = this.#authorizedUser;
       if (user !== undefined && isReadOnlyTransaction(request) && this.#skipsLog(user, request))
         return this.#readTransaction(request, leftMs);
+      const creation = user && withAbsenceChecks(user, request);
+      if (creation !== undefined && isFailure(creation)) return creation;
       const pendingLeaseCheck = user && this.#checkLeases(user, request, leftMs);
       if (pendingLeaseCheck !== undefined) {
         const leaseRefusal = await pendingLeaseCheck;
@@ -276,10 +279,11 @@ export class GuardedClient implements KvClient, ShareHolder {
         this.#limits.chargeWrite(user, request);
       if (refusal !== undefined) return refusal;
       if (attempt === 0) this.#keyMonitor.recordWrite(request);
+      const checked = creation ?? request;
       // A guest's idempotency key is hashed together with the command, so that guests who choose
       // the same key do not conflict.
       const command = this.#withCurrentPrincipal(
-        user?.isGuest === true ? withGuestIdempotencyKey(request) : request,
+        user?.isGuest === true ? withGuestIdempotencyKey(checked) : checked,
       );
       let result = await this.#writeGate.write(command, leftMs, revision);
       // The gate may resend the write, for example after validating it against newer schemas.
@@ -290,6 +294,7 @@ export class GuardedClient implements KvClient, ShareHolder {
         // when they are in force at this gateway too.
         await this.#access.loadRevisionOnAllThreads(result.outcome.access);
       }
+      if (user && creation) result = refusalOfExistingKey(user, creation, result) ?? result;
       if (!hadOutdatedRules(result))
         return user && isIsolated(user) ? withoutQuotaUsage(result) : result;
       // The next attempt uses the new rules, which the cluster client has already loaded.

@@ -114,3 +114,16 @@ test('different logins never share a key, whatever their names and the separator
     expect(shared.map(({ claims }) => claims('sub'))).toEqual([]);
   });
 });
+
+test('the verb create is stored where earlier releases do not parse it', () => {
+  const permissions = ['kvstore:read', 'kvstore:create:a/${sub}/*', 'kvstore:create:$${b}'];
+  const role = storedRole({ name: 'sender', permissions });
+  expect(role).toEqual({
+    name: 'sender',
+    permissions: ['kvstore:read'],
+    create_permissions: permissions.slice(1),
+  });
+  expect(writtenRole(role).permissions).toEqual(permissions);
+  const invalid = storedRole({ name: 'sender', permissions: ['kvstore:create:${sub}*'] });
+  expect(documentFault({ roles: [invalid], users: [] })).toMatch('needs a separator');
+});

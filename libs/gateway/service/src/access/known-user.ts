@@ -7,7 +7,7 @@
  * `home/${sub}/`, the user `ann/x` would get keys that belong to `ann`.
  */
 import type { Claims } from '@kvstore/identity';
-import type { Role, User, UserLimits } from './access-document.ts';
+import { permissionsByForm, type Role, type User, type UserLimits } from './access-document.ts';
 import {
   type ClaimPermission,
   expandClaimPermission,
@@ -19,7 +19,7 @@ import {
 import { usableClaimValues } from './claims.ts';
 import { bindingsOf, type MappedUser, type RoleBinding, rolesOf } from './group-roles.ts';
 import { ALL_KEYS, common, type KeyRange, keysWithPrefix } from './key-range.ts';
-import { parsePermission, type Permission } from './permission.ts';
+import { isCreatePermission, parsePermission, type Permission } from './permission.ts';
 
 interface Grant extends Permission {
   /** Undefined means all namespaces. */
@@ -45,6 +45,8 @@ export interface KnownUser extends UserLimits {
    */
   readonly permissionTexts: readonly string[];
   readonly grants: readonly Grant[];
+  /** Whether the user has `kvstore:create` on its own for some key. */
+  readonly hasCreateGrant: boolean;
   /** Explanations for permissions that grant this user nothing. */
   readonly warnings: readonly string[];
 }
@@ -106,6 +108,7 @@ export class RoleTable {
       claimValues: expander.values.size === 0 ? undefined : Object.fromEntries(expander.values),
       permissionTexts: [...new Set(unnarrowedGrants.map(({ text }) => text))],
       grants: unnarrowedGrants.flatMap((grant) => narrowGrant(grant, prefixRange) ?? []),
+      hasCreateGrant: unnarrowedGrants.some(({ text }) => isCreatePermission(text)),
       warnings: [
         ...(isMapped && user.warning !== undefined ? [user.warning] : []),
         ...missingRoles.map((role) => `The role ${role} does not exist.`),
@@ -166,10 +169,12 @@ class ClaimExpander {
 }
 
 /** Drops invalid permissions, for which the parsers return an error message as a string. */
-function parseRole({ name, permissions, claim_permissions: withClaims = [] }: Role): ParsedRole {
+function parseRole(role: Role): ParsedRole {
+  const { name, permissions } = role;
+  const { literal, withClaims } = permissionsByForm(role);
   const lookalike = permissions.find((text) => text.includes('${'));
   return {
-    literal: permissions.flatMap((text) => {
+    literal: literal.flatMap((text) => {
       const permission = parsePermission(text);
       return typeof permission === 'string' ? [] : { ...permission, text };
     }),

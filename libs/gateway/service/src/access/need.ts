@@ -11,6 +11,9 @@ import { boundsOf, type GetRequest, type WatchRequest } from '@kvstore/cluster-c
 import type { BackupRequest, EncryptionRequest, MemberRequest } from '@kvstore/contract';
 import {
   type Branch,
+  type Compare,
+  type Condition,
+  type Content,
   type DefinitionKinds,
   type IndexQuery,
   type IndexResult,
@@ -19,6 +22,7 @@ import {
   type Query,
   type RangeQuery,
   type Span,
+  type TransactionCommand,
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { ALL_KEYS, common, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
@@ -35,6 +39,8 @@ export type Need =
        * namespace suffices.
        */
       readonly keys: KeyRange | 'some';
+      /** Whether `kvstore:create` suffices too. `creation.ts` then ensures that the key is new. */
+      readonly orCreate?: boolean;
       /** The name of the index that covers these keys, for the error message. */
       readonly index?: string;
       /**
@@ -56,6 +62,19 @@ function keyNeed(verb: KeyVerb, namespace: string | undefined, keys: KeyRange | 
   return { service: 'kvstore', verb, namespace, keys };
 }
 
+function putNeed(namespace: string, keys: KeyRange | 'some', orCreate: boolean): Need {
+  return { service: 'kvstore', verb: 'write', namespace, keys, orCreate };
+}
+
+/** An expiry would let the creator remove its key. */
+function isPermanent({ ttlMs, lease }: Content): boolean {
+  return ttlMs === undefined && lease === undefined;
+}
+
+function isAbsent({ kind }: Condition): boolean {
+  return kind === 'absent';
+}
+
 export function needsOfGet({ namespace, key }: GetRequest): readonly Need[] {
   return [keyNeed('read', namespace, onlyKey(key))];
 }
@@ -64,8 +83,12 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
   const { namespace } = request;
   switch (request.kind) {
     case 'put':
-    case 'put-upload':
+    case 'put-upload': {
+      const orCreate = isPermanent(request) && request.conditions.every(isAbsent);
+      return [putNeed(namespace, onlyKey(request.key), orCreate)];
+    }
     case 'upload-begin':
+      return [putNeed(namespace, onlyKey(request.key), request.conditions.every(isAbsent))];
     case 'set-ttl':
     case 'delete':
       return [keyNeed('write', namespace, onlyKey(request.key))];
@@ -79,13 +102,7 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
     case 'delete-range':
       return [keyNeed('write', namespace, { from: request.from, to: request.to })];
     case 'transaction':
-      return [
-        // A comparison reveals something about the key, even when it fails.
-        ...request.compares.map(({ key }) => keyNeed('read', namespace, onlyKey(key))),
-        ...[...request.success, ...request.failure].flatMap((each) =>
-          needsOfOperation(namespace, each),
-        ),
-      ];
+      return needsOfTransaction(request);
     case 'nested-transaction':
       return needsOfNested(namespace, request);
     // Revoking is authorized separately, in `lease-access.ts`, because the answer depends on the
@@ -96,9 +113,10 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
     // for its key.
     case 'lease-grant':
     case 'lease-keep-alive':
+      return [keyNeed('write', namespace, 'some')];
     case 'upload-chunk':
     case 'upload-discard':
-      return [keyNeed('write', namespace, 'some')];
+      return [putNeed(namespace, 'some', /* orCreate */ true)];
     // Importing a lease can end the lease of any other user, so it needs wide permissions.
     case 'lease-import':
       return [CLUSTER_WRITE, keyNeed('write', namespace, ALL_KEYS)];
@@ -118,6 +136,36 @@ export function needsOfWrite(request: WriteRequest, kinds: DefinitionKinds): rea
     case 'set-access':
       return [CLUSTER_ACCESS];
   }
+}
+
+/**
+ * A put counts as a creation if a comparison requires its key to be missing, or if the transaction
+ * has neither comparisons nor a second branch, so that such comparisons can be added.
+ */
+function needsOfTransaction(request: Omit<TransactionCommand, 'digest'>): readonly Need[] {
+  const { namespace, compares, success, failure } = request;
+  const isUnconditional = compares.length === 0 && failure.length === 0;
+  const missingKeys = new Set(compares.filter(requiresAbsence).map(hexKeyOf));
+  const needsOnSuccess = (operation: Operation): readonly Need[] => {
+    if (operation.kind !== 'put') return needsOfOperation(namespace, operation);
+    const isNew = isUnconditional || (missingKeys.size > 0 && missingKeys.has(hexKeyOf(operation)));
+    return [putNeed(namespace, onlyKey(operation.key), isNew && isPermanent(operation))];
+  };
+  return [
+    // A comparison reveals something about the key, even when it fails.
+    ...compares.map(({ key }) => keyNeed('read', namespace, onlyKey(key))),
+    ...success.flatMap(needsOnSuccess),
+    ...failure.flatMap((each) => needsOfOperation(namespace, each)),
+  ];
+}
+
+/** The lease of an existing key can be 0 too. */
+function requiresAbsence({ target, relation, operand }: Compare): boolean {
+  return target !== 'lease' && relation === 'equal' && operand === 0;
+}
+
+function hexKeyOf({ key }: { readonly key: Uint8Array }): string {
+  return Buffer.from(key).toString('hex');
 }
 
 function needsOfOperation(namespace: string, { kind, key }: Operation): readonly Need[] {

@@ -3,6 +3,7 @@
  *
  *   kvstore:read     get values, read their history, watch
  *   kvstore:write    put, delete, use leases and locks
+ *   kvstore:create   put a key that does not exist, without expiry; `write` includes it
  *   kvstore:list     list keys
  *   cluster:read     read the status, members and quotas
  *   cluster:write    change members, leader, history, quotas, sinks, mirrors and schemas; reseal
@@ -21,7 +22,7 @@ import { nearestName } from '@kvstore/std';
 import { ALL_KEYS, type KeyRange, keysWithPrefix, onlyKey } from './key-range.ts';
 
 const VERBS = {
-  kvstore: ['read', 'write', 'list'],
+  kvstore: ['read', 'write', 'create', 'list'],
   cluster: ['read', 'write', 'access'],
   backup: ['read', 'write'],
 } as const;
@@ -53,6 +54,10 @@ export function parsePermission(text: string): Permission | string {
     return `"${text}" names keys, but only kvstore permissions can be restricted to keys`;
   if (keys === '') return `"${text}" ends with a colon: name a key, or "*" for all keys`;
   return { service, verbs: grantedVerbs, keys: keysOf(keys) };
+}
+
+export function isCreatePermission(text: string): boolean {
+  return /^kvstore:create(:|$)/.test(text);
 }
 
 /** A trailing `*` makes the text a prefix. */

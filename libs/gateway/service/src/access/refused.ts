@@ -8,7 +8,7 @@ import { prefixEnd } from '@kvstore/std';
 import type { KeyRange } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
 import type { KeyNeed, Need } from './need.ts';
-import { isIndexOutsideGrants, grantedRangesOf } from './rules.ts';
+import { allows, isIndexOutsideGrants, grantedRangesOf } from './rules.ts';
 
 const SHOWN_RANGES_MAX = 5;
 const SHOWN_WARNINGS_MAX = 3;
@@ -35,8 +35,13 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
     : '';
   return failure(
     'PERMISSION_DENIED',
-    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${grantedRangesText(user, need)}.${remedy}${hintFor(user)}`,
+    `${username} lacks ${permission}${keysClause} in ${where}. That permission is granted for ${grantedRangesText(user, need)}.${remedy}${hintForCreator(user, need)}${hintFor(user)}`,
   );
+}
+
+function hintForCreator(user: KnownUser, need: KeyNeed): string {
+  if (need.verb !== 'write' || !allows(user, { ...need, verb: 'create' })) return '';
+  return ' kvstore:create allows only the put of a new key, without a time to live or a lease.';
 }
 
 function hintFor({ isGuest, warnings }: KnownUser): string {
@@ -82,7 +87,7 @@ function rangeText({ from, to }: KeyRange): string {
   return `keys from ${keyText(from)} to ${keyText(to)}`;
 }
 
-function keyText(key: Uint8Array): string {
+export function keyText(key: Uint8Array): string {
   const bytes = Buffer.from(key);
   return isUtf8(bytes) ? JSON.stringify(bytes.toString('utf8')) : `0x${bytes.toString('hex')}`;
 }

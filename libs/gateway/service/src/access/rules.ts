@@ -149,7 +149,10 @@ export function allows(user: KnownUser, need: Need): boolean {
   if (isIndexOutsideGrants(user, need)) return false;
   const { keys } = need;
   const granted = grantedRangesOf(user, need);
-  return keys === 'some' ? granted.length > 0 : granted.some((range) => covers(range, keys));
+  const isGranted =
+    keys === 'some' ? granted.length > 0 : granted.some((range) => covers(range, keys));
+  if (isGranted || need.orCreate !== true) return isGranted;
+  return user.hasCreateGrant && allows(user, { ...need, verb: 'create', orCreate: false });
 }
 
 /** The key ranges for which the user has this verb in this namespace. */

@@ -11,6 +11,7 @@ const APPLICATION: KnownUser = {
   isGuest: false,
   claimValues: undefined,
   permissionTexts: [],
+  hasCreateGrant: false,
   grants: [],
   warnings: [],
 };

@@ -1,6 +1,6 @@
 /**
  * Converts between a role as administrators write it, with one list of permissions, and the stored
- * form, which lists claim-based permissions separately (ADR 38). Such a permission has a
+ * form, which lists `create` and claim-based permissions separately (ADR 38). The latter have a
  * placeholder like `${sub}`, which is filled in with a claim of the caller's token. In the written
  * form, `$${` stands for a literal `${`.
  */
@@ -12,20 +12,26 @@ import {
   separatorsOf,
   unescapeClaims,
 } from './claim-permission.ts';
+import { isCreatePermission } from './permission.ts';
 
 type WrittenRole = Pick<Role, 'name' | 'permissions'>;
 
 export function storedRole({ name, permissions }: WrittenRole): Role {
-  const withClaims = permissions.filter(hasClaimPlaceholder);
+  const creating = permissions.filter(isCreatePermission);
+  const others = permissions.filter((text) => !isCreatePermission(text));
+  const withClaims = others.filter(hasClaimPlaceholder);
   return {
     name,
-    permissions: permissions.filter((text) => !hasClaimPlaceholder(text)).map(unescapeClaims),
+    permissions: others.filter((text) => !hasClaimPlaceholder(text)).map(unescapeClaims),
     ...(withClaims.length > 0 && { claim_permissions: withClaims }),
+    ...(creating.length > 0 && { create_permissions: creating }),
   };
 }
 
-export function writtenRole({ name, permissions, claim_permissions = [] }: Role): WrittenRole {
-  return { name, permissions: [...permissions.map(escapeClaims), ...claim_permissions] };
+export function writtenRole(role: Role): WrittenRole {
+  const { name, permissions, claim_permissions = [], create_permissions = [] } = role;
+  const all = [...permissions.map(escapeClaims), ...claim_permissions, ...create_permissions];
+  return { name, permissions: all };
 }
 
 /** Returns warnings about valid permissions that may not mean what their author expects. */

@@ -1,0 +1,137 @@
+/** The permission `kvstore:create` writes a key that does not exist, and does nothing else. */
+import 'reflect-metadata';
+import { type Fetch, KvClient, type KvError } from '@kvstore/client';
+import { loginOf, PeopleHarness } from '../../test-support/people-harness.ts';
+
+const DENIED = { code: 'PERMISSION_DENIED' };
+const LARGE = 'x'.repeat(400_000);
+const FIRST = 'inbox/first';
+const SECRET = 'the first message';
+const store = new PeopleHarness();
+let token: string;
+let ann: KvClient;
+
+const keysIn = async (prefix: string) => Array.fromAsync(store.admin.keys(prefix));
+
+beforeAll(async () => {
+  await store.start();
+  const login = await loginOf('ann');
+  token = String(login['authorization']).slice('Bearer '.length);
+  ann = store.as(login);
+  await store.setRole(
+    'member',
+    'kvstore:create:inbox/*',
+    'kvstore:create:chat/${sub}/*',
+    'kvstore:read:chat/*',
+    'kvstore:write:drafts/*',
+  );
+  await store.setRole('visitor', 'kvstore:create:inbox/*');
+  await store.admin.put(FIRST, SECRET);
+});
+afterEach(async () => {
+  expect(await store.admin.get(FIRST)).toMatchObject({ value: SECRET, version: 1 });
+});
+afterAll(() => store.close());
+
+test.each([
+  ['small', 'hello'],
+  ['large', LARGE],
+])('a %s value is written once', async (name, value) => {
+  const key = `inbox/${name}`;
+  await ann.put(key, value);
+  await expect(ann.put(key, `${value}!`)).rejects.toMatchObject({
+    ...DENIED,
+    message: expect.stringContaining(`"${key}" exists`) as string,
+  });
+  await expect(ann.put(key, value, { ifRevision: 0 })).rejects.toMatchObject({
+    code: 'CONDITION_FAILED',
+  });
+  expect(await store.admin.get(key)).toMatchObject({ value, version: 1 });
+});
+
+test.each<[string, (kv: KvClient) => Promise<unknown>]>([
+  ['overwrite', (kv) => kv.put(FIRST, 'x')],
+  ['overwrite by version', (kv) => kv.put(FIRST, 'x', { ifVersion: 1 })],
+  ['read', (kv) => kv.get(FIRST)],
+  ['delete', (kv) => kv.delete(FIRST)],
+  ['delete a range', (kv) => kv.deleteRange('inbox/')],
+  ['patch', (kv) => kv.patch(FIRST, {})],
+  ['increment', (kv) => kv.increment('inbox/none')],
+  ['expire', (kv) => kv.expire(FIRST, '1s')],
+  ['create with a time to live', (kv) => kv.put('inbox/none', 'x', { ttl: '1h' })],
+  ['create a large value with one', (kv) => kv.put('inbox/none', LARGE, { ttl: '1h' })],
+  ['create outside the prefix', (kv) => kv.put('none', 'x')],
+  ['grant a lease', (kv) => kv.lease('1h')],
+  ['overwrite atomically', (kv) => kv.atomic().set('inbox/none', 'x').set(FIRST, 'x').commit()],
+  ['overwrite with a large value', (kv) => kv.atomic().set(FIRST, LARGE).commit()],
+  ['delete and create', (kv) => kv.atomic().delete(FIRST).set('inbox/none', 'x').commit()],
+  [
+    'put after a failure',
+    (kv) => kv.call('Transaction', { failure: [{ type: 'put', key: FIRST }] }),
+  ],
+])('a creator cannot %s, and learns no value', async (_, call) => {
+  const error = (await call(store.as({})).catch((thrown: unknown) => thrown)) as KvError;
+  expect(error).toMatchObject(DENIED);
+  expect(JSON.stringify([error.message, error.details])).not.toContain(SECRET);
+  expect(await store.admin.get('inbox/none')).toBeUndefined();
+});
+
+test('a lease that another permission allows cannot end a created key', async () => {
+  const { lease } = await ann.call('LeaseGrant', { ttl_seconds: 60 });
+  await expect(ann.call('Put', { key: 'inbox/none', lease: lease! })).rejects.toMatchObject({
+    ...DENIED,
+    message: expect.stringContaining('kvstore:create allows only') as string,
+  });
+});
+
+test('of concurrent puts, only those of existing keys are refused', async () => {
+  const keys = ['inbox/many/1', FIRST, 'inbox/many/2', 'inbox/many/3', 'drafts/a'];
+  await ann.put('drafts/a', 'old');
+  const results = await Promise.allSettled(keys.map((key) => ann.put(key, 'x')));
+  expect(keys.filter((_, at) => results[at]?.status === 'rejected')).toEqual([FIRST]);
+  const entries = [FIRST, 'inbox/many/4'].map((key) => ({ key, value: 'x' }));
+  const batch = await ann.call('BatchPut', { entries });
+  expect(batch.results?.map(({ code }) => code)).toEqual([DENIED.code, undefined]);
+  expect(await keysIn('inbox/many/')).toHaveLength(4);
+});
+
+test('one of several racing creators wins', async () => {
+  const puts = [1, 2, 3, 4].map((n) => store.as({}).put('inbox/race', n));
+  const results = await Promise.allSettled(puts);
+  expect(results.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
+  expect(await store.admin.get('inbox/race')).toMatchObject({ version: 1 });
+});
+
+test('a transaction with comparisons creates only the keys that it requires to be missing', async () => {
+  const [one, two] = ['chat/ann/1', 'chat/ann/2'];
+  const ifMissing = (key: string) => ann.atomic().check({ key, revision: 0 });
+  expect(await ifMissing(one).set(one, 'a').commit()).toMatchObject({ ok: true });
+  expect(await ifMissing(one).set(one, 'b').commit()).toMatchObject({ ok: false });
+  await expect(ifMissing(two).set(one, 'b').commit()).rejects.toMatchObject(DENIED);
+  await expect(ann.put('chat/bob/1', 'b')).rejects.toMatchObject(DENIED);
+  expect(await store.admin.get(one)).toMatchObject({ value: 'a' });
+});
+
+test.each([
+  ['small', 'hello'],
+  ['large', LARGE],
+])('the retry of a %s put whose answer was lost succeeds', async (name, value) => {
+  let answersToLose = 1;
+  const lossyFetch: Fetch = async (url, request) => {
+    const answer = await fetch(url, request);
+    if (answersToLose-- > 0) throw new Error('the connection broke');
+    return answer;
+  };
+  const kv = new KvClient(store.address, { token, fetch: lossyFetch, timeout: '60s' });
+  expect(await kv.put(`inbox/lost/${name}`, value)).toMatchObject({ version: 1 });
+});
+
+test('a transaction that its checks make too large is refused', async () => {
+  const success = Array.from({ length: 250 }, (_, n) => ({
+    type: 'put' as const,
+    key: `inbox/long/${n}`.padEnd(1_000, 'x'),
+  }));
+  await expect(ann.call('Transaction', { success })).rejects.toMatchObject({
+    code: 'VALUE_TOO_LARGE',
+  });
+});
