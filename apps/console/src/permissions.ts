@@ -26,6 +26,11 @@ export function hasPermission(access: UserAccess, needed: string, key?: string):
   );
 }
 
+/** Whether the user may write `key`, or some key, if it does not exist. */
+export function mayCreate(access: UserAccess, key?: string): boolean {
+  return ['kvstore:write', 'kvstore:create'].some((needed) => hasPermission(access, needed, key));
+}
+
 /**
  * The default location of a view: the user's first namespace, and the shortest key prefix that the
  * user may list.

@@ -12,7 +12,7 @@ export interface Credentials {
 }
 
 export type Permission =
-  | `kvstore:${'read' | 'write' | 'list'}`
+  | `kvstore:${'read' | 'write' | 'create' | 'list'}`
   | `cluster:${'read' | 'write' | 'access'}`
   | `backup:${'read' | 'write'}`;
 

@@ -39,7 +39,7 @@ const DATA: readonly View[] = [
   {
     title: 'Keys',
     hash: '#keys',
-    requiresAnyOf: ['kvstore:read', 'kvstore:list', 'kvstore:write'],
+    requiresAnyOf: ['kvstore:read', 'kvstore:list', 'kvstore:write', 'kvstore:create'],
     Content: KeysView,
   },
   {

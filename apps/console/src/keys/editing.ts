@@ -8,7 +8,7 @@
 import { type Entry, KvError, type PutOptions } from '@kvstore/client';
 import { useMemo, useState } from 'preact/hooks';
 import { useAction } from '../parts/hooks.ts';
-import { hasPermission } from '../permissions.ts';
+import { hasPermission, mayCreate } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { useDrafts } from './drafts.ts';
 import {
@@ -42,7 +42,7 @@ export async function readKey(
   { kv, access }: Session,
   { namespace, key }: KeyLocation,
 ): Promise<KeyReadResult> {
-  if (!hasPermission(access, 'kvstore:read', key) && hasPermission(access, 'kvstore:write', key))
+  if (!hasPermission(access, 'kvstore:read', key) && mayCreate(access, key))
     return { entry: undefined };
   return { entry: await kv.namespace(namespace).get(key, { omitLarge: true }) };
 }

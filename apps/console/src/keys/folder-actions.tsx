@@ -11,7 +11,7 @@ import {
 } from '../parts/controls.tsx';
 import { plural } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
-import { hasPermission } from '../permissions.ts';
+import { hasPermission, mayCreate } from '../permissions.ts';
 import type { Session } from '../session.ts';
 import { type Address, folderOf, linkTo } from './address.ts';
 
@@ -28,13 +28,12 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const [isNaming, setNaming] = useState(false);
   /** The number of keys to delete, set while the confirmation dialog is open. */
   const [deleteCount, setDeleteCount] = useState<number>();
-  const mayWrite = hasPermission(session.access, 'kvstore:write');
+  const mayWrite = mayCreate(session.access);
   // The page lists a whole folder, such as `app/`, or a part of one, such as `app/user-`. In both
   // cases `listedFolder` is `app/`.
   const listedFolder = folderOf(prefix, separator);
   const listsWholeFolder = prefix !== '' && prefix === listedFolder;
-  const mayWriteWholeFolder = hasPermission(session.access, 'kvstore:write', listedFolder);
-  const newKeyPrefix = mayWriteWholeFolder ? listedFolder : prefix;
+  const newKeyPrefix = mayCreate(session.access, listedFolder) ? listedFolder : prefix;
   const runAndRefresh = (work: () => Promise<string>): void =>
     action.run(() => work().finally(onChanged));
   const upload = async (files: readonly File[]): Promise<string> => {
@@ -75,7 +74,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         {mayWrite && (
           <FileButton label="Upload" multiple onFiles={(it) => runAndRefresh(() => upload(it))} />
         )}
-        {mayWrite && listsWholeFolder && (
+        {hasPermission(session.access, 'kvstore:write') && listsWholeFolder && (
           <button
             class="destructive apart"
             onClick={() =>

@@ -14,7 +14,7 @@ import {
 import { formatBytes, formatTime } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { saveFile } from '../parts/save-file.ts';
-import { hasPermission } from '../permissions.ts';
+import { hasPermission, mayCreate } from '../permissions.ts';
 import { Difference } from './difference.tsx';
 import { useDrafts } from './drafts.ts';
 import { blobOf, needsTtl, textOf } from './editable.ts';
@@ -75,7 +75,9 @@ function Editor({
   const { entry, base, conflict, editable, fields, isChanged, action, edit } = editing;
   const { text, contentType, ttl, tags } = fields;
   const [confirmation, setConfirmation] = useState<Confirmation>();
-  const mayWrite = hasPermission(session.access, 'kvstore:write', place.key);
+  const mayWrite = base
+    ? hasPermission(session.access, 'kvstore:write', place.key)
+    : mayCreate(session.access, place.key);
   // The stored value as text, or undefined if the value cannot be edited as text.
   const storedAsText = editable.kind === 'text' ? editable : undefined;
   const { hasSchema, violation } = useSchemaCheck(
