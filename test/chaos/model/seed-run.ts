@@ -100,6 +100,7 @@ class SeedRun {
     await age(this.#circumstances, this.#deployment, admin, this.#product.build);
     const initial = await admin.snapshot();
     this.#expectNo('the aged store differs', difference(written, initial.entries, 'written'));
+    await admin.openInbox(this.#circumstances);
     await admin.setLimits(this.#circumstances);
     return initial;
   }

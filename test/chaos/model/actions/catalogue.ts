@@ -8,6 +8,7 @@ import type { Circumstances } from '../circumstances.ts';
 import { aggregate, namespaces, traverse, usage } from './analytics.ts';
 import { batchDelete, batchGet, batchPut, concurrentReads, concurrentWrites } from './batches.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
+import { sendMessage } from './inbox.ts';
 import { lease } from './leases.ts';
 import { feed, history, list, queryIndex } from './listings.ts';
 import { lock, withLock } from './locks.ts';
@@ -31,7 +32,7 @@ const WRAPPER = 'It only wraps calls that the model makes.';
 
 const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Watch: WATCHERS,
-  Put: [put, compareAndSwap, largeValue, concurrentWrites],
+  Put: [put, compareAndSwap, largeValue, concurrentWrites, sendMessage],
   Get: [get, concurrentReads],
   Delete: [remove],
   List: [list],

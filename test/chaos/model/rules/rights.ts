@@ -32,7 +32,8 @@ export function rightsViolations(
     if (call.code === 'OK' && call.name.startsWith('Batch')) continue;
     const isAnswered = call.code === 'OK' || call.answerCodes.includes(call.code);
     if (isAnswered && isForbidden(call)) report('a forbidden call was answered', call);
-    if (call.code === 'PERMISSION_DENIED' && isAllowed(call)) {
+    // The refusal to create an existing key is an answer, which its claim checks.
+    if (call.code === 'PERMISSION_DENIED' && !isAnswered && isAllowed(call)) {
       report('an allowed call was refused', call);
     }
   }

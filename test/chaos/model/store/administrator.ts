@@ -53,13 +53,20 @@ export class Administrator {
   async addPeople({ login }: Circumstances): Promise<void> {
     if (!new Rights(login).hasRoles) return;
     for (const role of PEOPLE)
-      await this.insist('RoleSet', { role, permissions: permissionsOf(role) });
+      await this.insist('RoleSet', { role, permissions: permissionsOf(role, { hasInbox: false }) });
     if (login === 'jwt') return;
     await this.insist('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
     for (const username of ['admin', ...PEOPLE]) {
       const password = login === 'password' && { password: passwordOf(username) };
       await this.call('UserSet', { username, roles: [username], auth_method: login, ...password });
     }
+  }
+
+  /** Comes after the ageing, which may begin with a release that lacks `kvstore:create`. */
+  async openInbox({ login }: Circumstances): Promise<void> {
+    if (!new Rights(login).hasRoles) return;
+    for (const role of PEOPLE)
+      await this.insist('RoleSet', { role, permissions: permissionsOf(role) });
   }
 
   async setLimits({ limits }: Circumstances): Promise<void> {
