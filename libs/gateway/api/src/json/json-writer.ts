@@ -104,7 +104,8 @@ export class JsonWriter {
   /** Leaves room for the closing quote. */
   #writeEscaped(utf8: Uint8Array): void {
     for (let from = 0; from < utf8.length; from += ESCAPED_INPUT_BYTES_MAX) {
-      const slice = utf8.subarray(from, from + ESCAPED_INPUT_BYTES_MAX);
+      const isOneSlice = utf8.length <= ESCAPED_INPUT_BYTES_MAX;
+      const slice = isOneSlice ? utf8 : utf8.subarray(from, from + ESCAPED_INPUT_BYTES_MAX);
       const escaped = slice.length > UTF8_LOOP_BYTES_MAX ? escapeForJson(slice) : undefined;
       if (escaped === undefined) {
         this.#writeEscapedByByte(slice);
