@@ -325,6 +325,15 @@ test('a program runs for each change, once and in order, also when it is slower'
   expect(changes()).toEqual([...expected, 'delete tests/0  ', '']);
 });
 
+test.each([50, 150, 300])('a signal ends a watch just as its program exits (%d)', async (steps) => {
+  await kv.put('signalled', '');
+  const pause = `i=0; while [ $i -lt ${steps} ]; do i=$((i + 1)); done`;
+  const script = `(${pause}; kill -TERM $PPID) & exit 0`;
+  const { child, ended } = started(['watch', 'signalled', '--current', '--', 'sh', '-c', script]);
+  await ended;
+  expect([0, 143, 'SIGTERM']).toContain(child.signalCode ?? child.exitCode);
+});
+
 test('--latest leaves out what has changed again, and never the last change', async () => {
   const script = 'echo "$KVSTORE_VALUE" >> latest; sleep 0.3';
   const watch = started(['watch', 'tests/', '--latest', '--', 'sh', '-c', script]);

@@ -8,6 +8,7 @@ import type { Arguments, Options } from '@kvstore/config';
 import { notice } from '../../terminal.ts';
 import type { ClientCommand } from '../client-command.ts';
 import type { Row } from '../output.ts';
+import { exitOnSignals } from '../programs/exit-on-signals.ts';
 import type { Session } from '../session.ts';
 import { decompressedBytes } from '../values.ts';
 import { valueForTable } from './keys.ts';
@@ -61,6 +62,7 @@ export function createWatchRunner(
   // The 1 is the lowest value that `--count` accepts.
   let remaining = given.number('count', 1) ?? Infinity;
   return async (range, options) => {
+    using _signals = program.length > 0 ? exitOnSignals() : undefined;
     const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
     for await (const event of given.has('latest') ? latestPerKey(events) : events) {
       if (program.length === 0) await output.printRows([rowOf(event, output.isJson)], COLUMNS);

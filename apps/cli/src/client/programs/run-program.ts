@@ -12,12 +12,11 @@ import { constants } from 'node:os';
 import { crash } from '@kvstore/std';
 import { CommandError } from '../../command-error.ts';
 import { ExitCode } from '../exit-codes.ts';
+import { TERMINATING } from './exit-on-signals.ts';
 import { GroupSignals } from './group-signals.ts';
 import { processTable } from './process-table.ts';
 import { ProcessTree } from './process-tree.ts';
 
-/** Signals that also ask this process to exit. */
-const TERMINATING: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
 /**
  * Job-control signals, such as Ctrl-Z. When the terminal sends one, this process must suspend
  * itself too, or the user's shell would not get control back.
