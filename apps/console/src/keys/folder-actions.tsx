@@ -28,7 +28,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
   const [isNaming, setNaming] = useState(false);
   /** The number of keys to delete, set while the confirmation dialog is open. */
   const [deleteCount, setDeleteCount] = useState<number>();
-  const mayWrite = mayCreate(session.access);
+  const mayAddKeys = mayCreate(session.access);
   // The page lists a whole folder, such as `app/`, or a part of one, such as `app/user-`. In both
   // cases `listedFolder` is `app/`.
   const listedFolder = folderOf(prefix, separator);
@@ -64,14 +64,14 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
     });
     setNaming(false);
   };
-  const title = mayWrite ? 'New key' : 'Open key';
+  const title = mayAddKeys ? 'New key' : 'Open key';
   return (
     <>
       <div class="row">
         <button class="primary" onClick={() => setNaming(true)}>
           {title}
         </button>
-        {mayWrite && (
+        {mayAddKeys && (
           <FileButton label="Upload" multiple onFiles={(it) => runAndRefresh(() => upload(it))} />
         )}
         {hasPermission(session.access, 'kvstore:write') && listsWholeFolder && (
@@ -90,7 +90,7 @@ export function FolderActions({ session, address, onChanged }: FolderProps) {
         <Modal title={title} onClose={() => setNaming(false)}>
           <Form stacked onSubmit={({ key = '' }) => open(key)}>
             <Field label="Name" name="key" defaultValue={newKeyPrefix} required />
-            {mayWrite && <p class="faint">If the key exists, it is opened.</p>}
+            {mayAddKeys && <p class="faint">If the key exists, it is opened.</p>}
             <div class="row">
               <button type="button" onClick={() => setNaming(false)}>
                 Cancel
