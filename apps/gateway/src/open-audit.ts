@@ -1,13 +1,13 @@
 /** The audit log of a gateway. This module is loaded only if auditing is configured. */
 import { AuditRelay, openAuditLog, serveAuditRelays } from '@kvstore/audit';
-import type { ClusterClientOptions, KvClient } from '@kvstore/cluster-client';
+import type { ClusterClientOptions, KvCluster } from '@kvstore/cluster-client';
 import { onReopenSignal } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { HealthRegistry, ServiceStart } from '@kvstore/process';
 import { type Access, anchorStore, RequestAudit } from '@kvstore/service';
 
 interface Parts {
-  readonly client: KvClient;
+  readonly client: KvCluster;
   readonly access: Access;
   readonly health: HealthRegistry;
   readonly metrics: MetricRegistry;

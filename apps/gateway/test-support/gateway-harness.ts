@@ -1,5 +1,5 @@
 /**
- * A gateway over a `MemoryKvClient` on a free port, with helpers that check the properties common
+ * A gateway over a `MemoryKvCluster` on a free port, with helpers that check the properties common
  * to all responses.
  */
 import { connect } from 'node:net';
@@ -25,7 +25,7 @@ import { Gateway } from '../src/gateway.ts';
 import type { TrustedProxies } from '../src/proxy/trusted-proxies.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
 import { createWithThreads } from './harness-threads.ts';
-import { MemoryKvClient } from './memory-kv-client.ts';
+import { MemoryKvCluster } from './memory-kv-cluster.ts';
 
 /** The edge that reads a request about a key. All other requests go to node:http. */
 export type HttpEdge = 'hot' | 'node';
@@ -35,7 +35,7 @@ export const BROWSER_ACCEPT =
   'text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,*/*;q=0.8';
 
 export class GatewayHarness {
-  readonly client = new MemoryKvClient();
+  readonly client = new MemoryKvCluster();
   readonly metrics = new MetricRegistry();
   readonly health = new HealthRegistry();
   readonly logged: string[] = [];

@@ -11,9 +11,9 @@ import {
   RequestMonitor,
   Service,
 } from '@kvstore/service';
-import type { MemoryKvClient } from './memory-kv-client.ts';
+import type { MemoryKvCluster } from './memory-kv-cluster.ts';
 
-export function openOperations(client: MemoryKvClient, log = new KvLogger('fatal')) {
+export function openOperations(client: MemoryKvCluster, log = new KvLogger('fatal')) {
   const metrics = new MetricRegistry();
   const { calls, watches } = new Service({
     features: API_FEATURES,

@@ -52,7 +52,7 @@ export type Write =
   /** Advances the clock by two minutes, then drops all earlier history. */
   | { readonly compact: true };
 
-/** The first lease id, which is derived from the start time of the `MemoryKvClient` clock. */
+/** The first lease id, which is derived from the start time of the `MemoryKvCluster` clock. */
 export const FIRST_LEASE = 24_254_239_446_785;
 
 /** A value so large that only a single-key read returns it. */

@@ -3,7 +3,7 @@ import { API_FEATURES } from '@kvstore/features/api';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { Access, type Call, RequestMonitor, Service, TokenAuthenticator } from '@kvstore/service';
-import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
+import { MemoryKvCluster } from '../../test-support/memory-kv-cluster.ts';
 
 const TOKEN = 'Bearer secret-token';
 
@@ -18,7 +18,7 @@ async function call(credentials: string | undefined, broken?: string) {
     features: API_FEATURES,
     metrics,
     log,
-    client: new MemoryKvClient(),
+    client: new MemoryKvCluster(),
     access: new Access(log),
     identity: { cluster: 'dev', group: 'g0', gateway: 'g', version: '0', nats: () => null },
     authenticator: new TokenAuthenticator(['secret-token']),

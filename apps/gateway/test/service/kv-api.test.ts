@@ -1,7 +1,7 @@
 import type { GetRequest, PutRequest } from '@kvstore/cluster-client';
 import { KvApi } from '@kvstore/service';
 import { InvariantError } from '@kvstore/std';
-import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
+import { MemoryKvCluster } from '../../test-support/memory-kv-cluster.ts';
 
 const put: PutRequest = {
   kind: 'put',
@@ -24,7 +24,7 @@ const get: GetRequest = {
 };
 
 test('a refused request never reaches the cluster', async () => {
-  const client = new MemoryKvClient();
+  const client = new MemoryKvCluster();
   const api = new KvApi(client);
   const refused: Partial<PutRequest>[] = [
     { key: new Uint8Array(0) },
@@ -63,7 +63,7 @@ test('a refused request never reaches the cluster', async () => {
 });
 
 test('requests exactly at the limits are accepted', async () => {
-  const api = new KvApi(new MemoryKvClient());
+  const api = new KvApi(new MemoryKvCluster());
   const largest: PutRequest = {
     ...put,
     namespace: 'n'.repeat(63),
@@ -81,7 +81,7 @@ test('requests exactly at the limits are accepted', async () => {
 });
 
 test('an outcome that a key command cannot have is a bug', async () => {
-  const client = new MemoryKvClient();
+  const client = new MemoryKvCluster();
   client.write = () => Promise.resolve({ kind: 'decided', outcome: { kind: 'kept-alive' } });
   await expect(new KvApi(client).put(put, 1_000)).rejects.toBeInstanceOf(InvariantError);
 });

@@ -2,14 +2,14 @@ import 'reflect-metadata';
 import { newMessage, operationOf, type ReplyOf, type RequestOf } from '@kvstore/api';
 import { type Failure, failure } from '@kvstore/contract';
 import type { RangeQuery } from '@kvstore/state-machine';
-import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
+import { MemoryKvCluster } from '../../test-support/memory-kv-cluster.ts';
 import { openOperations } from '../../test-support/open-operations.ts';
 
 const call = { credentials: undefined, timeoutMs: 60_000, requestId: 'r-1' };
 
 /** A cluster with 20 values of 100 kB. One answer of a storage has room for three. */
 async function start() {
-  const client = new MemoryKvClient();
+  const client = new MemoryKvCluster();
   const operations = openOperations(client);
   const put = (key: string, value: string | Buffer) => {
     const request = newMessage(operationOf('Put').request);

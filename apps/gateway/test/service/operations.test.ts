@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import { operationNames, operationOf, type RequestOf } from '@kvstore/api';
 import { isFailure } from '@kvstore/contract';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { MemoryKvClient } from '../../test-support/memory-kv-client.ts';
+import { MemoryKvCluster } from '../../test-support/memory-kv-cluster.ts';
 import { openOperations } from '../../test-support/open-operations.ts';
 
 const call = { credentials: undefined, timeoutMs: 1_000, requestId: 'r-1' };
@@ -21,7 +21,7 @@ const putRequest: RequestOf<'Put'> = {
 };
 
 function start() {
-  const client = new MemoryKvClient();
+  const client = new MemoryKvCluster();
   const logged: string[] = [];
   const log = new KvLogger('warn', { write: (line) => logged.push(line) });
   return { client, logged, operations: openOperations(client, log) };

@@ -5,7 +5,7 @@
  */
 import {
   type GetRequest,
-  type KvClient,
+  type KvCluster,
   type KvEntry,
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
@@ -28,7 +28,7 @@ import { BackupError } from '../backup-error.ts';
 import { KeyRefusedError } from './restore-target.ts';
 
 export interface ClusterCalls extends Pick<
-  KvClient,
+  KvCluster,
   'write' | 'query' | 'get' | 'definitionKinds' | 'featureLevel' | 'upgradePending'
 > {
   /** Fails with CONDITION_FAILED if the cluster has keys. */

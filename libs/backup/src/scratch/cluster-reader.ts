@@ -2,13 +2,13 @@
  * Reads keys of a running cluster as they were at a revision, or as they are now, to compare a
  * backup with them.
  */
-import type { GetRequest, KvClient } from '@kvstore/cluster-client';
+import type { GetRequest, KvCluster } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Revision } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
 import { type RestorableValue, restorableValueOf, type LiveKey } from './live-keys.ts';
 
-export type ClusterReads = Pick<KvClient, 'get' | 'query'>;
+export type ClusterReads = Pick<KvCluster, 'get' | 'query'>;
 
 const TIMEOUT_MS = 10_000;
 

@@ -1,5 +1,5 @@
 /** The interface through which a feature extends the public API (`libs/features/DESIGN.md`). */
-import type { FeedSource, KvClient } from '@kvstore/cluster-client';
+import type { FeedSource, KvCluster } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Instances } from '@kvstore/std';
@@ -50,7 +50,7 @@ export type CoreHandlerName = keyof typeof coreHandlers;
 
 export interface GatewayParts {
   /** A cluster client without access checks. */
-  readonly client: KvClient & FeedSource;
+  readonly client: KvCluster & FeedSource;
   readonly identity: GatewayIdentity;
   readonly metrics: MetricRegistry;
   /** Undefined if the gateway has one thread. */
@@ -93,12 +93,12 @@ export interface ApiHooks {
    * gate, and then to `client`. Handlers look the gate up by class, like the objects in `state`. At
    * most one feature may provide this hook.
    */
-  openWriteGate?(client: KvClient): WriteGate;
+  openWriteGate?(client: KvCluster): WriteGate;
   /**
    * The client used for callers' requests instead of `GatewayParts.client`. At most one feature may
    * provide it.
    */
-  readonly callersClient?: KvClient | undefined;
+  readonly callersClient?: KvCluster | undefined;
   /** Names the stores that exchange keys with this one. At most one feature may provide this hook. */
   readonly relatives?: RelatedStoresSource;
   /**

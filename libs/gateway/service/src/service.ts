@@ -2,7 +2,7 @@
  * Assembles the public API on top of one cluster client. `Service` provides everything that a
  * protocol needs.
  */
-import type { FeedSource, KvClient } from '@kvstore/cluster-client';
+import type { FeedSource, KvCluster } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { assert, Instances } from '@kvstore/std';
@@ -26,7 +26,7 @@ export interface ServiceParts
   extends
     RestoreAccessParts,
     Pick<CallsParts, 'features' | 'identity' | 'monitor' | 'audit' | 'log'> {
-  readonly client: KvClient & FeedSource;
+  readonly client: KvCluster & FeedSource;
   readonly metrics: MetricRegistry;
   /** `thread` and `shared` are both undefined if the gateway has only one thread. */
   readonly thread?: GatewayThread | undefined;

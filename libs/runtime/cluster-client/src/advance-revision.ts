@@ -2,13 +2,13 @@
 import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { RejectCode, type RetainedOutcome } from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
-import type { KvClient } from './kv-client.ts';
+import type { KvCluster } from './kv-cluster.ts';
 
 /** The namespace is a placeholder: the command concerns all namespaces, but every write must name one. */
 const WRITE = { namespace: 'default', principal: '', idempotencyKey: undefined } as const;
 
 export async function advanceRevision(
-  client: Pick<KvClient, 'write'>,
+  client: Pick<KvCluster, 'write'>,
   to: Revision,
   timeoutMs: number,
 ): Promise<RetainedOutcome | Failure> {

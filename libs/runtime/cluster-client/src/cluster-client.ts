@@ -1,5 +1,5 @@
 /**
- * A gateway's client for its cluster. Implements `KvClient` over the bus, with a `Writer` and a
+ * A gateway's client for its cluster. Implements `KvCluster` over the bus, with a `Writer` and a
  * `Reader` that share one `Routing`.
  *
  * The client also:
@@ -57,13 +57,13 @@ import type { ClusterChoiceOptions } from './cluster-choice.ts';
 import type {
   GetRequest,
   GetResult,
-  KvClient,
+  KvCluster,
   InitResult,
   NodeStatus,
   QueryAnswer,
   QueryOptions,
   WriteResult,
-} from './kv-client.ts';
+} from './kv-cluster.ts';
 import { FeatureLevelTracker } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
 import { InitClient } from './init-client.ts';
@@ -153,8 +153,8 @@ const NO_LEVEL_NEEDED = 0;
 const RAISE_LEVEL_TIMEOUT_MS = 2_000;
 const DEFAULT_BACKUP_NAME = 'backup-1';
 
-export class ClusterClient implements KvClient, FeedSource {
-  onWriteDecided?: NonNullable<KvClient['onWriteDecided']>;
+export class ClusterClient implements KvCluster, FeedSource {
+  onWriteDecided?: NonNullable<KvCluster['onWriteDecided']>;
   /** Called with each new session, before its first batch is sent. */
   onSession?: (session: number) => void;
   /** Called whenever `featureLevel` has risen. */

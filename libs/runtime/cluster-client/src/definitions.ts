@@ -17,12 +17,12 @@ import {
   type Rejected,
 } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
-import { type KvClient, LINEARIZABLE, type QueryOptions } from './kv-client.ts';
+import { type KvCluster, LINEARIZABLE, type QueryOptions } from './kv-cluster.ts';
 
 /** A failed comparison or claim gives CONDITION_FAILED, with the current version in `extra.version`. */
 type ChangeResult = Promise<DefinitionChangedOutcome | Failure>;
 
-export type DefinitionsClient = Pick<KvClient, 'write' | 'query' | 'definitionKinds'>;
+export type DefinitionsClient = Pick<KvCluster, 'write' | 'query' | 'definitionKinds'>;
 
 export class Definitions {
   readonly #client: DefinitionsClient;

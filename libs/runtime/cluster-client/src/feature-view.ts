@@ -10,7 +10,7 @@
  * also counts as level 1.
  */
 import type { GatewayClaim, LiveSession } from '@kvstore/contract';
-import type { NodeStatus } from './kv-client.ts';
+import type { NodeStatus } from './kv-cluster.ts';
 
 export interface Participant {
   /** The process's name as shown to operators. */

@@ -2,7 +2,7 @@
 import type { GatewayClaim } from '@kvstore/contract';
 import { VirtualTime } from '@kvstore/testing';
 import { FeatureLevelTracker } from './features.ts';
-import type { NodeStatus } from './kv-client.ts';
+import type { NodeStatus } from './kv-cluster.ts';
 
 /** The feature level that each process of a member supports. A silent process does not answer. */
 interface Build {

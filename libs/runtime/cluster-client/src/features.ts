@@ -26,7 +26,7 @@ import {
   levelRequirement,
   namesOf,
 } from './feature-view.ts';
-import type { NodeStatus } from './kv-client.ts';
+import type { NodeStatus } from './kv-cluster.ts';
 
 export interface FeatureLevelTrackerOptions {
   /** The highest feature level that this build supports. */

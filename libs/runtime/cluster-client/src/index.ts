@@ -1,5 +1,5 @@
 /**
- * cluster-client: how a gateway talks to its cluster. `KvClient` is the port that protocol edges
+ * cluster-client: how a gateway talks to its cluster. `KvCluster` is the port that protocol edges
  * use; `ClusterClient` implements it over the `Bus` with sessions, retries and ReadIndex rounds.
  */
 export type { AccessView } from './access-view.ts';
@@ -22,13 +22,13 @@ export {
   WatchedRevision,
 } from './watch/watched-revision.ts';
 export type { Delivered, Watch, WatchRequest, WatchSink } from './watch/watch.ts';
-export { followUpOptions, LINEARIZABLE } from './kv-client.ts';
+export { followUpOptions, LINEARIZABLE } from './kv-cluster.ts';
 export type {
   Consistency,
   DeleteRequest,
   GetRequest,
   GetResult,
-  KvClient,
+  KvCluster,
   KvEntry,
   InitResult,
   NodeStatus,
@@ -37,6 +37,6 @@ export type {
   QueryOptions,
   RequestStep,
   WriteResult,
-} from './kv-client.ts';
+} from './kv-cluster.ts';
 export { type WorkLimitView, workLimitView } from './work-limit.ts';
 export type { LogClock } from './log-clock.ts';

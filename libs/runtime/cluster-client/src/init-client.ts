@@ -5,7 +5,7 @@
  */
 import { type ConsensusStatus, failure, type Failure, type StatusRequest } from '@kvstore/contract';
 import type { Clock, NodeId, Timers } from '@kvstore/std';
-import type { InitResult } from './kv-client.ts';
+import type { InitResult } from './kv-cluster.ts';
 
 export interface InitClientOptions {
   /** Identifies this run of the gateway process. */

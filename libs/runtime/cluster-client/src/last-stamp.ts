@@ -4,7 +4,7 @@
  */
 import { isFailure } from '@kvstore/contract';
 import { levelOfQuery, type RangeQuery } from '@kvstore/state-machine';
-import { type KvClient, LINEARIZABLE } from './kv-client.ts';
+import { type KvCluster, LINEARIZABLE } from './kv-cluster.ts';
 
 const NO_KEYS: RangeQuery = {
   kind: 'range',
@@ -22,7 +22,7 @@ const NO_KEYS: RangeQuery = {
 };
 
 /** Returns undefined if the cluster does not answer, or its feature level is too low for range queries. */
-export async function lastStamp(client: KvClient, timeoutMs: number): Promise<number | undefined> {
+export async function lastStamp(client: KvCluster, timeoutMs: number): Promise<number | undefined> {
   if (client.featureLevel < levelOfQuery(NO_KEYS)) return undefined;
   const answer = await client.query(NO_KEYS, LINEARIZABLE, timeoutMs);
   return isFailure(answer) ? undefined : answer.result.at.logTime;

@@ -8,7 +8,7 @@ import {
 } from '@kvstore/contract';
 import { assert, assertNever, ByteReader, type Revision } from '@kvstore/std';
 import { decodeRecord, decodeResult, type Query, revisionNeededBy } from '@kvstore/state-machine';
-import type { GetRequest, GetResult, QueryAnswer } from './kv-client.ts';
+import type { GetRequest, GetResult, QueryAnswer } from './kv-cluster.ts';
 
 export const RETRY_AFTER_MS = 1_000;
 

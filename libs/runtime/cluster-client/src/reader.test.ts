@@ -31,7 +31,7 @@ import {
 import { eventually, realClock, realTimers } from '@kvstore/testing';
 import { BATCH_LIMITS } from './batch-limits.ts';
 import { ClusterClient } from './cluster-client.ts';
-import type { GetRequest } from './kv-client.ts';
+import type { GetRequest } from './kv-cluster.ts';
 
 const nodes = ['node-1', 'node-2', 'node-3'].map(nodeId);
 const [leader, other] = nodes as [NodeId, NodeId, NodeId];

@@ -6,7 +6,7 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
-import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-client.ts';
+import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-cluster.ts';
 import type { AccessView } from './access-view.ts';
 import type { BatchLimits } from './batch-limits.ts';
 import { overloaded, RETRY_AFTER_MS } from './read-results.ts';

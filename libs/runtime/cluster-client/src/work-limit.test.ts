@@ -1,7 +1,7 @@
 import { FEATURE_LEVEL, type WorkLimit, workLimitFor } from '@kvstore/state-machine';
 import { assert, crash } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
-import type { KvClient, NodeStatus } from './kv-client.ts';
+import type { KvCluster, NodeStatus } from './kv-cluster.ts';
 import { WorkLimitTracker } from './work-limit.ts';
 
 const MIB = 1024 ** 2;
@@ -15,7 +15,7 @@ async function tracked(before: WorkLimit, memories: readonly number[]) {
     const storage = { appliedIndex: 1, workLimit, memory: { limitBytes: mib * MIB } };
     return { node: 'node', storage: mib === 0 ? undefined : storage } as NodeStatus;
   };
-  const write: KvClient['write'] = async (request) => {
+  const write: KvCluster['write'] = async (request) => {
     assert(request.kind === 'set-work-limit', 'another write');
     workLimit = request.limit;
     return { kind: 'decided', outcome: { kind: 'work-limit', ...workLimit } };

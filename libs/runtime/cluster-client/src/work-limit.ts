@@ -15,7 +15,7 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { Backoff, type Timer, type Timers } from '@kvstore/std';
-import type { KvClient, NodeStatus } from './kv-client.ts';
+import type { KvCluster, NodeStatus } from './kv-cluster.ts';
 
 const REQUEST_TIMEOUT_MS = 2_000;
 const RETRY = { pauseMsMin: 200, pauseMsMax: 30_000 };
@@ -70,7 +70,7 @@ export function automaticLimitCommand({ safeBytes: bytes }: WorkLimitView): Writ
 }
 
 export interface WorkLimitTrackerOptions {
-  readonly client: Pick<KvClient, 'write' | 'featureLevel'>;
+  readonly client: Pick<KvCluster, 'write' | 'featureLevel'>;
   readonly fetchStatuses: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
   readonly timers: Timers;
   readonly onFatal: (error: unknown) => void;

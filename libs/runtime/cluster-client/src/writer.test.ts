@@ -38,7 +38,7 @@ import {
 } from '@kvstore/state-machine';
 import { eventually, realClock, realTimers, VirtualTime } from '@kvstore/testing';
 import { ClusterClient } from './cluster-client.ts';
-import type { PutRequest } from './kv-client.ts';
+import type { PutRequest } from './kv-cluster.ts';
 
 const nodes = ['node-1', 'node-2'].map(nodeId) as [NodeId, NodeId];
 const [node, other] = nodes;

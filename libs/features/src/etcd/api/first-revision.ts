@@ -8,7 +8,7 @@
  * serves without them. Calls to the port also wait until the cluster reaches the feature level
  * `ETCD_LEVEL`.
  */
-import { type KvClient, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, levelRequirement, LINEARIZABLE } from '@kvstore/cluster-client';
 import {
   ETCD_PORT_NAMESPACE,
   failure,
@@ -29,12 +29,12 @@ const PRINCIPAL = 'etcd-port';
 export class FirstRevision {
   /** Stays false on a standby without any change, even though `ensureReached` resolves. */
   isReached = false;
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #keyspace: EtcdKeyspace;
   #reaching: Promise<void> | undefined;
 
   /** `client` has no access checks. */
-  constructor(client: KvClient, keyspace: EtcdKeyspace) {
+  constructor(client: KvCluster, keyspace: EtcdKeyspace) {
     this.#client = client;
     this.#keyspace = keyspace;
   }

@@ -2,7 +2,7 @@
  * The marker key of an unfinished import. `kvstore import --from-etcd` keeps it in the etcd port's
  * namespace until the import completes.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 
 export const MARKER_KEY = 'kvstore-import';
 
@@ -14,7 +14,7 @@ const READ_MS_MAX = 1_000;
  * `client` has no access checks.
  */
 export async function unfinishedImport(
-  client: Pick<KvClient, 'get'>,
+  client: Pick<KvCluster, 'get'>,
   namespace: string,
   timeoutMs = READ_MS_MAX,
 ): Promise<string | undefined> {

@@ -11,7 +11,7 @@
  * Health checks and streams go by the region's cached role (`regionFence`). A linearizable read
  * needs the current role, and so queries it (`ifRegionIsCurrent`).
  */
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, orThrow } from '@kvstore/contract';
 import type { OperationContext, Service } from '@kvstore/service';
 import { regionOf } from '../../regions/api/index.ts';
@@ -28,7 +28,7 @@ interface RegionFence {
    * while the gateway holds a failover lease, its time-limited right to serve as the primary.
    * Undefined if no failover witness (the arbiter between the regions) is configured.
    */
-  readonly client: KvClient | undefined;
+  readonly client: KvCluster | undefined;
   /** Returns the failure with which streams are refused, if any. */
   readonly streamRefusal: () => Failure | undefined;
   /** Returns the reason why the port is unhealthy, if it is. */

@@ -8,7 +8,7 @@
  * Each gateway thread records its own refusals, so `isOn` and `disarm` go to all threads. `isOn`
  * sends them the current quota to compare with. `disarm` sends none, which clears their records.
  */
-import { Definitions, type KvClient } from '@kvstore/cluster-client';
+import { Definitions, type KvCluster } from '@kvstore/cluster-client';
 import { type Failure, isFailure, orThrow } from '@kvstore/contract';
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import { decodeQuota, type Quota, QUOTA_KIND, usedPercent } from '../../quotas/apply/index.ts';
@@ -26,7 +26,7 @@ export class SpaceAlarm {
   #recordingRefusal: Promise<void> | undefined;
 
   /** `client` has no access checks. */
-  constructor(client: KvClient, keyspace: EtcdKeyspace, thread?: GatewayThread) {
+  constructor(client: KvCluster, keyspace: EtcdKeyspace, thread?: GatewayThread) {
     this.#definitions = new Definitions(client, 'etcd-port');
     this.#keyspace = keyspace;
     this.#threads = thread?.channel('space alarm', (quota: Quota | undefined) =>

@@ -3,7 +3,7 @@
  * copy. It is stored as a sink, whose cursor advances as the standby pulls the changes. All
  * functions throw `FailureException`.
  */
-import { Definitions, type KvClient } from '@kvstore/cluster-client';
+import { Definitions, type KvCluster } from '@kvstore/cluster-client';
 import { orThrow } from '@kvstore/contract';
 import { isHoldName } from '../apply/hold-name.ts';
 import { SINK_KIND } from '../apply/sink-body.ts';
@@ -11,7 +11,7 @@ import { decodeSink, type Sink } from './sink.ts';
 import { silentStandbyText } from './standby-contact.ts';
 
 export type HoldClient = Pick<
-  KvClient,
+  KvCluster,
   'query' | 'write' | 'definitionKinds' | 'featureLevel' | 'logTimeMs'
 >;
 

@@ -3,17 +3,17 @@
  * as a primary, so one that was set up in place of a lost region could otherwise become a second
  * primary. Used only without a failover witness.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import { TimeLeft } from '@kvstore/service';
 
 /** Each write waits for `checkPeer`, until one such check has succeeded. */
 export function gateFirstWrites(
-  client: KvClient,
+  client: KvCluster,
   checkPeer: (timeoutMs: number) => Promise<Failure | undefined>,
-): KvClient {
+): KvCluster {
   let hasPassedCheck = false;
-  const checkAndWrite: KvClient['write'] = async (request, timeoutMs, allowedBy) => {
+  const checkAndWrite: KvCluster['write'] = async (request, timeoutMs, allowedBy) => {
     const timeLeft = new TimeLeft(timeoutMs);
     const refusal = await checkPeer(timeoutMs);
     if (refusal !== undefined) return refusal;

@@ -2,20 +2,20 @@
  * The schema check that every user write passes through. Writes go straight to the cluster until it
  * rejects one because the namespace has schemas. Only then is the validation code loaded.
  */
-import type { KvClient, WriteResult } from '@kvstore/cluster-client';
+import type { KvCluster, WriteResult } from '@kvstore/cluster-client';
 import type { WriteGate } from '@kvstore/service';
 import type { WriteRequest } from '@kvstore/state-machine';
 import { hasStaleSchemas } from './stale-schemas.ts';
 import type { ValidatedWrites } from './validated-writes.ts';
 
 export class SchemaGate implements WriteGate {
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #memoryBytes: number | undefined;
   #loading: Promise<ValidatedWrites> | undefined;
   #validatedWrites: ValidatedWrites | undefined;
 
   /** `client` makes no access checks. `memoryBytes` sizes the heaps of the validation threads. */
-  constructor(client: KvClient, memoryBytes?: number) {
+  constructor(client: KvCluster, memoryBytes?: number) {
     this.#client = client;
     this.#memoryBytes = memoryBytes;
   }

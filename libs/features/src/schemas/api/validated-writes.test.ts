@@ -1,4 +1,4 @@
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import { failure } from '@kvstore/contract';
 import { RejectCode, type WriteRequest } from '@kvstore/state-machine';
 import type { StaleSchemas } from './stale-schemas.ts';
@@ -13,7 +13,7 @@ test('a write waits for a slow read of the schemas as long as its own timeout al
         ? failure('DEADLINE_EXCEEDED', 'too slow')
         : { kind: 'answered', result: { definitions: [] } },
     write: async () => written,
-  } as unknown as KvClient;
+  } as unknown as KvCluster;
   const put = {
     kind: 'put',
     namespace: 'default',

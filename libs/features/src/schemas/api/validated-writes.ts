@@ -27,7 +27,7 @@
  */
 import {
   Definitions,
-  type KvClient,
+  type KvCluster,
   LINEARIZABLE,
   type WriteResult,
 } from '@kvstore/cluster-client';
@@ -87,7 +87,7 @@ const SCHEMA_RETRIES_MAX = 10;
 
 export class ValidatedWrites {
   readonly validator: Validator;
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   /**
    * Has an entry for each namespace that is known to have schemas. The entry is a promise while
    * they are being loaded.
@@ -106,7 +106,7 @@ export class ValidatedWrites {
    */
   readonly #patchTurns = new PatchTurns();
 
-  constructor(client: KvClient, memoryBytes?: number) {
+  constructor(client: KvCluster, memoryBytes?: number) {
     this.validator = new Validator(memoryBytes);
     this.#client = client;
   }

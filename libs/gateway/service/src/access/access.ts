@@ -13,7 +13,7 @@
 import {
   type AccessView,
   type GetRequest,
-  type KvClient,
+  type KvCluster,
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
@@ -42,7 +42,7 @@ const PROBE: GetRequest = {
   atRevision: undefined,
 };
 
-type RulesClient = Pick<KvClient, 'get' | 'query' | 'write'>;
+type RulesClient = Pick<KvCluster, 'get' | 'query' | 'write'>;
 
 export class Access implements AccessView {
   readonly #log: EventLog;

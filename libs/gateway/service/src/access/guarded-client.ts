@@ -31,7 +31,7 @@ import {
   type GetRequest,
   type GetResult,
   type InitResult,
-  type KvClient,
+  type KvCluster,
   type NodeStatus,
   type QueryAnswer,
   type QueryOptions,
@@ -130,8 +130,8 @@ const RETRY_AFTER_MS = 1_000;
  */
 const ATTEMPTS_MAX = 10;
 
-export class GuardedClient implements KvClient, ShareHolder {
-  readonly #client: KvClient;
+export class GuardedClient implements KvCluster, ShareHolder {
+  readonly #client: KvCluster;
   readonly #access: Access;
   readonly #limits: Limits;
   readonly #shares: Shares;
@@ -146,7 +146,7 @@ export class GuardedClient implements KvClient, ShareHolder {
   #ownLeases: OwnLeases | undefined;
 
   constructor(
-    client: KvClient,
+    client: KvCluster,
     access: Access,
     limits: Limits,
     shares: Shares,

@@ -12,7 +12,7 @@
  * A revocation also deletes keys that were attached after the check. This race is accepted, because
  * their writers chose this lease.
  */
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { FoundLease, LeaseQuery, WriteRequest } from '@kvstore/state-machine';
 import { ANONYMOUS } from '../auth/authenticator.ts';
@@ -29,7 +29,7 @@ export function isLeaseChange(request: WriteRequest): request is LeaseChange {
 
 /** Returns undefined if the user may make the change. */
 export async function refusalOfLeaseChange(
-  client: KvClient,
+  client: KvCluster,
   user: KnownUser,
   { kind, namespace, lease }: LeaseChange,
   timeoutMs: number,

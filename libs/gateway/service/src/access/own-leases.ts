@@ -7,7 +7,7 @@
  * Invariant: the checks of one caller complete in the order in which they began, which pipelined
  * writes require. Only the refusal of a guest is immediate.
  */
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import {
   type LeaseQuery,
@@ -33,14 +33,14 @@ const NOT_FOR_GUESTS = failure(
 );
 
 export class OwnLeases {
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   /**
    * Resolves when the most recent check has ended. Each check waits for the previous one, which
    * keeps them in order. Undefined if no check is pending.
    */
   #lastCheck: Promise<unknown> | undefined;
 
-  constructor(client: KvClient) {
+  constructor(client: KvCluster) {
     this.#client = client;
   }
 

@@ -5,7 +5,7 @@
  * A caller without credentials may be locked out as soon as its restore brings back users. So it
  * gets a ticket when it starts the restore, with which it can still follow the progress here.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import { type Failure, isFailure, type RestoreState } from '@kvstore/contract';
 import type { Authenticator } from '../auth/authenticator.ts';
 import type { Access } from './access.ts';
@@ -13,7 +13,7 @@ import { type Lockout, lockoutOf } from './logins.ts';
 import { restoreOfTicket } from './restore-ticket.ts';
 
 export interface RestoreAccessParts {
-  readonly client: Pick<KvClient, 'backups'>;
+  readonly client: Pick<KvCluster, 'backups'>;
   readonly access: Access;
   readonly authenticator: Authenticator;
   /** Whether TLS rejects clients without a certificate. */

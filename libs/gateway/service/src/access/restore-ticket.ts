@@ -8,7 +8,7 @@
  * restart.
  */
 import { createHash, randomBytes } from 'node:crypto';
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import { failure, type Failure, isFailure, type RestoreState } from '@kvstore/contract';
 
 const TICKET_BYTES = 16;
@@ -23,7 +23,7 @@ export function newTicket(): { readonly ticket: string; readonly hash: string } 
 }
 
 export async function restoreOfTicket(
-  client: Pick<KvClient, 'backups'>,
+  client: Pick<KvCluster, 'backups'>,
   ticket: string,
   timeoutMs: number,
 ): Promise<RestoreState | Failure> {

@@ -2,7 +2,7 @@
  * Gives each caller its own view of the store. Protocols and operations get the store only from
  * here, so no request reaches the cluster without authorization.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
@@ -25,7 +25,7 @@ interface LimitOptions extends RateLimitOptions {
 
 export class Stores {
   readonly #gate: WriteGate;
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #kv: KvApi;
   readonly access: Access;
   readonly shares: Shares;
@@ -36,7 +36,7 @@ export class Stores {
 
   /** `kv` is the gateway's own `KvApi` instance. All callers share its limits on large values. */
   constructor(
-    client: KvClient,
+    client: KvCluster,
     kv: KvApi,
     access: Access,
     gate: WriteGate = client,

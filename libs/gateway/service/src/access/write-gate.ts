@@ -1,6 +1,6 @@
 /**
  * The port through which a caller's write reaches the cluster after its access check. `allowedBy`
- * is the revision of the rules that allowed the write. A plain `KvClient` implements this port and
+ * is the revision of the rules that allowed the write. A plain `KvCluster` implements this port and
  * lets every write through.
  */
 import type { WriteResult } from '@kvstore/cluster-client';

@@ -3,7 +3,7 @@
  * definition per gateway. The `AuditAnchors` operation lists them.
  */
 import type { Anchor, AnchorStore } from '@kvstore/audit';
-import { Definitions, type KvClient } from '@kvstore/cluster-client';
+import { Definitions, type KvCluster } from '@kvstore/cluster-client';
 import { isFailure, orThrow } from '@kvstore/contract';
 import { AUDIT_ANCHORS_KIND } from '@kvstore/state-machine';
 import type { Handler } from '../operations/operation.ts';
@@ -11,7 +11,7 @@ import type { Handler } from '../operations/operation.ts';
 const TIMEOUT_MS = 10_000;
 
 /** `client` acts for the gateway itself, not for a caller. */
-export function anchorStore(client: KvClient): AnchorStore {
+export function anchorStore(client: KvCluster): AnchorStore {
   const definitions = new Definitions(client, 'audit');
   return {
     async list() {

@@ -20,7 +20,7 @@
  *      the groups and the minute.
  */
 import { hash, randomUUID } from 'node:crypto';
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import { crash } from '@kvstore/std';
 import type { LdapSession } from './credentials.ts';
@@ -64,14 +64,14 @@ const SESSIONS_MAX = 1_000;
 const REFUSED = failure('UNAUTHENTICATED', 'The directory no longer accepts this password.');
 
 export class LdapSessions {
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #queryDirectory: QueryDirectory;
   /** The sessions of this issuer by id, the least recently used one first. */
   readonly #issuedById = new Map<string, IssuedSession>();
   #timer: NodeJS.Timeout | undefined;
 
   /** `client` has no access checks. */
-  constructor(client: KvClient, queryDirectory: QueryDirectory) {
+  constructor(client: KvCluster, queryDirectory: QueryDirectory) {
     this.#client = client;
     this.#queryDirectory = queryDirectory;
   }

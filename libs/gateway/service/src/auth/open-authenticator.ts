@@ -1,5 +1,5 @@
 /** Creates the authenticator from the configuration. */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type { GatewayThread, Shutdown } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
@@ -17,7 +17,7 @@ interface Parts {
   readonly shutdown: Shutdown;
   readonly access: Access;
   /** Required for LDAP sessions. */
-  readonly client?: KvClient;
+  readonly client?: KvCluster;
   readonly thread?: GatewayThread | undefined;
   /** How often credential files are checked for changes. */
   readonly lookMs?: number;

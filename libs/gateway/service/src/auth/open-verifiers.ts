@@ -1,5 +1,5 @@
 /** Creates the credential verifiers (password, LDAP and JWT) from the configuration. */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { Config } from '@kvstore/config';
 import type * as Identity from '@kvstore/identity';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
@@ -17,7 +17,7 @@ interface Parts {
   readonly log: EventLog;
   readonly shutdown: Shutdown;
   /** Required for LDAP sessions. */
-  readonly client?: KvClient;
+  readonly client?: KvCluster;
   /** How often the JWT key file is checked for changes. */
   readonly lookMs?: number;
 }
@@ -79,7 +79,7 @@ async function openLdapVerifiers(
 
 async function openLdapSessions(
   ldapLogin: Identity.LdapLogin,
-  client: KvClient,
+  client: KvCluster,
   shutdown: Shutdown,
 ): Promise<Verifiers['ldapSessions']> {
   const { LdapSessions } = await import('./ldap-sessions.ts');

@@ -1,5 +1,5 @@
 /** Waits for a change of one key. */
-import type { KvClient, Watch } from '@kvstore/cluster-client';
+import type { KvCluster, Watch } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -16,7 +16,7 @@ export const isRemoval = ({ record }: Change): boolean => record.kind === 'tombs
  * none within `timeoutMs`.
  */
 export function keyChange(
-  client: KvClient,
+  client: KvCluster,
   { namespace, key }: WatchedKey,
   after: Revision,
   timeoutMs: number,

@@ -7,13 +7,13 @@
  * `putParts` and `transact` upload such a value in chunks first. The class also passes on requests
  * for status and members, and reports the gateway's readiness.
  *
- * Invalid input never throws here. A rejected promise means a bug in the `KvClient`.
+ * Invalid input never throws here. A rejected promise means a bug in the `KvCluster`.
  */
 import type {
   DeleteRequest,
   GetRequest,
   GetResult,
-  KvClient,
+  KvCluster,
   NodeStatus,
   PutRequest,
 } from '@kvstore/cluster-client';
@@ -102,7 +102,7 @@ export interface DeleteOptions {
 
 export class KvApi {
   readonly values: Values;
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #uploadSteps: UploadSteps = {
     // The commands that begin, fill or discard an upload skip validation, because the request that
     // they belong to has passed it.
@@ -115,7 +115,7 @@ export class KvApi {
    * `values` handles values that are large enough to be stored in chunks. Two instances of `KvApi`
    * that use the same `values` share its concurrency limits.
    */
-  constructor(client: KvClient, values = new Values(client)) {
+  constructor(client: KvCluster, values = new Values(client)) {
     this.#client = client;
     this.values = values;
   }

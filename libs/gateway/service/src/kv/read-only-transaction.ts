@@ -14,7 +14,7 @@
  */
 import {
   followUpOptions,
-  type KvClient,
+  type KvCluster,
   type KvEntry,
   LINEARIZABLE,
   type WriteResult,
@@ -61,7 +61,7 @@ export function isReadOnlyTransaction(request: WriteRequest): request is Transac
 
 /** `client` must make no access checks, because a comparison needs no permission to list. */
 export async function decideFromSnapshot(
-  client: KvClient,
+  client: KvCluster,
   request: Transaction,
   timeoutMs: number,
 ): Promise<WriteResult> {
@@ -118,11 +118,11 @@ async function mapInParts<Item, Result>(
 
 /** Each method throws `FailureException`. */
 class SnapshotReads {
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #namespace: string;
   readonly #time: TimeLeft;
 
-  constructor(client: KvClient, namespace: string, time: TimeLeft) {
+  constructor(client: KvCluster, namespace: string, time: TimeLeft) {
     this.#client = client;
     this.#namespace = namespace;
     this.#time = time;

@@ -9,7 +9,7 @@ import type {
   DeleteRequest,
   FeedSource,
   GetRequest,
-  KvClient,
+  KvCluster,
   NodeStatus,
   PutRequest,
 } from '@kvstore/cluster-client';
@@ -86,7 +86,7 @@ export interface GatewayContext {
    * A client without access checks. A handler must first authorize the request through
    * `OperationContext.client`, which enforces the caller's permissions.
    */
-  readonly client: KvClient & FeedSource;
+  readonly client: KvCluster & FeedSource;
   /** Checks the permissions of a principal other than the caller. */
   readonly stores: Stores;
   /** Aborts when the gateway stops. */

@@ -3,7 +3,7 @@
  * requested consistency. Each later query only waits for the revision that the previous query saw,
  * so it needs no consensus round. A failure is thrown, because a partial answer is useless.
  */
-import { followUpOptions, type KvClient, type QueryOptions } from '@kvstore/cluster-client';
+import { followUpOptions, type KvCluster, type QueryOptions } from '@kvstore/cluster-client';
 import { failure, FailureException, orThrow } from '@kvstore/contract';
 import type { Query, RangeQuery, RangeResult, ResultOf } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -16,14 +16,14 @@ import type { AnswerMemory } from '../answers/answer-memory.ts';
 const NEAR_DEADLINE_FRACTION = 0.75;
 
 export class QueryRun {
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #timeoutMs: number;
   #endMs = 0;
   /** Revision of the store at the last read. */
   revision: Revision | undefined;
   #options: QueryOptions;
 
-  constructor(client: KvClient, options: QueryOptions, timeoutMs: number) {
+  constructor(client: KvCluster, options: QueryOptions, timeoutMs: number) {
     this.#client = client;
     this.#options = options;
     this.#timeoutMs = timeoutMs;

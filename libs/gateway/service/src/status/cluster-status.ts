@@ -2,7 +2,7 @@
  * The status of the cluster, built from the answers of its nodes and from what this gateway knows
  * about itself. Fields that a node did not report are null.
  */
-import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
+import type { KvCluster, NodeStatus } from '@kvstore/cluster-client';
 import type {
   DestinationTrouble,
   ClusterStatus,
@@ -78,7 +78,7 @@ type Consensus = NonNullable<NodeStatus['consensus']>;
 export function clusterStatus(
   identity: GatewayIdentity,
   nodes: readonly NodeStatus[],
-  { notReadyReason, upgradePending }: Pick<KvClient, 'notReadyReason' | 'upgradePending'>,
+  { notReadyReason, upgradePending }: Pick<KvCluster, 'notReadyReason' | 'upgradePending'>,
   addresses?: NodeAddresses,
 ): ClusterStatus {
   const nats = identity.nats();

@@ -2,7 +2,7 @@
  * Logs a warning when the members have different master keys. A mismatch blocks nothing, because it
  * is expected during a key rotation, which changes one member at a time.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
@@ -15,7 +15,7 @@ const CHECK_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
 
 /** Returns a function that stops the monitor. */
 export function monitorMasterKeys(
-  client: Pick<KvClient, 'encryption'>,
+  client: Pick<KvCluster, 'encryption'>,
   { gateway, log, metrics }: { gateway: string; log: EventLog; metrics: MetricRegistry },
 ): () => void {
   let mismatch: string | undefined;

@@ -4,14 +4,14 @@
  * writes to the main thread, so that uploads slow down when they delay writes on any thread. The
  * chunks themselves stay in their thread.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import { crash } from '@kvstore/std';
 import { isSmallWrite, createChunkShare, type SmallWrites } from '../values/chunk-share.ts';
 import { Slots } from '../values/slots.ts';
 import { CHUNKS_AT_ONCE, type ValueBounds } from '../values/values.ts';
 
-type Client = Pick<KvClient, 'onWriteDecided'>;
+type Client = Pick<KvCluster, 'onWriteDecided'>;
 
 const TAKE = 'take chunk slot';
 const RELEASE = 'release chunk slot';

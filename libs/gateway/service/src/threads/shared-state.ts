@@ -2,7 +2,7 @@
  * The state that the threads of a gateway have in common (`DESIGN.md`). A single-threaded gateway
  * does not load this module.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
 import { SharedCount } from '@kvstore/std';
@@ -23,7 +23,7 @@ export class SharedState {
     this.watcherCount = this.#count('watchers');
   }
 
-  shareValueBounds(client: KvClient): ValueBounds {
+  shareValueBounds(client: KvCluster): ValueBounds {
     return {
       slots: shareSlots(this.#thread, client),
       uploads: this.#count('uploads'),

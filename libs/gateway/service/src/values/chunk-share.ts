@@ -18,7 +18,7 @@
  *
  * Callers pass in all times, which must come from one monotonic clock.
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { WriteRequest } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
 
@@ -135,7 +135,7 @@ export class ChunkShare {
 
 /** Creates a `ChunkShare` that measures the small writes of `client`. */
 export function createChunkShare(
-  client: Pick<KvClient, 'onWriteDecided'>,
+  client: Pick<KvCluster, 'onWriteDecided'>,
   max: number,
 ): ChunkShare {
   const share = new ChunkShare(max);

@@ -11,7 +11,7 @@
  */
 import {
   followUpOptions,
-  type KvClient,
+  type KvCluster,
   type KvEntry,
   levelRequirement,
   needsUpgrade,
@@ -57,14 +57,14 @@ interface CallerPart {
 }
 
 export class Values {
-  readonly #client: KvClient;
+  readonly #client: KvCluster;
   readonly #writeSlots: ValueBounds['slots'];
   readonly #readSlots: Slots;
   readonly #holder: ShareHolder | undefined;
   readonly #uploadCount: SharedCount;
   readonly #readCount: SharedCount;
 
-  constructor(client: KvClient, shared?: ValueBounds, part?: CallerPart) {
+  constructor(client: KvCluster, shared?: ValueBounds, part?: CallerPart) {
     this.#client = client;
     this.#holder = part?.holder;
     this.#readSlots = part?.readSlots ?? new Slots(CHUNKS_AT_ONCE);

@@ -27,7 +27,7 @@
  */
 import {
   type Delivered,
-  type KvClient,
+  type KvCluster,
   rangeName,
   type WatchedChange,
   WatchedRevision,
@@ -74,7 +74,7 @@ const TINY_BYTES = 2 * 1024;
 const COPIED_BYTES_MAX = 1024 * 1024;
 
 export class ChangeQueue {
-  readonly client: KvClient;
+  readonly client: KvCluster;
   /**
    * The watched range. Watches of the same range share their reservations. A live query (a watch of
    * an index) looks up its index and replaces this range before the first revision arrives.
@@ -103,7 +103,7 @@ export class ChangeQueue {
   #isWatchPaused = false;
 
   constructor(
-    client: KvClient,
+    client: KvCluster,
     target: WatchTarget,
     output: WatchOutput,
     memory: WatchMemory,

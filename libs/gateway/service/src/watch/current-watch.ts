@@ -21,7 +21,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Delivered,
-  type KvClient,
+  type KvCluster,
   matchOf,
   STALLED_MS_MAX,
   stalledReader,
@@ -39,7 +39,7 @@ const INCOMPLETE = 0 as Revision;
 const RETRY_MS = 500;
 
 export interface SnapshotParts {
-  readonly client: KvClient;
+  readonly client: KvCluster;
   /** Limits the pages that all watches read at a time. */
   readonly readLimiter: Semaphore;
   /** Returns a failure if a rate limit is exceeded. The page is then read later. */

@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   followUpOptions,
-  type KvClient,
+  type KvCluster,
   type KvEntry,
   WatchedRevision,
 } from '@kvstore/cluster-client';
@@ -30,7 +30,7 @@ export interface MessageOptions {
  * the `client` of any one watch can fetch the previous entries for all of them.
  */
 interface WaitingWatch {
-  readonly client: KvClient;
+  readonly client: KvCluster;
   readonly isClosed: boolean;
 }
 

@@ -6,7 +6,7 @@ import {
   boundsOf,
   followUpOptions,
   type IndexMatch,
-  type KvClient,
+  type KvCluster,
   matchedChange,
   type WatchRange,
 } from '@kvstore/cluster-client';
@@ -39,7 +39,7 @@ const EMPTY: SnapshotPage = { kind: 'page', changes: [], resumeAt: undefined };
  * the leader.
  */
 export async function readSnapshotPage(
-  client: KvClient,
+  client: KvCluster,
   range: WatchRange,
   revision: Revision,
   resumeAt: Uint8Array | undefined,
@@ -74,7 +74,7 @@ export async function readSnapshotPage(
 }
 
 async function readMatches(
-  client: KvClient,
+  client: KvCluster,
   match: IndexMatch,
   revision: Revision,
   resumeAt: Uint8Array | undefined,
@@ -107,7 +107,7 @@ function putsOf(namespace: string, { entries }: RangeResult): Change[] {
 
 /** Reads a single key directly, because a range query would need the `list` permission. */
 async function readKey(
-  client: KvClient,
+  client: KvCluster,
   namespace: string,
   key: Uint8Array,
   atRevision: Revision,

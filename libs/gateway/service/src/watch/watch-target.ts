@@ -1,6 +1,6 @@
 /** Validates a `Watch` request and converts it to a `WatchTarget`. Throws `FailureException`. */
 import type { StreamRequestOf } from '@kvstore/api';
-import type { KvClient, WatchRange } from '@kvstore/cluster-client';
+import type { KvCluster, WatchRange } from '@kvstore/cluster-client';
 import { Limits, orThrow, refuse } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { checkKey } from '../kv/kv-input.ts';
@@ -42,7 +42,7 @@ interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to'> 
  */
 export type LiveQueryResolver = (
   query: LiveQuery,
-  client: KvClient,
+  client: KvCluster,
   timeoutMs: number,
 ) => Promise<WatchRange>;
 

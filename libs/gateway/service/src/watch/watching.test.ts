@@ -1,5 +1,5 @@
 /** Watches of a store in memory, with the budget of a small node. */
-import { type KvClient, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
+import { type KvCluster, type KvEntry, WatchedRevision } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import { revision } from '@kvstore/std';
@@ -80,7 +80,7 @@ class Client implements WatchOutput {
   copiesMessages = false;
 
   constructor(previous = false) {
-    const client = { watch: () => this.watch, get } as unknown as KvClient;
+    const client = { watch: () => this.watch, get } as unknown as KvCluster;
     const range = { kind: 'prefix', namespace: 'default', prefix: new Uint8Array(0) };
     const target = { range, previous, progressMs: PROGRESS_MS } as WatchTarget;
     const failureOf = (error: unknown): Failure => failure('INTERNAL', String(error));

@@ -24,7 +24,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type {
   Delivered,
-  KvClient,
+  KvCluster,
   Watch,
   WatchedRevision,
   WatchSink,
@@ -44,7 +44,7 @@ export interface WatchingParts {
   readonly refusal?: Failure | undefined;
   /** Charges the opening, or a page of a snapshot. Returns a failure if a rate limit is exceeded. */
   readonly charge?: () => Failure | undefined;
-  readonly client: KvClient;
+  readonly client: KvCluster;
   readonly memory: WatchMemory;
   readonly timeoutMs: number;
   readonly expiryLimit?: WatchExpiryLimit | undefined;

@@ -1,7 +1,7 @@
 /** The interface through which `WatchHub` reads changes from a cluster. */
 import type { ChangePosition, ChangesResult, Query } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { QueryAnswer, QueryOptions } from '../kv-client.ts';
+import type { QueryAnswer, QueryOptions } from '../kv-cluster.ts';
 
 export interface ChangeSource {
   query<Asked extends Query>(
@@ -13,7 +13,7 @@ export interface ChangeSource {
   nextChanges(at: ChangePosition, waitMs: number): Promise<NextChanges>;
 }
 
-/** The operations that the change feed needs in addition to `KvClient`. */
+/** The operations that the change feed needs in addition to `KvCluster`. */
 export interface FeedSource extends Pick<ChangeSource, 'nextChanges'> {
   /**
    * The numeric tag derived from the cluster's id (`clusterTagOf`). Undefined until a leader has

@@ -5,7 +5,7 @@
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { Change, ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import { type Revision, Semaphore } from '@kvstore/std';
-import type { QueryAnswer } from '../kv-client.ts';
+import type { QueryAnswer } from '../kv-cluster.ts';
 import { changesQuery, rangeName, type WatcherQuery, type WatchRange } from './watch-range.ts';
 import { WatchedRevision } from './watched-revision.ts';
 

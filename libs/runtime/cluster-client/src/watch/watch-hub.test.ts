@@ -21,7 +21,7 @@ import {
   type Timers,
 } from '@kvstore/std';
 import { changes, eventually, MemoryOrderedStore, realClock, realTimers } from '@kvstore/testing';
-import type { QueryAnswer, QueryOptions } from '../kv-client.ts';
+import type { QueryAnswer, QueryOptions } from '../kv-cluster.ts';
 import type { ChangeSource, NextChanges } from './change-source.ts';
 import { WatchHub } from './watch-hub.ts';
 import type { WatchRange } from './watch-range.ts';

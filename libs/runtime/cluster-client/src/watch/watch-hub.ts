@@ -30,7 +30,7 @@ import {
   type Timer,
   type Timers,
 } from '@kvstore/std';
-import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../kv-client.ts';
+import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../kv-cluster.ts';
 import { Audience, type Listener } from './audience.ts';
 import type { ChangeSource } from './change-source.ts';
 import { LargeRevisions } from './large-revisions.ts';

@@ -13,7 +13,7 @@
 import { errorRow, type Failure, isFailure } from '@kvstore/contract';
 import type { ChangePosition, ChangesQuery } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { QueryAnswer } from '../kv-client.ts';
+import type { QueryAnswer } from '../kv-cluster.ts';
 import type { Listener } from './audience.ts';
 import type { LargeRevisions } from './large-revisions.ts';
 import { Revisions } from './revisions.ts';

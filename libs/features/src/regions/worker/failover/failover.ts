@@ -14,7 +14,7 @@
  * questions, and reports the result in the log, the status and the metrics.
  */
 import { randomBytes } from 'node:crypto';
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { type Clock, crash, type Timer, type Timers } from '@kvstore/std';
@@ -36,7 +36,7 @@ export interface FailoverParts {
   readonly peer: Peer;
   /** The timeout of each request of a round. */
   readonly timeoutMs: number;
-  readonly client: KvClient;
+  readonly client: KvCluster;
   readonly witness: Witness;
   readonly hasActiveNamespaces: () => boolean;
   readonly clock: Clock;

@@ -1,5 +1,5 @@
 /** Tests what callers get when the failover lease expires before or during their request. */
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure } from '@kvstore/contract';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { encodeUtf8 } from '@kvstore/std';
@@ -24,7 +24,7 @@ const DELETE = {
 const GET = { ...at, ...LINEARIZABLE, atRevision: undefined };
 
 let cluster: LocalCluster;
-let client: KvClient;
+let client: KvCluster;
 
 beforeAll(async () => {
   cluster = new LocalCluster({

@@ -9,7 +9,7 @@
  * this cluster itself, such as for its status or its definitions, are always served, and so are
  * reads that may be stale: `eventual` reads, reads at a revision, and the change feed.
  */
-import type { KvClient, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
+import type { KvCluster, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { DefinitionKinds, Query } from '@kvstore/state-machine';
 
@@ -28,18 +28,18 @@ const LEASE_LOST_DURING_WRITE = failure(
   'This region may have been replaced while the write was in progress. The write may or may not have reached the new primary.',
 );
 
-export class FencedClient implements KvClient {
-  readonly status: KvClient['status'];
-  readonly encryption: KvClient['encryption'];
-  readonly init: KvClient['init'];
-  readonly members: KvClient['members'];
-  readonly backups: KvClient['backups'];
-  readonly #client: KvClient;
+export class FencedClient implements KvCluster {
+  readonly status: KvCluster['status'];
+  readonly encryption: KvCluster['encryption'];
+  readonly init: KvCluster['init'];
+  readonly members: KvCluster['members'];
+  readonly backups: KvCluster['backups'];
+  readonly #client: KvCluster;
   readonly #refusal: () => Failure | undefined;
   readonly #endWatchCallbacks = new Set<(why: Failure) => void>();
 
   /** `refusal` returns undefined while the gateway holds a lease. */
-  constructor(client: KvClient, refusal: () => Failure | undefined) {
+  constructor(client: KvCluster, refusal: () => Failure | undefined) {
     this.#client = client;
     this.#refusal = refusal;
     this.status = client.status.bind(client);
@@ -69,7 +69,7 @@ export class FencedClient implements KvClient {
     return this.#client.upgradePending;
   }
 
-  readonly write: KvClient['write'] = async (request, timeoutMs, allowedBy) => {
+  readonly write: KvCluster['write'] = async (request, timeoutMs, allowedBy) => {
     const refusal = this.#refusal();
     if (refusal !== undefined) return refusal;
     const result = await this.#client.write(request, timeoutMs, allowedBy);
@@ -81,13 +81,13 @@ export class FencedClient implements KvClient {
     return this.#refusal() ?? result;
   };
 
-  readonly get: KvClient['get'] = (request, timeoutMs) => {
+  readonly get: KvCluster['get'] = (request, timeoutMs) => {
     const read = () => this.#client.get(request, timeoutMs);
     const mayBeStale = request.consistency.kind === 'eventual' || request.atRevision !== undefined;
     return mayBeStale ? read() : this.#fenced(read);
   };
 
-  readonly query: KvClient['query'] = (query, options, timeoutMs) => {
+  readonly query: KvCluster['query'] = (query, options, timeoutMs) => {
     const read = () => this.#client.query(query, options, timeoutMs);
     const isHistorical = 'at' in query && query.at !== undefined;
     const mayBeStale = options.consistency.kind === 'eventual' || isHistorical;

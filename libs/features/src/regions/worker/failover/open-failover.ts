@@ -3,7 +3,7 @@
  * without the old primary serving on. So a primary's gateway serves only under a lease, which it
  * renews by asking the other region (the peer) or a third store (the witness).
  */
-import type { KvClient } from '@kvstore/cluster-client';
+import type { KvCluster } from '@kvstore/cluster-client';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { requireStoreId } from '@kvstore/service';
 import type { FeatureConfig } from '../../../options.ts';
@@ -17,7 +17,7 @@ export interface GatewayParts extends Pick<
   FailoverParts,
   'clock' | 'timers' | 'log' | 'hasActiveNamespaces'
 > {
-  readonly client: KvClient & Parameters<typeof requireStoreId>[0];
+  readonly client: KvCluster & Parameters<typeof requireStoreId>[0];
   readonly link: MirrorLink;
   readonly metrics: MetricRegistry;
 }

@@ -6,12 +6,12 @@
  * Invariant: a region that is only busy has no problem. Any outcome of the write proves a commit,
  * also a rejection. A write that is late or shed counts only if no other entry is applied either.
  */
-import type { KvClient, NodeStatus } from '@kvstore/cluster-client';
+import type { KvCluster, NodeStatus } from '@kvstore/cluster-client';
 import { type Failure, isDirectoryFault, isFailure } from '@kvstore/contract';
 import { DEFINITIONS_LEVEL, type WriteRequest } from '@kvstore/state-machine';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 
-type Client = Pick<KvClient, 'write' | 'status'>;
+type Client = Pick<KvCluster, 'write' | 'status'>;
 
 /** Deletes a definition that never exists. This takes no revision, and no quota applies to it. */
 const TEST_WRITE: WriteRequest = {

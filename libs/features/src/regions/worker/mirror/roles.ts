@@ -12,7 +12,7 @@
  */
 import { randomInt } from 'node:crypto';
 import type { MirrorReadResponse } from '@kvstore/api';
-import { type KvClient, LINEARIZABLE } from '@kvstore/cluster-client';
+import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { failure, type Failure, isFailure, orThrow } from '@kvstore/contract';
 import { failedAfterChange, requireStoreId } from '@kvstore/service';
 import {
@@ -30,7 +30,7 @@ import type { Status } from './status.ts';
 import { catchFailure, type MirrorClient, ORIGIN, refuse, sharedDefinitions } from './store.ts';
 import { lastRevisionCopiedBy } from './uncopied.ts';
 
-type Client = Pick<KvClient, 'query' | 'write'>;
+type Client = Pick<KvCluster, 'query' | 'write'>;
 type StateResult = Promise<MirrorState | Failure>;
 
 export const ROLE_WAS_SET = 'The role of this store was set';
@@ -72,7 +72,7 @@ export function generationOf(revisionNumber: number): number {
 }
 
 export async function readMirrorState(
-  client: Pick<KvClient, 'query'>,
+  client: Pick<KvCluster, 'query'>,
   timeoutMs: number,
   options = LINEARIZABLE,
 ): StateResult {

@@ -2,7 +2,7 @@
 import {
   type DefinitionsClient,
   type FeedSource,
-  type KvClient,
+  type KvCluster,
   LINEARIZABLE,
 } from '@kvstore/cluster-client';
 import { type Failure, failure, FailureException, orThrow } from '@kvstore/contract';
@@ -10,7 +10,7 @@ import { DEFINITION_KINDS } from '../../../apply.ts';
 import type { FoundDefinition, Query, ResultOf } from '@kvstore/state-machine';
 
 export type MirrorClient = DefinitionsClient &
-  Pick<KvClient, 'featureLevel' | 'logTimeMs'> &
+  Pick<KvCluster, 'featureLevel' | 'logTimeMs'> &
   FeedSource;
 
 export const TIMEOUT_MS = 5_000;
@@ -26,7 +26,7 @@ export const ORIGIN = {
 export const NOTHING = new Uint8Array(0);
 
 export async function ask<const Asked extends Query>(
-  client: Pick<KvClient, 'query'>,
+  client: Pick<KvCluster, 'query'>,
   query: Asked,
 ): Promise<ResultOf<Asked>> {
   return orThrow(await client.query(query, LINEARIZABLE, TIMEOUT_MS)).result;

@@ -1,5 +1,5 @@
 /** The lease operations. The keys of a lease expire together unless a client keeps the lease alive. */
-import { followUpOptions, type KvClient } from '@kvstore/cluster-client';
+import { followUpOptions, type KvCluster } from '@kvstore/cluster-client';
 import { type Failure, isFailure } from '@kvstore/contract';
 import { isCount, type Revision } from '@kvstore/std';
 import { footprint } from '../../answers/footprint.ts';
@@ -75,7 +75,7 @@ export const leaseHandlers = {
 export async function checkLeaseExists(
   namespace: string,
   lease: number,
-  client: KvClient,
+  client: KvCluster,
   revision: Revision,
   timeoutMs: number,
 ): Promise<Failure | undefined> {

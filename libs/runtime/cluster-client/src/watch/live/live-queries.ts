@@ -23,7 +23,7 @@
 import { isFailure } from '@kvstore/contract';
 import type { Change, IndexTermsQuery, KeyVersion } from '@kvstore/state-machine';
 import { type Random, type Revision, Semaphore } from '@kvstore/std';
-import { followUpOptions, type QueryAnswer } from '../../kv-client.ts';
+import { followUpOptions, type QueryAnswer } from '../../kv-cluster.ts';
 import { COMPARISONS_MAX, type Listener, MATCHES_MAX } from '../audience.ts';
 import type { ChangeSource } from '../change-source.ts';
 import { mapKeyOf } from '../watch-range.ts';

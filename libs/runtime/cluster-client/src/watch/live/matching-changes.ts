@@ -4,7 +4,7 @@
  */
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { ChangesQuery, IndexBuild, IndexChangesQuery } from '@kvstore/state-machine';
-import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../../kv-client.ts';
+import { LINEARIZABLE, type QueryAnswer, type QueryOptions } from '../../kv-cluster.ts';
 import type { ChangeSource } from '../change-source.ts';
 import { type IndexMatch, matchedChange } from './index-match.ts';
 

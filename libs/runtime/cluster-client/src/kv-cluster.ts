@@ -140,7 +140,7 @@ export type InitResult =
     }
   | Failure;
 
-export interface KvClient {
+export interface KvCluster {
   /** The kinds of definition that the store's features declare. */
   readonly definitionKinds: DefinitionKinds;
   /** Called after each write that was decided, with its times by the client's monotonic clock. */
@@ -148,10 +148,10 @@ export interface KvClient {
   /** Set by a gateway that traces requests. */
   tracer?: CallTracer;
   /**
-   * This `KvClient` owns the request's buffers until the call resolves. `allowedBy` is the revision
-   * of the access rules that authorized the write. The write is rejected if the rules have changed
-   * since. Without `allowedBy`, the write comes from the cluster's own services, and bypasses rules
-   * and schemas.
+   * This `KvCluster` owns the request's buffers until the call resolves. `allowedBy` is the
+   * revision of the access rules that authorized the write. The write is rejected if the rules have
+   * changed since. Without `allowedBy`, the write comes from the cluster's own services, and
+   * bypasses rules and schemas.
    */
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult>;
   get(request: GetRequest, timeoutMs: number): Promise<GetResult>;

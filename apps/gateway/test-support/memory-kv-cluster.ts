@@ -1,5 +1,5 @@
 /**
- * A `KvClient` for tests of the protocol edges: the real state machine over a store in memory. The
+ * A `KvCluster` for tests of the protocol edges: the real state machine over a store in memory. The
  * test controls its clock and can inject failures. It answers everything as a cluster does.
  */
 import {
@@ -7,7 +7,7 @@ import {
   type GetRequest,
   type GetResult,
   type InitResult,
-  type KvClient,
+  type KvCluster,
   type NextChanges,
   type NodeStatus,
   type QueryAnswer,
@@ -57,7 +57,7 @@ import { MemoryBackups } from './memory-backups.ts';
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
 const START_MS = Date.UTC(2026, 0, 2, 3, 4, 5, 678);
 
-export class MemoryKvClient implements KvClient {
+export class MemoryKvCluster implements KvCluster {
   readonly definitionKinds = DEFINITION_KINDS;
   notReadyReason: string | undefined;
   upgradePending: readonly string[] = [];
