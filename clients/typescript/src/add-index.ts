@@ -19,7 +19,10 @@ import { partlyDoneError } from './partial-writes.ts';
 
 /** `timeout` limits each request. `signal` ends the wait, but the build continues. */
 export interface IndexOptions extends CallOptions {
-  /** One to three fields, such as `/mail`, `nocase:/mail`, `each:/labels`, `number:/age` or `tag:team`. */
+  /**
+   * One to three fields, such as `/mail`, `nocase:/mail`, `each:/labels`, `number:/age`, `tag:team`
+   * or `create_revision`.
+   */
   readonly fields: readonly string[];
   /** The index covers only the keys with this prefix. Default: all keys. */
   readonly prefix?: string;

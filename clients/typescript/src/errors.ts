@@ -102,6 +102,7 @@ export function errorFromProblem(problem: Problem): KvError {
  */
 function isUnknownToGateway({ code, detail }: Problem): boolean {
   if (code === 'ROUTE_NOT_FOUND' || code === 'METHOD_NOT_ALLOWED') return true;
-  const unknown = /Unknown query parameter "|has no field "|fields has "(?:nocase|each):/;
+  const unknown =
+    /Unknown query parameter "|has no field "|fields has "(?:nocase:|each:|create_revision")/;
   return code === 'INVALID_ARGUMENT' && unknown.test(String(detail));
 }

@@ -13,6 +13,7 @@ test.each([
 test.each([
   ['METHOD_NOT_ALLOWED', 'This route has the methods GET, HEAD, POST.', true],
   ['INVALID_ARGUMENT', 'Unknown query parameter "reverse".', true],
+  ['INVALID_ARGUMENT', 'The field fields has "create_revision": write /name.', true],
   ['INVALID_ARGUMENT', 'The field fields has "nocase:/m": write /name.', true],
   ['INVALID_ARGUMENT', 'The key is empty.', false],
 ])('%s with %j suggests an upgrade: %s', (code, detail, expected) => {

@@ -46,6 +46,11 @@ export function testIndexes(store: Store): void {
     expect(stdout.trim()).toBe(example('Arrays and case', 'text').trim());
   });
 
+  test('the order of creation', async () => {
+    const { stdout } = await shell(example('The order of creation', 'sh'));
+    expect(stdout.trim()).toBe(example('The order of creation', 'text').trim());
+  });
+
   test('the live query', async () => {
     const code = codeOf('docs/build/live-queries.md', 'Quick start', 'ts')
       .replace('http://127.0.0.1:8080', store.rest)

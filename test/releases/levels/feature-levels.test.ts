@@ -25,6 +25,7 @@ import {
   type ActiveState,
   type Compare,
   type Condition,
+  CREATION_INDEX_LEVEL,
   decodeRecord,
   decodeResult,
   type DefinitionChange,
@@ -35,6 +36,7 @@ import {
   ID_BASE_LEVEL,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
+  type IndexField,
   type IndexSpec,
   LEASE_IMPORT_LEVEL,
   levelOfChange,
@@ -76,6 +78,12 @@ const FIELDS_WITH_OPTIONS: readonly IndexSpec['fields'][] = [
   ],
   [{ type: 'number', path: '/n', isArray: true }],
 ];
+const CREATION: IndexField = { type: 'create_revision', path: '' };
+const FIELDS_WITH_CREATION: readonly IndexSpec['fields'][] = [
+  [CREATION],
+  [{ type: 'tag', path: 'team' }, CREATION],
+  [{ type: 'string', path: '/a', isArray: true }, CREATION],
+];
 const NOT_ONCE = { idempotencyKey: undefined };
 
 interface Kind {
@@ -113,6 +121,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-26': { level: 26, hasLives: true },
   'level-27': { level: 27, hasLives: true },
   'level-28': { level: 28, hasLives: true },
+  'level-29': { level: 29, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
@@ -318,8 +327,10 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
         { type: 'boolean', path: '/b' },
       ],
       ...(level >= INDEX_OPTIONS_LEVEL ? FIELDS_WITH_OPTIONS : []),
+      ...(level >= CREATION_INDEX_LEVEL ? FIELDS_WITH_CREATION : []),
     );
-    const spec = { prefix: encodeUtf8(pick('j', 'j', '')), fields, isUnique: pick(true, false) };
+    const prefix = encodeUtf8(pick('j', 'j', ''));
+    const spec = { prefix, fields, isUnique: !fields.includes(CREATION) && pick(true, false) };
     const set = { kind: 'set', body: encodeIndexSpec(spec) } as const;
     return withLevel({
       kind: 'change-definition',

@@ -20,6 +20,7 @@ const TYPES = [
   ['each:nocase:', 'array of text, any case'],
   ['each:number:', 'array of numbers'],
   ['tag:', 'tag'],
+  ['create_revision', 'order of creation'],
 ] as const;
 
 export function AddIndex({
@@ -57,12 +58,13 @@ export function AddIndex({
         </div>
         {fieldNumbers.map((n) => (
           <div class="row" key={n}>
-            <Field label={`Field ${n}`} name={`field${n}`} required />
+            <Field label={`Field ${n}`} name={`field${n}`} />
             <Select label={`Type of field ${n}`} name={`type${n}`} choices={TYPES} />
           </div>
         ))}
         <small class="faint">
-          A field is a JSON pointer such as <code>/address/city</code>, or the name of a tag.
+          A field is a JSON pointer such as <code>/address/city</code>, or the name of a tag. Leave
+          it empty for the order of creation.
         </small>
         <div class="row">
           {fieldNumbers.length < VALUE_NAMES.length && (
@@ -93,6 +95,11 @@ export function AddIndex({
 }
 
 function fieldOf(type = '', path = ''): string {
+  if (type === 'create_revision') {
+    if (path === '') return type;
+    throw new Error('The order of creation has no path: leave its field empty.');
+  }
+  if (path === '') throw new Error('Fill in each field, or drop it.');
   if (type === 'tag:' || path.startsWith('/')) return type + path;
   throw new Error(`A JSON pointer must start with a slash: use /${path}.`);
 }

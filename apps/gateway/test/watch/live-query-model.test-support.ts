@@ -13,6 +13,7 @@ const INDEXES = {
   owner: ['/owner', 'number:/rank'],
   labels: ['each:nocase:/labels'],
   ranked: ['number:/rank', 'each:/labels'],
+  recent: ['/owner', 'create_revision'],
 };
 const PROTOCOLS = Object.keys(WATCHERS) as readonly Protocol[];
 const WAIT_MS = 60_000;
@@ -137,6 +138,11 @@ export class LiveQueryModel {
   #query(): Query {
     const dice = this.#dice;
     const [index, fields] = dice.pick(Object.entries(INDEXES));
+    if (index === 'recent') {
+      // The keys that mark a check are created after this revision.
+      const bounds = dice.pick([{}, { from: '5' }]);
+      return { index, prefix: '', match: { eq: [dice.pick(WORDS)], ...bounds } };
+    }
     const eq = fields
       .slice(0, dice.below(fields.length + 1))
       .map((field) => String(dice.pick<unknown>(isNumeric(field) ? NUMBERS : WORDS)));

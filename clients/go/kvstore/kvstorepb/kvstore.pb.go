@@ -6198,7 +6198,7 @@ type IndexAddRequest struct {
 	Prefix string `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	// The fields to index, one to three. Each is a JSON pointer to a string such as "/mail", or "number:/age",
 	// "boolean:/active" or "tag:team". "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the
-	// elements of an array.
+	// elements of an array. "create_revision" is the revision in which the key was created, as a number.
 	Fields []string `protobuf:"bytes,4,rep,name=fields,proto3" json:"fields,omitempty"`
 	// If true, a write that would give two keys the same indexed values fails with UNIQUE_VIOLATION. Default: false.
 	Unique bool `protobuf:"varint,5,opt,name=unique,proto3" json:"unique,omitempty"`

@@ -808,7 +808,7 @@ export interface IndexAddRequest {
   /**
    * The fields to index, one to three. Each is a JSON pointer to a string such as "/mail", or "number:/age",
    * "boolean:/active" or "tag:team". "nocase:/mail" ignores case. "each:/labels" or "each:number:/scores" indexes the
-   * elements of an array.
+   * elements of an array. "create_revision" is the revision in which the key was created, as a number.
    */
   readonly fields?: readonly string[];
   /** If true, a write that would give two keys the same indexed values fails with UNIQUE_VIOLATION. Default: false. */

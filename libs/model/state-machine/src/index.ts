@@ -98,6 +98,7 @@ export { type IndexQuery, type IndexResult, writeIndexResultHead } from './forma
 export {
   decodeIndexSpec,
   encodeIndexSpec,
+  CREATION_INDEX_LEVEL,
   INDEX_FIELD_TYPES,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,

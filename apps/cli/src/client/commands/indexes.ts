@@ -19,7 +19,7 @@ const add: ClientCommand = {
   operations: ['IndexAdd'],
   summary: 'Adds an index on JSON fields or tags, and waits until it is built',
   details:
-    'FIELD is a JSON pointer to a string, such as /mail, or number:/age, boolean:/active or tag:team. nocase:/mail ignores case, and each:/labels indexes the elements of an array. The build continues if the command is interrupted.',
+    'FIELD is a JSON pointer to a string, such as /mail, or number:/age, boolean:/active or tag:team. nocase:/mail ignores case, and each:/labels indexes the elements of an array. create_revision orders keys by their creation. The build continues if the command is interrupted.',
   options: {
     field: {
       value: 'FIELD',

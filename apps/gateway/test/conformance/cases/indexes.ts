@@ -43,6 +43,17 @@ export const indexQuery: OperationCases = {
       { ask: { name }, reply: keys('bob', 'ann') },
       { ask: { name, count_only: true }, reply: { count: 2 } },
     ],
+    'it orders by the revision of creation, which a later write does not change': [
+      { put: 'u/eve', value: '{"room":"a"}' },
+      { index: name, prefix: 'u/', fields: ['/room', 'create_revision'] },
+      { put: 'u/bob', value: '{"room":"a"}' },
+      { put: 'u/ann', value: '{"room":"a"}' },
+      { put: 'u/eve', value: '{"room":"a","edited":true}' },
+      { ask: { name, eq: ['a'] }, reply: keys('eve', 'bob', 'ann') },
+      { ask: { name, eq: ['a'], from: '2', reverse: true }, reply: keys('ann', 'bob') },
+      { ask: { name, eq: ['a', '1'] }, reply: keys('eve') },
+      { ask: { name, eq: ['a', 'x'] }, reply: 'INVALID_ARGUMENT', says: /not a number/ },
+    ],
     'it counts matches, and keeps to a prefix': [
       ...PEOPLE,
       INDEX,
@@ -133,6 +144,13 @@ export const indexAdd: OperationCases = {
       { ask: { name, fields: ['each:tag:a'] }, reply: 'INVALID_ARGUMENT', says: /one value/ },
       { ask: { name, fields: ['nocase:number:/a'] }, reply: 'INVALID_ARGUMENT', says: /strings/ },
       { ask: { name, fields: ['number:each:/a'] }, reply: 'INVALID_ARGUMENT', says: /before the/ },
+      { ask: { name, fields: ['each:create_revision'] }, reply: 'INVALID_ARGUMENT', says: /alone/ },
+      { ask: { name, fields: ['create_revision:'] }, reply: 'INVALID_ARGUMENT', says: /expected/ },
+      {
+        ask: { name, fields: ['create_revision'], unique: true },
+        reply: 'INVALID_ARGUMENT',
+        says: /never conflict/,
+      },
     ],
     'bad fields are refused': [
       { ask: { name, fields: ['mail'] }, reply: 'INVALID_ARGUMENT', says: /expected \/name/ },

@@ -102,6 +102,7 @@ export const traverse: OperationCases = {
     'what cannot be done is refused': [
       { ask, reply: 'KEY_NOT_FOUND', says: /no index out/ },
       ...GRAPH,
+      { ask: { ...ask, follow: 'create_revision' }, reply: 'INVALID_ARGUMENT', says: /pointer/ },
       { ask: { ...ask, follow: 'nocase:/to' }, reply: 'INVALID_ARGUMENT', says: /nocase/ },
       { ask: { ...ask, depth: 6 }, reply: 'INVALID_ARGUMENT', says: /limit is 5/ },
       { ask: { ...ask, limit: 10_001 }, reply: 'INVALID_ARGUMENT' },

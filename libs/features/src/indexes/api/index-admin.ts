@@ -134,7 +134,7 @@ function fieldOf(text: string): IndexField {
   const field = parseField(text);
   if (field !== undefined) return field;
   return refuseField(
-    `fields has ${JSON.stringify(text.slice(0, 64))}: expected /name, number:/name, boolean:/name or tag:name. Prefix it with each: to index the elements of an array, or with nocase: to ignore case`,
+    `fields has ${JSON.stringify(text.slice(0, 64))}: expected /name, number:/name, boolean:/name, tag:name or create_revision. Prefix a path with each: to index the elements of an array, or with nocase: to ignore case`,
   );
 }
 

@@ -56,10 +56,10 @@ export class IndexPage {
     this.#termReader ??= new TermReader(spec.fields);
     const place = this.#unfiltered.findIndex((entry) => entry === this.entries[entryIndex]);
     const stored = this.#storedEntries[place];
-    const terms = stored?.record && this.#termReader.termsOf(stored.record);
+    const terms = stored?.record && this.#termReader.termsOfRecord(stored.record);
     const range = this.#termReader.rangeOf(query);
-    // On failure, `termsOf` and `rangeOf` return a message instead.
-    if (!stored || !Array.isArray(terms) || typeof range === 'string') throw new Error(MISMATCH);
+    // On failure, `rangeOf` returns a message instead.
+    if (!stored || !terms || typeof range === 'string') throw new Error(MISMATCH);
     // A key can have several terms, as in an index on array elements. Take the first term that the
     // query reaches.
     const term = firstTermWithin(terms, { ...range, reverse: query.reverse });

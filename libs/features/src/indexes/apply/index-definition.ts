@@ -3,6 +3,7 @@
  * the state machine's `formats/index-spec.ts`.
  */
 import {
+  CREATION_INDEX_LEVEL,
   decodeIndexSpec,
   type DefinitionId,
   DEPTH_MAX,
@@ -31,9 +32,9 @@ export function indexId(namespace: string, name: string): DefinitionId {
 }
 
 /**
- * Parses a field such as `/mail`, `number:/age`, `tag:team` or `each:nocase:/mails`. The option
- * `each:` indexes every element of an array, and `nocase:` ignores case. Returns undefined for an
- * unknown type.
+ * Parses a field such as `/mail`, `number:/age`, `tag:team`, `each:nocase:/mails` or
+ * `create_revision`. The option `each:` indexes every element of an array, and `nocase:` ignores
+ * case. Returns undefined for an unknown type.
  */
 export function parseField(text: string): IndexField | undefined {
   const options = OPTIONS.exec(text)?.[0] ?? '';
@@ -48,13 +49,20 @@ export function parseField(text: string): IndexField | undefined {
 
 function parsePlainField(text: string): IndexField | undefined {
   if (text.startsWith('/')) return { type: 'string', path: text };
+  if (text === 'create_revision') return { type: text, path: '' };
   const type = INDEX_FIELD_TYPES.find((each) => text.startsWith(`${each}:`));
-  return type && { type, path: text.slice(type.length + 1) };
+  if (type === undefined || type === 'create_revision') return undefined;
+  return { type, path: text.slice(type.length + 1) };
 }
 
 export function fieldText({ type, path, isArray, ignoresCase }: IndexField): string {
   const options = `${isArray ? 'each:' : ''}${ignoresCase ? 'nocase:' : ''}`;
+  if (type === 'create_revision') return `${options}${type}`;
   return type === 'string' ? `${options}${path}` : `${options}${type}:${path}`;
+}
+
+export function hasCreateRevision(fields: readonly IndexField[]): boolean {
+  return fields.some(({ type }) => type === 'create_revision');
 }
 
 /**
@@ -64,6 +72,7 @@ export function fieldText({ type, path, isArray, ignoresCase }: IndexField): str
 export function levelOfIndex(body: Uint8Array): number {
   try {
     const { fields } = decodeIndexSpec(body);
+    if (hasCreateRevision(fields)) return CREATION_INDEX_LEVEL;
     const hasOptions = fields.some(({ isArray, ignoresCase }) => isArray || ignoresCase);
     return hasOptions ? INDEX_OPTIONS_LEVEL : INDEXES_LEVEL;
   } catch (error) {
@@ -73,7 +82,7 @@ export function levelOfIndex(body: Uint8Array): number {
 }
 
 /** Returns the rule that the spec violates, or undefined if it is valid. */
-export function whyIndexSpecIsInvalid({ prefix, fields }: IndexSpec): string | undefined {
+export function whyIndexSpecIsInvalid({ prefix, fields, isUnique }: IndexSpec): string | undefined {
   if (prefix.length > 0 && !isKey(prefix)) return 'the prefix of an index has at most 1024 bytes';
   if (fields.length === 0 || fields.length > FIELDS_MAX) {
     return `an index has 1 to ${FIELDS_MAX} fields`;
@@ -84,11 +93,20 @@ export function whyIndexSpecIsInvalid({ prefix, fields }: IndexSpec): string | u
   if (fields.filter(({ isArray }) => isArray).length > 1) {
     return 'only one field of an index can have each:';
   }
+  if (isUnique && hasCreateRevision(fields)) {
+    return 'a unique index cannot have create_revision, because keys of different revisions would never conflict: use a second index for uniqueness';
+  }
   return fields.map(whyFieldIsInvalid).find((reason) => reason !== undefined);
 }
 
 /** Returns the rule that the field violates, or undefined if it is valid. */
 function whyFieldIsInvalid({ type, path, isArray, ignoresCase }: IndexField): string | undefined {
+  if (type === 'create_revision') {
+    const isPlain = path === '' && !isArray && !ignoresCase;
+    return isPlain
+      ? undefined
+      : 'create_revision is written alone, without each:, nocase: or a path';
+  }
   // An option written after the type, as in `number:each:/scores`, was parsed as part of the path.
   if (OPTIONS.test(path)) {
     return 'each: and nocase: come before the type, as in each:number:/scores';

@@ -26,6 +26,7 @@ import {
   workLimitText,
 } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
+import { hasCreateRevision, indexId } from './index-definition.ts';
 import { findOtherKeyWithTerm, bytesToMapKey } from './index-refusals.ts';
 import { type KeyRows, rowsNamespace } from './index-rows.ts';
 import type { Index, IndexState } from './index-state.ts';
@@ -76,6 +77,22 @@ export function setIndex(
 ): void {
   const index = keyspace.featureTable(IndexTable).set(id, body, version, keyspace.featureLevel);
   if (index !== undefined) runBuildStep(keyspace, index);
+}
+
+/**
+ * A restore from files gives every key a new `create_revision` without writing it, so the rows that
+ * hold the old one are wrong. Begins a new build of each such index. It takes no step yet, because
+ * the keys are read with their new revision only after the restore.
+ */
+export function rebuildCreationIndexes(keyspace: Keyspace): void {
+  const { definitions, featureLevel } = keyspace;
+  const indexes = keyspace.featureTable(IndexTable);
+  for (const { namespace, name, body, spec, state } of indexes.all) {
+    if (state.phase === 'failed' || !hasCreateRevision(spec.fields)) continue;
+    const id = indexId(namespace, name);
+    indexes.delete(id);
+    indexes.set(id, body, definitions.set(id, body, definitions.find(id)), featureLevel);
+  }
 }
 
 /**
@@ -170,7 +187,8 @@ function readPage(keyspace: Keyspace, index: Index): Page {
       page.expired.push(key);
       continue;
     }
-    const keyRows = addToPage(page, key, rowsOfValue(index, record, keyspace.work));
+    const rowsOrProblem = rowsOfValue(index, record, record.createRevision, keyspace.work);
+    const keyRows = addToPage(page, key, rowsOrProblem);
     // The key was counted above. Each further term counts as another key.
     if (keyRows !== undefined) keysLeft -= keyRows.terms.length - 1;
     if (record.lease === undefined || !keyspace.work.isEnforced) continue;

@@ -88,8 +88,12 @@ export class IndexTable {
   }
 
   /** All indexes, in no particular order. */
+  get all(): readonly Index[] {
+    return [...this.#byNamespace.values()].flat();
+  }
+
   get summaries(): readonly IndexSummary[] {
-    return [...this.#byNamespace.values()].flat().map(({ namespace, name, state }) => {
+    return this.all.map(({ namespace, name, state }) => {
       return { namespace, name, phase: state.phase, rows: state.rows };
     });
   }
@@ -230,6 +234,7 @@ export class IndexTable {
         rows: this.rows,
         work: this.#workMeter,
         key,
+        createRevision: live?.createRevision,
         record: live && copyIfSmall(live.valueLength, readRecord),
       };
       indexedKeys ??= [];
@@ -250,7 +255,7 @@ export class IndexTable {
   ): void {
     for (const each of indexed) {
       if (!each.isMaintained) continue;
-      const newRows = each.rowsAfterWrite(newValue);
+      const newRows = each.rowsToStore(newValue, revision);
       this.replaceRows(each.index, key, revision, each.currentRows, newRows);
       const isLeftOut = newValue !== undefined && newRows === undefined;
       if (isLeftOut !== each.isLeftOut) this.countLeftOut(each.index, isLeftOut ? 1 : -1);

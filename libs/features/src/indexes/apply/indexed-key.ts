@@ -6,11 +6,12 @@
  * A key has one index row for each of its terms.
  */
 import { decodeRecord, type LoadedKey, scanWork, type WorkMeter } from '@kvstore/state-machine';
-import { assert } from '@kvstore/std';
+import { assert, type Revision } from '@kvstore/std';
+import { hasCreateRevision } from './index-definition.ts';
 import { type IndexRows, needsReverseRow, type KeyRows } from './index-rows.ts';
 import type { Index } from './index-state.ts';
 import { termsWork } from './row-prices.ts';
-import type { Indexable } from './terms.ts';
+import { type Indexable, UNKNOWN_REVISION } from './terms.ts';
 
 /** A value's rows, undefined if it has no term, or a string that says why it cannot be indexed. */
 type RowsOrProblem = KeyRows | string | undefined;
@@ -20,6 +21,8 @@ export interface LookedUpKey {
   readonly rows: IndexRows;
   readonly work: WorkMeter;
   readonly key: Uint8Array;
+  /** Undefined if the key does not exist. */
+  readonly createRevision: Revision | undefined;
   /**
    * A copy of the key's record, from which its terms are computed. Undefined if the key does not
    * exist. 'large' if the value is too large to copy: the terms are then read from a "reverse row"
@@ -63,9 +66,11 @@ export class IndexedKey {
     return this.isMaintained && this.#lookup.record !== undefined && this.currentRows === undefined;
   }
 
+  /** A new key has no revision yet, so its rows are fit only for checks and for predicting work. */
   rowsAfterWriteOrProblem(content: Indexable): RowsOrProblem {
     if (this.#lastComputed?.content !== content) {
-      const result = rowsOfValue(this.index, content, this.#lookup.work);
+      const { createRevision = UNKNOWN_REVISION, work } = this.#lookup;
+      const result = rowsOfValue(this.index, content, createRevision, work);
       this.#lastComputed = { content, result };
     }
     return this.#lastComputed.result;
@@ -80,6 +85,17 @@ export class IndexedKey {
     return typeof rowsOrProblem === 'string' ? undefined : rowsOrProblem;
   }
 
+  /** The rows to store when `content` is written at `revision`. */
+  rowsToStore(content: Indexable | undefined, revision: Revision): KeyRows | undefined {
+    const rows = this.rowsAfterWrite(content);
+    const isNewKey = this.#lookup.createRevision === undefined;
+    if (!content || !rows || !isNewKey || !hasCreateRevision(this.index.spec.fields)) return rows;
+    // These terms replace the predicted ones, whose work has been spent.
+    const terms = this.index.termReader.termsOf(content, revision);
+    assert(typeof terms !== 'string', 'a revision cannot make a value invalid');
+    return { ...rows, terms };
+  }
+
   #readCurrentRows(): KeyRows | undefined {
     const { rows, work, key, record } = this.#lookup;
     if (!this.isMaintained || record === undefined) return undefined;
@@ -90,7 +106,7 @@ export class IndexedKey {
     }
     const value = decodeRecord(record);
     assert(value.kind === 'value', 'a live key must have a value');
-    const rowsOrProblem = rowsOfValue(this.index, value, work);
+    const rowsOrProblem = rowsOfValue(this.index, value, value.createRevision, work);
     return typeof rowsOrProblem === 'string' ? undefined : rowsOrProblem;
   }
 }
@@ -103,8 +119,13 @@ export function indexStatesOf({ derived }: LoadedKey): readonly IndexedKey[] {
   return (derived as readonly IndexedKey[] | undefined) ?? [];
 }
 
-export function rowsOfValue(index: Index, content: Indexable, work: WorkMeter): RowsOrProblem {
-  const terms = index.termReader.termsOf(content);
+export function rowsOfValue(
+  index: Index,
+  content: Indexable,
+  createRevision: Revision,
+  work: WorkMeter,
+): RowsOrProblem {
+  const terms = index.termReader.termsOf(content, createRevision);
   work.spend(scanWork(content.value.length));
   if (typeof terms === 'string') return terms;
   if (terms.length === 0) return undefined;

@@ -4,6 +4,7 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { QuotaTable } from '@kvstore/features/quotas/apply';
 import {
   type Command,
+  CREATION_INDEX_LEVEL,
   decodeResult,
   INDEXES_LEVEL,
   type Operation,
@@ -201,6 +202,55 @@ test('after a restore from files an index works, and a build continues', () => {
   expect(found(machine, indexQuery('again'))).toEqual(found(machine, indexQuery('mail')));
   const { page } = ask(machine, indexQuery('mail', { equal: ['m1000'] }));
   expect(page?.entries).toMatchObject([{ modRevision: 5_000_000_000 }]);
+});
+
+describe('an index on create_revision', () => {
+  const CREATED = addIndex('created', ['create_revision']);
+  const inOrder = (more = {}) => found(machine, indexQuery('created', more));
+
+  test('takes any value, and moves a key only if it is created again', () => {
+    machine.run([CREATED, put('c', 'no JSON'), put('b', 'x', { contentEncoding: 'gzip' })]);
+    const upload = machine.upload(['x'.repeat(3_000)]);
+    machine.run([putUpload('a', { upload, count: 1, bytes: 3_000 }), put('c', ''), put('a', '')]);
+    expect(inOrder()).toEqual(['c', 'b', 'a']);
+    machine.run([del('c'), transaction(put('d', ''), put('c', ''))]);
+    expect(inOrder()).toEqual(['b', 'a', 'c', 'd']);
+    expect(inOrder({ equal: [`${machine.machine.revision}`] })).toEqual(['c', 'd']);
+    expect(inOrder({ from: '1.5', to: '4' })).toEqual(['b', 'a']);
+    expect(ask(machine, indexQuery('created', { from: 'x' })).detail).toBe(
+      'the value for create_revision is not a number',
+    );
+  });
+
+  test('is refused with options, as a unique index, and below its feature level', () => {
+    const bad = [
+      addIndex('i', ['each:create_revision']),
+      addIndex('i', ['nocase:create_revision']),
+      addIndex('i', ['create_revision', 'create_revision']),
+      addIndex('i', ['/a', 'create_revision'], { isUnique: true }),
+    ];
+    expect(machine.run(bad)).toMatchObject(bad.map(() => ({ code: RejectCode.invalidArgument })));
+    const older = new TestMachine();
+    older.raise(CREATION_INDEX_LEVEL - 1);
+    expect(older.run([CREATED])).toMatchObject([{ code: RejectCode.featureLevel }]);
+  });
+
+  test('is built again after each restore from files, with the revision of that restore', () => {
+    machine.run([CREATED, put('c', ''), put('b', ''), put('brief', '', { ttlMs: 70_000 })]);
+    for (const [first, nowMs, restored] of [
+      [5_000_000_000, 50_000, ['b', 'brief', 'c']],
+      [9_000_000_000, 90_000, ['a', 'b', 'c']],
+    ] as const) {
+      const start = { revision: revision(first), idBase: 0, logTime: logTimeMs(nowMs) };
+      Array.from(startOver(machine.store, APPLY_FEATURES, start));
+      machine.restart();
+      machine.entry([]);
+      expect(inOrder({ equal: [`${first}`] })).toEqual(restored);
+      machine.run([del('b'), put('b', ''), put('a', '')]);
+      expect(inOrder({ from: `${first + 1}` })).toEqual(nowMs === 50_000 ? ['b', 'a'] : ['b']);
+      expect(inOrder()).toHaveLength(stateOf(machine, 'created')?.rows as number);
+    }
+  });
 });
 
 const sample = new TestMachine();

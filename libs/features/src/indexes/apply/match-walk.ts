@@ -114,7 +114,8 @@ export class MatchWalk {
     const known = this.#firstTerms.get(this.#queryId, keyText);
     if (known !== undefined) return rowText.startsWith(known) ? this.#read(key) : undefined;
     const record = this.#read(key);
-    const terms = this.#index.termReader.termsOf(decodeRecord(record) as ValueRecord);
+    const value = decodeRecord(record) as ValueRecord;
+    const terms = this.#index.termReader.termsOf(value, value.createRevision);
     // `termsOf` returns a string if the value cannot be indexed.
     assert(typeof terms !== 'string', 'an index has a row for a value that it cannot read');
     this.#slice.spend(terms.length);

@@ -54,6 +54,9 @@ const INDEXES = {
   team: { fields: ['tag:team'], prefix: 'u/1', isUnique: false },
   aliases: { fields: ['each:nocase:/aliases'], prefix: 'u/', isUnique: true },
   marks: { fields: ['nocase:tag:team', 'each:number:/marks/*/n'], prefix: '', isUnique: false },
+  created: { fields: ['create_revision'], prefix: '', isUnique: false },
+  recent: { fields: ['each:nocase:/aliases', 'create_revision'], prefix: 'u/', isUnique: false },
+  joined: { fields: ['tag:team', 'create_revision'], prefix: '', isUnique: false },
 };
 type Name = keyof typeof INDEXES;
 const NAMES = Object.keys(INDEXES) as Name[];
@@ -68,6 +71,7 @@ const seen = {
   taken: 0,
   unreadable: 0,
   compared: 0,
+  byCreation: 0,
   repeated: 0,
   compacted: 0,
 };
@@ -184,11 +188,16 @@ class World {
       const query = indexQuery(name, { at, keysOnly: true });
       expect(found(this.steady, query)).toEqual(keys);
       this.#checkPaged(query, rows);
+      if (name === 'created') seen.byCreation += keys.length;
       seen.compared += keys.length;
       seen.repeated += rows.length - keys.length;
-      if (name !== 'age' && name !== 'marks') continue;
-      const [from, to] = [dice.below(12) - 6, dice.below(12) - 3];
-      const bounds = { equal: [name === 'age' ? 'a' : 'A'], from: `${from}`, to: `${to}.0` };
+      if (name !== 'age' && name !== 'marks' && name !== 'joined') continue;
+      const anyRevision = () => dice.below(this.steady.machine.revision + 2);
+      const [from, to] =
+        name === 'joined'
+          ? [anyRevision(), anyRevision()]
+          : [dice.below(12) - 6, dice.below(12) - 3];
+      const bounds = { equal: [name === 'marks' ? 'A' : 'a'], from: `${from}`, to: `${to}.0` };
       const within = rows.filter(
         ({ text, number }) => text === 'a' && number >= from && number < to,
       );
@@ -277,6 +286,7 @@ class World {
 interface Scanned {
   readonly key: string;
   readonly team: string | undefined;
+  readonly createRevision: number;
   readonly json: {
     readonly mail?: string | null;
     readonly age?: number;
@@ -292,10 +302,10 @@ function scan({ machine }: TestMachine, at: ReadPoint | undefined): readonly Sca
     const page = decodeResult<RangeQuery>('range', bytes);
     if ('kind' in page) throw new Error(page.kind);
     for (const { key, record } of page.entries) {
-      const { value, tags } = record as ValueRecord;
+      const { value, tags, createRevision } = record as ValueRecord;
       const text = decodeUtf8(value.subarray(0, UNPADDED_BYTES));
       const json = text.startsWith('{') ? (JSON.parse(text) as Scanned['json']) : {};
-      all.push({ key: decodeUtf8(key), team: tags[0]?.value, json });
+      all.push({ key: decodeUtf8(key), team: tags[0]?.value, createRevision, json });
     }
     query = page.resumeAt && range({ at: page.at, resumeAt: page.resumeAt });
   }
@@ -317,6 +327,9 @@ const FIELDS_OF: Record<Name, (scanned: Scanned) => readonly Fields[]> = {
   aliases: ({ json }) =>
     Array.from(new Set(json.aliases?.map((alias) => alias?.toLowerCase())), (text) => [text, 0]),
   marks: ({ team, json }) => json.marks?.map(({ n }) => [team?.toLowerCase(), n]) ?? [],
+  created: ({ createRevision }) => [['', createRevision]],
+  recent: (scanned) => FIELDS_OF.aliases(scanned).map(([text]) => [text, scanned.createRevision]),
+  joined: ({ team, createRevision }) => [[team, createRevision]],
 };
 
 /** The rows that the index must have, in index order. */

@@ -9,7 +9,7 @@ import {
 import { sharesPrefix, xxh32 } from '@kvstore/std';
 import { bytesToMapKey } from './index-refusals.ts';
 import { decodeIndexState } from './index-state.ts';
-import { TermReader } from './terms.ts';
+import { TermReader, UNKNOWN_REVISION } from './terms.ts';
 
 /**
  * A unique index must not get the same term (the encoded fields of a value) from two keys. To bound
@@ -63,7 +63,7 @@ async function conflictWith(
     const restoredTerms = new Set<string>();
     // Reasons 1 and 2.
     for await (const key of restore.writtenKeys(prefix)) {
-      const keyTerms = reader.termsOf(key.record);
+      const keyTerms = termsOf(reader, key);
       if (typeof keyTerms === 'string') return keyTerms;
       if (!isUnique) continue;
       for (const term of keyTerms) {
@@ -77,7 +77,7 @@ async function conflictWith(
     for await (const present of restore.presentKeys(indexPrefix)) {
       // Only a key that the restore leaves in place can conflict with the restored ones.
       if (!present.stays) continue;
-      const existingTerms = reader.termsOf(present.record);
+      const existingTerms = termsOf(reader, present);
       if (typeof existingTerms === 'string') continue;
       if (existingTerms.some((term) => restoredTerms.has(bytesToMapKey(term)))) {
         return 'its value belongs to a key that stays, outside the restored range or with a lease';
@@ -91,10 +91,15 @@ async function conflictWith(
 async function countTerms(reader: TermReader, keys: AsyncIterable<PreviewedKey>): Promise<number> {
   let count = 0;
   for await (const key of keys) {
-    const terms = reader.termsOf(key.record);
+    const terms = termsOf(reader, key);
     count += typeof terms === 'string' ? 1 : terms.length;
   }
   return count;
+}
+
+/** The revision does not matter: it makes no value invalid, and is no field of a unique index. */
+function termsOf(reader: TermReader, { record }: PreviewedKey): Uint8Array[] | string {
+  return reader.termsOf(record, UNKNOWN_REVISION);
 }
 
 function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {

@@ -3,7 +3,7 @@ import { type IndexField, JsonScanner } from '@kvstore/state-machine';
 import { compareBytes, encodeUtf8 } from '@kvstore/std';
 import { type Dice, forSeeds, jsonLike } from '@kvstore/testing';
 import { parseField } from './index-definition.ts';
-import { TermReader } from './terms.ts';
+import { TermReader, UNKNOWN_REVISION } from './terms.ts';
 
 const POINTERS = ['/a', '/0', '/a/a', '/a/0', '/1/a', '/', '/b', '/é', '/😀', '/~1', '/\n', '/1/1'];
 const strict = new TextDecoder('utf-8', { fatal: true });
@@ -44,7 +44,7 @@ const readerOf = (...fields: string[]) =>
 const termOf = (field: string, json: string) => firstTerm(readerOf(field), encodeUtf8(json));
 
 function firstTerm(reader: TermReader, value: Uint8Array) {
-  const terms = reader.termsOf({ value, tags: [] });
+  const terms = reader.termsOf({ value, tags: [] }, UNKNOWN_REVISION);
   return typeof terms === 'string' ? terms : terms[0];
 }
 
@@ -162,7 +162,7 @@ test.each([
   ['/a/*', '{"a":{"*":"plain"}}', ['plain']],
 ])('the field %s has a term for each distinct value (%#)', (field, json, texts) => {
   const reader = readerOf(field);
-  expect(reader.termsOf({ value: encodeUtf8(json), tags: [] })).toEqual(
+  expect(reader.termsOf({ value: encodeUtf8(json), tags: [] }, UNKNOWN_REVISION)).toEqual(
     texts.map((text) => reader.termOfTexts([text])),
   );
 });

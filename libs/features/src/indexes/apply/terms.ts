@@ -2,7 +2,8 @@
  * Computes the terms under which an index lists a key. The store sorts only bytes, so a term
  * encodes the indexed fields such that byte order matches the order of their values. Field
  * encodings are prefix-free, so a prefix scan selects terms by their leading fields.
- * A field is a member of the JSON value, or one of the key's tags, which is encoded as a string.
+ * A field is a member of the JSON value, one of the key's tags, which is encoded as a string, or
+ * the revision in which the key was created, which is encoded as a number.
  * Each field has one declared type, so the encodings of different types may coincide. In hex:
  *
  *   string           each UTF-8 byte plus 2, then the terminator 01, which therefore sorts first
@@ -39,6 +40,7 @@ import {
   encodeUtf8,
   equalBytes,
   prefixEnd,
+  type Revision,
 } from '@kvstore/std';
 import { ArrayElements } from './array-elements.ts';
 import { foldCase } from './case-folding.ts';
@@ -76,6 +78,12 @@ export interface Indexable {
 }
 
 /**
+ * Stands in for the `create_revision` of a key that is not written yet. No revision has a longer
+ * encoding, so work that is predicted with it is an upper bound.
+ */
+export const UNKNOWN_REVISION = Number.MAX_SAFE_INTEGER as Revision;
+
+/**
  * The result of adding a field to a term: true if the field was added, false if it is missing or
  * null, and the reason as a string if it is invalid.
  */
@@ -96,7 +104,7 @@ const SINGLE_NULL: readonly Uint8Array[] = [encodeUtf8('null')];
 
 export class TermReader {
   readonly #fields: readonly IndexField[];
-  /** Undefined if all fields are tags, so the value can be anything. */
+  /** Undefined if no field is a member of the value, which can then be anything. */
   readonly #scanner: JsonScanner | undefined;
   /** The field with `each:`, if the index has one. */
   readonly #arrayField: ArrayField | undefined;
@@ -112,7 +120,7 @@ export class TermReader {
           pointerIndex: pointers.length,
         };
         pointers.push(this.#arrayField.elements.pointer);
-      } else if (type !== 'tag') pointers.push(path);
+      } else if (type !== 'tag' && type !== 'create_revision') pointers.push(path);
     }
     this.#fields = fields;
     this.#scanner = pointers.length === 0 ? undefined : new JsonScanner(pointers);
@@ -122,7 +130,7 @@ export class TermReader {
    * Returns the value's distinct terms in ascending order. The caller owns them. The list is empty
    * if a field is missing or null. Returns the reason as a string if the value cannot be indexed.
    */
-  termsOf(content: Indexable): Uint8Array[] | string {
+  termsOf(content: Indexable, createRevision: Revision): Uint8Array[] | string {
     const whyUnreadable = this.#scan(content);
     if (whyUnreadable !== undefined) return `the value ${whyUnreadable}`;
     const elements = this.#arrayField
@@ -131,7 +139,7 @@ export class TermReader {
     if (typeof elements === 'string') return elements;
     const terms: Uint8Array[] = [];
     for (const element of elements) {
-      const term = this.#termWith(content, element);
+      const term = this.#termWith(content, createRevision, element);
       if (typeof term === 'string') return term;
       if (term !== undefined) terms.push(term);
     }
@@ -140,7 +148,7 @@ export class TermReader {
 
   /** The terms for which a stored version has index rows. */
   termsOfRecord(record: StoredRecord): readonly Uint8Array[] {
-    const terms = record.kind === 'value' ? this.termsOf(record) : [];
+    const terms = record.kind === 'value' ? this.termsOf(record, record.createRevision) : [];
     return typeof terms === 'string' ? [] : terms;
   }
 
@@ -204,15 +212,21 @@ export class TermReader {
    * Builds the term of the scanned value, with `element` in the field that has `each:`. Returns
    * undefined if a field is missing or null, and the reason as a string if a field is invalid.
    */
-  #termWith({ value, tags }: Indexable, element: Uint8Array): Uint8Array | string | undefined {
+  #termWith(
+    { value, tags }: Indexable,
+    createRevision: Revision,
+    element: Uint8Array,
+  ): Uint8Array | string | undefined {
     const term = this.#termWriter.clear();
     let isComplete = true;
-    // The field's position among the scanner's JSON pointers. Tags have no pointer.
+    // The field's position among the scanner's JSON pointers. Only members of the value have one.
     let position = 0;
     for (const field of this.#fields) {
       let addedOrReason: AddedOrReason;
       if (field.type === 'tag') {
         addedOrReason = addTag(term, field, tags);
+      } else if (field.type === 'create_revision') {
+        addedOrReason = addText(term, field, String(createRevision));
       } else {
         const { starts, ends } = this.#scanner as JsonScanner;
         addedOrReason = field.isArray
@@ -282,14 +296,14 @@ function addTag(term: ByteWriter, field: IndexField, tags: readonly Tag[]): Adde
   return tag !== undefined && addText(term, field, tag.value);
 }
 
-/** Adds a field that is given as plain text: a query value, a tag, or an unescaped JSON string. */
+/** Adds a field that is given as text: a query value, a tag, a revision, or an unescaped JSON string. */
 function addText(term: ByteWriter, { type, ignoresCase }: IndexField, text: string): true | string {
   if (type === 'boolean') {
     const isBoolean = text === 'true' || text === 'false';
     return isBoolean ? addBoolean(term, text === 'true') : 'is not true or false';
   }
   const bytes = encodeUtf8(ignoresCase ? foldCase(text) : text);
-  if (type !== 'number') return addString(term, bytes, 0, bytes.length);
+  if (type === 'string' || type === 'tag') return addString(term, bytes, 0, bytes.length);
   const isNumber = numberEnd(bytes, 0) === bytes.length;
   return isNumber ? addNumber(term, bytes, 0, bytes.length) : 'is not a number';
 }

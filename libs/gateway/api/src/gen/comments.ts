@@ -278,7 +278,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "Index.warning": "A warning if no key under the prefix is indexed, which suggests a misspelt field. IndexAdd and IndexGet also warn of a standby that is too old for the index.",
     "IndexAddRequest.namespace": "The namespace of the index. Default: \"default\".",
     "IndexAddRequest.prefix": "The key prefix that the index covers. Empty means the whole namespace.",
-    "IndexAddRequest.fields": "The fields to index, one to three. Each is a JSON pointer to a string such as \"/mail\", or \"number:/age\", \"boolean:/active\" or \"tag:team\". \"nocase:/mail\" ignores case. \"each:/labels\" or \"each:number:/scores\" indexes the elements of an array.",
+    "IndexAddRequest.fields": "The fields to index, one to three. Each is a JSON pointer to a string such as \"/mail\", or \"number:/age\", \"boolean:/active\" or \"tag:team\". \"nocase:/mail\" ignores case. \"each:/labels\" or \"each:number:/scores\" indexes the elements of an array. \"create_revision\" is the revision in which the key was created, as a number.",
     "IndexAddRequest.unique": "If true, a write that would give two keys the same indexed values fails with UNIQUE_VIOLATION. Default: false.",
     "IndexQueryRequest.namespace": "The namespace of the index. Default: \"default\".",
     "IndexQueryRequest.eq": "The values that the leading index fields must equal, as text; write numbers as in JSON. Default: all indexed keys match.",

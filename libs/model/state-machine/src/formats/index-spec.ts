@@ -9,20 +9,24 @@
  */
 import { ByteReader, ByteWriter, DecodeError, decodeUtf8, encodeUtf8 } from '@kvstore/std';
 
-/** The feature levels that introduce indexes, and the field options `each` and `nocase`. */
+/**
+ * The feature levels that introduce indexes, the field options `each` and `nocase`, and the field
+ * `create_revision`.
+ */
 export const INDEXES_LEVEL = 14;
 export const INDEX_OPTIONS_LEVEL = 22;
+export const CREATION_INDEX_LEVEL = 29;
 
-export const INDEX_FIELD_TYPES = ['string', 'number', 'boolean', 'tag'] as const;
+export const INDEX_FIELD_TYPES = ['string', 'number', 'boolean', 'tag', 'create_revision'] as const;
 const TypeFlag = { nocase: 64, each: 128 } as const;
 
 export interface IndexField {
   /**
-   * The JSON type of the indexed member of the value, or `tag` to index one of the key's tags,
-   * which are strings.
+   * The JSON type of the indexed member of the value. `tag` indexes one of the key's tags, which
+   * are strings. `create_revision` indexes the revision in which the key was created, as a number.
    */
   readonly type: (typeof INDEX_FIELD_TYPES)[number];
-  /** A JSON pointer (RFC 6901), or the name of a tag. */
+  /** A JSON pointer (RFC 6901), or the name of a tag. Empty for `create_revision`. */
   readonly path: string;
   /** The `each:` option. The path leads to an array, and each element gives a term. */
   readonly isArray?: boolean;

@@ -27,7 +27,7 @@ import { definitionBounds, Space, System } from '../ordered-keys.ts';
 import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
 import { SystemState } from '../system-state.ts';
 import { STEP_WORK_BUDGET } from '../work/work-meter.ts';
-import { markRestored } from './restored-records.ts';
+import { markRestored, withRestoredRecords } from './restored-records.ts';
 
 export interface NewStart {
   /** The revision that all keys have afterwards. It is far above the backup's last revision. */
@@ -63,7 +63,8 @@ export function* startOver(
   { revision: firstRevision, idBase, logTime: now }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(baseStore);
-  const store = new TrackedStore(baseStore, state);
+  // After an earlier restore, derived data was computed from the adjusted records.
+  const store = new TrackedStore(withRestoredRecords(baseStore), state);
   const expiry = new ExpiryIndex(store);
   const leases = new LeaseTable(store, state, new ExpiryIndex(store, ExpiryTable.leases));
   const keyspace = new Keyspace(store, state, expiry, leases, (own) =>

@@ -37,7 +37,7 @@ export class EdgeReader {
 
   /** Returns the reason as a string if the edge is malformed. An empty array is valid and has no targets. */
   targetsOf(edge: ValueRecord): readonly NodeName[] | string {
-    const terms = this.#termReader.termsOf(edge);
+    const terms = this.#termReader.termsOf(edge, edge.createRevision);
     if (typeof terms === 'string') return terms;
     // For an array, `termsOf` has only validated the edge. The ids come from the elements.
     if (this.#elements !== undefined) return this.#targetsInArray(this.#elements, edge);

@@ -176,7 +176,7 @@ function limitsOf({ depth, limit, start }: RequestOf<'Traverse'>) {
 
 function followedField(follow: string): IndexField {
   const field = parseField(follow);
-  if (field === undefined) {
+  if (field === undefined || field.type === 'create_revision') {
     refuseField(
       'follow must be a JSON pointer to a string such as /to, or number:/to, or tag:to, or each:/to',
     );
