@@ -4,6 +4,14 @@ import { faults } from '../test/faults/catalogue.ts';
 
 export type Table = (header: readonly string[], rows: readonly (readonly string[])[]) => string;
 
+/** Merges rows that differ only in the fault, which is in `column`. */
+export function mergeFaults(rows: readonly (readonly string[])[], column: number): string[][] {
+  const groups = Map.groupBy(rows, (row) => JSON.stringify(row.toSpliced(column, 1)));
+  return [...groups.values()].map(([first = [], ...others]) =>
+    first.with(column, [first, ...others].map((row) => row[column]).join('; ')),
+  );
+}
+
 export function faultsPage(generated: string, table: Table): string {
   const rows = faults
     .flatMap(({ symptom }) => symptom ?? [])
@@ -20,7 +28,7 @@ cluster and waits for both. Words in capitals are placeholders. What a fault cos
 \`npm run cluster\` reports on its terminal when a process exits, and keeps the log of each process in
 \`data/logs\`. The field \`remedy\` of a line says what to do; a line of the level \`info\` needs nothing to be done.
 
-${table(['fault', 'log', 'line', 'metric'], rows)}
+${table(['fault', 'log', 'line', 'metric'], mergeFaults(rows, 0))}
 
 ## Fields of a log line
 

@@ -1,14 +1,14 @@
 /** Generates docs/operate/signals.md: which signal reports each fault of a dependency, and how soon. */
 import { FAULT_KINDS, type Line } from '../test/signals/line.ts';
 import { subjects } from '../test/signals/table.ts';
-import type { Table } from './faults-page.ts';
+import { mergeFaults, type Table } from './faults-page.ts';
 
 export function signalsPage(generated: string, table: Table): string {
   const sections = subjects
     .filter(({ lines }) => lines.length > 0)
     .flatMap(({ title, lines, remarks = [] }) => [
       `## ${title}`,
-      table(['dependency', 'fault', 'signals', 'within'], lines.map(rowOf)),
+      table(['dependency', 'fault', 'signals', 'within'], mergeFaults(lines.map(rowOf), 1)),
       remarks,
     ]);
   return `# Health signals
@@ -17,7 +17,7 @@ ${generated}
 
 Something that the store depends on can hang, be missing, or be replaced by another one at the same place, and a clock can be wrong.
 These tables say which signals report each fault, and how soon. The signals turn green again after the repair.
-\`npm run verify -- signals\` tests every line with the installed package.
+\`npm run verify -- signals\` tests every fault with the installed package.
 
 - Most faults leave the status code of [the probes](health.md#probes) as it is.
 - For an alert, the time is that until its condition holds. Prometheus adds its scrape interval and the \`for\` of the rule.
