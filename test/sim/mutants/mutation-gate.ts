@@ -61,7 +61,7 @@ export function runGate(
   { firstSeed, record, only }: GateOptions,
   write: (line: string) => void,
 ): boolean {
-  // Prints a row of the table in docs/internals/simulation.md.
+  // Prints a row of a Markdown table.
   const tell = ({ id, title, options = [] }: Mutant, verdict: string, seeds: number): void => {
     const needs = options.length === 0 ? '' : ` (with \`${options.join(' ')}\`)`;
     write(`| ${id.padEnd(3)} | ${title}${needs} | ${verdict} | ${seeds} |`);
