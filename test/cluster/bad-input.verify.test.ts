@@ -194,7 +194,7 @@ describe('a process starts and takes no part', () => {
     await founding.kill();
     const alone = launch('consensus', 'node-3', sole);
     await alone.untilLogged('consensus serves');
-    await eventually('its marks are refused', async () => {
+    await eventually('its announcements are refused', async () => {
       const refused = await Promise.all(['gateway-1', 'storage-1'].map(refusedFrames));
       return refused.every((counts) => (counts['foreign'] ?? 0) > 0);
     });

@@ -1,7 +1,7 @@
 /**
  * Assembles a backup service from its target (the backup destination), its feed (which follows the
- * cluster's marks and pulls log entries) and its jobs. The restore service is assembled here too,
- * and shares the target and the jobs.
+ * cluster's announcements and pulls log entries) and its jobs. The restore service is assembled
+ * here too, and shares the target and the jobs.
  */
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -115,11 +115,11 @@ export async function openService(
   const clusterTag = clusterTagOf(clusterId);
   const feed = new ClusterFeed({ lanes, frames, subjects, clock, nodes, clusterTag });
   context.shutdown.add('backup feed', async () => feed.close());
-  const latestMark = (): ClusterFeed['mark'] => feed.mark;
+  const latestAnnouncement = (): ClusterFeed['announcement'] => feed.announcement;
   const { pulls, storages } = feed;
   // Backups are scheduled and dated by the cluster's log time, not by this machine's `clock`.
   const { logClock } = context.client;
-  const feedOptions = { pulls, latestMark, clock: logClock, timers };
+  const feedOptions = { pulls, latestAnnouncement, clock: logClock, timers };
   const { sampleRate, schedule, retention } = settings;
   const jobs = new Jobs(logClock);
   const jobOptions = {

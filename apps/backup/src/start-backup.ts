@@ -13,11 +13,11 @@ import {
   type Bus,
   type ConsensusStatus,
   clusterTagOf,
-  decodeMark,
+  decodeAnnouncement,
   type FrameCodec,
   FrameKind,
   type Lanes,
-  MARK_LISTEN_MS,
+  ANNOUNCEMENT_LISTEN_MS,
 } from '@kvstore/contract';
 import { StreamArchive } from '@kvstore/event-log';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
@@ -203,13 +203,13 @@ export async function serveBackup(context: ServiceStart, options: BackupOptions)
  * Polls the members until one reports the cluster id, which is assigned when the cluster is
  * founded.
  *
- * The founders (the initial members) may all have left, so the current members are taken from marks
- * (the leader's periodic announcements).
+ * The founders (the initial members) may all have left, so the current members are taken from
+ * commit announcements.
  *
  * If the cluster was founded again under the same name, a leftover member of the old cluster may
  * still answer with the old id. `expectedClusterTag`, if given, says which cluster is the right one. Otherwise
- * this function first waits up to `MARK_LISTEN_MS` for a mark, and prefers the cluster whose leader
- * sent that mark.
+ * this function first waits up to `ANNOUNCEMENT_LISTEN_MS` for an announcement, and prefers the
+ * cluster whose leader sent that announcement.
  */
 async function pollClusterId(
   { lanes, subjects }: Pick<BackupOptions['connection'], 'lanes' | 'subjects'>,
@@ -218,14 +218,15 @@ async function pollClusterId(
   expectedClusterTag: number | undefined,
 ): Promise<string> {
   const clusterChoice = new ClusterChoice({ diskTag: () => expectedClusterTag }, systemClock);
-  const listenDeadlineMs = systemClock.monotonicMs() + MARK_LISTEN_MS;
+  const listenDeadlineMs = systemClock.monotonicMs() + ANNOUNCEMENT_LISTEN_MS;
   const isDoneListening = (): boolean =>
     (expectedClusterTag ?? clusterChoice.tag) !== undefined ||
     systemClock.monotonicMs() >= listenDeadlineMs;
   let nodes = founders;
-  const markSubscription = lanes.control.subscribe(subjects.mark, ({ payload }) => {
-    const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && clusterChoice.receiveMark(mark) !== 'foreign') nodes = mark.members;
+  const announcementSubscription = lanes.control.subscribe(subjects.announcement, ({ payload }) => {
+    const announcement = frames.receive(payload, FrameKind.announcement, decodeAnnouncement)?.body;
+    if (announcement !== undefined && clusterChoice.receiveAnnouncement(announcement) !== 'foreign')
+      nodes = announcement.members;
   });
   try {
     for (let attempt = 0; ; attempt++) {
@@ -244,6 +245,6 @@ async function pollClusterId(
       await new Promise((done) => setTimeout(done, POLL_INTERVAL_MS));
     }
   } finally {
-    markSubscription.unsubscribe();
+    announcementSubscription.unsubscribe();
   }
 }

@@ -7,7 +7,7 @@ import { ClusterChoice } from '@kvstore/cluster-client';
 import {
   type Bus,
   type BusSubscription,
-  decodeMark,
+  decodeAnnouncement,
   type FrameCodec,
   FrameKind,
   type Subjects,
@@ -21,7 +21,7 @@ export interface StoreMonitorOptions {
   readonly clock: Clock;
   /** Identifies the store that is backed up. */
   readonly clusterTag: number;
-  /** The initial members of the store. The leader's periodic announcements (marks) update the list. */
+  /** The initial members of the store. The leader's announcements update the list. */
   readonly members: readonly NodeId[];
   /** Called when the store has been silent for a while, and another store has a leader. */
   readonly onReplaced: () => void;
@@ -32,10 +32,11 @@ export interface StoreMonitorOptions {
 export function monitorStore(options: StoreMonitorOptions): BusSubscription {
   const { bus, frames, subjects, clock, clusterTag, members, onReplaced, onOtherStore } = options;
   const choice = new ClusterChoice({ onOtherStore }, clock);
-  // Make the backed-up store the initial choice, as if its mark had just arrived.
-  choice.receiveMark({ clusterTag, members });
-  return bus.subscribe(subjects.mark, ({ payload }) => {
-    const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark !== undefined && choice.receiveMark(mark) === 'changed') onReplaced();
+  // Make the backed-up store the initial choice, as if its announcement had just arrived.
+  choice.receiveAnnouncement({ clusterTag, members });
+  return bus.subscribe(subjects.announcement, ({ payload }) => {
+    const announcement = frames.receive(payload, FrameKind.announcement, decodeAnnouncement)?.body;
+    if (announcement !== undefined && choice.receiveAnnouncement(announcement) === 'changed')
+      onReplaced();
   });
 }

@@ -1,5 +1,11 @@
 import { MemoryBus } from '@kvstore/bus';
-import { encodeMark, FrameCodec, FrameKind, type SenderRole, Subjects } from '@kvstore/contract';
+import {
+  encodeAnnouncement,
+  FrameCodec,
+  FrameKind,
+  type SenderRole,
+  Subjects,
+} from '@kvstore/contract';
 import { LOG_START, nodeId, term } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { NodeDiscovery } from './heard-nodes.ts';
@@ -14,7 +20,7 @@ const framesOf = (role: SenderRole, name: string, secretByte = 1): FrameCodec =>
     sender: { role, name, incarnation: 1 },
   });
 
-test('nodes are known by marks, beacons, votes and hellos, if they have the secret', async () => {
+test('nodes are known by announcements, beacons, votes and hellos, if they have the secret', async () => {
   const bus = new MemoryBus();
   const heard = new NodeDiscovery({ node, bus, subjects, frames: framesOf('consensus', node) });
   const send = (
@@ -24,7 +30,7 @@ test('nodes are known by marks, beacons, votes and hellos, if they have the secr
     body: Uint8Array = Buffer.from('{}'),
   ) => bus.publish(subject, from.seal(kind, term(1), body));
   const { index, chain } = LOG_START;
-  const mark = encodeMark({
+  const announcement = encodeAnnouncement({
     clusterTag: 1,
     commitIndex: index,
     chain,
@@ -38,7 +44,12 @@ test('nodes are known by marks, beacons, votes and hellos, if they have the secr
   const hello = subjects.control('consensus', node, 'hello');
   send(subjects.beacon, framesOf('storage', 'node-9', 2), FrameKind.beacon);
   send(hello, framesOf('gateway', 'gateway-1'), FrameKind.controlRequest);
-  send(subjects.mark, framesOf('consensus', 'node-2'), FrameKind.mark, mark);
+  send(
+    subjects.announcement,
+    framesOf('consensus', 'node-2'),
+    FrameKind.announcement,
+    announcement,
+  );
   send(subjects.beacon, framesOf('storage', 'node-3'), FrameKind.beacon);
   send(subjects.consensus(node, 'vote'), framesOf('consensus', 'node-4'), FrameKind.raft);
   send(hello, framesOf('consensus', 'node-5'), FrameKind.controlRequest);

@@ -3,14 +3,15 @@
  *
  * Before a node with an empty disk founds a cluster, it asks other nodes whether one exists. On
  * NATS it has no `peers` list, and cannot broadcast the question. So it collects node names from
- * the leader's marks, the storages' beacons, and the votes and hello requests addressed to it.
+ * the leader's announcements, the storages' beacons, and the votes and hello requests addressed to
+ * it.
  */
 import {
   type Bus,
   type BusSubscription,
   ConsensusOperation,
   ControlOperation,
-  decodeMark,
+  decodeAnnouncement,
   type FrameCodec,
   FrameKind,
   SenderRole,
@@ -25,7 +26,7 @@ export interface NodeDiscoveryOptions {
   readonly subjects: Subjects;
 }
 
-/** The maximum number of nodes in a mark. */
+/** The maximum number of nodes in an announcement. */
 const NODES_MAX = 255;
 
 export class NodeDiscovery {
@@ -44,9 +45,13 @@ export class NodeDiscovery {
       });
     const hello = subjects.control(SenderRole.consensus, node, ControlOperation.hello);
     this.#subscriptions = [
-      bus.subscribe(subjects.mark, ({ payload }) => {
-        const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-        for (const member of mark?.members ?? []) this.#add(member);
+      bus.subscribe(subjects.announcement, ({ payload }) => {
+        const announcement = frames.receive(
+          payload,
+          FrameKind.announcement,
+          decodeAnnouncement,
+        )?.body;
+        for (const member of announcement?.members ?? []) this.#add(member);
       }),
       collectSenders(subjects.beacon, FrameKind.beacon),
       collectSenders(subjects.consensus(node, ConsensusOperation.vote), FrameKind.raft),

@@ -6,7 +6,7 @@ import { MemoryBus } from '@kvstore/bus';
 import {
   type ControlOperation,
   decodeDiskStart,
-  encodeMark,
+  encodeAnnouncement,
   FrameCodec,
   FrameKind,
   type HelloRequest,
@@ -249,7 +249,7 @@ test('a node that knows only replaced members discovers the current ones', async
   await four.start([n4]);
   await three.start();
   const sender = { role: SenderRole.consensus, name: n4, incarnation: 1 };
-  const mark = encodeMark({
+  const announcement = encodeAnnouncement({
     clusterTag: clusterTagOf(CLUSTER_ID),
     commitIndex: LOG_START.index,
     chain: LOG_START.chain,
@@ -260,9 +260,13 @@ test('a node that knows only replaced members discovers the current ones', async
     restMs: 0,
     members: [n3, n4],
   });
-  const frame = new FrameCodec({ ...identity, sender }).seal(FrameKind.mark, term(1), mark);
+  const frame = new FrameCodec({ ...identity, sender }).seal(
+    FrameKind.announcement,
+    term(1),
+    announcement,
+  );
   await eventually('it takes part', () => {
-    bus.publish(subjects.mark, frame);
+    bus.publish(subjects.announcement, frame);
     return three.takesPart;
   });
   expect([one, two].some(({ takesPart }) => takesPart)).toBe(false);

@@ -5,7 +5,12 @@
  * never gets past step 2.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Lanes, type LeaseBoard, MARK_LISTEN_MS, type StorageLanes } from '@kvstore/contract';
+import {
+  type Lanes,
+  type LeaseBoard,
+  ANNOUNCEMENT_LISTEN_MS,
+  type StorageLanes,
+} from '@kvstore/contract';
 import { claimName, type ControlServerOptions } from '@kvstore/nest-kit';
 import {
   initialNodes,
@@ -186,9 +191,9 @@ export async function serveConsensus(
       ? new NodeDiscovery({ ...peerOptions, node: name })
       : undefined;
   // A sole founder has no other founders to ask, and would found a cluster at once. So it first
-  // listens for the marks of an existing cluster.
+  // listens for the announcements of an existing cluster.
   const isSoleFounder = foundingNodes.every((each) => each === name);
-  if (discovery !== undefined && isSoleFounder) await pause(MARK_LISTEN_MS);
+  if (discovery !== undefined && isSoleFounder) await pause(ANNOUNCEMENT_LISTEN_MS);
   const furtherNodes = nats ? (discovery?.nodes ?? []) : peerNodes(config);
   // These are the nodes known so far. `discovery` is passed on too, for those that it finds later.
   const knownNodes = [...new Set([...foundingNodes, ...furtherNodes])];

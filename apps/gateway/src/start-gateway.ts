@@ -3,7 +3,7 @@
  * stateless, so it can start anywhere, provided that no other gateway uses its name. Parts are
  * stopped in reverse order.
  */
-import { MARK_LISTEN_MS } from '@kvstore/contract';
+import { ANNOUNCEMENT_LISTEN_MS } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
 import {
@@ -37,7 +37,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
       // The time serves as the incarnation, because a stateless gateway cannot count its starts.
       incarnation: Date.now(),
       home: homeIndexOf(name),
-      listenMs: MARK_LISTEN_MS,
+      listenMs: ANNOUNCEMENT_LISTEN_MS,
       clock: systemClock,
       timers: systemTimers,
       random: systemRandom(),

@@ -121,13 +121,13 @@ test('random revisions since the first backup are restored as they were acknowle
     return feed.storages.snapshotSources(logIndex(1), realClock.monotonicMs()).length === 3;
   });
   const { pulls, storages, clusterTag = 0 } = feed;
-  const marked = (): typeof feed.mark => feed.mark;
+  const announced = (): typeof feed.announcement => feed.announcement;
 
   const maker = new BackupMaker({
     ...shared,
     pulls,
     storages,
-    latestMark: marked,
+    latestAnnouncement: announced,
     clusterTag,
     version: 'test',
     fetchCommitIndex: async () => 0,
@@ -136,7 +136,7 @@ test('random revisions since the first backup are restored as they were acknowle
   const [before, first] = await Promise.all([write(1), maker.make(repository)]);
   const tail = new LogTail(first.record.position, {
     pulls,
-    latestMark: marked,
+    latestAnnouncement: announced,
     timers: realTimers,
     archive: undefined,
   });
@@ -150,7 +150,7 @@ test('random revisions since the first backup are restored as they were acknowle
   const between = await write(2);
   const [after, second] = await Promise.all([write(3), maker.make(repository)]);
   const acknowledged = [...before, ...between, ...after, ...(await write(4))];
-  const end = feed.mark?.commitIndex ?? 0;
+  const end = feed.announcement?.commitIndex ?? 0;
   await eventually('all of it is archived', () => archived >= end);
   tail.stop();
   await archiving;

@@ -1,7 +1,7 @@
 /** Membership of a running cluster, over the memory bus: the real sequencers, replicas and clients. */
 import type { ClusterClient } from '@kvstore/cluster-client';
 import {
-  decodeMark,
+  decodeAnnouncement,
   type Failure,
   FrameCodec,
   FrameKind,
@@ -72,7 +72,7 @@ async function untilVoter(node: NodeId): Promise<void> {
   );
 }
 
-/** Tracks the cut point that marks announce from now on. */
+/** Tracks the cut point that leaders announce from now on. */
 function watchCutPoint(): () => number {
   const { identity } = cluster;
   const frames = new FrameCodec({
@@ -81,9 +81,10 @@ function watchCutPoint(): () => number {
   });
   let told = 0;
   cluster.lanes.control.subscribe(
-    new Subjects(identity.cluster, identity.group).mark,
+    new Subjects(identity.cluster, identity.group).announcement,
     ({ payload }) => {
-      told = frames.receive(payload, FrameKind.mark, decodeMark)?.body.cutPoint ?? told;
+      told =
+        frames.receive(payload, FrameKind.announcement, decodeAnnouncement)?.body.cutPoint ?? told;
     },
   );
   return () => told;
@@ -109,7 +110,7 @@ test('an added member is a learner and then a voter, and a removed member cannot
   expect(await members({ kind: 'remove', node: victim })).toMatchObject({ kind: 'members' });
   expect(await ask({ kind: 'add', node: victim })).toMatchObject({ code: 'INVALID_ARGUMENT' });
   expect(await client.write(put('a', 'b'), WAIT_MS)).toMatchObject({ kind: 'decided' });
-  await eventually('marks tell that it is gone', async () =>
+  await eventually('announcements tell that it is gone', async () =>
     (await client.status(500)).every(({ node }) => node !== victim),
   );
 });

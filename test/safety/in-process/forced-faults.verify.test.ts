@@ -61,7 +61,7 @@ function others(node: NodeId): readonly [NodeId, NodeId] {
 }
 
 describe('the last live message is lost and nothing is written any more', () => {
-  test('a linearizable read still sees the write, and every storage gets it from the marks', async () => {
+  test('a linearizable read still sees the write, and every storage gets it from the announcements', async () => {
     await start();
     await cluster.startAll();
     const leader = await cluster.untilLed();

@@ -39,7 +39,7 @@ export const INVARIANTS = {
   D1: 'an append that is called durable is on the disk as a whole',
   D2: 'a write is stamped with the time of a majority: not of a wrong clock, nor of before machines slept',
   S1: 'only committed entries are served, and none above the own commit index',
-  S2: 'a mark names what is committed',
+  S2: 'an announcement names what is committed',
   S3: 'a weak read shows a state that was committed, at or above the revision it asked for',
   S4: 'what logs may forget, a majority of the storages of voters holds',
   S5: 'who begins to vote has a storage that holds what logs may forget',

@@ -109,7 +109,7 @@ export class MembershipInvariants {
     });
   }
 
-  marked(node: NodeId, cutPoint: number): void {
+  announced(node: NodeId, cutPoint: number): void {
     const { configuration } = this.#ghost.logOf(node);
     const holds = (voter: NodeId): boolean => this.view.storedBy(voter) >= cutPoint;
     this.#ledger.expect('S4', cutPoint === 0 || isQuorum(configuration, holds), () => {

@@ -1,11 +1,11 @@
 /**
- * Checks what consensus sends to other processes (I19, S1, S2): entries that it serves, marks,
- * answers to proposals and granted read indexes.
+ * Checks what consensus sends to other processes (I19, S1, S2): entries that it serves,
+ * announcements, answers to proposals and granted read indexes.
  */
 import {
   decodeCommitNotice,
   decodeLive,
-  decodeMark,
+  decodeAnnouncement,
   decodeProposeReply,
   decodePullReply,
   decodeReadIndexReply,
@@ -61,7 +61,7 @@ export class ServiceInvariants {
       case FrameKind.commitNotice:
         this.#notified(from, body, commitIndex);
         return;
-      case FrameKind.mark:
+      case FrameKind.announcement:
         this.#marked(from, body);
         return;
       case FrameKind.proposeReply:
@@ -96,11 +96,11 @@ export class ServiceInvariants {
   }
 
   #marked(from: SimProcess, body: Uint8Array): void {
-    const { commitIndex, chain, cutPoint } = decodeMark(body);
-    this.#members.marked(from.machine as NodeId, cutPoint);
+    const { commitIndex, chain, cutPoint } = decodeAnnouncement(body);
+    this.#members.announced(from.machine as NodeId, cutPoint);
     this.#leases.tells(from.machine as NodeId, commitIndex);
     this.#ledger.expect('S2', this.#ghost.committed[commitIndex - 1]?.chain === chain, () => {
-      return `${from.machine} marks ${commitIndex}, which is not committed so`;
+      return `${from.machine} announces ${commitIndex}, which is not committed so`;
     });
   }
 

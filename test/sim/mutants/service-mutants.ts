@@ -142,12 +142,12 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 'B6',
-    title: 'live is taken for the guarantee: marks ask for nothing',
+    title: 'live is taken for the guarantee: announcements ask for nothing',
     options: ['--only', 'storage-outage'],
     edits: [
       {
         file: 'libs/storage/replica/src/replica.ts',
-        find: 'this.#catchUp.ensureAppliedUpTo(mark.commitIndex);',
+        find: 'this.#catchUp.ensureAppliedUpTo(announcement.commitIndex);',
         replace: '',
       },
     ],

@@ -73,8 +73,8 @@ export class GatewayThreads implements ServingThreads {
     }
     // Start passing messages to the handlers above. This call creates no thread.
     thread.start();
-    // The threads reach the bus through the main thread's lanes. The callback runs for each mark or
-    // beacon, and so serves as a periodic check of the NATS connection.
+    // The threads reach the bus through the main thread's lanes. The callback runs for each
+    // announcement or beacon, and so serves as a periodic check of the NATS connection.
     const lanes = new ServedLanes(main.cluster, this.#board, () =>
       this.#publishNatsStateIfChanged(identity),
     );

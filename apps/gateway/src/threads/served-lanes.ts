@@ -35,8 +35,8 @@ export class ServedLanes {
   /**
    * `board` is memory that all threads share, with facts such as each thread's session.
    *
-   * `onControlMessage` is called before each mark or beacon is forwarded. The caller can use it as
-   * a periodic tick, because the node's own storage always sends beacons.
+   * `onControlMessage` is called before each announcement or beacon is forwarded. The caller can
+   * use it as a periodic tick, because the node's own storage always sends beacons.
    */
   constructor(options: ClusterClientOptions, board: ClusterBoard, onControlMessage: () => void) {
     const { lanes, diskTag } = options;

@@ -3,7 +3,7 @@ import {
   encodeSnapshotReply,
   FrameCodec,
   FrameKind,
-  type Mark,
+  type CommitAnnouncement,
   SenderRole,
   SnapshotRefusal,
   Subjects,
@@ -41,7 +41,7 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
     } as unknown as StoragePeers,
     // No transfer is opened, so this is not used.
     pulls: {} as ConsensusPulls,
-    latestMark: () => ({ commitIndex: 4 }) as Mark,
+    latestAnnouncement: () => ({ commitIndex: 4 }) as CommitAnnouncement,
     fetchCommitIndex: async () => 5,
     clock: time,
     timers: time,
@@ -53,7 +53,7 @@ async function refusedBy(...reasons: readonly SnapshotRefusal[]) {
   return { asked, wanted, error };
 }
 
-test('a backup waits for what was committed since the last mark', async () => {
+test('a backup waits for what was committed since the last announcement', async () => {
   expect(await refusedBy(SnapshotRefusal.unavailable)).toMatchObject({ wanted: [5] });
 });
 

@@ -17,12 +17,12 @@ type ReceiverOptions = ConstructorParameters<typeof SnapshotReceiver>[0];
 
 export interface BackupMakerOptions extends Pick<
   ReceiverOptions,
-  'bus' | 'frames' | 'subjects' | 'pulls' | 'latestMark'
+  'bus' | 'frames' | 'subjects' | 'pulls' | 'latestAnnouncement'
 > {
   readonly storages: StoragePeers;
   /**
-   * Asks the members for their commit index; 0 if none answers. Needed because the leader's mark
-   * (its periodic commit broadcast) may be older than the last write.
+   * Asks the members for their commit index; 0 if none answers. Needed because the leader's
+   * announcement (its periodic commit broadcast) may be older than the last write.
    */
   readonly fetchCommitIndex: () => Promise<number>;
   readonly clock: Clock;
@@ -65,10 +65,10 @@ export class BackupMaker {
 
   /** Throws `BackupError`, in which case no backup was added. */
   async make(repository: Repository): Promise<MadeBackup> {
-    const { fetchCommitIndex, latestMark } = this.#options;
+    const { fetchCommitIndex, latestAnnouncement } = this.#options;
     // The snapshot must include this log index: the highest that is known to be committed.
     const minIndex = logIndex(
-      Math.max(1, await fetchCommitIndex(), latestMark()?.commitIndex ?? 0),
+      Math.max(1, await fetchCommitIndex(), latestAnnouncement()?.commitIndex ?? 0),
     );
     const outcomes = new Map<NodeId, ReceiveOutcome>();
     for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -122,7 +122,7 @@ export class BackupMaker {
     repository: Repository,
   ): Promise<MadeBackup | ReceiveOutcome> {
     const { clock, cluster, clusterTag, version, keyring } = this.#options;
-    const { bus, frames, subjects, pulls, latestMark } = this.#options;
+    const { bus, frames, subjects, pulls, latestAnnouncement } = this.#options;
     const timeMs = this.#nextBackupTimeMs(clock.wallMs());
     const upload = new SnapshotUpload(repository, timeMs, keyring);
     // Reuse the class that storages use to fetch snapshots. The upload plays the part of an empty
@@ -133,7 +133,7 @@ export class BackupMaker {
       frames,
       subjects,
       pulls,
-      latestMark,
+      latestAnnouncement,
       store: upload,
       appliedIndex: () => NOTHING_APPLIED,
       reportNeededIndex: () => undefined,

@@ -1,20 +1,20 @@
 /**
- * Follows a cluster's periodic broadcasts for the backup service: marks (the leader's commit index
- * and members) and beacons (each storage's progress). They keep `pulls`, which fetches log entries
- * from the members, and `storages` up to date.
+ * Follows a cluster's periodic broadcasts for the backup service: commit announcements and beacons
+ * (each storage's progress). They keep `pulls`, which fetches log entries from the members, and
+ * `storages` up to date.
  *
- * The option `clusterTag`, or else the first mark, identifies the cluster. Messages from another
- * cluster of the same name are ignored.
+ * The option `clusterTag`, or else the first announcement, identifies the cluster. Messages from
+ * another cluster of the same name are ignored.
  */
 import {
   type BusSubscription,
   decodeBeacon,
-  decodeMark,
+  decodeAnnouncement,
   type FrameCodec,
   FrameKind,
   FrameRefusal,
   type Lanes,
-  type Mark,
+  type CommitAnnouncement,
   type Payload,
   type Subjects,
 } from '@kvstore/contract';
@@ -26,11 +26,11 @@ export interface ClusterFeedOptions {
   readonly frames: FrameCodec;
   readonly subjects: Subjects;
   readonly clock: Clock;
-  /** The initial nodes. Later, the members are taken from marks. */
+  /** The initial nodes. Later, the members are taken from announcements. */
   readonly nodes: readonly NodeId[];
   /**
    * The tag (the numeric cluster id in frames) of the cluster whose backups are already at the
-   * destination. If undefined, the first mark decides.
+   * destination. If undefined, the first announcement decides.
    */
   readonly clusterTag?: number | undefined;
 }
@@ -41,9 +41,9 @@ export interface ClusterFeedOptions {
  */
 const NO_STORAGE = nodeId('backup');
 /**
- * A mark whose commit index is below that of the last accepted mark counts as a late arrival, and
- * does not replace it. If only such marks arrive for this long, the cluster was rolled back, and
- * they are accepted.
+ * An announcement whose commit index is below that of the last accepted announcement counts as a
+ * late arrival, and does not replace it. If only such announcements arrive for this long, the
+ * cluster was rolled back, and they are accepted.
  */
 const REORDER_WINDOW_MS = 5_000;
 
@@ -53,8 +53,8 @@ export class ClusterFeed {
   readonly #options: ClusterFeedOptions;
   readonly #subscriptions: readonly BusSubscription[];
   #clusterTag: number | undefined;
-  #mark: Mark | undefined;
-  #lastMarkAtMs = 0;
+  #announcement: CommitAnnouncement | undefined;
+  #lastAnnouncementAtMs = 0;
 
   constructor(options: ClusterFeedOptions) {
     const { lanes, frames, subjects, nodes, clusterTag } = options;
@@ -68,36 +68,42 @@ export class ClusterFeed {
       clusterTag: () => this.#clusterTag,
     });
     this.#subscriptions = [
-      lanes.control.subscribe(subjects.mark, ({ payload }) => this.#onMark(payload)),
+      lanes.control.subscribe(subjects.announcement, ({ payload }) =>
+        this.#onAnnouncement(payload),
+      ),
       lanes.control.subscribe(subjects.beacon, ({ payload }) => this.#onBeacon(payload)),
     ];
   }
 
-  /** The tag from the options or, failing that, from the first mark. Undefined until it is known. */
+  /** The tag from the options, or else from the first announcement. Undefined until then. */
   get clusterTag(): number | undefined {
     return this.#clusterTag;
   }
 
-  /** The newest mark. */
-  get mark(): Mark | undefined {
-    return this.#mark;
+  /** The newest announcement. */
+  get announcement(): CommitAnnouncement | undefined {
+    return this.#announcement;
   }
 
   close(): void {
     for (const each of this.#subscriptions) each.unsubscribe();
   }
 
-  #onMark(payload: Payload): void {
-    const mark = this.#options.frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark === undefined || !this.#acceptClusterTag(mark.clusterTag)) return;
-    // The marks of an old and a new leader may arrive out of order.
+  #onAnnouncement(payload: Payload): void {
+    const announcement = this.#options.frames.receive(
+      payload,
+      FrameKind.announcement,
+      decodeAnnouncement,
+    )?.body;
+    if (announcement === undefined || !this.#acceptClusterTag(announcement.clusterTag)) return;
+    // The announcements of an old and a new leader may arrive out of order.
     const nowMs = this.#options.clock.monotonicMs();
-    const isNewer = mark.commitIndex >= (this.#mark?.commitIndex ?? 0);
-    if (isNewer || nowMs - this.#lastMarkAtMs > REORDER_WINDOW_MS) {
-      this.#mark = mark;
-      this.#lastMarkAtMs = nowMs;
+    const isNewer = announcement.commitIndex >= (this.#announcement?.commitIndex ?? 0);
+    if (isNewer || nowMs - this.#lastAnnouncementAtMs > REORDER_WINDOW_MS) {
+      this.#announcement = announcement;
+      this.#lastAnnouncementAtMs = nowMs;
     }
-    this.pulls.updateMembers(mark.members);
+    this.pulls.updateMembers(announcement.members);
   }
 
   #onBeacon(payload: Payload): void {

@@ -1,4 +1,4 @@
-import type { LogEntry, Mark } from '@kvstore/contract';
+import type { LogEntry, CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, type LogIndex, nextChain, term } from '@kvstore/std';
 import { realTimers } from '@kvstore/testing';
@@ -18,7 +18,7 @@ test('an archive that misses now and then causes no gap, but an entry that it la
   const tail: LogTail = new LogTail(LOG_START, {
     pulls: truncated as unknown as ConsensusPulls,
     archive: { read },
-    latestMark: () => ({ epoch: 1, commitIndex: 100 }) as Mark,
+    latestAnnouncement: () => ({ epoch: 1, commitIndex: 100 }) as CommitAnnouncement,
     timers: { ...realTimers, after: (_ms, callback) => realTimers.after(0, callback) },
   });
   await expect(Array.fromAsync(tail.read())).rejects.toMatchObject({

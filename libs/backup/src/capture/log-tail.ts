@@ -6,7 +6,7 @@
  * Invariant: entries come in order, without gaps, and each continues the hash chain of the one
  * before.
  */
-import type { LogEntry, Mark } from '@kvstore/contract';
+import type { LogEntry, CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls, EntryArchive } from '@kvstore/replica';
 import { logIndex, type LogIndex, type LogPosition, nextChain, type Timers } from '@kvstore/std';
 
@@ -29,13 +29,13 @@ export class LogChainError extends Error {
 export interface LogTailOptions {
   readonly pulls: ConsensusPulls;
   readonly archive: EntryArchive | undefined;
-  /** The leader's latest mark (its periodic commit broadcast), or undefined if none has been received yet. */
-  readonly latestMark: () => Mark | undefined;
+  /** The leader's latest commit announcement, or undefined if none has been received yet. */
+  readonly latestAnnouncement: () => CommitAnnouncement | undefined;
   readonly timers: Timers;
 }
 
 const PULL_BYTES = 1024 * 1024;
-/** Poll interval for the mark, and the delay after a round without answers. */
+/** Poll interval for the announcement, and the delay after a round without answers. */
 const PAUSE_MS = 100;
 /**
  * A round is one attempt to get the next entry from all sources. A gap is reported after this many
@@ -68,7 +68,7 @@ export class LogTail {
 
   /** Ends the stream after the entries committed so far, as far as they are available without waiting. */
   stop(): void {
-    this.#stopIndex ??= this.#options.latestMark()?.commitIndex ?? logIndex(0);
+    this.#stopIndex ??= this.#options.latestAnnouncement()?.commitIndex ?? logIndex(0);
   }
 
   /**
@@ -82,15 +82,16 @@ export class LogTail {
   async *read(): AsyncGenerator<readonly LogEntry[]> {
     while (!this.#hasFinished()) {
       const from = logIndex(this.#position.index + 1);
-      const mark = this.#options.latestMark();
-      const isCommitted = mark !== undefined && mark.commitIndex >= from;
+      const announcement = this.#options.latestAnnouncement();
+      const isCommitted = announcement !== undefined && announcement.commitIndex >= from;
       const pulled = isCommitted ? await this.#pullFromMembers(from) : [];
       const isStopping = this.#stopIndex !== undefined;
       if (isStopping) this.#pullsAfterStop += 1;
 
       if (pulled !== 'gone' && pulled.length > 0) yield this.#verifyAndAdvance(pulled);
       else if (isStopping) return;
-      else if (pulled === 'gone') yield await this.#fallBackToArchive(mark?.epoch ?? 0, from);
+      else if (pulled === 'gone')
+        yield await this.#fallBackToArchive(announcement?.epoch ?? 0, from);
       else yield await this.#pause();
     }
   }

@@ -15,7 +15,10 @@ import type { LogTailOptions } from './log-tail.ts';
  */
 export type Ancestry = 'own' | 'foreign' | 'unknown';
 
-export interface OwnLogOptions extends Pick<LogTailOptions, 'pulls' | 'latestMark' | 'timers'> {
+export interface OwnLogOptions extends Pick<
+  LogTailOptions,
+  'pulls' | 'latestAnnouncement' | 'timers'
+> {
   /**
    * Returns a commit index that covers every entry committed before the call, or undefined if no
    * leader confirms one.
@@ -42,7 +45,8 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
     const found = await compare(entry, options);
     if (found !== undefined) return found;
     // An entry beyond the commit index cannot be from this cluster. The index must be a confirmed
-    // one: the index in a mark may be too low, if it comes from a deposed or newly elected leader.
+    // one: the index in an announcement may be too low, if it comes from a deposed or newly elected
+    // leader.
     const committed = await options.fetchConfirmedCommitIndex();
     if (committed !== undefined && committed < entry.index) return 'foreign';
     await new Promise<void>((resolve) => void options.timers.after(PAUSE_MS, resolve));
@@ -60,7 +64,7 @@ export async function ancestryOf(entry: ArchivedEntry, options: OwnLogOptions): 
  */
 async function compare(
   { index, chain }: ArchivedEntry,
-  { pulls, latestMark }: OwnLogOptions,
+  { pulls, latestAnnouncement }: OwnLogOptions,
 ): Promise<Ancestry | undefined> {
   const verdict = (isEqual: boolean): Ancestry => {
     if (chain === undefined) return 'unknown';
@@ -74,9 +78,9 @@ async function compare(
     if (memberEntry?.index === index) return verdict(memberEntry.chain === chain);
     // The member lacks the entry. If its log begins right after it, there are two other checks.
     if (reply.firstIndex === index + 1 && chain !== undefined) {
-      // If the archived entry is the last committed one, the leader's mark has its chain.
-      const mark = latestMark();
-      if (mark?.commitIndex === index) return verdict(mark.chain === chain);
+      // If the archived entry is the last committed one, the leader's announcement has its chain.
+      const announcement = latestAnnouncement();
+      if (announcement?.commitIndex === index) return verdict(announcement.chain === chain);
       // Otherwise the member's first entry must continue the archived chain.
       const next = (await pulls.pull(node, logIndex(index + 1), ONE_ENTRY_BYTES))?.entries[0];
       if (next?.index !== index + 1) continue;

@@ -62,7 +62,7 @@ class Site {
       clock: { wallMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       timers: { after } as unknown as Timers,
       pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
-      latestMark: () => undefined,
+      latestAnnouncement: () => undefined,
       fetchConfirmedCommitIndex: async () => this.end,
       onNotice: () => undefined,
       onFatal: (error) => {

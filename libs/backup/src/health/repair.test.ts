@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { encodeEntryBody, type LogEntry, type Mark } from '@kvstore/contract';
+import { encodeEntryBody, type LogEntry, type CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, logIndex, logTimeMs, nextChain, term, type Timers } from '@kvstore/std';
 import { eventually, realTimers } from '@kvstore/testing';
@@ -83,7 +83,8 @@ async function start(key = KEY): Promise<void> {
     location: 'here',
     fetchConfirmedCommitIndex: async () => entries.length,
     pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
-    latestMark: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
+    latestAnnouncement: () =>
+      ({ commitIndex: logIndex(entries.length), epoch: 0 }) as CommitAnnouncement,
     maker: { make },
     schedule: undefined,
     verify,

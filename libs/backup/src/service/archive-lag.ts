@@ -1,10 +1,10 @@
 /**
  * Measures the archive's lag: the age of the oldest committed entry that is not archived yet. The
- * leader announces its commit index in periodic messages called marks. If the marks stop arriving,
- * the backup service cannot know what is committed, so the whole time since the last mark counts as
+ * leader announces its commit index periodically. If the announcements stop arriving, the backup
+ * service cannot know what is committed, so the whole time since the last announcement counts as
  * lag.
  */
-import type { Mark } from '@kvstore/contract';
+import type { CommitAnnouncement } from '@kvstore/contract';
 import type { LogIndex } from '@kvstore/std';
 
 interface SeenCommit {
@@ -13,14 +13,14 @@ interface SeenCommit {
 }
 
 /**
- * Maximum number of tracked marks. Beyond it the lag is slightly underreported, until the archive
- * has caught up.
+ * Maximum number of tracked announcements. Beyond it the lag is slightly underreported, until the
+ * archive has caught up.
  */
 const SEEN_COMMITS_MAX = 1_000;
 /**
- * The time without marks counts as lag once it exceeds this limit, which is longer than an
- * election. An idle leader sends marks less often, so the pause that it announces (`restMs`) is
- * added to the limit.
+ * The time without announcements counts as lag once it exceeds this limit, which is longer than an
+ * election. An idle leader sends announcements less often, so the pause that it announces
+ * (`restMs`) is added to the limit.
  */
 const SILENCE_MS_MAX = 10_000;
 
@@ -32,22 +32,22 @@ export class ArchiveLag {
   readonly #seenCommits: SeenCommit[] = [];
   #archivedIndex = 0;
   #commitIndex = 0;
-  #mark: Mark | undefined;
-  #lastMarkAtMs: number;
+  #announcement: CommitAnnouncement | undefined;
+  #lastAnnouncementAtMs: number;
 
   constructor(nowMs: number) {
-    this.#lastMarkAtMs = nowMs;
+    this.#lastAnnouncementAtMs = nowMs;
   }
 
   /**
-   * Records the leader's latest mark. The caller may pass the same mark again, which must not count
-   * as a new arrival.
+   * Records the leader's latest announcement. The caller may pass the same announcement again,
+   * which must not count as a new arrival.
    */
-  recordMark(mark: Mark, nowMs: number): void {
-    if (mark === this.#mark) return;
-    this.#mark = mark;
-    this.#lastMarkAtMs = nowMs;
-    const { commitIndex: committed } = mark;
+  recordAnnouncement(announcement: CommitAnnouncement, nowMs: number): void {
+    if (announcement === this.#announcement) return;
+    this.#announcement = announcement;
+    this.#lastAnnouncementAtMs = nowMs;
+    const { commitIndex: committed } = announcement;
     if (committed === this.#commitIndex) return;
     // If the commit index has gone back, the recorded indexes no longer apply.
     if (committed < this.#commitIndex) this.#seenCommits.length = 0;
@@ -78,8 +78,8 @@ export class ArchiveLag {
 
   lagMs(nowMs: number): number {
     const oldestAgeMs = this.lagEntries === 0 ? 0 : nowMs - (this.#seenCommits[0]?.atMs ?? nowMs);
-    const silentMs = nowMs - this.#lastMarkAtMs;
-    const isSilent = silentMs > SILENCE_MS_MAX + (this.#mark?.restMs ?? 0);
+    const silentMs = nowMs - this.#lastAnnouncementAtMs;
+    const isSilent = silentMs > SILENCE_MS_MAX + (this.#announcement?.restMs ?? 0);
     return isSilent ? Math.max(oldestAgeMs, silentMs) : oldestAgeMs;
   }
 }

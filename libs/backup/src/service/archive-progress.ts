@@ -1,7 +1,7 @@
 /**
  * Between backups, the service copies the committed log to the backup target (a folder or bucket).
  * This class tracks how far that archive has come, and how far it lags behind the leader's latest
- * mark. After a failure, it reports once that archiving works again.
+ * announcement. After a failure, it reports once that archiving works again.
  */
 import { type Clock, type LogIndex, logIndex } from '@kvstore/std';
 import { BackupError } from '../backup-error.ts';
@@ -11,7 +11,7 @@ import { ArchiveLag } from './archive-lag.ts';
 import type { BackupState } from './backup-state.ts';
 import type { JobRunner } from './job-runner.ts';
 
-interface ArchiveProgressOptions extends Pick<LogTailOptions, 'latestMark'> {
+interface ArchiveProgressOptions extends Pick<LogTailOptions, 'latestAnnouncement'> {
   readonly target: BackupTarget;
   readonly runner: JobRunner;
   readonly clock: Clock;
@@ -51,7 +51,7 @@ export class ArchiveProgress {
   }
 
   get lag(): BackupState['lag'] {
-    this.#recordLatestMark();
+    this.#recordLatestAnnouncement();
     return {
       entries: this.#lag.lagEntries,
       ms: this.#lag.lagMs(this.#options.clock.monotonicMs()),
@@ -100,15 +100,15 @@ export class ArchiveProgress {
    * may be called.
    */
   tick(): void {
-    this.#recordLatestMark();
+    this.#recordLatestAnnouncement();
     if (this.error !== undefined) this.#wasInterrupted = true;
     else if (this.#lag.lagEntries === 0) this.#notifyIfResumed();
   }
 
-  #recordLatestMark(): void {
-    const { latestMark, clock } = this.#options;
-    const mark = latestMark();
-    if (mark !== undefined) this.#lag.recordMark(mark, clock.monotonicMs());
+  #recordLatestAnnouncement(): void {
+    const { latestAnnouncement, clock } = this.#options;
+    const announcement = latestAnnouncement();
+    if (announcement !== undefined) this.#lag.recordAnnouncement(announcement, clock.monotonicMs());
   }
 
   #notifyIfResumed(): void {

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { encodeEntryBody, type LogEntry, type Mark } from '@kvstore/contract';
+import { encodeEntryBody, type LogEntry, type CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import { LOG_START, logIndex, logTimeMs, nextChain, term, type Timers } from '@kvstore/std';
 import { eventually, realClock, realTimers } from '@kvstore/testing';
@@ -68,7 +68,8 @@ function begin(options: Partial<BackupServiceOptions> = {}): void {
     location: 'here',
     fetchConfirmedCommitIndex: () => Promise.resolve(entries.length),
     pulls: pulls as unknown as ConsensusPulls,
-    latestMark: () => ({ commitIndex: logIndex(entries.length), epoch: 0 }) as Mark,
+    latestAnnouncement: () =>
+      ({ commitIndex: logIndex(entries.length), epoch: 0 }) as CommitAnnouncement,
     maker: { make: () => Promise.reject(DENIED) },
     schedule: new Schedule('0 0 1 1 *', 'UTC'),
     retention: { daily: 1, weekly: 0, monthly: 0, timeZone: 'UTC' },
@@ -326,8 +327,11 @@ test('an unavailable destination is reported as a failure, and gets a backup whe
 
 test('a service without contact to the leader does not report an empty backlog', async () => {
   let nowMs = 0;
-  const mark = { commitIndex: 0, restMs: 1_000 } as Mark;
-  begin({ latestMark: () => mark, clock: { wallMs: Date.now, monotonicMs: () => nowMs } });
+  const announcement = { commitIndex: 0, restMs: 1_000 } as CommitAnnouncement;
+  begin({
+    latestAnnouncement: () => announcement,
+    clock: { wallMs: Date.now, monotonicMs: () => nowMs },
+  });
   await eventually('the backups are known', () => service.state.archived === 0);
   nowMs = 5_000;
   expect(service.state.lag.ms).toBe(0);

@@ -167,7 +167,7 @@ export class ContinuousArchive {
    * by itself.
    */
   #startMonitor(history: History, tail: LogTail): Monitor {
-    const { histories, timers, latestMark } = this.#options;
+    const { histories, timers, latestAnnouncement } = this.#options;
     const monitor: Monitor = { failure: undefined };
     let isChecking = false;
     const check = async (): Promise<void> => {
@@ -177,7 +177,7 @@ export class ContinuousArchive {
       this.#consecutiveFailures = 0;
       // If the leader's commit index is below the entries already read, the cluster was rolled back
       // while this service kept running. The history must then be chosen again.
-      const commitIndex = latestMark()?.commitIndex;
+      const commitIndex = latestAnnouncement()?.commitIndex;
       if (commitIndex === undefined || commitIndex >= index) return;
       histories.forget(history);
       tail.stop();
@@ -206,8 +206,8 @@ export class ContinuousArchive {
    * committed during the backup are not compacted away before they are archived.
    */
   #makeBaseBackup(): Promise<BackupRecord> {
-    const mark = this.#options.latestMark();
-    if (mark !== undefined) this.#hold.holdFrom(logIndex(mark.commitIndex + 1));
+    const announcement = this.#options.latestAnnouncement();
+    if (announcement !== undefined) this.#hold.holdFrom(logIndex(announcement.commitIndex + 1));
     return this.#options.makeBackup();
   }
 

@@ -5,7 +5,7 @@
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { encodeEntryBody, type LogEntry, type Mark } from '@kvstore/contract';
+import { encodeEntryBody, type LogEntry, type CommitAnnouncement } from '@kvstore/contract';
 import type { ConsensusPulls } from '@kvstore/replica';
 import {
   LOG_START,
@@ -110,7 +110,8 @@ class Store {
       schedule: undefined,
       verify: undefined,
       pulls: { nodes: ['node-1'], pull } as unknown as ConsensusPulls,
-      latestMark: () => ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as Mark,
+      latestAnnouncement: () =>
+        ({ commitIndex: this.end.index, chain: this.end.chain, epoch: 0 }) as CommitAnnouncement,
       fetchConfirmedCommitIndex: () => Promise.resolve(this.hasLeader ? this.end.index : undefined),
       maker: {
         make: async (repository) => {

@@ -109,7 +109,7 @@ export interface RaftStatus {
   /**
    * Logs may be compacted up to this index, because a quorum of storages has everything up to it on
    * disk, as reported with `reportStorageDurable`. Never above the commit index. A leader publishes its
-   * cut point in its commit announcements ("marks").
+   * cut point in its commit announcements.
    */
   readonly cutPoint: LogIndex;
   /**

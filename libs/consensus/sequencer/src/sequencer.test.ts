@@ -3,13 +3,13 @@ import { MemoryBus } from '@kvstore/bus';
 import {
   type Beacon,
   clusterTagOf,
-  decodeMark,
+  decodeAnnouncement,
   encodeBeacon,
-  encodeMark,
+  encodeAnnouncement,
   FrameCodec,
   FrameKind,
   FrameRefusal,
-  type Mark,
+  type CommitAnnouncement,
   SenderRole,
 } from '@kvstore/contract';
 import { chain, logIndex, logTimeMs, nodeId, term } from '@kvstore/std';
@@ -26,13 +26,13 @@ import {
 const node = nodeId('node-1');
 const FOREIGN_TAG = clusterTagOf('7e57c1a6-0000-4000-8000-000000000000');
 
-describe('the cut point of marks', () => {
+describe('the cut point of announcements', () => {
   const bus = new MemoryBus();
   const storage = new FrameCodec({
     ...identity,
     sender: { role: SenderRole.storage, name: node, incarnation: 1 },
   });
-  const marks: Mark[] = [];
+  const announcements: CommitAnnouncement[] = [];
   const failures: unknown[] = [];
   const sequencer = makeSequencer(bus, {
     node,
@@ -41,12 +41,16 @@ describe('the cut point of marks', () => {
   });
 
   beforeAll(async () => {
-    bus.subscribe(subjects.mark, ({ payload }) => {
-      const mark = storage.receive(payload, FrameKind.mark, decodeMark)?.body;
-      if (mark !== undefined) marks.push(mark);
+    bus.subscribe(subjects.announcement, ({ payload }) => {
+      const announcement = storage.receive(
+        payload,
+        FrameKind.announcement,
+        decodeAnnouncement,
+      )?.body;
+      if (announcement !== undefined) announcements.push(announcement);
     });
     await sequencer.start(CLUSTER);
-    await eventually('the first mark', () => marks.length > 0);
+    await eventually('the first announcement', () => announcements.length > 0);
   });
 
   afterAll(async () => {
@@ -67,13 +71,13 @@ describe('the cut point of marks', () => {
     bus.publish(subjects.beacon, storage.seal(FrameKind.beacon, term(0), body));
   }
 
-  /** Returns the cut point in the first mark for an entry that is committed after all beacons sent so far. */
+  /** Returns the first cut point announced for an entry that is committed after all beacons so far. */
   async function nextCutPoint(): Promise<number> {
     const { lastIndex } = sequencer.status();
     sequencer.archive.beginEpoch();
-    const isLater = ({ commitIndex }: Mark): boolean => commitIndex > lastIndex;
-    await eventually('a mark of what came later', () => marks.some(isLater));
-    return marks.find(isLater)?.cutPoint ?? Number.NaN;
+    const isLater = ({ commitIndex }: CommitAnnouncement): boolean => commitIndex > lastIndex;
+    await eventually('an announcement of what came later', () => announcements.some(isLater));
+    return announcements.find(isLater)?.cutPoint ?? Number.NaN;
   }
 
   test('is not moved by a storage that does not serve', async () => {
@@ -94,17 +98,20 @@ describe('the cut point of marks', () => {
     expect(sequencer.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(1);
   });
 
-  test('is not moved by a mark of another cluster, which is counted', async () => {
+  test('is not moved by an announcement of another cluster, which is counted', async () => {
     const sender = { role: SenderRole.consensus, name: nodeId('node-2'), incarnation: 1 };
     const foreign = {
-      ...(marks.at(-1) as Mark),
+      ...(announcements.at(-1) as CommitAnnouncement),
       clusterTag: FOREIGN_TAG,
       archiveFrom: logIndex(9),
     };
     const frames = new FrameCodec({ ...identity, sender });
-    bus.publish(subjects.mark, frames.seal(FrameKind.mark, term(1), encodeMark(foreign)));
+    bus.publish(
+      subjects.announcement,
+      frames.seal(FrameKind.announcement, term(1), encodeAnnouncement(foreign)),
+    );
     await nextCutPoint();
-    expect(marks.at(-1)).toMatchObject({ cutPoint: 0, archiveFrom: 0 });
+    expect(announcements.at(-1)).toMatchObject({ cutPoint: 0, archiveFrom: 0 });
     expect(sequencer.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(2);
   });
 
@@ -113,7 +120,7 @@ describe('the cut point of marks', () => {
     expect(await nextCutPoint()).toBe(1);
     tell({ durable: logIndex(1_000_000), healthy: true });
     await nextCutPoint();
-    const { cutPoint, commitIndex } = marks.at(-1) as Mark;
+    const { cutPoint, commitIndex } = announcements.at(-1) as CommitAnnouncement;
     expect(cutPoint).toBeLessThanOrEqual(commitIndex);
     tell({ durable: logIndex(0), healthy: true });
     expect(await nextCutPoint()).toBeGreaterThanOrEqual(cutPoint);

@@ -11,7 +11,6 @@
  * Terms
  *   - live lane: the broadcast of committed entries. It is not one of `options.lanes`, the two
  *     connections to the bus (`data` and `control`).
- *   - mark: the leader's periodic announcement of its commit index.
  *   - beacon: a storage's report of its state.
  *   - pull: a request for committed entries. Two special forms are reports: a storage's pull from
  *     index 0 says that it serves reads, and a backup service's pull of 0 bytes gives its position.
@@ -65,7 +64,7 @@ import { LiveLane } from './storages/live-lane.ts';
 import { LogCutter, type LogReader } from './log/log-cutter.ts';
 import { LogError, type LogStore } from './log/log-store.ts';
 import { LogWriter } from './log/log-writer.ts';
-import { MarkPace } from './storages/mark-pace.ts';
+import { AnnouncementPace } from './storages/announcement-pace.ts';
 import { MemberDisks } from './members/member-disks.ts';
 import { MemberRequests } from './members/member-requests.ts';
 import { Members } from './members/members.ts';
@@ -149,7 +148,7 @@ export class Sequencer {
   readonly #clusterMonitor: ClusterMonitor;
   readonly #silenceMonitor: SilenceMonitor;
   readonly #successionMonitor: SuccessionMonitor;
-  readonly #markPace = new MarkPace();
+  readonly #announcementPace = new AnnouncementPace();
   /** Undefined if no gateway in this process uses lease reads. */
   readonly #leaseKeeper: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
@@ -162,7 +161,7 @@ export class Sequencer {
   /** This node's role, its term and its leader, as last reported by the core. */
   #softState: SoftState;
   #commitIndex: LogIndex = logIndex(0);
-  /** Marks ask the storages to flush their memtables up to this index. */
+  /** Announcements ask the storages to flush their memtables up to this index. */
   #storageFlushIndex: LogIndex = logIndex(0);
   /** Callback of the archiver while it waits for new entries. */
   #wakeArchiver: (() => void) | undefined;
@@ -389,13 +388,13 @@ export class Sequencer {
   }
 
   /**
-   * While this node leads, its marks ask the storages to flush up to `index`. No effect if `index`
-   * is not committed yet.
+   * While this node leads, its announcements ask the storages to flush up to `index`. No effect if
+   * `index` is not committed yet.
    */
   flushStorages(index: LogIndex): void {
     if (index <= this.#storageFlushIndex || index > this.#commitIndex) return;
     this.#storageFlushIndex = index;
-    this.#publishMark();
+    this.#publishAnnouncement();
   }
 
   /** The configuration in force here. It may not be committed yet. */
@@ -600,7 +599,8 @@ export class Sequencer {
   }
 
   #afterHeartbeat(): void {
-    if (this.#markPace.isDue(this.#commitIndex) || this.isResting) this.#publishMark();
+    if (this.#announcementPace.isDue(this.#commitIndex) || this.isResting)
+      this.#publishAnnouncement();
     // Has no effect unless `decideRest` in `#tick` has decided to rest.
     this.#ticker.beginRest();
   }
@@ -718,7 +718,7 @@ export class Sequencer {
         this.#liveLane.publish(entry, routes);
       }
     }
-    if (isFirstCommitOfTerm) this.#publishMark();
+    if (isFirstCommitOfTerm) this.#publishAnnouncement();
     if (!isLeader) return;
     const wakeArchiver = this.#wakeArchiver;
     this.#wakeArchiver = undefined;
@@ -741,7 +741,7 @@ export class Sequencer {
       this.#proposer.onBecameLeader();
       this.#leaderMonitor.reset();
       this.#clockMonitor.onBecomeLeader();
-      this.#markPace.reset();
+      this.#announcementPace.reset();
       this.#successionMonitor.reset();
       this.#options.onNotice?.({ kind: 'leads', term: newState.term });
     }
@@ -784,22 +784,23 @@ export class Sequencer {
   }
 
   /**
-   * Publishes a mark, if this node leads. A new leader does so at its first commit. A heartbeat may
-   * cause a mark even earlier, with the commit index that the leader knows so far.
+   * Publishes an announcement, if this node leads. A new leader does so at its first commit. A
+   * heartbeat may cause an announcement even earlier, with the commit index that the leader knows
+   * so far.
    */
-  #publishMark(): void {
+  #publishAnnouncement(): void {
     if (this.#softState.role !== Role.leader || this.#commitIndex === 0) return;
     const chain = this.#raft.chainAt(this.#commitIndex);
     if (chain === undefined) return;
-    this.#markPace.recordPublished(this.#commitIndex);
+    this.#announcementPace.recordPublished(this.#commitIndex);
     const { cutPoint, changePoint } = this.#raft.status();
     const { archiveFrom } = this.#cutter;
-    this.#cutter.recordMark(cutPoint, archiveFrom);
+    this.#cutter.recordAnnouncement(cutPoint, archiveFrom);
     const flushForMemberChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
-    // Send the live lane's buffered entries first, or storages would pull the entries that the mark
-    // announces.
+    // Send the live lane's buffered entries first, or storages would pull the entries that the
+    // announcement announces.
     this.#liveLane?.flush();
-    this.#wire.publishMark({
+    this.#wire.publishAnnouncement({
       commitIndex: this.#commitIndex,
       chain,
       cutPoint,
@@ -813,7 +814,7 @@ export class Sequencer {
 
   /**
    * Whether a membership change is waiting for storages to have everything up to `changePoint` on
-   * disk. Marks then request a flush, because memtables are otherwise sealed only every few
+   * disk. Announcements then request a flush, because memtables are otherwise sealed only every few
    * minutes.
    */
   #waitsForStorages(changePoint: LogIndex): boolean {
@@ -894,11 +895,12 @@ export class Sequencer {
         this.#raft.reportStorageDurable(node, beacon.healthy ? beacon.durable : logIndex(0));
         if (this.#softState.role === Role.leader) this.#proposer.onBeacon();
       },
-      // Accept any mark, even this node's own or a deposed leader's, because an old cut point is
-      // still safe. A cut point says that the storages of a majority hold everything up to it. That
-      // stays true when the voters change, because the change waits until it is also true of the
-      // new voters.
-      onMark: ({ cutPoint, archiveFrom }) => this.#cutter.recordMark(cutPoint, archiveFrom),
+      // Accept any announcement, even this node's own or a deposed leader's, because an old cut
+      // point is still safe. A cut point says that the storages of a majority hold everything up to
+      // it. That stays true when the voters change, because the change waits until it is also true
+      // of the new voters.
+      onAnnouncement: ({ cutPoint, archiveFrom }) =>
+        this.#cutter.recordAnnouncement(cutPoint, archiveFrom),
       onRaftMessage: (message, { wallMs, restMs, disk, feedsStorage }) => {
         // Record the sender's wall clock first. If the message is a vote, it may make this node
         // leader, and a new leader stamps its opening entry at once.

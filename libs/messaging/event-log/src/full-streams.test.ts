@@ -197,7 +197,8 @@ describe('a reader', () => {
     const { archive: reader } = await harness.reader();
     expect(await reader.read(2, logIndex(1), 1)).toHaveLength(1);
     await writeUntil(running, 3);
-    // This also holds with marks of earlier epochs. The reader still gives what it has in memory.
+    // This also holds with announcements of earlier epochs. The reader still gives what it has in
+    // memory.
     for (const epoch of [1, 2, 3]) {
       expect(await reader.read(epoch, logIndex(30), 1)).toHaveLength(0);
     }

@@ -22,10 +22,10 @@ function codec(role: SenderRole, over: Partial<ConstructorParameters<typeof Fram
 describe('frames', () => {
   test('carry kind, sender, incarnation, term and body', () => {
     const body = Buffer.from('body');
-    const bytes = codec('consensus').seal(FrameKind.mark, term(9), body);
-    const frame = codec('gateway').open(bytes, FrameKind.mark);
+    const bytes = codec('consensus').seal(FrameKind.announcement, term(9), body);
+    const frame = codec('gateway').open(bytes, FrameKind.announcement);
     expect(frame).toMatchObject({
-      kind: FrameKind.mark,
+      kind: FrameKind.announcement,
       sender: { role: 'consensus', name: 'node-1', incarnation: 3 },
       term: 9,
     });
@@ -49,8 +49,8 @@ describe('frames', () => {
     const receiver = codec('gateway');
     for (let i = 0; i < 200; i++) {
       const sender = { role: 'consensus', name: `node-${(i >> 1) % 70}`, incarnation: i } as const;
-      const bytes = codec('consensus', { sender }).seal(FrameKind.mark, term(1), secret);
-      expect(receiver.open(bytes, FrameKind.mark)?.sender).toEqual(sender);
+      const bytes = codec('consensus', { sender }).seal(FrameKind.announcement, term(1), secret);
+      expect(receiver.open(bytes, FrameKind.announcement)?.sender).toEqual(sender);
     }
   });
 
@@ -76,24 +76,27 @@ describe('frames', () => {
     ['another secret', FrameRefusal.mac, { secret: Buffer.alloc(32, 8) }],
   ])('of %s are refused and counted', (_name, reason, over) => {
     const receiver = codec('gateway');
-    const bytes = codec('consensus', over).seal(FrameKind.mark, term(1), new Uint8Array(0));
-    expect(receiver.open(bytes, FrameKind.mark)).toBeUndefined();
+    const bytes = codec('consensus', over).seal(FrameKind.announcement, term(1), new Uint8Array(0));
+    expect(receiver.open(bytes, FrameKind.announcement)).toBeUndefined();
     expect(receiver.refusalCounts.get(reason)).toBe(1);
   });
 
   test('under the second secret are accepted, counted by their sender, and never sent', () => {
     const [older, newer] = [Buffer.alloc(32, 8), Buffer.alloc(32, 9)];
-    const mark = (from: FrameCodec): Uint8Array => from.seal(FrameKind.mark, term(1), secret);
+    const announcement = (from: FrameCodec): Uint8Array =>
+      from.seal(FrameKind.announcement, term(1), secret);
     const receiver = codec('gateway', { secret: [newer, older] });
     const opened = [older, newer, secret].map((each) =>
-      receiver.open(mark(codec('consensus', { secret: each })), FrameKind.mark),
+      receiver.open(announcement(codec('consensus', { secret: each })), FrameKind.announcement),
     );
     expect(opened.map((frame) => frame?.sender.name)).toEqual(['node-1', 'node-1', undefined]);
     expect([...receiver.refusalCounts]).toEqual([[FrameRefusal.mac, 1]]);
     expect([...receiver.secondSecretCounts]).toEqual([['consensus/node-1', 1]]);
-    const sealed = mark(codec('consensus', { secret: [newer, older] }));
-    expect(codec('gateway', { secret: older }).open(sealed, FrameKind.mark)).toBeUndefined();
-    expect(codec('gateway', { secret: newer }).open(sealed, FrameKind.mark)).toBeDefined();
+    const sealed = announcement(codec('consensus', { secret: [newer, older] }));
+    expect(
+      codec('gateway', { secret: older }).open(sealed, FrameKind.announcement),
+    ).toBeUndefined();
+    expect(codec('gateway', { secret: newer }).open(sealed, FrameKind.announcement)).toBeDefined();
   });
 
   test('of the archived log do not say what their sender signs with now', () => {
@@ -109,39 +112,45 @@ describe('frames', () => {
 
   test('of a kind that is not expected here are refused', () => {
     const receiver = codec('storage');
-    const bytes = codec('consensus').seal(FrameKind.mark, term(1), new Uint8Array(0));
+    const bytes = codec('consensus').seal(FrameKind.announcement, term(1), new Uint8Array(0));
     expect(receiver.open(bytes, FrameKind.live)).toBeUndefined();
     expect(receiver.refusalCounts.get(FrameRefusal.kind)).toBe(1);
   });
 
   test('every flipped bit and every truncation is refused, and nothing throws', () => {
-    const bytes = codec('consensus').seal(FrameKind.mark, term(5), Buffer.from('0123456789'));
+    const bytes = codec('consensus').seal(
+      FrameKind.announcement,
+      term(5),
+      Buffer.from('0123456789'),
+    );
     for (let bit = 0; bit < bytes.length * 8; bit++) {
       const flipped = Uint8Array.from(bytes);
       flipped[bit >> 3]! ^= 1 << (bit & 7);
-      expect(codec('gateway').open(flipped, FrameKind.mark)).toBeUndefined();
+      expect(codec('gateway').open(flipped, FrameKind.announcement)).toBeUndefined();
     }
     for (let length = 0; length < bytes.length; length++) {
-      expect(codec('gateway').open(bytes.subarray(0, length), FrameKind.mark)).toBeUndefined();
+      expect(
+        codec('gateway').open(bytes.subarray(0, length), FrameKind.announcement),
+      ).toBeUndefined();
     }
   });
 
   test('random bytes are refused', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
-        expect(codec('gateway').open(bytes, FrameKind.mark)).toBeUndefined();
+        expect(codec('gateway').open(bytes, FrameKind.announcement)).toBeUndefined();
       }),
     );
   });
 
   test('a body that cannot be decoded is refused as malformed', () => {
     const receiver = codec('gateway');
-    const bytes = codec('consensus').seal(FrameKind.mark, term(1), new Uint8Array(3));
+    const bytes = codec('consensus').seal(FrameKind.announcement, term(1), new Uint8Array(3));
     expect(
-      receiver.receive(bytes, FrameKind.mark, (body) => new ByteReader(body).u64()),
+      receiver.receive(bytes, FrameKind.announcement, (body) => new ByteReader(body).u64()),
     ).toBeUndefined();
     expect(receiver.refusalCounts.get(FrameRefusal.malformed)).toBe(1);
-    expect(receiver.receive(bytes, FrameKind.mark, (body) => body.length)?.body).toBe(3);
+    expect(receiver.receive(bytes, FrameKind.announcement, (body) => body.length)?.body).toBe(3);
   });
 
   test('with a local tag are accepted in their process only, until they are signed', () => {

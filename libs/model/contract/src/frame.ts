@@ -67,7 +67,7 @@ export const FrameKind = {
   pullReply: 6,
   raft: 7,
   live: 8,
-  mark: 9,
+  announcement: 9,
   beacon: 10,
   outcomes: 11,
   outcomesQuery: 12,
@@ -103,7 +103,7 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
   [FrameKind.pullReply]: ['consensus'],
   [FrameKind.raft]: ['consensus'],
   [FrameKind.live]: ['consensus'],
-  [FrameKind.mark]: ['consensus'],
+  [FrameKind.announcement]: ['consensus'],
   [FrameKind.beacon]: ['storage'],
   [FrameKind.outcomes]: ['storage'],
   [FrameKind.outcomesQuery]: ['gateway'],
@@ -130,7 +130,7 @@ const sendersOf: Readonly<Record<FrameKind, readonly SenderRole[]>> = {
  * outlive the process and its tag.
  */
 const ALWAYS_SIGNED: ReadonlySet<FrameKind> = new Set([
-  FrameKind.mark,
+  FrameKind.announcement,
   FrameKind.beacon,
   FrameKind.controlRequest,
   FrameKind.controlReply,

@@ -50,7 +50,7 @@ import {
 import { FrameCodec, FrameKind } from './frame.ts';
 import { decodeHello, type Hello } from './hello.ts';
 import { Limits } from './limits.ts';
-import { decodeMark, encodeMark } from './mark.ts';
+import { decodeAnnouncement, encodeAnnouncement } from './commit-announcement.ts';
 import {
   decodeOutcomesFrame,
   decodeOutcomesQuery,
@@ -197,8 +197,8 @@ messages(
       members: [],
     },
   ],
-  encodeMark,
-  decodeMark,
+  encodeAnnouncement,
+  decodeAnnouncement,
 );
 messages(
   'beacon',
@@ -670,11 +670,11 @@ const MAC_BYTES = 16;
 
 /** The damaged frames get a valid MAC, because a frame with a wrong MAC is never decoded. */
 hostileBytes('frame', {
-  samples: [codec().seal(FrameKind.mark, term(5), bytes('body')).slice(0, -MAC_BYTES)],
+  samples: [codec().seal(FrameKind.announcement, term(5), bytes('body')).slice(0, -MAC_BYTES)],
   decode: (head) => {
     const mac = createHmac('sha256', secret).update(head).digest().subarray(0, MAC_BYTES);
     const receiver = codec();
-    const frame = receiver.open(Buffer.concat([head, mac]), FrameKind.mark);
+    const frame = receiver.open(Buffer.concat([head, mac]), FrameKind.announcement);
     return frame ?? [...receiver.refusalCounts.keys()].join();
   },
   refusalOf: (frame) => (typeof frame === 'string' ? frame : undefined),

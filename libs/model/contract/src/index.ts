@@ -140,8 +140,13 @@ export type {
   MemberReply,
   MemberRequest,
 } from './members.ts';
-export { CLUSTER_FORGOTTEN_MS, decodeMark, encodeMark, MARK_LISTEN_MS } from './mark.ts';
-export type { Mark } from './mark.ts';
+export {
+  CLUSTER_FORGOTTEN_MS,
+  decodeAnnouncement,
+  encodeAnnouncement,
+  ANNOUNCEMENT_LISTEN_MS,
+} from './commit-announcement.ts';
+export type { CommitAnnouncement } from './commit-announcement.ts';
 export { natsAccounts, natsConfig, natsUserName, quote } from './nats-config.ts';
 export type { NatsClusterConfig } from './nats-config.ts';
 export {

@@ -57,7 +57,7 @@ export type ControlOperation = (typeof ControlOperation)[keyof typeof ControlOpe
 /** The subjects of one group of one cluster. */
 export class Subjects {
   readonly live: string;
-  readonly mark: string;
+  readonly announcement: string;
   readonly beacon: string;
   /** A wildcard subject that matches the log streams of all epochs. */
   readonly logs: string;
@@ -79,14 +79,14 @@ export class Subjects {
     this.#cluster = cluster;
     this.#prefix = `kv.${cluster}.${group}`;
     this.live = `${this.#prefix}.live`;
-    this.mark = `${this.#prefix}.mark`;
+    this.announcement = `${this.#prefix}.mark`;
     this.beacon = `${this.#prefix}.beacon`;
     this.logs = `${this.#prefix}.log.*`;
   }
 
   /** Whether several processes subscribe to the subject. Every other subject belongs to one process. */
   isShared(subject: string): boolean {
-    return subject === this.live || subject === this.mark || subject === this.beacon;
+    return subject === this.live || subject === this.announcement || subject === this.beacon;
   }
 
   consensus(node: NodeId, operation: ConsensusOperation): string {

@@ -1,8 +1,7 @@
 /**
- * Decides which cluster a gateway follows when it receives marks (a leader's periodic
- * announcements) from several clusters with the same name. That happens when a cluster's first node
- * loses its disk and bootstraps a new cluster, and after a recovery or a restore into a new
- * cluster.
+ * Decides which cluster a gateway follows when it receives commit announcements from several
+ * clusters with the same name. That happens when a cluster's first node loses its disk and
+ * bootstraps a new cluster, and after a recovery or a restore into a new cluster.
  *
  * A rival is a larger cluster from which the followed one may have split off. For example, the
  * gateway follows a cluster of only node-1, and then hears one of node-1, node-2 and node-3.
@@ -10,10 +9,11 @@
  * Invariants
  *   1. A gateway with local data follows only the cluster of that data.
  *   2. A gateway without local data leaves its cluster only after the cluster has gone silent.
- *   3. While a gateway without local data gets marks from a rival, it serves nothing. The gateway
- *      does not switch while both clusters send marks, because both may hold acknowledged writes.
+ *   3. While a gateway without local data gets announcements from a rival, it serves nothing. The
+ *      gateway does not switch while both clusters send announcements, because both may hold
+ *      acknowledged writes.
  */
-import { CLUSTER_FORGOTTEN_MS, type Mark } from '@kvstore/contract';
+import { CLUSTER_FORGOTTEN_MS, type CommitAnnouncement } from '@kvstore/contract';
 import type { Clock, NodeId } from '@kvstore/std';
 
 export interface ClusterChoiceOptions {
@@ -23,26 +23,26 @@ export interface ClusterChoiceOptions {
    */
   readonly diskTag?: (() => number | undefined) | undefined;
   /**
-   * For this long after startup, a gateway without local data ignores marks of single-node
+   * For this long after startup, a gateway without local data ignores announcements of single-node
    * clusters. If a larger cluster is running too, the gateway then discovers that cluster first.
    */
   readonly listenMs?: number | undefined;
   /**
-   * Called on a mark of another cluster with the same name: always if there is local data, and
-   * otherwise only while both clusters send marks. `detail` describes the conflict for the user,
-   * and calls a cluster a "store".
+   * Called on an announcement of another cluster with the same name: always if there is local data,
+   * and otherwise only while both clusters send announcements. `detail` describes the conflict for
+   * the user, and calls a cluster a "store".
    */
   readonly onOtherStore?: ((detail: string) => void) | undefined;
 }
 
 /**
- * The verdict on a mark:
- *   - `followed`: the mark is from the followed cluster.
- *   - `changed`: the gateway has switched to the mark's cluster.
- *   - `foreign`: the mark is from another cluster.
- *   - `too-early`: the mark is from a single node, and `listenMs` has not passed yet.
+ * The verdict on an announcement:
+ *   - `followed`: the announcement is from the followed cluster.
+ *   - `changed`: the gateway has switched to the announcement's cluster.
+ *   - `foreign`: the announcement is from another cluster.
+ *   - `too-early`: the announcement is from a single node, and `listenMs` has not passed yet.
  */
-export type MarkVerdict = 'followed' | 'changed' | 'foreign' | 'too-early';
+export type AnnouncementVerdict = 'followed' | 'changed' | 'foreign' | 'too-early';
 
 interface SeenCluster {
   readonly tag: number;
@@ -52,8 +52,8 @@ interface SeenCluster {
 
 /**
  * How long the followed cluster must be silent before the gateway switches to a rival: several
- * times the longest pause between two marks of a leader. The longer `CLUSTER_FORGOTTEN_MS` applies
- * before it switches to any other cluster, and before it disregards a silent rival.
+ * times the longest pause between two announcements of a leader. The longer `CLUSTER_FORGOTTEN_MS`
+ * applies before it switches to any other cluster, and before it disregards a silent rival.
  */
 export const CLUSTER_SILENT_MS = 5_000;
 
@@ -63,11 +63,11 @@ export class ClusterChoice {
   #ignoresSingleNodesUntilMs = Number.NEGATIVE_INFINITY;
   #followed: SeenCluster | undefined;
   /**
-   * A larger cluster that the followed one may have split from. While it sends marks, nothing is
-   * served (invariant 3).
+   * A larger cluster that the followed one may have split from. While it sends announcements,
+   * nothing is served (invariant 3).
    */
   #rival: SeenCluster | undefined;
-  #lastForeignMarkAtMs = Number.NEGATIVE_INFINITY;
+  #lastForeignAnnouncementAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ClusterChoiceOptions, clock: Clock) {
     this.#options = options;
@@ -78,7 +78,7 @@ export class ClusterChoice {
     this.#ignoresSingleNodesUntilMs = this.#clock.monotonicMs() + (this.#options.listenMs ?? 0);
   }
 
-  /** The tag of the followed cluster. Undefined until a mark has been accepted. */
+  /** The tag of the followed cluster. Undefined until an announcement has been accepted. */
   get tag(): number | undefined {
     return this.#followed?.tag;
   }
@@ -104,7 +104,10 @@ export class ClusterChoice {
     return requiredTag === undefined || tag === requiredTag;
   }
 
-  receiveMark({ clusterTag: tag, members }: Pick<Mark, 'clusterTag' | 'members'>): MarkVerdict {
+  receiveAnnouncement({
+    clusterTag: tag,
+    members,
+  }: Pick<CommitAnnouncement, 'clusterTag' | 'members'>): AnnouncementVerdict {
     const sender = { tag, members, heardAtMs: this.#clock.monotonicMs() };
     const diskTag = this.#options.diskTag?.();
     if (diskTag === undefined) return this.#chooseWithoutLocalData(sender);
@@ -116,7 +119,7 @@ export class ClusterChoice {
     return 'foreign';
   }
 
-  #chooseWithoutLocalData(sender: SeenCluster): MarkVerdict {
+  #chooseWithoutLocalData(sender: SeenCluster): AnnouncementVerdict {
     const followed = this.#followed;
     if (followed === undefined) {
       const isEarly =
@@ -126,9 +129,9 @@ export class ClusterChoice {
     if (sender.tag === followed.tag) return this.#follow(sender);
     const isRival = mayHaveSplitFrom(followed, sender);
     const followedSilentMs = sender.heardAtMs - followed.heardAtMs;
-    // Switch to the mark's cluster once the followed one is silent. If the mark's cluster is no
-    // rival, it may have been started by mistake, so the silence must last for the longer
-    // `CLUSTER_FORGOTTEN_MS`.
+    // Switch to the announcement's cluster once the followed one is silent. If the announcement's
+    // cluster is no rival, it may have been started by mistake, so the silence must last for the
+    // longer `CLUSTER_FORGOTTEN_MS`.
     if (followedSilentMs >= (isRival ? CLUSTER_SILENT_MS : CLUSTER_FORGOTTEN_MS))
       return this.#follow(sender);
     if (isRival) this.#rival = sender;
@@ -137,20 +140,22 @@ export class ClusterChoice {
   }
 
   /**
-   * Two clusters are running if their marks alternate: foreign, followed, foreign. If only foreign
-   * marks arrive, a recovered cluster may have replaced the old one, and that is not a fault.
+   * Two clusters are running if their announcements alternate: foreign, followed, foreign. If only
+   * foreign announcements arrive, a recovered cluster may have replaced the old one, and that is
+   * not a fault.
    */
   #reportIfBothRun(followed: SeenCluster, sender: SeenCluster): void {
-    const hadRecentForeignMark = sender.heardAtMs - this.#lastForeignMarkAtMs < CLUSTER_SILENT_MS;
-    if (hadRecentForeignMark && followed.heardAtMs >= this.#lastForeignMarkAtMs) {
+    const hadRecentForeignAnnouncement =
+      sender.heardAtMs - this.#lastForeignAnnouncementAtMs < CLUSTER_SILENT_MS;
+    if (hadRecentForeignAnnouncement && followed.heardAtMs >= this.#lastForeignAnnouncementAtMs) {
       this.#options.onOtherStore?.(
         `one store runs on ${followed.members.join(', ')}, and another on ${sender.members.join(', ')}`,
       );
     }
-    this.#lastForeignMarkAtMs = sender.heardAtMs;
+    this.#lastForeignAnnouncementAtMs = sender.heardAtMs;
   }
 
-  #follow(sender: SeenCluster): MarkVerdict {
+  #follow(sender: SeenCluster): AnnouncementVerdict {
     const isChange = this.#followed !== undefined && this.#followed.tag !== sender.tag;
     this.#followed = sender;
     if (!isChange) return 'followed';

@@ -89,7 +89,7 @@ export interface ClusterClientOptions extends ClusterChoiceOptions {
   readonly secret: FrameSecret;
   /** Replaces the MAC in frames that stay within this process. See `FrameIdentity`. */
   readonly localTag?: Uint8Array | undefined;
-  /** The initial members. Later, the members are taken from marks (the leader's periodic announcements). */
+  /** The initial members. Later, the members are taken from commit announcements. */
   readonly nodes: readonly NodeId[];
   readonly home: PreferredHome;
   /** Name of the backup service. */
@@ -330,7 +330,7 @@ export class ClusterClient implements KvCluster, FeedSource {
     return this.#frames;
   }
 
-  /** The members from the latest mark. */
+  /** The members from the latest announcement. */
   get memberNames(): readonly NodeId[] {
     return this.#routing.members;
   }

@@ -5,7 +5,7 @@ import {
   decodeRead,
   decodeReadIndexRequest,
   encodeBeacon,
-  encodeMark,
+  encodeAnnouncement,
   encodeReadIndexReply,
   encodeReadReply,
   FrameCodec,
@@ -104,7 +104,7 @@ class ScriptedCluster {
   }
 
   #announce(): void {
-    const mark = encodeMark({
+    const announcement = encodeAnnouncement({
       clusterTag: 1,
       commitIndex: logIndex(1),
       chain: chain(0),
@@ -115,8 +115,8 @@ class ScriptedCluster {
       epoch: 0,
       members: nodes,
     });
-    const sealed = frames('consensus', leader).seal(FrameKind.mark, term(1), mark);
-    this.bus.publish(this.#subjects.mark, sealed);
+    const sealed = frames('consensus', leader).seal(FrameKind.announcement, term(1), announcement);
+    this.bus.publish(this.#subjects.announcement, sealed);
     for (const node of nodes) {
       const beacon = encodeBeacon({
         clusterTag: 1,

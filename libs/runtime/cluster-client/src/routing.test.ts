@@ -1,10 +1,10 @@
-/** Routing by marks and beacons over the real bus, with a clock that the test controls. */
+/** Routing by announcements and beacons over the real bus, with a clock that the test controls. */
 import { MemoryBus } from '@kvstore/bus';
 import {
   CLUSTER_FORGOTTEN_MS,
   ConsensusOperation,
   encodeBeacon,
-  encodeMark,
+  encodeAnnouncement,
   FrameCodec,
   FrameKind,
   STORAGE_SILENT_MS,
@@ -52,14 +52,14 @@ class Scene {
     this.routing.start();
   }
 
-  async mark(
+  async announcement(
     leader: NodeId,
     atTerm: number,
     restMs = 0,
     clusterTag = 1,
     members = [n1, n2, n3],
   ): Promise<void> {
-    const body = encodeMark({
+    const body = encodeAnnouncement({
       clusterTag,
       commitIndex: logIndex(1),
       chain: chain(0),
@@ -71,8 +71,8 @@ class Scene {
       members,
     });
     this.bus.publish(
-      subjects.mark,
-      codec('consensus', leader).seal(FrameKind.mark, term(atTerm), body),
+      subjects.announcement,
+      codec('consensus', leader).seal(FrameKind.announcement, term(atTerm), body),
     );
     await delivered();
   }
@@ -119,18 +119,18 @@ describe('routing', () => {
     expect([scene.routing.home, scene.routing.fallbackStorage]).toEqual([undefined, n2]);
   });
 
-  test('follows marks to a newer term and never back', async () => {
+  test('follows announcements to a newer term and never back', async () => {
     expect(scene.routing.leader).toBeUndefined();
-    await scene.mark(n1, 4);
-    await scene.mark(n2, 3);
+    await scene.announcement(n1, 4);
+    await scene.announcement(n2, 3);
     expect(scene.routing.leader).toBe(n1);
-    await scene.mark(n3, 5);
+    await scene.announcement(n3, 5);
     expect(scene.routing.leader).toBe(n3);
     expect(scene.newTerms).toBe(2);
   });
 
   test('a leader that has been silent for a second is unknown', async () => {
-    await scene.mark(n1, 4);
+    await scene.announcement(n1, 4);
     scene.time.ms += 1_000;
     expect(scene.routing.leader).toBe(n1);
     scene.time.ms += 1;
@@ -138,7 +138,7 @@ describe('routing', () => {
   });
 
   test('a resting leader may be silent for two more rest periods', async () => {
-    await scene.mark(n1, 4, 900);
+    await scene.announcement(n1, 4, 900);
     scene.time.ms += 2_800;
     expect(scene.routing.leader).toBe(n1);
     scene.time.ms += 1;
@@ -162,7 +162,7 @@ describe('routing', () => {
   });
 
   test('a refusal redirects only if it comes from the presumed leader', async () => {
-    await scene.mark(n1, 4);
+    await scene.announcement(n1, 4);
     scene.routing.recordLeaderHint(n2, n3);
     expect(scene.routing.leader).toBe(n1);
     scene.routing.recordLeaderHint(n1, n3);
@@ -204,47 +204,47 @@ describe('routing', () => {
   test('a storage with the data of another cluster is never asked, whenever its beacons arrive', async () => {
     await scene.beacons({ 'node-1': 5 });
     await scene.beacons({ 'node-2': 5 }, true, 2);
-    await scene.mark(n1, 1);
+    await scene.announcement(n1, 1);
     expect(scene.routing.storagesByPreference()).toEqual([n1]);
     await scene.beacons({ 'node-3': 5 }, true, 2);
     expect(scene.routing.storagesByPreference()).toEqual([n1]);
   });
 
   test("another cluster of the same name is followed only after a long silence of the gateway's own cluster", async () => {
-    await scene.mark(n1, 5);
-    await scene.mark(n2, 9, 0, 2);
+    await scene.announcement(n1, 5);
+    await scene.announcement(n2, 9, 0, 2);
     expect(scene.routing).toMatchObject({ leader: n1, term: 5 });
     scene.time.ms += CLUSTER_FORGOTTEN_MS - 1;
-    await scene.mark(n2, 9, 0, 2);
+    await scene.announcement(n2, 9, 0, 2);
     expect(scene.routing.leader).toBeUndefined();
     scene.time.ms += 1;
-    await scene.mark(n2, 2, 0, 2);
+    await scene.announcement(n2, 2, 0, 2);
     expect(scene.routing).toMatchObject({ leader: n2, term: 2 });
     expect([scene.newTerms, scene.newClusters, scene.otherStores]).toEqual([2, 1, []]);
   });
 
   describe('when node-1 has founded a second cluster', () => {
-    const markOfSecond = (): Promise<void> => scene.mark(n1, 1, 0, 2, [n1]);
+    const announcementOfSecond = (): Promise<void> => scene.announcement(n1, 1, 0, 2, [n1]);
 
     test('a gateway beside a disk never follows it, however long its own cluster is silent', async () => {
       scene.diskTag = 1;
       for (let round = 0; round < 2; round++) {
         scene.time.ms += 2 * CLUSTER_FORGOTTEN_MS;
         await scene.beacons({ [n1]: 5 }, true, 2);
-        await markOfSecond();
+        await announcementOfSecond();
         expect([scene.routing.leader, scene.routing.home]).toEqual([undefined, undefined]);
-        await scene.mark(n2, 5);
+        await scene.announcement(n2, 5);
         expect(scene.routing.leader).toBe(n2);
       }
       expect(scene.otherStores).toHaveLength(2);
     });
 
     test('a gateway without a disk listens first, and stays with the larger cluster', async () => {
-      await markOfSecond();
+      await announcementOfSecond();
       expect(scene.routing.leader).toBeUndefined();
       for (let round = 0; round < 2; round++) {
-        await scene.mark(n2, 5);
-        await markOfSecond();
+        await scene.announcement(n2, 5);
+        await announcementOfSecond();
         expect(scene.routing.leader).toBe(n2);
         scene.time.ms += LISTEN_MS;
       }
@@ -258,18 +258,18 @@ describe('routing', () => {
       'a gateway that follows the second cluster serves nothing while the first is reachable, if node-1 %s',
       async (_, members) => {
         scene.time.ms += LISTEN_MS;
-        await markOfSecond();
+        await announcementOfSecond();
         await scene.beacons({ [n1]: 5 }, true, 2);
         expect([scene.routing.leader, scene.routing.home]).toEqual([n1, n1]);
-        await scene.mark(n2, 5, 0, 1, members);
-        await markOfSecond();
+        await scene.announcement(n2, 5, 0, 1, members);
+        await announcementOfSecond();
         expect([scene.routing.leader, scene.routing.home]).toEqual([undefined, undefined]);
         expect(scene.routing.conflict).toMatch(
           /on node-1 and on .*node-3; .*keep the data of both/,
         );
 
         scene.time.ms += CLUSTER_SILENT_MS;
-        await scene.mark(n2, 5, 0, 1, members);
+        await scene.announcement(n2, 5, 0, 1, members);
         expect(scene.routing).toMatchObject({ leader: n2, conflict: undefined });
         expect(scene.newClusters).toBe(1);
       },
@@ -277,10 +277,10 @@ describe('routing', () => {
 
     test('a gateway serves the second cluster again when the first has been stopped', async () => {
       scene.time.ms += LISTEN_MS;
-      await markOfSecond();
-      await scene.mark(n2, 5);
+      await announcementOfSecond();
+      await scene.announcement(n2, 5);
       scene.time.ms += CLUSTER_FORGOTTEN_MS;
-      await markOfSecond();
+      await announcementOfSecond();
       expect([scene.routing.leader, scene.newClusters]).toEqual([n1, 0]);
     });
   });

@@ -1,7 +1,6 @@
 /**
- * Tracks where to send requests. It learns the leader and the members from marks (the leader's
- * periodic announcements) and from refusals. It learns about the storages from beacons (their
- * periodic status messages).
+ * Tracks where to send requests. It learns the leader and the members from commit announcements and
+ * from refusals. It learns about the storages from beacons (their periodic status messages).
  *
  * The home storage sends the outcomes of this gateway's batches and is asked first. It is chosen
  * (`home-choice.ts`) among those that send beacons, are healthy, not too far behind, and answer. If
@@ -9,8 +8,8 @@
  * is used only as `fallbackStorage`.
  *
  * Invariants
- *   1. Within one cluster, the term never goes back: marks of older leaders are ignored. So are
- *      those of another cluster with the same name, unless `ClusterChoice` switches to that
+ *   1. Within one cluster, the term never goes back: announcements of older leaders are ignored. So
+ *      are those of another cluster with the same name, unless `ClusterChoice` switches to that
  *      cluster, which resets the term.
  *   2. A storage whose circuit breaker is open (after repeated failures) is asked only when there
  *      is no other.
@@ -21,12 +20,12 @@ import {
   type BusSubscription,
   ConsensusOperation,
   decodeBeacon,
-  decodeMark,
+  decodeAnnouncement,
   type FrameCodec,
   FrameKind,
   FrameRefusal,
   type Lanes,
-  type Mark,
+  type CommitAnnouncement,
   type Payload,
   STORAGE_SILENT_MS,
   type Subjects,
@@ -46,9 +45,9 @@ export interface RoutingOptions extends ClusterChoiceOptions {
    * no local storage, the gateway's zero-based number.
    */
   readonly home: PreferredHome;
-  /** The members that are known before the first mark. */
+  /** The members that are known before the first announcement. */
   readonly nodes: readonly NodeId[];
-  /** Called on a mark of a newer term. Requests to the old leader may be sent again at once. */
+  /** Called on an announcement of a newer term. Requests to the old leader may be sent again at once. */
   readonly onNewTerm: () => void;
   /** Called after a switch to another cluster. Nothing that was sent to the former one may be sent again. */
   readonly onNewCluster: () => void;
@@ -57,8 +56,9 @@ export interface RoutingOptions extends ClusterChoiceOptions {
 }
 
 /**
- * The leader counts as unknown once no mark has arrived for `LEADER_SILENT_MS + 2 * restMs`.
- * `restMs` comes from the last mark, and is the pause between the heartbeats of an idle leader.
+ * The leader counts as unknown once no announcement has arrived for
+ * `LEADER_SILENT_MS + 2 * restMs`. `restMs` comes from the last announcement, and is the pause
+ * between the heartbeats of an idle leader.
  */
 const LEADER_SILENT_MS = 1_000;
 /** `wakeFollowers` sends at most once in this interval. */
@@ -92,7 +92,7 @@ export class Routing {
   #term: Term = term(0);
   #leaderExpiresAtMs = Number.NEGATIVE_INFINITY;
   #lastWakeAtMs = Number.NEGATIVE_INFINITY;
-  /** The last result of `storagesByPreference`. A mark, a beacon or a failure invalidates it. */
+  /** The last result of `storagesByPreference`. An announcement, a beacon or a failure invalidates it. */
   #cachedOrder: readonly NodeId[] = [];
   #cachedOrderExpiresAtMs = Number.NEGATIVE_INFINITY;
 
@@ -107,7 +107,9 @@ export class Routing {
     const { lanes, subjects } = this.#options;
     this.#clusterChoice.start();
     this.#subscriptions.push(
-      lanes.control.subscribe(subjects.mark, (message) => this.#onMark(message.payload)),
+      lanes.control.subscribe(subjects.announcement, (message) =>
+        this.#onAnnouncement(message.payload),
+      ),
       lanes.control.subscribe(subjects.beacon, (message) => this.#onBeacon(message.payload)),
     );
   }
@@ -116,7 +118,7 @@ export class Routing {
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
   }
 
-  /** The members, as the newest mark names them. */
+  /** The members, as the newest announcement names them. */
   get members(): readonly NodeId[] {
     return this.#members;
   }
@@ -126,8 +128,8 @@ export class Routing {
   }
 
   /**
-   * Describes the conflict while two clusters with the same name are sending marks and neither may
-   * be served. No leader and no storage is returned meanwhile.
+   * Describes the conflict while two clusters with the same name are sending announcements and
+   * neither may be served. No leader and no storage is returned meanwhile.
    */
   get conflict(): string | undefined {
     return this.#clusterChoice.conflict;
@@ -171,7 +173,7 @@ export class Routing {
 
   /**
    * Called when the consensus of `refusedBy` has refused a request, and has named `leader` instead.
-   * That leader is used until the next mark, unless the gateway has already moved on from
+   * That leader is used until the next announcement, unless the gateway has already moved on from
    * `refusedBy`.
    */
   recordLeaderHint(refusedBy: NodeId, leader: NodeId | undefined): void {
@@ -265,9 +267,13 @@ export class Routing {
     return healthy;
   }
 
-  #onMark(payload: Payload): void {
+  #onAnnouncement(payload: Payload): void {
     this.#invalidateOrder();
-    const received = this.#options.frames.receive(payload, FrameKind.mark, decodeMark);
+    const received = this.#options.frames.receive(
+      payload,
+      FrameKind.announcement,
+      decodeAnnouncement,
+    );
     if (received === undefined) return;
     const isFollowed = this.#updateFollowedCluster(received.body);
     if (!isFollowed) return;
@@ -288,11 +294,11 @@ export class Routing {
   }
 
   /**
-   * Returns whether the mark is from the cluster that this gateway follows. If the mark causes a
-   * switch to another cluster, the term and the leader are reset.
+   * Returns whether the announcement is from the cluster that this gateway follows. If the
+   * announcement causes a switch to another cluster, the term and the leader are reset.
    */
-  #updateFollowedCluster(mark: Mark): boolean {
-    const choice = this.#clusterChoice.receiveMark(mark);
+  #updateFollowedCluster(announcement: CommitAnnouncement): boolean {
+    const choice = this.#clusterChoice.receiveAnnouncement(announcement);
     if (choice === 'foreign') this.#options.frames.recordRefusal(FrameRefusal.foreign);
     if (choice === 'foreign' || choice === 'too-early') return false;
     if (choice === 'followed') return true;

@@ -4,7 +4,7 @@ import {
   decodeBatch,
   decodePropose,
   encodeBeacon,
-  encodeMark,
+  encodeAnnouncement,
   encodeOutcomesFrame,
   encodeProposeReply,
   FrameCodec,
@@ -131,7 +131,7 @@ class ScriptedNode {
   }
 
   #announce(): void {
-    const mark = encodeMark({
+    const announcement = encodeAnnouncement({
       clusterTag: this.clusterTag,
       commitIndex: logIndex(1),
       chain: chain(0),
@@ -142,8 +142,8 @@ class ScriptedNode {
       epoch: 0,
       members: nodes,
     });
-    const sealed = this.#consensus.seal(FrameKind.mark, term(this.term), mark);
-    this.bus.publish(this.#subjects.mark, sealed);
+    const sealed = this.#consensus.seal(FrameKind.announcement, term(this.term), announcement);
+    this.bus.publish(this.#subjects.announcement, sealed);
     const beacon = encodeBeacon({
       clusterTag: this.clusterTag,
       applied: logIndex(1),

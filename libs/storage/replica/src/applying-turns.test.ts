@@ -6,7 +6,7 @@ import {
   decodePull,
   encodeEntryBody,
   encodeLive,
-  encodeMark,
+  encodeAnnouncement,
   encodePullReply,
   FrameCodec,
   FrameKind,
@@ -167,7 +167,7 @@ test('live entries that come together are applied in order, as many in a turn as
 });
 
 test('pulled entries are also applied in order, as many per turn as fit its time', async () => {
-  const body = encodeMark({
+  const body = encodeAnnouncement({
     clusterTag: CLUSTER_TAG,
     commitIndex: logIndex(COUNT),
     chain: log.at(-1)!.chain,
@@ -178,7 +178,7 @@ test('pulled entries are also applied in order, as many per turn as fit its time
     restMs: 0,
     members: [node],
   });
-  bus.publish(subjects.mark, consensus.seal(FrameKind.mark, term(1), body));
+  bus.publish(subjects.announcement, consensus.seal(FrameKind.announcement, term(1), body));
   expect(await appliedPerTurn()).toEqual(new Set([2]));
   expect(store.applied).toMatchObject({ index: COUNT, chain: log.at(-1)!.chain });
   expect(replica.counters).toMatchObject({ entriesApplied: COUNT, entriesRefused: 0 });

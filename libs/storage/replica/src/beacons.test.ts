@@ -46,24 +46,26 @@ class Scene {
     this.beacons.publish();
   }
 
-  /** Lets time pass, with a mark every `markMs`, and returns the beacons sent meanwhile. */
+  /** Lets time pass, with an announcement every `announcementMs`, and returns the beacons sent meanwhile. */
   async pass(
     ms: number,
-    markMs = Number.POSITIVE_INFINITY,
+    announcementMs = Number.POSITIVE_INFINITY,
     restMs = 1_000,
   ): Promise<readonly number[][]> {
-    const marks = this.time.every(markMs, () => this.beacons.onLeaderMark(restMs));
+    const announcements = this.time.every(announcementMs, () =>
+      this.beacons.onLeaderAnnouncement(restMs),
+    );
     this.time.goTo(this.time.nowMs + ms);
-    marks.cancel();
+    announcements.cancel();
     await new Promise((resolve) => setImmediate(resolve));
     return this.#told.splice(0);
   }
 }
 
 describe('beacons', () => {
-  test('answer every third mark of a leader that rests, while nothing is new', async () => {
+  test('answer every third announcement of a leader that rests, while nothing is new', async () => {
     const scene = new Scene();
-    scene.beacons.onLeaderMark(1_000);
+    scene.beacons.onLeaderAnnouncement(1_000);
     expect(await scene.pass(9_500, 1_000)).toEqual([
       [0, 1],
       [3_000, 1],
@@ -74,7 +76,7 @@ describe('beacons', () => {
 
   test('are sent soon after the leader was woken, and for a storage that looks for a snapshot', async () => {
     const scene = new Scene();
-    scene.beacons.onLeaderMark(1_000);
+    scene.beacons.onLeaderAnnouncement(1_000);
     await scene.pass(1_000, 1_000);
     expect(await scene.pass(900, 100, 0)).toEqual([
       [1_100, 1],
@@ -86,7 +88,7 @@ describe('beacons', () => {
     expect(await scene.pass(100)).toEqual([[2_400, 1]]);
   });
 
-  test('report changes with the next mark, four times a second at most', async () => {
+  test('report changes with the next announcement, four times a second at most', async () => {
     const scene = new Scene();
     await scene.pass(1_000, 1_000);
     scene.applied = 2;
@@ -97,7 +99,7 @@ describe('beacons', () => {
 
   test('continue without a leader, and report changes unprompted', async () => {
     const scene = new Scene();
-    scene.beacons.onLeaderMark(1_000);
+    scene.beacons.onLeaderAnnouncement(1_000);
     expect(await scene.pass(3_000)).toEqual([
       [0, 1],
       [1_750, 1],

@@ -3,10 +3,10 @@
  * after the previous one if the state has changed, because others may wait for that change. An
  * unchanged state is repeated after a longer interval, which is longest while the leader rests.
  *
- * Each `on…` method sends a beacon only if one is due. That normally happens on a mark, when all
- * processes are awake anyway. A timer sends the beacon if no mark arrives. The interval that these
- * callers pass to `#publishIfDue` applies only to an unchanged state. `publish` sends a beacon
- * whether or not one is due.
+ * Each `on…` method sends a beacon only if one is due. That normally happens on an announcement,
+ * when all processes are awake anyway. A timer sends the beacon if no announcement arrives. The
+ * interval that these callers pass to `#publishIfDue` applies only to an unchanged state. `publish`
+ * sends a beacon whether or not one is due.
  */
 import {
   type Beacon,
@@ -43,7 +43,7 @@ const EXPIRY_BEHIND_INTERVAL_MS = 20;
  * have just started.
  */
 const UNCHANGED_INTERVAL_MS = 750;
-/** The interval between unchanged beacons while the leader rests: every third mark. */
+/** The interval between unchanged beacons while the leader rests: every third announcement. */
 const RESTING_INTERVAL_MS = 2_800;
 
 export class Beacons {
@@ -73,8 +73,8 @@ export class Beacons {
     this.#alarm.cancel();
   }
 
-  /** Called for each mark. `restMs` is how long the leader will rest, or 0. */
-  onLeaderMark(restMs: number): void {
+  /** Called for each announcement. `restMs` is how long the leader will rest, or 0. */
+  onLeaderAnnouncement(restMs: number): void {
     this.#restsUntilMs = this.#options.clock.monotonicMs() + restMs;
     this.#publishIfDue(restMs > 0 ? RESTING_INTERVAL_MS : UNCHANGED_INTERVAL_MS);
   }
@@ -87,7 +87,7 @@ export class Beacons {
     this.#publishIfDue(CHANGED_INTERVAL_MS);
   }
 
-  /** Called when the state may have changed between marks. */
+  /** Called when the state may have changed between announcements. */
   onStateChanged(): void {
     this.#publishIfDue(UNCHANGED_INTERVAL_MS);
   }
@@ -145,11 +145,12 @@ export class Beacons {
     );
   }
 
-  /** Sets the timer for the next beacon, in case no mark arrives first. */
+  /** Sets the timer for the next beacon, in case no announcement arrives first. */
   #scheduleNextBeacon(): void {
     if (this.#stopped) return;
     const nowMs = this.#options.clock.monotonicMs();
-    // No mark is expected during a rest, so the interval then counts from the end of the rest.
+    // No announcement is expected during a rest, so the interval then counts from the end of the
+    // rest.
     const repeatAtMs = Math.max(this.#sentAtMs, this.#restsUntilMs) + UNCHANGED_INTERVAL_MS;
     const dueMs = this.#summary() === this.#lastSummary ? repeatAtMs : this.#changeDueMs;
     // An overdue beacon is one that could not be sent, so it is retried after a pause.

@@ -57,7 +57,7 @@ async function pass(ms: number): Promise<void> {
   }
 }
 
-test('before the first mark a log that was cut may be in the archive', async () => {
+test('before the first announcement a log that was cut may be in the archive', async () => {
   const catchUp = start();
   catchUp.ensureAppliedUpTo(logIndex(10));
   await pass(1_000);

@@ -7,10 +7,11 @@
  * the next one waits for `RETRY_DELAY_MS`. After two such rounds, if consensus says that its log begins
  * above the needed entry, a snapshot is requested.
  *
- * While the consensus of this node feeds the storage, only that one is asked. Marks overtake large
- * entries on a narrow link, and a pull from another node would send those entries a second time.
+ * While the consensus of this node feeds the storage, only that one is asked. Announcements
+ * overtake large entries on a narrow link, and a pull from another node would send those entries a
+ * second time.
  *
- * The archive can be read only after a mark has named the archive's epoch.
+ * The archive can be read only after an announcement has named the archive's epoch.
  *
  * Apart from catching up, `oldestAvailableIndex` asks the same sources how far back their entries
  * reach. That method applies nothing.
@@ -71,8 +72,8 @@ export class CatchUp {
   /** The number of consecutive rounds in which the needed entry was already compacted. */
   #compactedRounds = 0;
   /**
-   * The archive's epoch, from the leader's latest mark (commit announcement). 0 if there is no
-   * archive, and undefined before the first mark.
+   * The archive's epoch, from the leader's latest commit announcement. 0 if there is no
+   * archive, and undefined before the first announcement.
    */
   #archiveEpoch: number | undefined;
   archiveReads = 0;
@@ -103,7 +104,7 @@ export class CatchUp {
     this.#fedUntilMs = this.#options.clock.monotonicMs() + FED_MS;
   }
 
-  /** Records the archive's newest epoch, as named by a mark. */
+  /** Records the archive's newest epoch, as named by an announcement. */
   recordArchiveEpoch(epoch: number): void {
     this.#archiveEpoch = Math.max(epoch, this.#archiveEpoch ?? 0);
   }
@@ -199,7 +200,8 @@ export class CatchUp {
    * away, `lowestLogStart` is the lowest index at which one of them begins.
    */
   async #endRound(lowestLogStart: LogIndex | undefined): Promise<void> {
-    // No round counts before the first mark, because the archive cannot be read without its epoch.
+    // No round counts before the first announcement, because the archive cannot be read without its
+    // epoch.
     if (this.#options.archive !== undefined && this.#archiveEpoch === undefined) return;
     if (lowestLogStart === undefined) {
       this.#compactedRounds = 0;

@@ -154,10 +154,10 @@ export class Comparison {
   }
 
   /**
-   * Called for each mark (the leader's commit announcement). Only the storage on the leader's node
+   * Called for each commit announcement. Only the storage on the leader's node
    * runs passes, so that job moves with the leadership.
    */
-  onLeaderMark(isOnLeaderNode: boolean): void {
+  onLeaderAnnouncement(isOnLeaderNode: boolean): void {
     this.#isOnLeaderNode = isOnLeaderNode;
     if (this.#isRunningPasses || !this.#shouldCompare) return;
     this.#isRunningPasses = true;

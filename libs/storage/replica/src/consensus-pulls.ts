@@ -19,7 +19,7 @@ import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
 export interface ConsensusPullsOptions {
   /**
    * The initial nodes to pull from, the local one first. The others are later replaced by the
-   * members listed in the leader's marks (commit announcements).
+   * members listed in the leader's commit announcements.
    */
   readonly nodes: readonly NodeId[];
   readonly bus: Bus;
@@ -56,7 +56,7 @@ export class ConsensusPulls {
     return this.#nodes;
   }
 
-  /** Updates the nodes to pull from with the members named by a mark. */
+  /** Updates the nodes to pull from with the members named by an announcement. */
   updateMembers(members: readonly NodeId[]): void {
     const own = this.#options.nodes.slice(0, 1);
     this.#nodes = [...own, ...members.filter((node) => !own.includes(node))];

@@ -4,7 +4,7 @@ import {
   decodePull,
   encodeEntryBody,
   encodeLive,
-  encodeMark,
+  encodeAnnouncement,
   encodePullReply,
   FrameCodec,
   FrameKind,
@@ -99,8 +99,8 @@ function publish(entry: LogEntry, clusterTag = OURS): void {
   bus.publish(subjects.live, codec(n1).seal(FrameKind.live, term(1), body));
 }
 
-function mark(commitIndex: number, at = log[commitIndex - 1]!.chain): void {
-  const body = encodeMark({
+function announcement(commitIndex: number, at = log[commitIndex - 1]!.chain): void {
+  const body = encodeAnnouncement({
     clusterTag: OURS,
     commitIndex: logIndex(commitIndex),
     chain: at,
@@ -111,7 +111,7 @@ function mark(commitIndex: number, at = log[commitIndex - 1]!.chain): void {
     restMs: 0,
     members: [n1, n2, n3],
   });
-  bus.publish(subjects.mark, codec(n1).seal(FrameKind.mark, term(1), body));
+  bus.publish(subjects.announcement, codec(n1).seal(FrameKind.announcement, term(1), body));
 }
 
 const applied = (): number => replica.status().appliedIndex;
@@ -132,45 +132,45 @@ test('a live entry of another cluster is ignored', async () => {
 test('a live entry that does not continue the chain is dropped, along with the buffered entries, and pulled instead', async () => {
   publish(other[6]!);
   publish(other[7]!);
-  mark(12);
+  announcement(12);
   await reached(12);
   expect(replica.status().chain).toBe(log[11]!.chain);
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 1 });
   publish(other[12]!);
-  mark(15);
+  announcement(15);
   await reached(15);
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 2 });
 });
 
 test('one consensus process alone fences no storage: another one is asked', async () => {
   logs.set(n1, { entries: other, clusterTag: OURS });
-  mark(12);
+  announcement(12);
   await reached(12);
   expect(replica.counters.fences).toBe(0);
 });
 
 test('the answer of another cluster to a pull does not count against the storage', async () => {
   for (const node of [n1, n2]) logs.set(node, { entries: other, clusterTag: THEIRS });
-  mark(12);
+  announcement(12);
   await reached(12);
   expect(replica.counters).toMatchObject({ fences: 0, entriesRefused: 0 });
 });
 
 test('a storage is fenced if the entries of two consensus nodes do not continue its chain', async () => {
-  mark(3);
+  announcement(3);
   await reached(3);
   entriesPerPull = 1;
   for (const node of [n1, n2, n3]) logs.set(node, { entries: other, clusterTag: OURS });
-  mark(12, other[11]!.chain);
+  announcement(12, other[11]!.chain);
   await eventually('it is fenced', () => replica.counters.fences > 0);
   expect(replica.fenceReason).toContain('does not continue the chain');
   await reached(12);
   expect(replica.status().chain).toBe(other[11]!.chain);
 });
 
-test('a storage is fenced by a mark with a different chain at its position', async () => {
-  mark(3);
+test('a storage is fenced by an announcement with a different chain at its position', async () => {
+  announcement(3);
   await reached(3);
-  mark(3, chain(12));
+  announcement(3, chain(12));
   await eventually('it is fenced', () => replica.counters.fences === 1);
 });

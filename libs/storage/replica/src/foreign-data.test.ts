@@ -4,7 +4,7 @@ import {
   decodeBeacon,
   decodeOutcomesFrame,
   decodeReadReply,
-  encodeMark,
+  encodeAnnouncement,
   encodeOutcomesQuery,
   encodeRead,
   FrameCodec,
@@ -70,9 +70,9 @@ describe('a storage', () => {
     await bus.close();
   });
 
-  function mark(clusterTag: number, members = [node]): void {
+  function announcement(clusterTag: number, members = [node]): void {
     const { index, chain } = LOG_START;
-    const body = encodeMark({
+    const body = encodeAnnouncement({
       clusterTag,
       commitIndex: index,
       chain,
@@ -83,7 +83,10 @@ describe('a storage', () => {
       restMs: 0,
       members,
     });
-    bus.publish(subjects.mark, codec('consensus').seal(FrameKind.mark, term(1), body));
+    bus.publish(
+      subjects.announcement,
+      codec('consensus').seal(FrameKind.announcement, term(1), body),
+    );
   }
 
   async function read(): Promise<ReadStatus> {
@@ -101,10 +104,10 @@ describe('a storage', () => {
     return decoded.batches[0]!.status;
   }
 
-  test('serves nothing before it knows its cluster, which it learns from the first mark', async () => {
+  test('serves nothing before it knows its cluster, which it learns from the first announcement', async () => {
     start(undefined);
     expect(await read()).toBe(ReadStatus.behind);
-    mark(OURS);
+    announcement(OURS);
     await eventually('it serves', () => healthy === true);
     expect(notices).toEqual([{ kind: 'cluster-learned', clusterTag: OURS }]);
     expect(tags).toEqual(new Set([OURS]));
@@ -113,16 +116,16 @@ describe('a storage', () => {
 
   test('that is new follows no cluster of which its node is not a member', async () => {
     start(undefined);
-    mark(THEIRS, []);
-    mark(OURS);
+    announcement(THEIRS, []);
+    announcement(OURS);
     await eventually('it serves', () => healthy === true);
     expect(notices).toEqual([{ kind: 'cluster-learned', clusterTag: OURS }]);
   });
 
   test('that is in contact with its own cluster ignores another one of the same name', async () => {
     start(OURS);
-    mark(OURS);
-    mark(THEIRS);
+    announcement(OURS);
+    announcement(THEIRS);
     await eventually('it has heard both', () => replica.frames.refusalCounts.get('foreign') === 1);
     expect(await read()).toBe(ReadStatus.served);
     expect(notices).toEqual([]);
@@ -130,7 +133,7 @@ describe('a storage', () => {
 
   test('ignores a cluster that its node is not a member of, even before contact with its own', async () => {
     start(OURS);
-    mark(THEIRS, [nodeId('node-2')]);
+    announcement(THEIRS, [nodeId('node-2')]);
     await eventually(
       'it has heard that one',
       () => replica.frames.refusalCounts.get('foreign') === 1,
@@ -139,11 +142,11 @@ describe('a storage', () => {
     expect(notices).toEqual([]);
   });
 
-  test('under the marks of another cluster answers no read and no outcome request', async () => {
+  test('under the announcements of another cluster answers no read and no outcome request', async () => {
     start(OURS);
     expect(await outcome()).toBe(OutcomeStatus.unknownSession);
-    mark(THEIRS);
-    mark(THEIRS);
+    announcement(THEIRS);
+    announcement(THEIRS);
     await eventually('it says so', () => healthy === false);
     expect(notices).toEqual([{ kind: 'foreign-data', leader: 'node-1' }]);
     expect(replica.frames.refusalCounts.get(FrameRefusal.foreign)).toBe(2);

@@ -6,7 +6,7 @@ import {
   decodeOutcomesFrame,
   encodeEntryBody,
   encodeLive,
-  encodeMark,
+  encodeAnnouncement,
   encodePullReply,
   FrameCodec,
   FrameKind,
@@ -80,7 +80,7 @@ test('the waiting gateway receives the outcome once, when the live message arriv
     message.respond(consensus.seal(FrameKind.pullReply, term(1), body));
   });
   replica.start();
-  const mark = encodeMark({
+  const announcement = encodeAnnouncement({
     clusterTag,
     commitIndex,
     chain: entry.chain,
@@ -91,7 +91,7 @@ test('the waiting gateway receives the outcome once, when the live message arriv
     restMs: 0,
     members: [node],
   });
-  bus.publish(subjects.mark, consensus.seal(FrameKind.mark, term(1), mark));
+  bus.publish(subjects.announcement, consensus.seal(FrameKind.announcement, term(1), announcement));
   await eventually('it is pulled and applied', () => replica.status().appliedIndex === 1);
   expect(told).toEqual([]);
   const live = encodeLive({ clusterTag, entry, routes: [{ home: node, gateway: 'gateway-1' }] });

@@ -46,7 +46,7 @@ export class Readers {
     if (this.#leader !== undefined) this.#report(this.#leader);
   }
 
-  /** Called for each mark (the leader's commit announcement). */
+  /** Called for each commit announcement. */
   recordLeader(leader: NodeId): void {
     if (leader === this.#leader) return;
     this.#leader = leader;

@@ -17,7 +17,7 @@ export interface RebuildOptions {
   readonly timers: Timers;
   /**
    * Returns the number that identifies the founded cluster. Undefined until a new storage has
-   * learned it from a mark.
+   * learned it from an announcement.
    */
   readonly clusterTag: () => number | undefined;
   readonly applied: () => LogIndex;

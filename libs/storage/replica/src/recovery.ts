@@ -18,7 +18,7 @@
  * If no majority of the storages agrees on the data (`NoMajorityError`), the fence is persisted,
  * but nothing is rebuilt.
  */
-import type { Beacon, Bus, FrameCodec, Mark, Subjects } from '@kvstore/contract';
+import type { Beacon, Bus, FrameCodec, CommitAnnouncement, Subjects } from '@kvstore/contract';
 import { type Clock, logIndex, type LogIndex, type NodeId, type Timers } from '@kvstore/std';
 import type { ConsensusPulls } from './consensus-pulls.ts';
 import { Fence } from './fence.ts';
@@ -39,8 +39,8 @@ export interface RecoveryOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly clusterTag: () => number | undefined;
-  /** Returns the leader's latest mark. */
-  readonly latestMark: () => Mark | undefined;
+  /** Returns the leader's latest announcement. */
+  readonly latestAnnouncement: () => CommitAnnouncement | undefined;
   /**
    * Returns the index of the oldest log entry that a consensus process or the archive still has.
    * Undefined if none of them answers.

@@ -20,7 +20,7 @@ export interface ReplicaOptions {
   /** A number that identifies the founded cluster to which the data belongs. Undefined if not known yet. */
   readonly clusterTag: number | undefined;
   /**
-   * Nodes from which entries can be pulled before the first mark (the leader's commit announcement)
+   * Nodes from which entries can be pulled before the first commit announcement
    * arrives, the local one first.
    */
   readonly consensusNodes: readonly NodeId[];
@@ -55,7 +55,7 @@ export interface ReplicaOptions {
 }
 
 export type ReplicaNotice =
-  /** The first mark has identified this storage's cluster. The process must persist the tag. */
+  /** The first announcement has identified this storage's cluster. The process must persist the tag. */
   | { readonly kind: 'cluster-learned'; readonly clusterTag: number }
   /** The local data belongs to a different cluster from the one that `leader` leads. */
   | { readonly kind: 'foreign-data'; readonly leader: string }

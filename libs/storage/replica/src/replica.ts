@@ -2,7 +2,7 @@
  * The replica: one node's copy of the data of one group.
  *
  * The replica applies committed entries in order. They arrive on the subject _live_ (the leader's
- * broadcast), and lost entries are pulled. The leader announces its commit index in "marks", and
+ * broadcast), and lost entries are pulled. The leader announces its commit index periodically, and
  * storages report their state in "beacons". The replica sends write outcomes to the gateways that
  * chose it as their "home". For that, a live entry comes with "routes", which name the gateway and
  * the home of each batch. A pulled entry has no routes, so its outcomes are kept in case the live
@@ -28,8 +28,8 @@
  *      entry that does not continue the chain does not prove a difference, and is pulled again
  *      first.
  *   4. The data belongs to one founded cluster. Before the replica knows which one, it accepts no
- *      entries. If it receives marks of another cluster that has its node as a member, while its
- *      own cluster is silent, it serves nothing.
+ *      entries. If it receives announcements of another cluster that has its node as a member,
+ *      while its own cluster is silent, it serves nothing.
  */
 import {
   type ApplyTimes,
@@ -39,7 +39,7 @@ import {
   CLUSTER_FORGOTTEN_MS,
   decodeBeacon,
   decodeEntryHeader,
-  decodeMark,
+  decodeAnnouncement,
   FEATURE_LEVEL,
   FrameCodec,
   FrameKind,
@@ -47,7 +47,7 @@ import {
   FrameRefusal,
   LIVE,
   type LogEntry,
-  type Mark,
+  type CommitAnnouncement,
   type OutcomeRoute,
   OUTCOMES,
   RecentTimes,
@@ -147,19 +147,19 @@ export class Replica {
   readonly #subscriptions: BusSubscription[] = [];
   /**
    * The short id of the founded cluster to which the data belongs. Undefined in a new storage,
-   * until it accepts its first mark.
+   * until it accepts its first announcement.
    */
   #clusterTag: number | undefined;
-  /** When the last mark from this replica's cluster was received. */
-  #lastMarkAtMs = Number.NEGATIVE_INFINITY;
-  #lastMark: Mark | undefined;
+  /** When the last announcement from this replica's cluster was received. */
+  #lastAnnouncementAtMs = Number.NEGATIVE_INFINITY;
+  #lastAnnouncement: CommitAnnouncement | undefined;
   /**
    * True while another cluster lists this node as a member, and this storage's own cluster is
    * silent (invariant 4).
    */
   #hasForeignData = false;
   #isWaitingForStore = false;
-  #isFlushingForMark = false;
+  #isFlushingForAnnouncement = false;
   #started = false;
   /** A failure that was found before the start. */
   #earlyFailure: unknown;
@@ -272,7 +272,7 @@ export class Replica {
       this.#subjects.storage(node, operation);
     this.#subscriptions.push(
       data.subscribe(this.#subjects.live, (m) => this.#onLive(m)),
-      control.subscribe(this.#subjects.mark, (m) => this.#onMark(m)),
+      control.subscribe(this.#subjects.announcement, (m) => this.#onAnnouncement(m)),
       control.subscribe(this.#subjects.beacon, (m) => this.#onBeacon(m)),
       data.subscribe(ownSubject(StorageOperation.read), (m) => this.#readServer.onRead(m)),
       data.subscribe(ownSubject(StorageOperation.outcomes), (m) =>
@@ -442,36 +442,43 @@ export class Replica {
     }
   }
 
-  #onMark(message: BusMessage): void {
-    const received = this.#frames.receive(message.payload, FrameKind.mark, decodeMark);
+  #onAnnouncement(message: BusMessage): void {
+    const received = this.#frames.receive(
+      message.payload,
+      FrameKind.announcement,
+      decodeAnnouncement,
+    );
     if (received === undefined) return;
-    const mark = received.body;
-    // A new storage ignores marks until one lists it as a member. Accepting a mark makes the
-    // storage fetch the cluster's data, and the cluster may still refuse to admit this node, for
-    // example because it lacks the master key.
-    if (this.#clusterTag === undefined && !mark.members.includes(this.#options.node)) return;
+    const announcement = received.body;
+    // A new storage ignores announcements until one lists it as a member. Accepting an announcement
+    // makes the storage fetch the cluster's data, and the cluster may still refuse to admit this
+    // node, for example because it lacks the master key.
+    if (this.#clusterTag === undefined && !announcement.members.includes(this.#options.node))
+      return;
     const { name: leader } = received.frame.sender;
-    if (this.#clusterTag === undefined) this.#adoptCluster(mark.clusterTag);
+    if (this.#clusterTag === undefined) this.#adoptCluster(announcement.clusterTag);
     const nowMs = this.#options.clock.monotonicMs();
-    if (mark.clusterTag !== this.#clusterTag) return this.#onForeignMark(mark, leader, nowMs);
+    if (announcement.clusterTag !== this.#clusterTag)
+      return this.#onForeignAnnouncement(announcement, leader, nowMs);
     this.#hasForeignData = false;
-    this.#lastMarkAtMs = nowMs;
+    this.#lastAnnouncementAtMs = nowMs;
     const { applied } = this.#options.store;
-    this.#lastMark = mark;
-    this.#catchUp.recordArchiveEpoch(mark.epoch);
-    this.#consensusPulls.updateMembers(mark.members);
-    const hasDiverged = mark.commitIndex === applied.index && mark.chain !== applied.chain;
+    this.#lastAnnouncement = announcement;
+    this.#catchUp.recordArchiveEpoch(announcement.epoch);
+    this.#consensusPulls.updateMembers(announcement.members);
+    const hasDiverged =
+      announcement.commitIndex === applied.index && announcement.chain !== applied.chain;
     if (hasDiverged && this.#acceptsEntries) {
       this.handleFailure(
         new DivergedError(`the chain at ${applied.index} is not the leader's: rebuild`),
       );
       return;
     }
-    this.#flushTo(mark.flushTo);
-    this.#catchUp.ensureAppliedUpTo(mark.commitIndex);
+    this.#flushTo(announcement.flushTo);
+    this.#catchUp.ensureAppliedUpTo(announcement.commitIndex);
     this.#checkCaughtUp();
-    this.#beacons.onLeaderMark(mark.restMs);
-    this.#comparison.onLeaderMark(leader === this.#options.node);
+    this.#beacons.onLeaderAnnouncement(announcement.restMs);
+    this.#comparison.onLeaderAnnouncement(leader === this.#options.node);
     if (isNodeId(leader)) this.#readers.recordLeader(leader);
   }
 
@@ -512,14 +519,14 @@ export class Replica {
   /** Makes entries up to `index` durable: a change of members waits for them. */
   #flushTo(index: LogIndex): void {
     const { applied, durable } = this.#options.store;
-    if (!this.#isServing || this.#isFlushingForMark) return;
+    if (!this.#isServing || this.#isFlushingForAnnouncement) return;
     if (index <= durable.index || applied.index < index) return;
-    this.#isFlushingForMark = true;
+    this.#isFlushingForAnnouncement = true;
     this.#options.store
       .flush()
       .then(() => this.#beacons.publish())
       .catch((error: unknown) => this.handleFailure(error))
-      .finally(() => (this.#isFlushingForMark = false));
+      .finally(() => (this.#isFlushingForAnnouncement = false));
   }
 
   get #isServing(): boolean {
@@ -534,7 +541,7 @@ export class Replica {
     return this.#isServing && this.#options.lanes.data.status === 'connected';
   }
 
-  /** A new storage adopts the cluster of the first mark that it accepts. */
+  /** A new storage adopts the cluster of the first announcement that it accepts. */
   #adoptCluster(clusterTag: number): void {
     this.#clusterTag = clusterTag;
     this.#options.onNotice?.({ kind: 'cluster-learned', clusterTag });
@@ -542,14 +549,14 @@ export class Replica {
   }
 
   /**
-   * Handles a mark from another cluster. If that cluster lists this node as a member, its gateways
-   * will send reads here, and must not get this data. So the storage stops serving, unless its own
-   * cluster has sent a mark recently.
+   * Handles an announcement from another cluster. If that cluster lists this node as a member, its
+   * gateways will send reads here, and must not get this data. So the storage stops serving, unless
+   * its own cluster has sent an announcement recently.
    */
-  #onForeignMark({ members }: Mark, leader: string, nowMs: number): void {
+  #onForeignAnnouncement({ members }: CommitAnnouncement, leader: string, nowMs: number): void {
     this.#frames.recordRefusal(FrameRefusal.foreign);
     if (!members.includes(this.#options.node)) return;
-    if (nowMs - this.#lastMarkAtMs < CLUSTER_FORGOTTEN_MS) return;
+    if (nowMs - this.#lastAnnouncementAtMs < CLUSTER_FORGOTTEN_MS) return;
     if (!this.#hasForeignData) this.#options.onNotice?.({ kind: 'foreign-data', leader });
     this.#hasForeignData = true;
   }
@@ -731,7 +738,7 @@ export class Replica {
       timers,
       pulls: this.#consensusPulls,
       clusterTag: () => this.#clusterTag,
-      latestMark: () => this.#lastMark,
+      latestAnnouncement: () => this.#lastAnnouncement,
       oldestAvailableIndex: () => this.#catchUp.oldestAvailableIndex(),
       abortReadsAndTransfers: () => {
         this.#waiters.failAll();
@@ -768,7 +775,8 @@ export class Replica {
   /** Called when this replica may have applied all that it knows to be committed. */
   #checkCaughtUp(): void {
     const { applied } = this.#options.store;
-    const isCaughtUp = this.#lastMark !== undefined && applied.index >= this.#lastMark.commitIndex;
+    const isCaughtUp =
+      this.#lastAnnouncement !== undefined && applied.index >= this.#lastAnnouncement.commitIndex;
     if (isCaughtUp && this.#acceptsEntries) this.#recovery.onCaughtUp();
   }
 
@@ -813,7 +821,7 @@ export class Replica {
       clock,
       timers,
       clusterTag: () => this.#clusterTag,
-      memberCount: () => this.#lastMark?.members.length ?? 0,
+      memberCount: () => this.#lastAnnouncement?.members.length ?? 0,
       peers: () => this.#comparedPeers,
       passPauseMs: comparisonRestMs ?? PASS_PAUSE_MS,
       hasNoMajority: () => this.#fence.reason instanceof NoMajorityError,
@@ -824,7 +832,7 @@ export class Replica {
 
   /** The other members whose storages sent a beacon recently. */
   get #comparedPeers(): readonly NodeId[] {
-    const members = this.#lastMark?.members ?? [];
+    const members = this.#lastAnnouncement?.members ?? [];
     return this.#recovery.peers.filter((node) => members.includes(node));
   }
 

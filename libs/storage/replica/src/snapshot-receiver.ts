@@ -78,8 +78,9 @@ export interface SnapshotReceiverOptions {
   readonly subjects: Subjects;
   /** Reads entries from the logs of the consensus processes. */
   readonly pulls: ConsensusPulls;
-  /** The commit index and chain from the leader's latest mark (commit announcement). */
-  readonly latestMark: () => { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
+  /** The commit index and chain from the leader's latest commit announcement. */
+  readonly latestAnnouncement: () =>
+    { readonly commitIndex: LogIndex; readonly chain: Chain } | undefined;
   /** Reports the first entry that will be needed from the log, or undefined once none is needed. */
   readonly reportNeededIndex: (from: LogIndex | undefined) => void;
   /** Runs the step that replaces the store, while nothing else uses it. */
@@ -202,9 +203,9 @@ export class SnapshotReceiver {
    * undefined if some log has the next entry, or none is known to be compacted past it.
    */
   async #logBaseIfCompactedPast(index: LogIndex): Promise<LogIndex | undefined> {
-    const { pulls, latestMark } = this.#options;
+    const { pulls, latestAnnouncement } = this.#options;
     // The snapshot ends at the commit index, so no later entry can be missing.
-    if (latestMark()?.commitIndex === index) return undefined;
+    if (latestAnnouncement()?.commitIndex === index) return undefined;
     const next = logIndex(index + 1);
     const bases: number[] = [];
     for (const node of pulls.nodes) {
@@ -265,15 +266,16 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Checks the snapshot's chain against the newest mark, or against the log of any consensus
-   * process. A log that lacks the snapshot's last entry can still confirm the chain through the
-   * next entry: the snapshot's chain, extended by the next entry, must equal that entry's chain.
+   * Checks the snapshot's chain against the newest announcement, or against the log of any
+   * consensus process. A log that lacks the snapshot's last entry can still confirm the chain
+   * through the next entry: the snapshot's chain, extended by the next entry, must equal that
+   * entry's chain.
    */
   async #confirmChain(position: LogPosition): Promise<void> {
-    const { pulls, latestMark } = this.#options;
-    const mark = latestMark();
-    if (mark?.commitIndex === position.index) {
-      requireSameChain(mark.chain, position.chain);
+    const { pulls, latestAnnouncement } = this.#options;
+    const announcement = latestAnnouncement();
+    if (announcement?.commitIndex === position.index) {
+      requireSameChain(announcement.chain, position.chain);
       return;
     }
     for (const node of pulls.nodes) {

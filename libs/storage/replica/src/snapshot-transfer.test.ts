@@ -137,7 +137,7 @@ beforeEach(async () => {
       clusterTag: () => TAG,
     }),
     largeBytes: 500_000,
-    latestMark: () => undefined,
+    latestAnnouncement: () => undefined,
     reportNeededIndex: (from) => needs.push(from),
     replaceStore: (step) => step(),
     onMissingKey: (node, error) => failures.push([node, error]),

@@ -5,7 +5,7 @@
  * A reader is anything that may still need old entries: a lagging follower, a storage, the receiver
  * of a snapshot, the archiver or a backup service. Every node decides for itself where to cut. The
  * leader knows the positions of its followers and of the archiver, and publishes the archiver's
- * position in its marks. All nodes learn the storages' positions from beacons.
+ * position in its announcements. All nodes learn the storages' positions from beacons.
  *
  * A reader is "overtaken" once entries that it needs have been dropped.
  *
@@ -100,7 +100,7 @@ export class LogCutter {
     return this.#archiveFrom;
   }
 
-  /** The leader learns the position from the archiver. The others learn it in `recordMark`. */
+  /** The leader learns the position from the archiver. The others learn it in `recordAnnouncement`. */
   recordArchivePosition(from: LogIndex): void {
     this.#archiveFrom = from;
   }
@@ -133,8 +133,8 @@ export class LogCutter {
     return this.#readers(nowMs).find(({ needs }) => needs <= index);
   }
 
-  /** Records the values from a leader's mark, which may be this node's own. */
-  recordMark(cutPoint: LogIndex, archiveFrom: LogIndex): void {
+  /** Records the values from a leader's announcement, which may be this node's own. */
+  recordAnnouncement(cutPoint: LogIndex, archiveFrom: LogIndex): void {
     // Keep the highest, because a cut point stays valid for ever, even across membership changes.
     // Before voters change, a majority of the new voters' storages must hold everything up to any
     // cut point that may have been published (`changePoint` of the core).

@@ -80,7 +80,7 @@ export class MemberRequests {
   #stopped = false;
   /**
    * The number of changes that are held up because too few of the new voters' storages have the
-   * required entries on disk. Meanwhile, the leader's marks ask the storages to flush.
+   * required entries on disk. Meanwhile, the leader's announcements ask the storages to flush.
    */
   #awaitingStoragesCount = 0;
 

@@ -8,7 +8,7 @@ import {
   claimedKind,
   ConsensusOperation,
   decodeLive,
-  decodeMark,
+  decodeAnnouncement,
   decodeReadIndexReply,
   FrameCodec,
   FrameKind,
@@ -45,10 +45,11 @@ function toldBy(payload: Uint8Array): Pick<Left, 'what' | 'index'> {
       const live = frames.receive(payload, FrameKind.live, decodeLive)!.body;
       return { what: 'live', index: live.entry.index };
     }
-    case FrameKind.mark:
+    case FrameKind.announcement:
       return {
-        what: 'mark',
-        index: frames.receive(payload, FrameKind.mark, decodeMark)!.body.commitIndex,
+        what: 'announcement',
+        index: frames.receive(payload, FrameKind.announcement, decodeAnnouncement)!.body
+          .commitIndex,
       };
     case FrameKind.readIndexReply: {
       const answer = frames.receive(payload, FrameKind.readIndexReply, decodeReadIndexReply)!.body;
@@ -167,7 +168,7 @@ describe('the lease board of a leader', () => {
     const told = group.left.filter(({ index, readable }) => index > 0 && readable !== undefined);
     const kinds = new Set(told.map(({ what }) => what));
     expect([...kinds].sort()).toEqual(
-      ['append-request', 'heartbeat-request', 'live', 'mark', 'read index'].sort(),
+      ['append-request', 'heartbeat-request', 'live', 'announcement', 'read index'].sort(),
     );
     expect(told.filter(({ index, readable }) => index > readable!)).toEqual([]);
   });

@@ -3,9 +3,9 @@
  * Like an empty disk (`founding.ts`) it has forgotten the votes and acknowledgements given since,
  * but it does not look empty.
  *
- * Each start of a member has an id, called its start mark (`StartRecord`). In this file "mark"
- * always means that id, not the leader's announcement. A mark has a number `at`, which increases
- * with each start on the same disk, and a `token`, which distinguishes starts with the same number.
+ * Each start of a member has an id, called its start mark (`StartRecord`). A mark has a number
+ * `at`, which increases with each start on the same disk, and a `token`, which distinguishes starts
+ * with the same number.
  *
  * Before taking part in Raft, the member announces its new and its previous mark to the others,
  * which store the new one durably. If another member remembers a start after that previous one, the

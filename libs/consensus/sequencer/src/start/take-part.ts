@@ -4,8 +4,7 @@
  * it votes or acknowledges anything, a member announces its start to the others. If one of them
  * remembers a start that this disk does not know, the disk is an older copy (`disk-starts.ts`). The
  * disk also counts as one if an earlier run found that its log lacks acknowledged entries
- * (`hasLostEntries`). `StartStore` calls the id of a start a "mark", which is unrelated to the
- * leader's marks.
+ * (`hasLostEntries`).
  *
  * An older copy is repaired as a damaged log is (`libs/consensus/raft/DESIGN.md`). The member must
  * move to a term above the highest one in which it took part. Some other member has reached that
@@ -18,7 +17,7 @@ import {
   type Bus,
   clusterTagOf,
   ControlOperation,
-  decodeMark,
+  decodeAnnouncement,
   type DiskStart,
   type FrameCodec,
   FrameKind,
@@ -113,16 +112,16 @@ export async function takePart(options: TakePartOptions): Promise<void> {
   const { bus, subjects, frames, clusterId, timers, starts } = options;
   const handshake = new StartHandshake(options);
   const clusterTag = clusterTagOf(clusterId);
-  // Learn the current members from the leader's marks, because all members that this disk knows may
-  // have been replaced.
-  const markSubscription = bus.subscribe(subjects.mark, ({ payload }) => {
-    const mark = frames.receive(payload, FrameKind.mark, decodeMark)?.body;
-    if (mark?.clusterTag === clusterTag) handshake.addMembers(mark.members);
+  // Learn the current members from the leader's announcements, because all members that this disk
+  // knows may have been replaced.
+  const announcementSubscription = bus.subscribe(subjects.announcement, ({ payload }) => {
+    const announcement = frames.receive(payload, FrameKind.announcement, decodeAnnouncement)?.body;
+    if (announcement?.clusterTag === clusterTag) handshake.addMembers(announcement.members);
   });
   while (!(await handshake.pollMembers())) {
     await new Promise<void>((resolve) => void timers.after(PAUSE_MS, resolve));
   }
-  markSubscription.unsubscribe();
+  announcementSubscription.unsubscribe();
   await starts.recordParticipation();
 }
 

@@ -4,7 +4,7 @@
  * The frames are:
  *   - Requests, which get a reply: proposals, read-index requests, and pulls of entries.
  *   - Raft messages.
- *   - Marks (the leader's commit announcements) and beacons (status messages of storages).
+ *   - Commit announcements and beacons (status messages of storages).
  *   - Committed entries for storages. A follower that feeds its storage from its own log gets a
  *     commit notice instead, which names the indexes.
  *
@@ -25,11 +25,11 @@ import {
   ControlOperation,
   decodeBeacon,
   decodeCommitNotice,
-  decodeMark,
+  decodeAnnouncement,
   decodePull,
   decodeReadIndexRequest,
   encodeCommitNotice,
-  encodeMark,
+  encodeAnnouncement,
   encodePullReply,
   encodeReadIndexReply,
   FrameCodec,
@@ -38,7 +38,7 @@ import {
   type Lanes,
   type Live,
   LIVE,
-  type Mark,
+  type CommitAnnouncement,
   type MemberHello,
   type Propose,
   PROPOSE,
@@ -66,10 +66,10 @@ export interface WireListener {
   onPull(pull: Pull, sender: Sender, reply: (reply: Omit<PullReply, 'clusterTag'>) => void): void;
   /** A beacon of the storage of `node`. */
   onBeacon(node: NodeId, beacon: Beacon): void;
-  onMark(mark: Mark): void;
+  onAnnouncement(announcement: CommitAnnouncement): void;
   onRaftMessage(message: Message, envelope: ReceivedEnvelope): void;
   onCommitNotice(notice: CommitNotice, leaderTerm: Term): void;
-  /** Called when a Raft message or mark from the process `name` belongs to a separately founded cluster. */
+  /** Called when a Raft message or announcement from the process `name` belongs to a separately founded cluster. */
   onForeignCluster(name: string): void;
 }
 
@@ -168,7 +168,7 @@ export class Wire {
     this.#listen('data', ownSubject(ConsensusOperation.raft), onRaftSubject);
     this.#listen('control', ownSubject(ConsensusOperation.vote), onRaftSubject);
     this.#listen('control', this.#subjects.beacon, (m) => this.#onBeacon(m, listener));
-    this.#listen('control', this.#subjects.mark, (m) => this.#onMark(m, listener));
+    this.#listen('control', this.#subjects.announcement, (m) => this.#onAnnouncement(m, listener));
   }
 
   stop(): void {
@@ -219,9 +219,9 @@ export class Wire {
     this.#publish('data', subject, FrameKind.commitNotice, body);
   }
 
-  publishMark(mark: Omit<Mark, 'clusterTag'>): void {
-    const body = encodeMark({ clusterTag: this.#clusterTag, ...mark });
-    this.#publish('control', this.#subjects.mark, FrameKind.mark, body);
+  publishAnnouncement(announcement: Omit<CommitAnnouncement, 'clusterTag'>): void {
+    const body = encodeAnnouncement({ clusterTag: this.#clusterTag, ...announcement });
+    this.#publish('control', this.#subjects.announcement, FrameKind.announcement, body);
   }
 
   /** Sends a hello request to the consensus process of `node`. Returns undefined on timeout. */
@@ -275,10 +275,14 @@ export class Wire {
     if (this.#checkClusterTag(received.body)) listener.onBeacon(node, received.body);
   }
 
-  #onMark(message: BusMessage, listener: WireListener): void {
-    const received = this.frames.receive(message.payload, FrameKind.mark, decodeMark);
+  #onAnnouncement(message: BusMessage, listener: WireListener): void {
+    const received = this.frames.receive(
+      message.payload,
+      FrameKind.announcement,
+      decodeAnnouncement,
+    );
     if (received === undefined) return;
-    if (this.#checkClusterTag(received.body)) listener.onMark(received.body);
+    if (this.#checkClusterTag(received.body)) listener.onAnnouncement(received.body);
     else listener.onForeignCluster(received.frame.sender.name);
   }
 

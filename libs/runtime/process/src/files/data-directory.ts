@@ -10,7 +10,7 @@
  * `disk` is a random id generated with the directory: it distinguishes this directory from a later
  * one under the same name. `cluster_id` and `founders` are set once the cluster is founded. A
  * storage instead sets `cluster_tag`, a number derived from the cluster id, which it learns from
- * the leader's first mark.
+ * the leader's first announcement.
  *
  * `established` is set before the member first takes part: from then on its log and its term and
  * vote must exist, and a directory without them is damaged, not new. `yielded_to` names a node of
@@ -133,8 +133,8 @@ export class DataDirectory {
   }
 
   /**
-   * The tag of the cluster that owns this data. Learned from the leader's mark, or derived from the
-   * cluster id if a consensus service uses the same directory.
+   * The tag of the cluster that owns this data. Learned from the leader's announcement, or derived
+   * from the cluster id if a consensus service uses the same directory.
    */
   get clusterTag(): number | undefined {
     const { clusterTag, clusterId } = this.#identity;

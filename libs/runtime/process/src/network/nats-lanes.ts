@@ -1,6 +1,6 @@
 /**
  * The two NATS lanes of a process: one connection for bulk data, one for votes, heartbeats and
- * marks (the leader's commit announcements). Their events are logged, and refusals are counted.
+ * commit announcements. Their events are logged, and refusals are counted.
  *
  * A connection is checked for liveness more often while it is active. The control lane sends
  * heartbeats even in an idle cluster (`hasBeats`), so its own traffic says nothing about activity.

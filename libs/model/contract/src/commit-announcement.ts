@@ -1,8 +1,8 @@
 /**
- * The mark is a message that the leader publishes regularly. It says what is committed, and which
- * nodes are members. Entries pushed on the `live` subject arrive sooner but may get lost; the mark
- * makes sure that storages learn of every commit. Gateways and storages take the sender of a mark
- * to be the leader.
+ * The leader publishes a commit announcement regularly, on the subject `mark`. It says what is
+ * committed, and which nodes are members. Entries pushed on the `live` subject arrive sooner but
+ * may get lost; the announcement makes sure that storages learn of every commit. Gateways and
+ * storages take the sender of an announcement to be the leader.
  *
  * The encoded fields, in order:
  *
@@ -24,19 +24,20 @@ import {
 } from '@kvstore/std';
 
 /**
- * A node that is started by mistake with another cluster's directory or founders may send marks
- * under this cluster's name. Their `clusterTag` differs. A process without a disk, such as a
- * gateway, ignores such marks until its own cluster has been silent for this long.
+ * A node that is started by mistake with another cluster's directory or founders may send
+ * announcements under this cluster's name. Their `clusterTag` differs. A process without a disk,
+ * such as a gateway, ignores such announcements until its own cluster has been silent for this
+ * long.
  */
 export const CLUSTER_FORGOTTEN_MS = 30_000;
 
 /**
- * A process that listens for this long receives a mark from every leader that it can reach, even an
- * idle one.
+ * A process that listens for this long receives an announcement from every leader that it can
+ * reach, even an idle one.
  */
-export const MARK_LISTEN_MS = 1_500;
+export const ANNOUNCEMENT_LISTEN_MS = 1_500;
 
-export interface Mark {
+export interface CommitAnnouncement {
   /** Distinguishes founded clusters that share a name. The data of a storage belongs to one tag forever. */
   readonly clusterTag: number;
   readonly commitIndex: LogIndex;
@@ -53,30 +54,30 @@ export interface Mark {
   readonly epoch: number;
   /** The first entry that is not in the stream of `epoch` yet. 0: not known. */
   readonly archiveFrom: LogIndex;
-  /** The leader is idle and sends its next mark after this time, unless something happens. 0: it is not idle. */
+  /** The leader is idle and announces again after this time, unless something happens. 0: it is not idle. */
   readonly restMs: number;
   /** Every node that is sent the log, learners and outgoing voters included; at most 255. */
   readonly members: readonly NodeId[];
 }
 
-export function encodeMark(mark: Mark): Uint8Array {
+export function encodeAnnouncement(announcement: CommitAnnouncement): Uint8Array {
   const writer = new ByteWriter(64)
-    .u64(mark.clusterTag)
-    .u64(mark.commitIndex)
-    .u64(mark.chain)
-    .u64(mark.cutPoint)
-    .u64(mark.flushTo)
-    .u32(mark.epoch)
-    .u64(mark.archiveFrom)
-    .u16(mark.restMs)
-    .u8(mark.members.length);
-  for (const node of mark.members) writer.bytes8(encodeUtf8(node));
+    .u64(announcement.clusterTag)
+    .u64(announcement.commitIndex)
+    .u64(announcement.chain)
+    .u64(announcement.cutPoint)
+    .u64(announcement.flushTo)
+    .u32(announcement.epoch)
+    .u64(announcement.archiveFrom)
+    .u16(announcement.restMs)
+    .u8(announcement.members.length);
+  for (const node of announcement.members) writer.bytes8(encodeUtf8(node));
   return writer.finish();
 }
 
-export function decodeMark(body: Uint8Array): Mark {
+export function decodeAnnouncement(body: Uint8Array): CommitAnnouncement {
   const reader = new ByteReader(body);
-  const mark = {
+  const announcement = {
     clusterTag: reader.u64(),
     commitIndex: logIndex(reader.u64()),
     chain: chain(reader.u64()),
@@ -88,7 +89,7 @@ export function decodeMark(body: Uint8Array): Mark {
     members: reader.list(reader.u8(), decodeNode),
   };
   reader.end();
-  return mark;
+  return announcement;
 }
 
 function decodeNode(reader: ByteReader): NodeId {
