@@ -9,8 +9,6 @@
  * committed log to the archiver, and runs the monitors that report faults.
  *
  * Terms
- *   - live lane: the broadcast of committed entries. It is not one of `options.lanes`, the two
- *     connections to the bus (`data` and `control`).
  *   - beacon: a storage's report of its state.
  *   - pull: a request for committed entries. Two special forms are reports: a storage's pull from
  *     index 0 says that it serves reads, and a backup service's pull of 0 bytes gives its position.
@@ -60,7 +58,7 @@ import { FullDisk } from './log/full-disk.ts';
 import { LeaderMonitor } from './monitors/leader-monitor.ts';
 import { decodeBaseNote } from './wire/log-base-codec.ts';
 import { LeaseKeeper } from './reads/lease-keeper.ts';
-import { LiveLane } from './storages/live-lane.ts';
+import { EntryBroadcast } from './storages/entry-broadcast.ts';
 import { LogCutter, type LogReader } from './log/log-cutter.ts';
 import { LogError, type LogStore } from './log/log-store.ts';
 import { LogWriter } from './log/log-writer.ts';
@@ -133,9 +131,9 @@ export class Sequencer {
   readonly #storages: Storages;
   /**
    * Gets committed entries to the storages of other processes, and may buffer them. A process
-   * without a storage has no `LiveLane`, and publishes each committed entry immediately.
+   * without a storage has no `EntryBroadcast`, and publishes each committed entry immediately.
    */
-  readonly #liveLane: LiveLane | undefined;
+  readonly #broadcast: EntryBroadcast | undefined;
   /** On a follower, passes committed entries from the local log to the storage of this process. */
   readonly #storageFeed: StorageFeed;
   readonly #cutter: LogCutter;
@@ -191,10 +189,10 @@ export class Sequencer {
       // The barrier holds back read-index requests so that several share one ReadIndex round, and
       // then passes them to this callback.
       //
-      // The reads will wait for their storage to apply the commit index, so make the live lane send
+      // The reads will wait for their storage to apply the commit index, so make the broadcast send
       // its buffered entries. Doing that when a request arrives would be too early: more entries
       // may be committed while the request is held.
-      for (const { gateway } of requests) this.#liveLane?.onReadIndexRequest(gateway);
+      for (const { gateway } of requests) this.#broadcast?.onReadIndexRequest(gateway);
       this.counters.readIndexGroups += 1;
       this.#requestReads(requests.map(({ answer }) => answer));
     });
@@ -232,7 +230,7 @@ export class Sequencer {
     this.#proposer = this.#newProposer(clusterClock);
     this.#memberRequests = this.#newMemberRequests();
     this.#committedLog = new CommittedLog(options.log, this.#raft);
-    this.#liveLane = options.storageLanes && this.#newLiveLane(options.storageLanes.gateway);
+    this.#broadcast = options.storageLanes && this.#newEntryBroadcast(options.storageLanes.gateway);
     this.#storageFeed = new StorageFeed({
       raft: this.#raft,
       log: this.#committedLog,
@@ -318,7 +316,7 @@ export class Sequencer {
     this.#readBarrier.flush();
     this.#reads.stop();
     this.#outgoing.flush();
-    this.#liveLane?.flush();
+    this.#broadcast?.flush();
     this.#wire.stop();
     this.#proposer.stop();
     this.#memberRequests.stop();
@@ -433,9 +431,9 @@ export class Sequencer {
     }
   }
 
-  #newLiveLane(gateway: string): LiveLane {
+  #newEntryBroadcast(gateway: string): EntryBroadcast {
     const { node, clock, timers } = this.#options;
-    return new LiveLane({
+    return new EntryBroadcast({
       node,
       gateway,
       raft: this.#raft,
@@ -710,12 +708,12 @@ export class Sequencer {
       // Only the leader publishes the entry, because only it knows the routes (where each batch's
       // outcomes go). A follower waits for the leader's commit notice, which carries the routes.
       if (!isLeader) continue;
-      if (this.#liveLane === undefined) {
+      if (this.#broadcast === undefined) {
         // This process has no storage.
         this.#wire.publishLive('remote', entry, routes);
       } else {
         this.#wire.publishLive('local', entry, routes);
-        this.#liveLane.publish(entry, routes);
+        this.#broadcast.publish(entry, routes);
       }
     }
     if (isFirstCommitOfTerm) this.#publishAnnouncement();
@@ -728,7 +726,7 @@ export class Sequencer {
   #onSoftStateChange(newState: SoftState): void {
     const wasLeader = this.#softState.role === Role.leader;
     this.#outgoing.reset();
-    this.#liveLane?.reset();
+    this.#broadcast?.reset();
     this.#softState = newState;
     this.#clusterMonitor.onSoftStateChange(newState, this.#options.clock.monotonicMs());
     const isLeader = newState.role === Role.leader;
@@ -797,9 +795,9 @@ export class Sequencer {
     const { archiveFrom } = this.#cutter;
     this.#cutter.recordAnnouncement(cutPoint, archiveFrom);
     const flushForMemberChange = this.#waitsForStorages(changePoint) ? changePoint : 0;
-    // Send the live lane's buffered entries first, or storages would pull the entries that the
+    // Send the broadcast's buffered entries first, or storages would pull the entries that the
     // announcement announces.
-    this.#liveLane?.flush();
+    this.#broadcast?.flush();
     this.#wire.publishAnnouncement({
       commitIndex: this.#commitIndex,
       chain,
@@ -875,13 +873,13 @@ export class Sequencer {
       onPropose: (propose, reply) => {
         // The gateway waits for the outcome from its home storage, so the next append to that node
         // must not be delayed.
-        if (this.#liveLane !== undefined) this.#outgoing.expedite(propose.route.home);
+        if (this.#broadcast !== undefined) this.#outgoing.expedite(propose.route.home);
         this.#proposer.enqueue(propose, reply);
       },
       onReadIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       onPull: (pull, { role, name }, reply) => {
         if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
-          this.#liveLane?.onReadersReported(name);
+          this.#broadcast?.onReadersReported(name);
         }
         // With a pull of 0 bytes, a backup service reports its position.
         if (role === SenderRole.backup && pull.maxBytes === 0) {
@@ -907,7 +905,8 @@ export class Sequencer {
         this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
         this.#clusterMonitor.recordMessage(message.from, clock.monotonicMs());
         if (disk !== undefined) this.#disks.set(message.from, disk);
-        if (feedsStorage !== undefined) this.#liveLane?.setFeedsStorage(message.from, feedsStorage);
+        if (feedsStorage !== undefined)
+          this.#broadcast?.setFeedsStorage(message.from, feedsStorage);
         if (message.term === this.#softState.term) this.#outgoing.onMessage(message);
         const isRunning = this.#stepCore(message);
         if (!isRunning) return;

@@ -1,7 +1,7 @@
 /**
  * Tells the leader that this storage has readers. The leader then sends it each committed entry
  * promptly. Otherwise the leader sends entries in larger groups, so that a write wakes fewer
- * threads (see the sequencer's `LiveLane`).
+ * threads (see the sequencer's `EntryBroadcast`).
  *
  * Watches, session reads and frequent eventual reads count as readers. Rare eventual reads do not,
  * because even a status request makes one. Linearizable reads need no report: the leader sends the

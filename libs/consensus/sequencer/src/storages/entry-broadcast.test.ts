@@ -1,13 +1,13 @@
 import type { OutcomeRoute } from '@kvstore/contract';
 import { chain, logIndex, type NodeId, nodeId, term } from '@kvstore/std';
 import { VirtualTime } from '@kvstore/testing';
-import { LiveLane } from './live-lane.ts';
+import { EntryBroadcast } from './entry-broadcast.ts';
 
 const [n1, n2, n3] = [nodeId('node-1'), nodeId('node-2'), nodeId('node-3')];
 const own: OutcomeRoute = { home: n1, gateway: 'gateway-1' };
 
 let time: VirtualTime;
-let lane: LiveLane;
+let entryBroadcast: EntryBroadcast;
 /** The indexes of the entries that were published. */
 let far: number[];
 let notices: string[];
@@ -16,13 +16,16 @@ let current: NodeId[];
 
 function live(index: number, routes: readonly OutcomeRoute[] = [own], bytes = 100): void {
   const body = new Uint8Array(bytes);
-  lane.publish({ index: logIndex(index), term: term(1), kind: 1, chain: chain(0), body }, routes);
+  entryBroadcast.publish(
+    { index: logIndex(index), term: term(1), kind: 1, chain: chain(0), body },
+    routes,
+  );
 }
 
 beforeEach(() => {
   time = new VirtualTime();
   [far, notices, current] = [[], [], [n2, n3]];
-  lane = new LiveLane({
+  entryBroadcast = new EntryBroadcast({
     node: n1,
     gateway: 'gateway-1',
     raft: { hasSent: (follower) => current.includes(follower) },
@@ -35,7 +38,7 @@ beforeEach(() => {
 });
 
 test('an entry after a pause is sent at once, and the following ones are batched', () => {
-  lane.onReadersReported(n2);
+  entryBroadcast.onReadersReported(n2);
   live(1);
   expect(far).toEqual([1]);
   live(2);
@@ -49,9 +52,9 @@ test('an entry after a pause is sent at once, and the following ones are batched
 });
 
 test('entries wait longer while no other storage has readers', () => {
-  lane.onReadersReported(n2);
+  entryBroadcast.onReadersReported(n2);
   time.goTo(time.nowMs + 10_000);
-  lane.onReadersReported(n1);
+  entryBroadcast.onReadersReported(n1);
   live(1);
   live(2);
   time.goTo(time.nowMs + 24);
@@ -59,7 +62,7 @@ test('entries wait longer while no other storage has readers', () => {
   time.goTo(time.nowMs + 1);
   live(3);
   expect(far).toEqual([1, 2]);
-  lane.onReadersReported(n2);
+  entryBroadcast.onReadersReported(n2);
   expect(far).toEqual([1, 2, 3]);
 });
 
@@ -73,9 +76,9 @@ test('no entry waits for its outcome at another node, nor do those before it', (
 test('a read by a remote gateway ends the wait, but a read by the local gateway does not', () => {
   live(1);
   live(2);
-  lane.onReadIndexRequest('gateway-1');
+  entryBroadcast.onReadIndexRequest('gateway-1');
   expect(far).toEqual([1]);
-  lane.onReadIndexRequest('gateway-2');
+  entryBroadcast.onReadIndexRequest('gateway-2');
   expect(far).toEqual([1, 2]);
 });
 
@@ -91,7 +94,7 @@ describe('followers that feed their storages', () => {
   beforeEach(() => {
     live(1);
     far = [];
-    for (const follower of [n2, n3]) lane.setFeedsStorage(follower, true);
+    for (const follower of [n2, n3]) entryBroadcast.setFeedsStorage(follower, true);
   });
 
   test('only the home of a write is notified at once, and of no entry twice', () => {
@@ -100,15 +103,15 @@ describe('followers that feed their storages', () => {
     live(3, [route, route]);
     live(4);
     expect(notices).toEqual(['node-2 2-3']);
-    lane.flush();
+    entryBroadcast.flush();
     expect(notices).toEqual(['node-2 2-3', 'node-2 4-4', 'node-3 2-4']);
     expect(far).toEqual([]);
   });
 
   test.each<[string, NodeId, () => unknown]>([
     ['is behind', n3, () => current.pop()],
-    ['no longer asks for notices', n3, () => lane.setFeedsStorage(n3, false)],
-    ['was not heard in this term', n3, () => lane.reset()],
+    ['no longer asks for notices', n3, () => entryBroadcast.setFeedsStorage(n3, false)],
+    ['was not heard in this term', n3, () => entryBroadcast.reset()],
     ['is no member', nodeId('node-4'), () => undefined],
   ])('the entries are published at once for a home that %s', (_, home, change) => {
     change();

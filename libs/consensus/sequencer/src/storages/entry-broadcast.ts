@@ -33,7 +33,7 @@ const NO_READERS_PAUSE_MS = 25;
 const READERS_REPORT_TTL_MS = 10_000;
 const BUFFERED_BYTES_MAX = 64 * 1024;
 
-export interface LiveLaneOptions {
+export interface EntryBroadcastOptions {
   readonly node: NodeId;
   /** The gateway of this process. */
   readonly gateway: string;
@@ -50,8 +50,8 @@ interface BufferedEntry {
   readonly routes: readonly OutcomeRoute[];
 }
 
-export class LiveLane {
-  readonly #options: LiveLaneOptions;
+export class EntryBroadcast {
+  readonly #options: EntryBroadcastOptions;
   readonly #flushAlarm: Alarm;
   /** The followers that feed their storages. */
   readonly #feedingFollowers = new Set<NodeId>();
@@ -63,7 +63,7 @@ export class LiveLane {
   #flushedAtMs = Number.NEGATIVE_INFINITY;
   #hasReadersUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: LiveLaneOptions) {
+  constructor(options: EntryBroadcastOptions) {
     this.#options = options;
     this.#flushAlarm = new Alarm(options.clock, options.timers, () => this.flush());
   }
