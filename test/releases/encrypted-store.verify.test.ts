@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { LsmStore } from '@kvstore/lsm';
-import { SealedStore } from '@kvstore/sqlite';
+import { StoreEncryption } from '@kvstore/sqlite';
 import { KEY_RULES } from '@kvstore/state-machine';
 import { logIndex } from '@kvstore/std';
 import { filesBelow, filesMatching, MemoryKeyring } from '@kvstore/testing';
@@ -40,7 +40,7 @@ beforeAll(async () => {
   const store = await open();
   raiseLevel(store);
   before = { plain: filesMatching(storage, MARKER), content: contentOf(store) };
-  await new SealedStore(store, keyring, () => []).reseal();
+  await new StoreEncryption(store, keyring, () => []).reseal();
   await store.close();
 });
 afterAll(() => directory.remove());

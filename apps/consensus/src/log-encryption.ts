@@ -33,7 +33,7 @@ import {
   Subjects,
 } from '@kvstore/contract';
 import type { SegmentedLog } from '@kvstore/disk';
-import type { SealedData, SealedUsage, WrappedKey } from '@kvstore/encryption';
+import type { EncryptableData, EncryptionUsage, WrappedKey } from '@kvstore/encryption';
 import type { ArchiveKeys } from '@kvstore/event-log';
 import type { NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
@@ -56,7 +56,7 @@ export interface EncryptedArchive {
   readonly wake: () => void;
 }
 
-export class LogEncryption implements SealedData {
+export class LogEncryption implements EncryptableData {
   /**
    * The archive's encryption keys, and a way to wake its archiver. Undefined unless the log is
    * archived and there is a keyring.
@@ -122,7 +122,7 @@ export class LogEncryption implements SealedData {
     return mustPause ? undefined : false;
   }
 
-  usage(): SealedUsage {
+  usage(): EncryptionUsage {
     const log = this.#log.usage;
     const archive = this.archive?.keys.usage;
     const bytesByMasterKey = { ...log.bytesByMasterKey };

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { type ApplyProgress, crash } from '@kvstore/std';
 import { type DynamicModule, Module } from '@nestjs/common';
-import { KeyUnavailableError, type SealedData } from '@kvstore/encryption';
+import { KeyUnavailableError, type EncryptableData } from '@kvstore/encryption';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
 import { collectConcurrently, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -29,13 +29,13 @@ import {
   type ReplicaNotice,
   type ReplicaStore,
 } from '@kvstore/replica';
-import { loadCodec, openLsmStore, SealedStore } from '@kvstore/sqlite';
+import { loadCodec, openLsmStore, StoreEncryption } from '@kvstore/sqlite';
 import { FeatureLevelError, KEY_RULES, FIRST_RELEASE_LEVEL } from '@kvstore/state-machine';
 import { observeCapacity } from './capacity/capacity-metrics.ts';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { leftoversOf } from './leftovers.ts';
 import { memoryStatus, observeMemory } from './memory-status.ts';
-import { sealShare } from './seal-share.ts';
+import { freezeShare } from './freeze-share.ts';
 import { StorageController } from './storage.controller.ts';
 import { DISK_FAULT, MEMORY_STATUS, REPLICA, STORAGE_SELF, WARNINGS } from './storage-tokens.ts';
 import { UnfinishedEntries } from './unfinished-entries.ts';
@@ -57,7 +57,7 @@ export interface StorageOptions {
 interface OpenedReplica {
   readonly replica: Replica;
   /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
-  readonly encryptedFiles: SealedData;
+  readonly encryptedFiles: EncryptableData;
 }
 
 @Module({})
@@ -123,9 +123,9 @@ async function openReplica(
       remedy: 'remove block_cache_size, or set tuning to off',
     });
   }
-  // Each node seals a memtable (closes it for writes) at a different fraction of the configured
+  // Each node freezes a memtable at a different fraction of the configured
   // size, so that the nodes do not all flush at once.
-  const memtableFraction = sealShare(node, nodes);
+  const memtableFraction = freezeShare(node, nodes);
   const canRebuild = nodes.length > 1;
   let replica: Replica | undefined;
   // The store is opened before the replica exists, and a failure in between is fatal. For a later
@@ -197,9 +197,12 @@ async function openReplica(
     // From now on, the check of the data directory reports a fault if the manifest is missing while
     // the replica is readable.
     context.directoryCheck?.requireWhileInUse(manifestPath, () => replica?.isReadable === true);
-    // "Sealed" means encrypted here. `leftoversOf` lists the folders of old data that have been set
+    // `leftoversOf` lists the folders of old data that have been set
     // aside, for example by a rebuild.
-    return { replica, encryptedFiles: new SealedStore(store, keyring, () => leftoversOf(context)) };
+    return {
+      replica,
+      encryptedFiles: new StoreEncryption(store, keyring, () => leftoversOf(context)),
+    };
   } catch (error) {
     throw explainOpenError(error, dataPath);
   }

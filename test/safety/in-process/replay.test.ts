@@ -66,7 +66,7 @@ test('a log that holds many memtables is replayed with no more live memtables th
   files = new MemoryEngineFiles();
   const memtables = { alive: 0 };
   files.segments.hook = async () => {
-    memtables.alive = Math.max(memtables.alive, store?.statistics.sealedMemtables ?? 0);
+    memtables.alive = Math.max(memtables.alive, store?.statistics.frozenMemtables ?? 0);
     await new Promise(setImmediate);
   };
   peakBytes = 0;

@@ -131,21 +131,21 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 'B2',
-    title: 'memtables go live in another order than they were sealed',
+    title: 'memtables go live in another order than they were frozen',
     edits: [
       {
         file: 'libs/storage/lsm/src/flusher.ts',
-        find: 'const sealed = this.#queue[0];',
-        replace: 'const sealed = this.#queue[this.#queue.length - 1];',
+        find: 'const frozen = this.#queue[0];',
+        replace: 'const frozen = this.#queue[this.#queue.length - 1];',
       },
       {
         file: 'libs/storage/lsm/src/flusher.ts',
         find: 'this.#queue.shift();',
-        replace: 'this.#queue.splice(this.#queue.indexOf(sealed), 1);',
+        replace: 'this.#queue.splice(this.#queue.indexOf(frozen), 1);',
       },
       {
         file: 'libs/storage/lsm/src/lsm-engine.ts',
-        find: "assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');",
+        find: "assert(frozen.position.index > this.durable.index, 'a flush must advance the durable index');",
         replace: '',
       },
     ],

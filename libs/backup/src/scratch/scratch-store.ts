@@ -20,7 +20,7 @@ import {
   acquireDirectoryLock,
   type DirectoryLock,
   openLsmStore,
-  SealedStore,
+  StoreEncryption,
   type SegmentThread,
 } from '@kvstore/sqlite';
 import {
@@ -253,7 +253,7 @@ export class ScratchStore {
       if (keyring && store.files.some(({ dataKey }) => dataKey === undefined)) {
         // A reseal rewrites the unencrypted files with encryption. The callback lists folders of
         // damaged data that were moved aside, which a scratch store never does.
-        await this.#awaitStoreWork(new SealedStore(store, keyring, () => []).reseal());
+        await this.#awaitStoreWork(new StoreEncryption(store, keyring, () => []).reseal());
       }
       this.#throwIfFailed();
       return step.value;

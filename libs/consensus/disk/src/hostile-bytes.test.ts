@@ -97,7 +97,7 @@ for (const [name, seal] of [
 const header = { label: 'c/g0', segmentBytes: 1 << 20, firstSequence: 12, previous: position };
 const cipher = LogCipher.create(new MemoryKeyring('a').current(), position.chain);
 hostileBytes('segment header', {
-  samples: [header, { ...header, seal: cipher.seal }].map((each) =>
+  samples: [header, { ...header, encryption: cipher.encryption }].map((each) =>
     unsealed(encodeHeader(each).bytes),
   ),
   decode: (bytes) => {
@@ -210,12 +210,16 @@ hostileBytes('log base', {
   corpus,
 });
 
-const encryptedBase = { firstSequence: 12, base: makeBase(position), seal: cipher.seal };
+const encryptedBase = {
+  firstSequence: 12,
+  base: makeBase(position),
+  encryption: cipher.encryption,
+};
 hostileBytes('log base', {
   samples: [logBase.encodeStored(encryptedBase)],
   decode: logBase.decodeStored,
   encode: logBase.encodeStored,
-  // Without its seal, the sample is still a valid unencrypted base.
+  // Without its encryption header, the sample is still a valid unencrypted base.
   isOpenEnded: true,
   refusalOf: ({ base }) => (base === undefined ? 'never cut' : undefined),
   corpus,

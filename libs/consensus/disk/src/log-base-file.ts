@@ -16,16 +16,16 @@
  *      the older slot may be the only durable one, and must not be overwritten.
  *
  * The payload is the first sequence number (u64), followed by the base (`encodeLogBase`). If the
- * log is encrypted, a seal follows: the wrapped data key and the base's encrypted chain hash
- * (`log-cipher.ts`). The payload of a log that was never cut is empty.
+ * log is encrypted, an encryption header follows: the wrapped data key and the base's encrypted
+ * chain hash (`log-cipher.ts`). The payload of a log that was never cut is empty.
  */
 import type { DataKey } from '@kvstore/encryption';
 import { assert, ByteReader, ByteWriter, LOG_START } from '@kvstore/std';
 import type { Chain, Disk, LogPosition } from '@kvstore/std';
 import type { LogBase } from '@kvstore/raft';
 import { decodeLogBase, encodeLogBase, LogError } from '@kvstore/sequencer';
-import { LogCipher, NO_CHAIN, readSeal, writeSeal } from './log-cipher.ts';
-import type { OpenedKeys, Seal } from './log-cipher.ts';
+import { LogCipher, NO_CHAIN, readEncryptionHeader, writeEncryptionHeader } from './log-cipher.ts';
+import type { OpenedKeys, EncryptionHeader } from './log-cipher.ts';
 import { createSlotFile, joinPath, openSlotFile } from './slot-file.ts';
 import type { SlotFile, SlotIdentity } from './slot-file.ts';
 
@@ -44,9 +44,9 @@ export interface StoredBase {
   readonly firstSequence: number;
   /**
    * Set if the base was saved with encryption. On disk, the base's chain hash is then stored only
-   * in the seal, and the plain field holds `NO_CHAIN`.
+   * in the encryption header, and the plain field holds `NO_CHAIN`.
    */
-  readonly seal?: Seal | undefined;
+  readonly encryption?: EncryptionHeader | undefined;
 }
 
 const NEVER_CUT: StoredBase = { base: undefined, firstSequence: 1 };
@@ -83,8 +83,8 @@ export class LogBaseFile {
       firstSequence >= this.#stored.firstSequence,
       'the first sequence number must not decrease',
     );
-    const seal = key && LogCipher.create(key, base.position.chain).seal;
-    const stored = { base, firstSequence, seal };
+    const encryption = key && LogCipher.create(key, base.position.chain).encryption;
+    const stored = { base, firstSequence, encryption };
     this.#generation += 1;
     await this.#slots.writeBoth(this.#generation, encodeStored(stored));
     this.#stored = stored;
@@ -122,9 +122,10 @@ export async function openLogBase(
       );
     }
     const { generation, slot, value } = newest;
-    const { base, seal } = value;
-    // If the log is encrypted, restore the base's real chain hash from the seal.
-    const decrypted = base && seal && withChain(base, LogCipher.open(keys, seal, path).startChain);
+    const { base, encryption } = value;
+    // If the log is encrypted, restore the base's real chain hash from the encryption header.
+    const decrypted =
+      base && encryption && withChain(base, LogCipher.open(keys, encryption, path).startChain);
     // Rewrite both slots, beginning with `slot` (invariant 2).
     await slots.writeBoth(generation, encodeStored(value), slot);
     return new LogBaseFile(slots, generation, { ...value, base: decrypted ?? base });
@@ -154,11 +155,11 @@ function identityOf(label: string): SlotIdentity {
   return { magic: 'KVLOGBAS', label, slotBytes: BASE_SLOT_BYTES };
 }
 
-export function encodeStored({ base, firstSequence, seal }: StoredBase): Uint8Array {
+export function encodeStored({ base, firstSequence, encryption }: StoredBase): Uint8Array {
   if (base === undefined) return new Uint8Array(0);
   const writer = new ByteWriter().u64(firstSequence);
-  if (seal === undefined) encodeLogBase(writer, base);
-  else writeSeal(encodeLogBase(writer, withChain(base, NO_CHAIN)), seal);
+  if (encryption === undefined) encodeLogBase(writer, base);
+  else writeEncryptionHeader(encodeLogBase(writer, withChain(base, NO_CHAIN)), encryption);
   return writer.finish();
 }
 
@@ -168,12 +169,12 @@ export function decodeStored(payload: Uint8Array): StoredBase {
   const reader = new ByteReader(payload);
   const firstSequence = reader.u64();
   const base = decodeLogBase(reader);
-  const hasSeal = reader.remaining > 0 && base.position.chain === NO_CHAIN;
-  if (!hasSeal) {
+  const isEncrypted = reader.remaining > 0 && base.position.chain === NO_CHAIN;
+  if (!isEncrypted) {
     reader.end();
     return { base, firstSequence };
   }
-  const seal = readSeal(reader);
+  const encryption = readEncryptionHeader(reader);
   reader.end();
-  return { base, firstSequence, seal };
+  return { base, firstSequence, encryption };
 }

@@ -6,19 +6,18 @@
  * key to compute, so with readable chains an attacker could hash a guessed body and see whether it
  * matches. The headers are not encrypted, so their chain fields hold zero.
  *
- * The seal is the encryption metadata of a file. (The methods `seal` and `open` of `FileCipher`
- * simply mean encrypt and decrypt.) Below, `·` means "followed by", and sizes are in
- * bytes.
+ * Below, `·` means "followed by", and sizes are in bytes.
  *
- *   seal of a file:  u16 length · wrapped data key · salt (16) · encrypted starting chain (8) · tag (16)
- *   body of a record: nonce (12) · encrypted body and chain · tag (16)
+ *   encryption header: u16 length · wrapped data key · salt (16) · encrypted starting chain (8) · tag (16)
+ *   body of a record:  nonce (12) · encrypted body and chain · tag (16)
  *
  * The tag of a record also covers its sequence, index, term and kind. All checksums are computed over
  * the encrypted bytes, so damage and a wrong key are never confused.
  *
  * A nonce must never repeat under one key. A record's sequence number would repeat, after a torn
  * tail is truncated. So a record's nonce is 8 random bytes, drawn when the file is opened, and a
- * counter from 1. The seal can use a fixed nonce, because the salt gives each file its own key.
+ * counter from 1. The encryption header can use a fixed nonce, because the salt gives each file its
+ * own key.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -40,7 +39,7 @@ const CHAIN_BYTES = 8;
 const NONCE_RANDOM_BYTES = 8;
 const PURPOSE = 'log';
 /** All zeros. No record has this nonce, because their counter starts at 1. */
-const SEAL_NONCE = new Uint8Array(NONCE_BYTES);
+const HEADER_NONCE = new Uint8Array(NONCE_BYTES);
 
 /** Stored in place of an encrypted chain. */
 export const NO_CHAIN = chain(0);
@@ -48,7 +47,7 @@ export const NO_CHAIN = chain(0);
 export const CIPHER_OVERHEAD_BYTES = NONCE_BYTES + CHAIN_BYTES + TAG_BYTES;
 
 /** The encryption metadata that is stored once per file. */
-export interface Seal {
+export interface EncryptionHeader {
   readonly key: WrappedKey;
   readonly salt: Uint8Array;
   readonly encryptedChain: Uint8Array;
@@ -58,7 +57,7 @@ export interface Seal {
 export type OpenedKeys = ReadonlyMap<string, DataKey>;
 
 export class LogCipher {
-  readonly seal: Seal;
+  readonly encryption: EncryptionHeader;
   /** The chain hash before the segment's first record, or at the log's base. */
   readonly startChain: Chain;
   readonly #cipher: FileCipher;
@@ -66,9 +65,9 @@ export class LogCipher {
   /** A view of the last four bytes of `#nonce`, so incrementing the counter changes the nonce. */
   readonly #counter = new DataView(this.#nonce.buffer, NONCE_RANDOM_BYTES);
 
-  private constructor(cipher: FileCipher, seal: Seal, startChain: Chain) {
+  private constructor(cipher: FileCipher, encryption: EncryptionHeader, startChain: Chain) {
     this.#cipher = cipher;
-    this.seal = seal;
+    this.encryption = encryption;
     this.startChain = startChain;
     this.#nonce.set(randomBytes(NONCE_RANDOM_BYTES));
   }
@@ -76,21 +75,21 @@ export class LogCipher {
   static create({ wrapped: key, secret }: DataKey, startChain: Chain): LogCipher {
     const salt = Uint8Array.from(randomBytes(SALT_BYTES));
     const cipher = new FileCipher(secret, salt, PURPOSE);
-    const encryptedChain = cipher.seal(SEAL_NONCE, new ByteWriter().u64(startChain).finish());
+    const encryptedChain = cipher.seal(HEADER_NONCE, new ByteWriter().u64(startChain).finish());
     return new LogCipher(cipher, { key, salt, encryptedChain }, startChain);
   }
 
-  /** Throws LOG_FOREIGN if decryption fails: `seal` has passed its checksum, so the cause is not damage. */
-  static open(keys: OpenedKeys, seal: Seal, path: string): LogCipher {
-    const id = keyIdText(seal.key.id);
+  /** Throws LOG_FOREIGN if decryption fails: `encryption` has passed its checksum, so the cause is not damage. */
+  static open(keys: OpenedKeys, encryption: EncryptionHeader, path: string): LogCipher {
+    const id = keyIdText(encryption.key.id);
     const key = keys.get(id);
     assert(key !== undefined, 'all data keys must be unwrapped before the log is opened');
-    const cipher = new FileCipher(key.secret, seal.salt, PURPOSE);
-    const plain = cipher.open(SEAL_NONCE, seal.encryptedChain);
+    const cipher = new FileCipher(key.secret, encryption.salt, PURPOSE);
+    const plain = cipher.open(HEADER_NONCE, encryption.encryptedChain);
     if (plain === undefined) {
       throw new LogError('LOG_FOREIGN', `${path} cannot be decrypted with its data key ${id}`);
     }
-    return new LogCipher(cipher, seal, chain(new ByteReader(plain).u64()));
+    return new LogCipher(cipher, encryption, chain(new ByteReader(plain).u64()));
   }
 
   /**
@@ -135,12 +134,15 @@ function associatedDataOf({ index, term, kind }: Entry, sequence: number): Uint8
   return new ByteWriter(25).u64(sequence).u64(index).u64(term).u8(kind).view();
 }
 
-export function writeSeal(writer: ByteWriter, { key, salt, encryptedChain }: Seal): void {
+export function writeEncryptionHeader(
+  writer: ByteWriter,
+  { key, salt, encryptedChain }: EncryptionHeader,
+): void {
   writer.bytes16(encodeWrappedKey(key)).raw(salt).raw(encryptedChain);
 }
 
 /** Throws `DecodeError`. */
-export function readSeal(reader: ByteReader): Seal {
+export function readEncryptionHeader(reader: ByteReader): EncryptionHeader {
   return {
     key: decodeWrappedKey(reader.bytes16()),
     salt: reader.raw(SALT_BYTES).slice(),

@@ -25,7 +25,7 @@ interface LogFolder {
 
 /**
  * Unwraps the data keys of the log, whose files are listed in `names`. An encrypted file stores its
- * wrapped key in its `seal`. Rejects with `KeyUnavailableError`.
+ * wrapped key in its encryption header. Rejects with `KeyUnavailableError`.
  */
 export async function openLogKeys(
   { disk, directory, label, keyring }: LogFolder,
@@ -37,7 +37,8 @@ export async function openLogKeys(
   const base = names.includes(LOG_BASE_FILE)
     ? await peekLogBase(disk, directory, label)
     : undefined;
-  if (base?.seal !== undefined) files.push({ key: base.seal.key, bytes: BASE_FILE_BYTES });
+  if (base?.encryption !== undefined)
+    files.push({ key: base.encryption.key, bytes: BASE_FILE_BYTES });
   for (const name of names.filter(isSegmentName)) {
     // Skip segments before the log's first record. They are left over from a compaction that a
     // crash interrupted.
@@ -46,8 +47,8 @@ export async function openLogKeys(
     try {
       const decoded = decodeHeader(await file.read(0, SEGMENT_HEADER_BYTES));
       if (decoded.kind !== 'header' || decoded.header.label !== label) continue;
-      const { seal, segmentBytes } = decoded.header;
-      if (seal !== undefined) files.push({ key: seal.key, bytes: segmentBytes });
+      const { encryption, segmentBytes } = decoded.header;
+      if (encryption !== undefined) files.push({ key: encryption.key, bytes: segmentBytes });
     } finally {
       await file.close();
     }

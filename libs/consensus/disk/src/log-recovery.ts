@@ -246,9 +246,9 @@ class LogRecovery {
         0,
       );
     }
-    // Only an encrypted segment has a `seal`. The chain of `previous` is then stored in the seal,
-    // not in the plain header.
-    const cipher = header.seal && LogCipher.open(this.#keys, header.seal, path);
+    // Only an encrypted segment has an encryption header. The chain of `previous` is then stored in
+    // the encryption header, not in the plain header.
+    const cipher = header.encryption && LogCipher.open(this.#keys, header.encryption, path);
     const previous = { ...header.previous, chain: cipher?.startChain ?? header.previous.chain };
     if (!samePosition(previous, this.#entryIndex.last)) {
       throw this.#corruptionError(path, 'the segment does not continue the one before', 0);

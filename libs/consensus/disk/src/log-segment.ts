@@ -64,10 +64,9 @@ export async function beginSegment(
   const { bytes } = spare;
   const cipher = key && LogCipher.create(key, previous.chain);
   const path = joinPath(directory, segmentName(firstSequence));
-  const seal = cipher?.seal;
-  // `label` names the cluster and group that own the log. `seal` is the part of the header that
-  // only an encrypted segment has.
-  const header = encodeHeader({ label, firstSequence, previous, segmentBytes: bytes, seal });
+  const encryption = cipher?.encryption;
+  // `label` names the cluster and group that own the log.
+  const header = encodeHeader({ label, firstSequence, previous, segmentBytes: bytes, encryption });
   await retryOnNoSpace(async () => {
     await spare.file.write(0, header.bytes);
     await spare.file.sync();

@@ -7,15 +7,15 @@
  * Records have sequence numbers, in write order, and a segment is named after the number of its
  * first record. So an empty segment has the same number as the segment that would follow it. A
  * segment's `previous` is the position at which the log ended when the segment was created. An
- * encrypted file has a `seal`, which holds its data key, wrapped by a master key.
+ * encrypted file has an encryption header, which holds its data key, wrapped by a master key.
  */
-import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
+import type { DataKey, Keyring, EncryptionUsage, WrappedKey } from '@kvstore/encryption';
 import { assert } from '@kvstore/std';
 import type { Disk, LogIndex } from '@kvstore/std';
 import type { LogBase } from '@kvstore/raft';
 import { BASE_FILE_BYTES, basePosition } from './log-base-file.ts';
 import type { LogBaseFile } from './log-base-file.ts';
-import type { Seal } from './log-cipher.ts';
+import type { EncryptionHeader } from './log-cipher.ts';
 import { firstSegmentAtCuttableBoundary, firstSegmentToKeep } from './log-segment.ts';
 import type { LogSegment } from './log-segment.ts';
 import type { SpaceRetry } from './space-retry.ts';
@@ -59,14 +59,17 @@ export class SegmentFiles {
   }
 
   /** How many bytes of the files are plain text, and how many are encrypted under each master key. */
-  get encryptionUsage(): Omit<SealedUsage, 'plainLeftovers'> {
-    const { base, seal } = this.#baseFile.stored;
-    const files = this.#segments.map(({ cipher, bytes }) => ({ seal: cipher?.seal, bytes }));
-    if (base !== undefined) files.push({ seal, bytes: BASE_FILE_BYTES });
+  get encryptionUsage(): Omit<EncryptionUsage, 'plainLeftovers'> {
+    const { base, encryption } = this.#baseFile.stored;
+    const files = this.#segments.map(({ cipher, bytes }) => ({
+      header: cipher?.encryption,
+      bytes,
+    }));
+    if (base !== undefined) files.push({ header: encryption, bytes: BASE_FILE_BYTES });
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
-    for (const { seal: fileSeal, bytes } of files) {
-      const masterKeyName = fileSeal?.key.masterKey;
+    for (const { header, bytes } of files) {
+      const masterKeyName = header?.key.masterKey;
       if (masterKeyName === undefined) plaintextBytes += bytes;
       else bytesByMasterKey[masterKeyName] = (bytesByMasterKey[masterKeyName] ?? 0) + bytes;
     }
@@ -75,9 +78,9 @@ export class SegmentFiles {
 
   /** The data keys of all encrypted files, including the base file. */
   get keys(): readonly WrappedKey[] {
-    const { base, seal } = this.#baseFile.stored;
-    const seals = [base && seal, ...this.#segments.map(({ cipher }) => cipher?.seal)];
-    return seals.flatMap((fileSeal) => fileSeal?.key ?? []);
+    const { base, encryption } = this.#baseFile.stored;
+    const headers = [base && encryption, ...this.#segments.map(({ cipher }) => cipher?.encryption)];
+    return headers.flatMap((header) => header?.key ?? []);
   }
 
   /**
@@ -90,7 +93,7 @@ export class SegmentFiles {
    */
   get staleEncryptionUpTo(): LogIndex | 'none' | 'new-segment' {
     const lastStale = this.#segments.findLastIndex(({ cipher }) =>
-      this.#hasStaleEncryption(cipher?.seal),
+      this.#hasStaleEncryption(cipher?.encryption),
     );
     if (lastStale < 0) return 'none';
     const firstKept = firstSegmentAtCuttableBoundary(this.#segments, lastStale + 1);
@@ -99,16 +102,16 @@ export class SegmentFiles {
 
   /** Saves the base again if it is not under the current master key. */
   async encryptBase(): Promise<void> {
-    const { base, firstSequence, seal } = this.#baseFile.stored;
-    if (base !== undefined && this.#hasStaleEncryption(seal))
+    const { base, firstSequence, encryption } = this.#baseFile.stored;
+    if (base !== undefined && this.#hasStaleEncryption(encryption))
       await this.#saveBase(base, firstSequence);
   }
 
-  #hasStaleEncryption(seal: Seal | undefined): boolean {
+  #hasStaleEncryption(encryption: EncryptionHeader | undefined): boolean {
     const { key, keyring } = this.#options;
     // A plain file is stale once new files are encrypted.
-    if (seal === undefined) return key() !== undefined;
-    return keyring?.isUnderCurrentMaster(seal.key) !== true;
+    if (encryption === undefined) return key() !== undefined;
+    return keyring?.isUnderCurrentMaster(encryption.key) !== true;
   }
 
   /**

@@ -4,7 +4,7 @@
  *
  *   magic (8) · version (2) · label (1 + n) · segment bytes (8) · first sequence (8) ·
  *   index, term and chain of the log's last entry when the segment was begun (24) ·
- *   [seal: the encryption metadata (`log-cipher.ts`), only in version 2] · zeros · CRC-32C (4) over all before it
+ *   [encryption header (`log-cipher.ts`), only in version 2] · zeros · CRC-32C (4) over all before it
  *
  * This checksum is also the segment's fingerprint, the seed for the checksums of its records. The
  * file is named after the sequence number of its first record. Sequence numbers count records in
@@ -24,7 +24,12 @@ import {
   term,
 } from '@kvstore/std';
 import type { LogPosition } from '@kvstore/std';
-import { NO_CHAIN, readSeal, type Seal, writeSeal } from './log-cipher.ts';
+import {
+  NO_CHAIN,
+  readEncryptionHeader,
+  type EncryptionHeader,
+  writeEncryptionHeader,
+} from './log-cipher.ts';
 
 export const SEGMENT_HEADER_BYTES = 4096;
 const MAGIC = encodeUtf8('KVLOGSEG');
@@ -40,9 +45,9 @@ export interface SegmentHeader {
   readonly previous: LogPosition;
   /**
    * The encryption metadata, if the segment is encrypted. The file then stores `previous.chain`
-   * only inside the seal, encrypted, and has `NO_CHAIN` in the plain field.
+   * only inside the encryption header, encrypted, and has `NO_CHAIN` in the plain field.
    */
-  readonly seal?: Seal | undefined;
+  readonly encryption?: EncryptionHeader | undefined;
 }
 
 export type DecodedHeader =
@@ -57,14 +62,14 @@ export interface EncodedHeader {
 }
 
 export function encodeHeader(header: SegmentHeader): EncodedHeader {
-  const { previous, seal } = header;
+  const { previous, encryption } = header;
   const writer = new ByteWriter(SEGMENT_HEADER_BYTES);
-  writer.raw(MAGIC).u16(seal === undefined ? VERSION_PLAIN : VERSION_ENCRYPTED);
+  writer.raw(MAGIC).u16(encryption === undefined ? VERSION_PLAIN : VERSION_ENCRYPTED);
   writer.bytes8(encodeUtf8(header.label));
   writer.u64(header.segmentBytes).u64(header.firstSequence);
   writer.u64(previous.index).u64(previous.term);
-  if (seal === undefined) writer.u64(previous.chain);
-  else writeSeal(writer.u64(NO_CHAIN), seal);
+  if (encryption === undefined) writer.u64(previous.chain);
+  else writeEncryptionHeader(writer.u64(NO_CHAIN), encryption);
   writer.raw(new Uint8Array(SEGMENT_HEADER_BYTES - 4 - writer.length));
   const fingerprint = crc32c(writer.view());
   return { bytes: writer.u32(fingerprint).finish(), fingerprint };
@@ -87,7 +92,8 @@ export function decodeHeader(bytes: Uint8Array): DecodedHeader {
       return { kind: 'foreign', reason: `format version ${version} is unknown to this program` };
     }
     const fields = readFields(reader);
-    const header = version === VERSION_PLAIN ? fields : { ...fields, seal: readSeal(reader) };
+    const header =
+      version === VERSION_PLAIN ? fields : { ...fields, encryption: readEncryptionHeader(reader) };
     return { kind: 'header', header, fingerprint };
   } catch (error) {
     if (error instanceof DecodeError) return { kind: 'bad', reason: error.message };

@@ -28,7 +28,7 @@
  *
  * `open-segmented-log.ts` opens it; `segment-files.ts` has its files.
  */
-import type { DataKey, Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
+import type { DataKey, Keyring, EncryptionUsage, WrappedKey } from '@kvstore/encryption';
 import { assert, crash, DiskError, logIndex } from '@kvstore/std';
 import type { Chain, Disk, DiskFile, LogIndex, Term, Timer, Timers } from '@kvstore/std';
 import { TermSpans } from '@kvstore/raft';
@@ -225,7 +225,7 @@ export class SegmentedLog implements LogStore {
   }
 
   /** The sizes of the segment files and the base file, by the master key that encrypts them. */
-  get usage(): Omit<SealedUsage, 'plainLeftovers'> {
+  get usage(): Omit<EncryptionUsage, 'plainLeftovers'> {
     return this.#files.encryptionUsage;
   }
 

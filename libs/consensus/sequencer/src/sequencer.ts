@@ -812,7 +812,7 @@ export class Sequencer {
 
   /**
    * Whether a membership change is waiting for storages to have everything up to `changePoint` on
-   * disk. Announcements then request a flush, because memtables are otherwise sealed only every few
+   * disk. Announcements then request a flush, because memtables are otherwise frozen only every few
    * minutes.
    */
   #waitsForStorages(changePoint: LogIndex): boolean {

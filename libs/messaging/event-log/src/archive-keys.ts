@@ -13,7 +13,7 @@
  */
 import type { FrameCodec } from '@kvstore/contract';
 import { KeyUnavailableError } from '@kvstore/encryption';
-import type { Keyring, SealedUsage, WrappedKey } from '@kvstore/encryption';
+import type { Keyring, EncryptionUsage, WrappedKey } from '@kvstore/encryption';
 import type { ArchiveSource } from '@kvstore/sequencer';
 import { defaultArchiverConfig } from './archiver-config.ts';
 import { encryptedBodyOf } from './encrypted-message.ts';
@@ -53,7 +53,7 @@ export class ArchiveKeys {
    * The archive's bytes in plain text and under each master key, as of the last `refresh` that
    * succeeded.
    */
-  get usage(): Omit<SealedUsage, 'plainLeftovers'> {
+  get usage(): Omit<EncryptionUsage, 'plainLeftovers'> {
     const bytesByMasterKey: Record<string, number> = {};
     let plaintextBytes = 0;
     const streams = this.#isLeader ? this.#knownStreams : [];

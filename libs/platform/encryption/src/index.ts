@@ -6,7 +6,7 @@
 export { FileCipher, NONCE_BYTES, TAG_BYTES } from './file-cipher.ts';
 export { KeyServiceError, KeyUnavailableError, missingKey } from './key-unavailable-error.ts';
 export { unwrapDataKeys } from './keyring.ts';
-export type { DataKey, Keyring, SealedData, SealedUsage } from './keyring.ts';
+export type { DataKey, Keyring, EncryptableData, EncryptionUsage } from './keyring.ts';
 export {
   decodeWrappedKey,
   encodeWrappedKey,

@@ -31,8 +31,8 @@ export interface Keyring {
   rewrap(key: WrappedKey, from?: Keyring): Promise<WrappedKey>;
 }
 
-/** How many stored bytes are plain text, and how many are encrypted ("sealed") under each master key. */
-export interface SealedUsage {
+/** How many stored bytes are plain text, and how many are encrypted under each master key. */
+export interface EncryptionUsage {
   readonly plaintextBytes: number;
   readonly bytesByMasterKey: Readonly<Record<string, number>>;
   /**
@@ -43,8 +43,8 @@ export interface SealedUsage {
 }
 
 /** Data at rest that can be encrypted: a log, an archive or a store. */
-export interface SealedData {
-  usage(): SealedUsage;
+export interface EncryptableData {
+  usage(): EncryptionUsage;
   /** The data keys stored in this data's files, possibly repeated. */
   keys(): readonly WrappedKey[];
   /**

@@ -27,7 +27,7 @@ import { randomBytes } from 'node:crypto';
 import { type Clock, crash, equalBytes, type Timer, type Timers } from '@kvstore/std';
 import { KEY_BYTES } from './file-cipher.ts';
 import { KeyUnavailableError } from './key-unavailable-error.ts';
-import type { DataKey, Keyring, SealedData } from './keyring.ts';
+import type { DataKey, Keyring, EncryptableData } from './keyring.ts';
 import type { MasterKey } from './master/master-key.ts';
 import { keysByWrapping, StoredKeys } from './stored-keys.ts';
 import { KEY_ID_BYTES, type WrappedKey, wrappingText } from './wrapped-key.ts';
@@ -141,7 +141,7 @@ export class RotatingKeyring implements Keyring {
   }
 
   /** The periodic check covers the keys of `data` from now on. */
-  monitor(data: Pick<SealedData, 'keys'>): void {
+  monitor(data: Pick<EncryptableData, 'keys'>): void {
     this.#storedKeys.addSource(data);
   }
 
@@ -149,7 +149,7 @@ export class RotatingKeyring implements Keyring {
    * Reseals `data`, and proves that a restart can open it. Rejects with `KeyUnavailableError`, or
    * with the error of `data.reseal`.
    */
-  async reseal(data: Pick<SealedData, 'keys' | 'reseal'>): Promise<void> {
+  async reseal(data: Pick<EncryptableData, 'keys' | 'reseal'>): Promise<void> {
     this.monitor(data);
     try {
       for (let round = 0; round < RESEAL_ROUNDS_MAX; round++) {

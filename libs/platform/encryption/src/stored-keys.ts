@@ -6,11 +6,11 @@
  * key. So the caller tries to unwrap each stored key, and this class keeps the results.
  */
 import type { KeyUnavailableError } from './key-unavailable-error.ts';
-import type { SealedData } from './keyring.ts';
+import type { EncryptableData } from './keyring.ts';
 import { type WrappedKey, wrappingText } from './wrapped-key.ts';
 
 export class StoredKeys {
-  readonly #sources = new Set<Pick<SealedData, 'keys'>>();
+  readonly #sources = new Set<Pick<EncryptableData, 'keys'>>();
   /**
    * The result of each key's last check: the error, or undefined if the key could be unwrapped. The
    * map is indexed by `wrappingText` (the master key's name and the wrapped bytes), and ordered
@@ -28,7 +28,7 @@ export class StoredKeys {
   }
 
   /** Registers a set of encrypted files whose data keys are to be tracked. */
-  addSource(data: Pick<SealedData, 'keys'>): void {
+  addSource(data: Pick<EncryptableData, 'keys'>): void {
     this.#sources.add(data);
   }
 

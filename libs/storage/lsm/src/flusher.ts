@@ -1,6 +1,6 @@
 /**
- * Writes sealed memtables to segments and commits the segments to the manifest. Memtables are
- * flushed one at a time, in the order in which they were sealed. So the manifest's position never
+ * Writes frozen memtables to segments and commits the segments to the manifest. Memtables are
+ * flushed one at a time, in the order in which they were frozen. So the manifest's position never
  * passes an entry whose writes are not in a live segment.
  *
  * After a failure the memtable is kept, and the step is retried after 0.5 to 5 s, without limit.
@@ -22,7 +22,7 @@ import type { SegmentStore } from './segment/segment-store.ts';
 import { justifiesValueFile, valueOptions } from './value-options.ts';
 import type { Manifest, ManifestEdit } from './version/manifest.ts';
 
-export interface SealedMemtable {
+export interface FrozenMemtable {
   readonly memtable: Memtable;
   /** The last log entry whose writes are in the memtable. */
   readonly position: LogPosition;
@@ -46,10 +46,10 @@ export interface FlusherOptions {
   /** Returns an id higher than that of any earlier segment. */
   nextId(): number;
   /**
-   * Called when `sealed` is durable, with its segment and perhaps a value file (a separate file for
+   * Called when `frozen` is durable, with its segment and perhaps a value file (a separate file for
    * large and superseded values). For an empty memtable, `segments` is empty.
    */
-  onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
+  onFlushed(frozen: FrozenMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void;
   /** Called after a failure that will be retried. */
   onRetry(): void;
   /**
@@ -62,7 +62,7 @@ export interface FlusherOptions {
 export class Flusher {
   readonly #options: FlusherOptions;
   readonly #backoff: Backoff;
-  readonly #queue: SealedMemtable[] = [];
+  readonly #queue: FrozenMemtable[] = [];
   #flushLoop: Promise<void> | undefined;
   #error: Error | undefined;
   /**
@@ -92,9 +92,9 @@ export class Flusher {
     return this.#error;
   }
 
-  enqueue(sealed: SealedMemtable): void {
+  enqueue(frozen: FrozenMemtable): void {
     if (this.#ended) return;
-    this.#queue.push(sealed);
+    this.#queue.push(frozen);
     if (this.#queue.length > 1) this.hurry();
     this.#flushLoop ??= this.#run();
   }
@@ -128,10 +128,10 @@ export class Flusher {
 
   async #run(): Promise<void> {
     for (;;) {
-      const sealed = this.#queue[0];
-      if (sealed === undefined || this.#ended) break;
+      const frozen = this.#queue[0];
+      if (frozen === undefined || this.#ended) break;
       try {
-        await this.#flush(sealed);
+        await this.#flush(frozen);
       } catch (error) {
         await this.#backOffOrEnd(
           error instanceof Error ? error : new InvariantError(String(error)),
@@ -142,12 +142,12 @@ export class Flusher {
     this.#isUrgent = false;
   }
 
-  async #flush(sealed: SealedMemtable): Promise<void> {
-    if (sealed.memtable.entries > 0 && this.#uncommittedSegments.length === 0) {
-      this.#uncommittedSegments = await this.#write(sealed);
+  async #flush(frozen: FrozenMemtable): Promise<void> {
+    if (frozen.memtable.entries > 0 && this.#uncommittedSegments.length === 0) {
+      this.#uncommittedSegments = await this.#write(frozen);
     }
     const segments = this.#uncommittedSegments;
-    const { position, ownerState } = sealed;
+    const { position, ownerState } = frozen;
     const added = segments.map(({ metadata }) => metadata);
     // Segments of format 2 (`ownerState.format`) need a manifest of format 3, so the edit raises the
     // manifest's format.
@@ -163,12 +163,12 @@ export class Flusher {
     this.#queue.shift();
     this.#error = undefined;
     this.#backoff.reset();
-    this.#options.onFlushed(sealed, segments, edit);
+    this.#options.onFlushed(frozen, segments, edit);
   }
 
-  async #write(sealed: SealedMemtable): Promise<readonly SegmentReader[]> {
+  async #write(frozen: FrozenMemtable): Promise<readonly SegmentReader[]> {
     const { segments, caches, label, config, history } = this.#options;
-    const { memtable, position, ownerState } = sealed;
+    const { memtable, position, ownerState } = frozen;
     const { valueBytesMax, supersededBytes } = memtable;
     // A value file takes large values, and the values of superseded versions, whose total size is
     // `supersededBytes`. Only segment format 2 supports value files.

@@ -4,18 +4,18 @@ import { Compression } from './segment/segment-metadata.ts';
 
 export interface LsmConfig {
   /**
-   * `memtable_size`: a memtable is sealed when it has this many bytes. The size is checked after
+   * `memtable_size`: a memtable is frozen when it has this many bytes. The size is checked after
    * each log entry is applied.
    */
   readonly memtableBytes: number;
   /**
-   * A memtable is also sealed when the Raft log entries applied to it add up to this many bytes.
+   * A memtable is also frozen when the Raft log entries applied to it add up to this many bytes.
    * This limits how much is applied again after a crash.
    */
   readonly memtableLogBytes: number;
-  /** A memtable is also sealed when the first log entry applied to it is this old. */
+  /** A memtable is also frozen when the first log entry applied to it is this old. */
   readonly memtableAgeMs: number;
-  /** `num_memtables`: how many sealed memtables may wait to be flushed, at least 1. */
+  /** `num_memtables`: how many frozen memtables may wait to be flushed, at least 1. */
   readonly numMemtables: number;
   /** `block_size`: a block of a segment is closed when it has this many bytes. */
   readonly blockBytes: number;

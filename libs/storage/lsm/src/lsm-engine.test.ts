@@ -88,7 +88,7 @@ test('writes count as progress, and so do tombstones that a read passes', async 
   expect(bench.progress.steps).toBe(11);
 });
 
-describe('sealing', () => {
+describe('freezing', () => {
   test('follows a burst of large values, which is reported when they are durable', async () => {
     const bench = new Bench();
     const engine = await bench.open();
@@ -103,7 +103,7 @@ describe('sealing', () => {
     bench.holdFlushes();
     bench.timers.fire(3_000);
     await turns();
-    expect([engine.statistics.sealedMemtables, bench.garbageReports]).toEqual([1, 0]);
+    expect([engine.statistics.frozenMemtables, bench.garbageReports]).toEqual([1, 0]);
     bench.releaseFlushes();
     await turns();
     expect([engine.durable, bench.garbageReports]).toEqual([last, 1]);
@@ -138,9 +138,9 @@ describe('sealing', () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1_000 });
     for (let i = 0; i < 10; i++) engine.put(bytes(`k${i}`), new Uint8Array(1_000));
-    expect(engine.statistics.sealedMemtables).toBe(0);
+    expect(engine.statistics.frozenMemtables).toBe(0);
     engine.endEntry(positionAt(1), 10);
-    expect(engine.statistics.sealedMemtables).toBe(1);
+    expect(engine.statistics.frozenMemtables).toBe(1);
     await turns();
     expect(engine.durable).toEqual(positionAt(1));
     expect(bench.manifest.state.segments).toMatchObject([{ id: 1, entries: 10 }]);
@@ -157,12 +157,12 @@ describe('sealing', () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableLogBytes: 100 });
     writeEntry(engine, 'a', 1, 60);
-    expect(engine.statistics.sealedMemtables).toBe(0);
+    expect(engine.statistics.frozenMemtables).toBe(0);
     writeEntry(engine, 'a', 1, 40);
-    expect(engine.statistics.sealedMemtables).toBe(1);
+    expect(engine.statistics.frozenMemtables).toBe(1);
     await turns();
     writeEntry(engine, 'a', 1, 60);
-    expect(engine.statistics.sealedMemtables).toBe(0);
+    expect(engine.statistics.frozenMemtables).toBe(0);
     await engine.close();
   });
 
@@ -187,9 +187,9 @@ describe('sealing', () => {
     engine.put(bytes('b'), bytes('1'));
     bench.timers.fire();
     const flushed = engine.flush();
-    expect(engine.statistics.sealedMemtables).toBe(0);
+    expect(engine.statistics.frozenMemtables).toBe(0);
     engine.endEntry(positionAt(2), 10);
-    expect(engine.statistics.sealedMemtables).toBe(1);
+    expect(engine.statistics.frozenMemtables).toBe(1);
     await flushed;
     expect(engine.durable).toEqual(positionAt(2));
     await engine.close();
@@ -219,11 +219,11 @@ describe('back-pressure', () => {
     expect([engine.isDiskFull, engine.isStalled]).toEqual([true, false]);
     engine.put(Uint8Array.of(1), new Uint8Array(8 * 1024 * 1024));
     writeEntry(engine, 'c');
-    expect([engine.isStalled, engine.statistics.sealedMemtables]).toEqual([true, 1]);
+    expect([engine.isStalled, engine.statistics.frozenMemtables]).toEqual([true, 1]);
     await expect(engine.close()).rejects.toThrow('no space left');
   });
 
-  test('starts at the limit of sealed memtables, and ends when one is flushed', async () => {
+  test('starts at the limit of frozen memtables, and ends when one is flushed', async () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1, numMemtables: 2 });
     bench.holdFlushes();
@@ -233,7 +233,7 @@ describe('back-pressure', () => {
     expect(engine.isStalled).toBe(true);
     writeEntry(engine, 'c');
     writeEntry(engine, 'd');
-    expect(engine.statistics.sealedMemtables).toBe(2);
+    expect(engine.statistics.frozenMemtables).toBe(2);
     let writable = false;
     const waited = engine.whenWritable().then(() => (writable = true));
     await turns();
@@ -249,7 +249,7 @@ describe('back-pressure', () => {
 });
 
 describe('flushing', () => {
-  test('goes live in the order of sealing, and durable is the newest live position', async () => {
+  test('goes live in the order of freezing, and durable is the newest live position', async () => {
     const bench = new Bench();
     const engine = await bench.open({ memtableBytes: 1 });
     const seen: number[] = [];
@@ -313,18 +313,18 @@ describe('flushing', () => {
     engine.endEntry(positionAt(1), 10);
     await engine.flush();
     bench.holdFlushes();
-    engine.put(bytes('b'), bytes('sealed'));
+    engine.put(bytes('b'), bytes('frozen'));
     engine.delete(bytes('c'));
     engine.delete(bytes('d'));
     engine.endEntry(positionAt(2), 10);
     const flushed = engine.flush();
     engine.put(bytes('a'), bytes('active'));
     engine.put(bytes('c'), bytes('active'));
-    expect(engine.statistics).toMatchObject({ segments: 1, sealedMemtables: 1 });
+    expect(engine.statistics).toMatchObject({ segments: 1, frozenMemtables: 1 });
     const pairs = Array.from(engine.scan({ from: new Uint8Array(0) }), ({ key, value }) =>
       [key, value].map((part) => Buffer.from(part).toString()).join('='),
     );
-    expect(pairs).toEqual(['a=active', 'b=sealed', 'c=active']);
+    expect(pairs).toEqual(['a=active', 'b=frozen', 'c=active']);
     expect(engine.get(bytes('d'))).toBeUndefined();
     expect(engine.first(bytes('d'), 1)).toBeUndefined();
     bench.releaseFlushes();
@@ -507,7 +507,7 @@ test('a memtable that one entry has made several times too large stalls writes u
   const engine = await bench.open({ memtableBytes: 1024 ** 2, numMemtables: 2 });
   bench.holdFlushes();
   writeEntry(engine, 'heavy', 3 * 1024 ** 2);
-  expect([engine.statistics.sealedMemtables, engine.isStalled]).toEqual([1, true]);
+  expect([engine.statistics.frozenMemtables, engine.isStalled]).toEqual([1, true]);
   bench.releaseFlushes();
   await engine.whenWritable();
   await engine.close();

@@ -1,22 +1,22 @@
 /**
  * The engine: a log-structured merge tree (O'Neil et al. 1996). The replicated log is its
  * write-ahead log. Log entries are applied in order, and `endEntry` ends each one. Writes go to the
- * active memtable. Once full or old, or after a burst of large values, that memtable is sealed: it
+ * active memtable. Once full or old, or after a burst of large values, that memtable is frozen: it
  * becomes read-only, and is queued to be flushed to segment files. After a crash `applied` equals
  * `durable`, and the owner (the code that uses the engine) applies the later entries again.
  *
  * The engine reads four settings from keys that the owner has stored (the "owner state"): the
  * watermark (the oldest readable revision), the segment format, whether references have heads, and
- * whether encryption is allowed. They are read when a memtable is sealed, and apply to the live
+ * whether encryption is allowed. They are read when a memtable is frozen, and apply to the live
  * segments only once that memtable is on disk.
  *
  * Invariants
- *   1. A memtable holds whole entries: it is sealed between two entries.
+ *   1. A memtable holds whole entries: it is frozen between two entries.
  *   2. durable ≤ applied. Both only grow, and the manifest holds `durable` durably.
  *   3. Every write up to `durable` is in a live segment.
- *   4. At most `numMemtables` sealed memtables exist. At that limit, a full memtable stays active.
+ *   4. At most `numMemtables` frozen memtables exist. At that limit, a full memtable stays active.
  *      If a large entry grows a memtable to n times its limit, it counts as n memtables. Only
- *      `close` seals one more.
+ *      `close` freezes one more.
  *
  * Reads and writes are synchronous, for one writer. Flushing and compaction run in the background.
  */
@@ -31,7 +31,7 @@ import {
 } from '@kvstore/std';
 import { isPlain, type Rewrap, RewrappedKeys } from './compaction/reseal.ts';
 import { FlushGarbage } from './flush-garbage.ts';
-import { Flusher, type SealedMemtable } from './flusher.ts';
+import { Flusher, type FrozenMemtable } from './flusher.ts';
 import { filterPrefixLengthOf, type KeyRules } from './key-rules.ts';
 import { LargeValueBurst } from './large-value-burst.ts';
 import type { LsmConfig } from './lsm-config.ts';
@@ -112,11 +112,11 @@ export class LsmEngine {
   #writeCount = 0;
   /** The total size of the log entries that were applied to the active memtable. */
   #logBytes = 0;
-  /** Seals the active memtable `memtableAgeMs` after its first entry, even if it is not full. */
+  /** Freezes the active memtable `memtableAgeMs` after its first entry, even if it is not full. */
   #ageTimer: Timer | undefined;
-  /** Whether a seal had to be postponed. It is tried again after each entry, flush and compaction. */
-  #isSealPending = false;
-  #lastSealedPosition: LogPosition | undefined;
+  /** Whether a freeze had to be postponed. It is tried again after each entry, flush and compaction. */
+  #isFreezePending = false;
+  #lastFrozenPosition: LogPosition | undefined;
   #waiters: Waiter[] = [];
   /**
    * The error with which waiting callers are rejected, once the engine is closed or discarded, or
@@ -148,7 +148,7 @@ export class LsmEngine {
       config: options.config,
       history: options.keys.history,
       nextId: () => live.nextId(),
-      onFlushed: (sealed, segments, edit) => this.#onFlushed(sealed, segments, edit),
+      onFlushed: (frozen, segments, edit) => this.#onFlushed(frozen, segments, edit),
       onRetry: () => this.#settleWaiters(),
       onEnd: (error) => this.#terminate(error),
       onFatal: (error) => options.onFatal(error),
@@ -195,7 +195,7 @@ export class LsmEngine {
       segments: segments.length,
       segmentBytes: segments.reduce((sum, { bytes }) => sum + bytes, 0),
       memtableBytes: this.#memtableBytes(),
-      sealedMemtables: this.#superVersion.sealed.length,
+      frozenMemtables: this.#superVersion.frozen.length,
       levels: levelSizes(segments),
       valueFiles: valueFileStatistics(segments),
       writeLimit: this.#liveSegments.writeLimit,
@@ -255,10 +255,10 @@ export class LsmEngine {
 
   /** True while the flush queue is full, or level 0 is far beyond its limit. */
   get #isBackedUp(): boolean {
-    let sealed = 0;
-    for (const memtable of this.#superVersion.sealed) sealed += this.#weightOf(memtable);
+    let frozen = 0;
+    for (const memtable of this.#superVersion.frozen) frozen += this.#weightOf(memtable);
     return (
-      sealed >= this.#options.config.numMemtables || this.#liveSegments.writeLimit === 'stopped'
+      frozen >= this.#options.config.numMemtables || this.#liveSegments.writeLimit === 'stopped'
     );
   }
 
@@ -365,12 +365,12 @@ export class LsmEngine {
     this.#isMidEntry = false;
     this.#logBytes += logBytes;
     this.#ageTimer ??= this.#options.timers.after(this.#options.config.memtableAgeMs, () => {
-      this.#sealWhenPossible();
+      this.#freezeWhenPossible();
     });
     const { memtableBytes, memtableLogBytes } = this.#options.config;
     const full =
       this.#superVersion.active.bytes >= memtableBytes || this.#logBytes >= memtableLogBytes;
-    if (full || this.#isSealPending) this.#sealWhenPossible();
+    if (full || this.#isFreezePending) this.#freezeWhenPossible();
     this.#resizeCache();
   }
 
@@ -380,19 +380,19 @@ export class LsmEngine {
   }
 
   /**
-   * Seals and flushes all ended entries. Resolves when they are durable. Waits while flushing fails
-   * and is retried, and rejects if flushing has stopped permanently.
+   * Freezes and flushes all ended entries. Resolves when they are durable. Waits while flushing
+   * fails and is retried, and rejects if flushing has stopped permanently.
    */
   async flush(): Promise<void> {
     const target = this.#applied.index;
-    if (this.#hasUnsealedEntries()) this.#sealWhenPossible();
+    if (this.#hasUnfrozenEntries()) this.#freezeWhenPossible();
     this.#flusher.hurry();
     await this.#waitUntil(() => this.durable.index >= target);
   }
 
   /**
    * Encrypts all plaintext files, and uses `rewrap` to put all data keys in the manifest under the
-   * current master key. This is unrelated to sealing a memtable. The segment store must have
+   * current master key. The segment store must have
    * encryption enabled. Waits like `flush`, and also until snapshots release their plaintext files.
    * Resolves to false if the owner's state does not allow encryption yet.
    */
@@ -437,7 +437,7 @@ export class LsmEngine {
   }
 
   async #close(): Promise<void> {
-    if (this.#terminationReason === undefined && this.#hasUnsealedEntries()) this.#seal();
+    if (this.#terminationReason === undefined && this.#hasUnfrozenEntries()) this.#freeze();
     await this.#liveSegments.stop();
     await this.#flusher.stop();
     this.#ageTimer?.cancel();
@@ -450,9 +450,9 @@ export class LsmEngine {
     if (failure !== undefined) throw failure;
   }
 
-  /** Whether an ended entry is neither in a sealed memtable nor durable. */
-  #hasUnsealedEntries(): boolean {
-    return (this.#lastSealedPosition ?? this.durable).index < this.#applied.index;
+  /** Whether an ended entry is neither in a frozen memtable nor durable. */
+  #hasUnfrozenEntries(): boolean {
+    return (this.#lastFrozenPosition ?? this.durable).index < this.#applied.index;
   }
 
   /**
@@ -461,7 +461,7 @@ export class LsmEngine {
    */
   #flushBurst(): void {
     const target = this.#applied.index;
-    this.#sealWhenPossible();
+    this.#freezeWhenPossible();
     // A rejection can be ignored: either the engine was closed, or `onFatal` has received the
     // error.
     this.#waitUntil(() => this.durable.index >= target).then(
@@ -471,26 +471,26 @@ export class LsmEngine {
   }
 
   /**
-   * Seals the active memtable, if it has entries. In the middle of an entry or during a stall, only
-   * sets `#isSealPending`, so that the seal happens later.
+   * Freezes the active memtable, if it has entries. In the middle of an entry or during a stall,
+   * only sets `#isFreezePending`, so that the freeze happens later.
    */
-  #sealWhenPossible(): void {
-    this.#isSealPending = true;
+  #freezeWhenPossible(): void {
+    this.#isFreezePending = true;
     if (this.#isMidEntry || this.#isBackedUp || this.#terminationReason !== undefined) return;
     if (this.#closing !== undefined) return;
-    if (this.#hasUnsealedEntries()) this.#seal();
-    this.#isSealPending = false;
+    if (this.#hasUnfrozenEntries()) this.#freeze();
+    this.#isFreezePending = false;
   }
 
-  #seal(): void {
+  #freeze(): void {
     const memtable = this.#superVersion.active;
     const ownerSettings = this.#readOwnerState();
     const logBytes = this.#logBytes;
     this.#ageTimer?.cancel();
     this.#ageTimer = undefined;
     this.#logBytes = 0;
-    this.#lastSealedPosition = this.#applied;
-    this.#superVersion = this.#superVersion.seal(this.#freshMemtable());
+    this.#lastFrozenPosition = this.#applied;
+    this.#superVersion = this.#superVersion.freeze(this.#freshMemtable());
     this.#flusher.enqueue({
       memtable,
       position: this.#applied,
@@ -510,8 +510,8 @@ export class LsmEngine {
   }
 
   #memtableBytes(): number {
-    const { active, sealed } = this.#superVersion;
-    return sealed.reduce((sum, memtable) => sum + memtable.bytes, active.bytes);
+    const { active, frozen } = this.#superVersion;
+    return frozen.reduce((sum, memtable) => sum + memtable.bytes, active.bytes);
   }
 
   /**
@@ -521,22 +521,22 @@ export class LsmEngine {
   #resizeCache(): void {
     const { config } = this.#options;
     if (config.poolBytes === 0) return;
-    // The last sealed memtable is the oldest, which is flushed first.
-    const flushingBytes = this.#superVersion.sealed.at(-1)?.bytes ?? 0;
+    // The last frozen memtable is the oldest, which is flushed first.
+    const flushingBytes = this.#superVersion.frozen.at(-1)?.bytes ?? 0;
     const isMerging = this.#liveSegments.compactionStatistics.isRunning;
     const memtableBytes = this.#memtableBytes();
     this.#caches.blocks.resize(cacheLimit(config, { memtableBytes, flushingBytes, isMerging }));
   }
 
-  #onFlushed(sealed: SealedMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
-    assert(sealed.position.index > this.durable.index, 'a flush must advance the durable index');
-    this.#applyOwnerState(sealed.ownerState);
+  #onFlushed(frozen: FrozenMemtable, segments: readonly SegmentReader[], edit: ManifestEdit): void {
+    assert(frozen.position.index > this.durable.index, 'a flush must advance the durable index');
+    this.#applyOwnerState(frozen.ownerState);
     this.#liveSegments.recordFlush(segments, edit);
-    this.#superVersion = this.#superVersion.withFlushed(sealed.memtable, this.#liveSegments.levels);
-    sealed.memtable.release();
+    this.#superVersion = this.#superVersion.withFlushed(frozen.memtable, this.#liveSegments.levels);
+    frozen.memtable.release();
     if (this.#terminationReason === undefined)
-      this.#garbage.recordFlush(sealed.memtable, sealed.logBytes);
-    if (this.#isSealPending) this.#sealWhenPossible();
+      this.#garbage.recordFlush(frozen.memtable, frozen.logBytes);
+    if (this.#isFreezePending) this.#freezeWhenPossible();
     this.#resizeCache();
     this.#settleWaiters();
     this.onDurable();
@@ -551,7 +551,7 @@ export class LsmEngine {
 
   #onCompacted(): void {
     this.#superVersion = this.#superVersion.withLevels(this.#liveSegments.levels);
-    if (this.#isSealPending) this.#sealWhenPossible();
+    if (this.#isFreezePending) this.#freezeWhenPossible();
     this.#settleWaiters();
   }
 

@@ -27,7 +27,7 @@ export interface LsmStatistics {
   readonly segments: number;
   readonly segmentBytes: number;
   readonly memtableBytes: number;
-  readonly sealedMemtables: number;
+  readonly frozenMemtables: number;
   /** Size of all segments that were flushed since the engine was opened. */
   readonly flushedBytes: number;
   readonly compaction: CompactionStatistics;

@@ -16,7 +16,7 @@ import type { LsmConfig } from './lsm-config.ts';
 const MERGE_COPIES = 2;
 
 export interface WriteMemory {
-  /** The total size of the active and sealed memtables. */
+  /** The total size of the active and frozen memtables. */
   readonly memtableBytes: number;
   /** The size of the memtable that is being flushed, or 0. Its file is built in memory. */
   readonly flushingBytes: number;

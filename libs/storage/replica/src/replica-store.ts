@@ -116,17 +116,17 @@ export interface ReplicaStore extends OrderedStore {
   /** A counter that changes whenever a read had to go to a file. Checking the counter is cheap. */
   readonly fileReads: number;
   /**
-   * Ends the entry at `position` and makes its writes one unit. `logBytes` is the size of its body. May seal the memtable,
-   * which is flushed in the background.
+   * Ends the entry at `position` and makes its writes one unit. `logBytes` is the size of its body.
+   * May freeze the memtable, which is flushed in the background.
    */
   endEntry(position: LogPosition, logBytes: number): void;
-  /** True while too many sealed memtables wait to be flushed. No entry may be applied meanwhile. */
+  /** True while too many frozen memtables wait to be flushed. No entry may be applied meanwhile. */
   readonly stalled: boolean;
   /** True while a full disk keeps memtables from being flushed. Further writes would stall the store. */
   readonly isDiskFull?: boolean;
   /** Resolves when `stalled` is false. */
   whenWritable(): Promise<void>;
-  /** Seals and flushes all ended entries. Resolves when `durable` has reached them. */
+  /** Freezes and flushes all ended entries. Resolves when `durable` has reached them. */
   flush(): Promise<void>;
   /**
    * Why the data must not be served: damage found while opening, or the reason passed to `fence` or

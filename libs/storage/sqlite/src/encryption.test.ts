@@ -18,16 +18,16 @@ import {
   RAISED_AT,
   until,
 } from './leveled-store.test-support.ts';
-import { SealedStore } from './sealed-store.ts';
+import { StoreEncryption } from './store-encryption.ts';
 import { LEADING_PAGES_BYTES, LINK_BYTES } from './segment-layout.ts';
 
 /** Compression is off, because it could hide plain text from `plainFiles`. */
 const open = (root: string, keyring?: Keyring): Promise<LsmStore> =>
   openLeveled(root, { keyring, setsAside: true, config: { compression: Compression.none } });
-const sealed = (store: LsmStore, keyring?: Keyring): SealedStore =>
-  new SealedStore(store, keyring, () => []);
+const encryptionOf = (store: LsmStore, keyring?: Keyring): StoreEncryption =>
+  new StoreEncryption(store, keyring, () => []);
 const masterKeysOf = (store: LsmStore): string[] =>
-  Object.keys(sealed(store).usage().bytesByMasterKey).toSorted();
+  Object.keys(encryptionOf(store).usage().bytesByMasterKey).toSorted();
 
 /**
  * Both stores have several levels and value files. The plain one is just below the feature level of
@@ -62,7 +62,7 @@ test('a store that began with a key has no plain text at any feature level', asy
   expectEntries(store);
   expect(store.files.map(({ level }) => level)).toContain(VALUE_LEVEL);
   const bytesByMasterKey = { a: store.statistics.segmentBytes };
-  expect(sealed(store).usage()).toMatchObject({ plaintextBytes: 0, bytesByMasterKey });
+  expect(encryptionOf(store).usage()).toMatchObject({ plaintextBytes: 0, bytesByMasterKey });
   await store.close();
 });
 
@@ -70,7 +70,7 @@ test('an existing store writes nothing encrypted below the feature level of encr
   const [root, keyring] = [copyOf(plain), new MemoryKeyring('a')];
   const store = await open(root, keyring);
   await writeAndSettle(store, ENCRYPTED_AT - 1);
-  await expect(sealed(store, keyring).reseal()).rejects.toThrow('feature level');
+  await expect(encryptionOf(store, keyring).reseal()).rejects.toThrow('feature level');
   expect(masterKeysOf(store)).toEqual([]);
   await writeAndSettle(store, ENCRYPTED_AT);
   expect(masterKeysOf(store)).toEqual(['a']);
@@ -158,7 +158,7 @@ describe('reseal', () => {
     const store = await open(root, keyring);
     await writeAndSettle(store, ENCRYPTED_AT);
     await until(() => store.files.length === store.statistics.segments);
-    const data = sealed(store, keyring);
+    const data = encryptionOf(store, keyring);
     const { plaintextBytes } = data.usage();
     expect(plaintextBytes).toBeGreaterThan(0);
     const held = store.snapshot();
@@ -178,7 +178,7 @@ describe('reseal', () => {
     const [root, keyring] = [copyOf(encrypted), new MemoryKeyring('b', ['a'])];
     const store = await open(root, keyring);
     const before = store.files;
-    await sealed(store, keyring).reseal();
+    await encryptionOf(store, keyring).reseal();
     expect(masterKeysOf(store)).toEqual(['b']);
     expect(store.files.map(({ sha256 }) => sha256)).toEqual(before.map(({ sha256 }) => sha256));
     const manifest = readFileSync(join(root, DIRECTORY, 'manifest.db'), 'latin1');

@@ -7,5 +7,5 @@ export { acquireDirectoryLock, DirectoryInUseError } from './directory-lock.ts';
 export type { DirectoryLock } from './directory-lock.ts';
 export { openLsmStore } from './open-lsm-store.ts';
 export type { LsmStoreOptions } from './open-lsm-store.ts';
-export { SealedStore } from './sealed-store.ts';
+export { StoreEncryption } from './store-encryption.ts';
 export { SegmentThread } from './segment-thread.ts';

@@ -18,7 +18,7 @@ import {
   settled,
   writeUpTo,
 } from './leveled-store.test-support.ts';
-import { SealedStore } from './sealed-store.ts';
+import { StoreEncryption } from './store-encryption.ts';
 
 interface Phase {
   readonly name: string;
@@ -42,7 +42,7 @@ const secondKeyring = new MemoryKeyring('second', ['first']);
 async function reseal(store: LsmStore, keyring: MemoryKeyring, end: number): Promise<void> {
   await writeAndSettle(store, end - 20);
   keyring.rotate();
-  const data = new SealedStore(store, keyring, () => []);
+  const data = new StoreEncryption(store, keyring, () => []);
   await Promise.all([data.reseal(), writeUpTo(store, end)]);
   await settled(store);
   const { masterKey } = keyring.current().wrapped;

@@ -32,7 +32,7 @@ const VERSION = '\x01';
 const CHANGE = '\x02';
 const REVISION_BYTES = 8;
 const REMOVED = new Set(['\x02', '\x03']);
-/** Longer than the pauses between attempts, shorter than the age at which a memtable is sealed. */
+/** Longer than the pauses between attempts, shorter than the age at which a memtable is frozen. */
 const PAUSE_MS_MAX = 10_000;
 
 /** Small, so that a compaction of a few hundred entries writes several segments. */

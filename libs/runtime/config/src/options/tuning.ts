@@ -42,13 +42,13 @@ export const tuningOptions = {
     'memtable_size',
     byteSize(MiB, 1024 * MiB),
     '64MB',
-    'Size at which a memtable is sealed and flushed; reduced automatically if memory is short. In a cluster, each member uses a different threshold, from 60 to 100 % of this size.',
+    'Size at which a memtable is frozen and flushed; reduced automatically if memory is short. In a cluster, each member uses a different threshold, from 60 to 100 % of this size.',
   ),
   numMemtables: badgerRow(
     'num_memtables',
     integer('integer', 1, 64),
     '5',
-    'Number of sealed memtables that may await a flush before writes stall; reduced automatically if memory is short.',
+    'Number of frozen memtables that may await a flush before writes stall; reduced automatically if memory is short.',
   ),
   blockCacheSize: badgerRow(
     'block_cache_size',

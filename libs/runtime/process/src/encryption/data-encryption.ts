@@ -4,7 +4,11 @@
  * a time.
  */
 import type { EncryptionRequest, EncryptionState } from '@kvstore/contract';
-import { KeyUnavailableError, type RotatingKeyring, type SealedData } from '@kvstore/encryption';
+import {
+  KeyUnavailableError,
+  type RotatingKeyring,
+  type EncryptableData,
+} from '@kvstore/encryption';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { crash } from '@kvstore/std';
@@ -12,7 +16,7 @@ import { crash } from '@kvstore/std';
 export class DataEncryption {
   readonly #part: string;
   readonly #keyring: RotatingKeyring | undefined;
-  readonly #data: SealedData;
+  readonly #data: EncryptableData;
   readonly #log: EventLog;
   #isResealing = false;
   #resealError: string | undefined;
@@ -20,7 +24,7 @@ export class DataEncryption {
   constructor(
     part: 'consensus' | 'storage',
     keyring: RotatingKeyring | undefined,
-    data: SealedData,
+    data: EncryptableData,
     log: EventLog,
   ) {
     this.#part = part;

@@ -18,7 +18,7 @@ export type ServicePart = 'gateway' | 'consensus' | 'storage';
 /** The sizes that the operator can set through configuration options. */
 export interface MemorySettings {
   readonly memtableBytes: number;
-  /** Sealed memtables that may wait for their flush. */
+  /** Frozen memtables that may wait for their flush. */
   readonly numMemtables: number;
   readonly blockCacheBytes: number;
   /** The cache of block indexes and filters. */

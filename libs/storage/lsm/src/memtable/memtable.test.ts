@@ -237,7 +237,7 @@ describe('Memtable', () => {
   test('a write after `share` is refused', () => {
     const memtable = new Memtable(NO_FILTER);
     memtable.share();
-    expect(() => memtable.put(NOTHING, NOTHING)).toThrow('sealed');
+    expect(() => memtable.put(NOTHING, NOTHING)).toThrow('frozen');
   });
 
   test('an empty memtable takes little memory', () => {

@@ -5,7 +5,7 @@
  * Invariants
  *   1. The links of level 0 visit every key once, ascending. Level n+1 visits a subset of level n.
  *   2. Nodes and bytes are never moved or freed. Only links and the value of a node change.
- *   3. `share()` seals the memtable against writes, because another thread may read the same
+ *   3. `share()` freezes the memtable against writes, because another thread may read the same
  *      memory.
  *
  * Each version of a user key is a node of its own. The versions are adjacent, newest first, and
@@ -71,7 +71,7 @@ const END = 0;
 /** Stored in a node's `VALUE_LENGTH` field to mark a tombstone. */
 const TOMBSTONE_LENGTH = -1;
 
-/** A sealed memtable in the form in which another thread receives it. */
+/** A frozen memtable in the form in which another thread receives it. */
 export interface SharedMemtable {
   readonly nodes: readonly SharedArrayBuffer[];
   readonly values: readonly SharedArrayBuffer[];
@@ -95,7 +95,7 @@ export class Memtable implements Layer {
   #valueBytesMax = 0;
   #supersededValueBytes = 0;
   #bytes = 0;
-  #isSealed = false;
+  #isFrozen = false;
   /**
    * The search key: the key that is being looked up or inserted. The private methods read it from
    * here, as words or as bytes.
@@ -126,7 +126,7 @@ export class Memtable implements Layer {
     this.#entries = from.entries;
     this.#bytes = from.bytes;
     this.#height = HEIGHT_MAX;
-    this.#isSealed = true;
+    this.#isFrozen = true;
   }
 
   /** Number of keys, including tombstones. */
@@ -151,7 +151,7 @@ export class Memtable implements Layer {
 
   /** Returns the memory for another thread. Later writes here throw. */
   share(): SharedMemtable {
-    this.#isSealed = true;
+    this.#isFrozen = true;
     return {
       nodes: this.#nodes.chunks,
       values: this.#values.chunks,
@@ -169,13 +169,13 @@ export class Memtable implements Layer {
 
   /** Gives the memory of the values to later memtables. No thread may read this one afterwards. */
   release(): void {
-    assert(this.#isSealed || this.#entries === 0, 'only a flushed memtable may be released');
+    assert(this.#isFrozen || this.#entries === 0, 'only a flushed memtable may be released');
     this.#spares?.add(this.#values.chunks);
   }
 
   /** Inserts or overwrites an entry. Key and value are copied. */
   put(key: Uint8Array, value: Stored): void {
-    assert(!this.#isSealed, 'a sealed memtable must not be written');
+    assert(!this.#isFrozen, 'a frozen memtable must not be written');
     assert(key.length <= KEY_BYTES_MAX, 'a key must not exceed the maximum length');
     this.#setValue(this.#findOrInsert(key), value);
     if (value !== TOMBSTONE && value.length > this.#valueBytesMax) {

@@ -49,7 +49,7 @@ export interface ValueFileUsage {
 export interface SegmentProperties {
   readonly formatVersion: number;
   readonly compression: Compression;
-  /** 1, 2, 3… in the order of sealing, within one data directory. */
+  /** 1, 2, 3… in the order of freezing, within one data directory. */
   readonly id: number;
   /** Names the cluster, group and node to which the data belongs. */
   readonly label: string;

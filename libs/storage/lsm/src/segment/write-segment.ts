@@ -1,6 +1,6 @@
 /**
- * Writes a sealed memtable to a segment, and its large values to a value file. Pure and synchronous.
- * It runs in a worker thread and reads the shared memory of the memtable.
+ * Writes a frozen memtable to a segment, and its large values to a value file. Pure and
+ * synchronous. It runs in a worker thread and reads the shared memory of the memtable.
  */
 import { assert } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';

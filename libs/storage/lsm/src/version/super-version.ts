@@ -1,8 +1,8 @@
 /**
  * A super version (RocksDB's term) is an immutable list of the layers that a read searches: the
- * active memtable, the sealed memtables from newest to oldest, and the levels. The segments in
+ * active memtable, the frozen memtables from newest to oldest, and the levels. The segments in
  * `levels.levelZero` may overlap. Each of `levels.runs` is a sorted list of segments that do not
- * overlap. A seal, a flush or a compaction creates a new super version, and readers keep the one
+ * overlap. A freeze, a flush or a compaction creates a new super version, and readers keep the one
  * that they have.
  *
  * Invariant: if a key is in two layers, the layer listed first has the newer write.
@@ -18,31 +18,31 @@ import { type CursorBounds, type Levels, indexAtOrAfter, RunCursor } from './lev
 
 export class SuperVersion {
   readonly active: Memtable;
-  readonly sealed: readonly Memtable[];
+  readonly frozen: readonly Memtable[];
   readonly levels: Levels;
 
-  constructor(active: Memtable, sealed: readonly Memtable[], levels: Levels) {
+  constructor(active: Memtable, frozen: readonly Memtable[], levels: Levels) {
     this.active = active;
-    this.sealed = sealed;
+    this.frozen = frozen;
     this.levels = levels;
   }
 
-  /** The active memtable becomes the newest sealed one. */
-  seal(fresh: Memtable): SuperVersion {
-    return new SuperVersion(fresh, [this.active, ...this.sealed], this.levels);
+  /** The active memtable becomes the newest frozen one. */
+  freeze(fresh: Memtable): SuperVersion {
+    return new SuperVersion(fresh, [this.active, ...this.frozen], this.levels);
   }
 
-  /** Drops the oldest sealed memtable, whose content is now in `levels`. */
+  /** Drops the oldest frozen memtable, whose content is now in `levels`. */
   withFlushed(memtable: Memtable, levels: Levels): SuperVersion {
     assert(
-      this.sealed.at(-1) === memtable,
-      'memtables must be flushed in the order in which they were sealed',
+      this.frozen.at(-1) === memtable,
+      'memtables must be flushed in the order in which they were frozen',
     );
-    return new SuperVersion(this.active, this.sealed.slice(0, -1), levels);
+    return new SuperVersion(this.active, this.frozen.slice(0, -1), levels);
   }
 
   withLevels(levels: Levels): SuperVersion {
-    return new SuperVersion(this.active, this.sealed, levels);
+    return new SuperVersion(this.active, this.frozen, levels);
   }
 
   /**
@@ -52,7 +52,7 @@ export class SuperVersion {
   find(key: Uint8Array, filterPrefixLength: FilterPrefixLength): Stored | undefined {
     const newest = this.active.find(key);
     if (newest !== undefined) return newest;
-    for (const memtable of this.sealed) {
+    for (const memtable of this.frozen) {
       const stored = memtable.find(key);
       if (stored !== undefined) return stored;
     }
@@ -94,7 +94,7 @@ export class SuperVersion {
     const usableBloomBytes = bloomBytes <= prefixLength ? bloomBytes : 0;
     const active = this.active.first(from, prefixLength, usableBloomBytes);
     if (active !== undefined) return active;
-    for (const memtable of this.sealed) {
+    for (const memtable of this.frozen) {
       const stored = memtable.first(from, prefixLength, usableBloomBytes);
       if (stored !== undefined) return stored;
     }
@@ -118,7 +118,7 @@ export class SuperVersion {
   cursor(bounds: CursorBounds): Cursor {
     const { from, to, reverse, prefix: bloomHash } = bounds;
     const cursors: Cursor[] = [];
-    for (const memtable of [this.active, ...this.sealed]) {
+    for (const memtable of [this.active, ...this.frozen]) {
       cursors.push(reverse ? memtable.descend(to) : memtable.ascend(from));
     }
     for (const segment of this.levels.levelZero) {

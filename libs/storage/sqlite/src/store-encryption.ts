@@ -1,20 +1,20 @@
 /**
- * Implements `SealedData` for an `LsmStore`. Each encrypted file has a data key, which is stored
- * wrapped (encrypted) by a master key. This class reports how much data depends on each master key.
- * To reseal is to encrypt the plaintext files, and to wrap all data keys with the current master
- * key.
+ * Implements `EncryptableData` for an `LsmStore`. Each encrypted file has a data key, which is
+ * stored wrapped (encrypted) by a master key. This class reports how much data depends on each
+ * master key. To reseal is to encrypt the plaintext files, and to wrap all data keys with the
+ * current master key.
  */
 import {
   decodeWrappedKey,
   encodeWrappedKey,
   type Keyring,
-  type SealedData,
-  type SealedUsage,
+  type EncryptableData,
+  type EncryptionUsage,
   type WrappedKey,
 } from '@kvstore/encryption';
 import type { LsmStore } from '@kvstore/lsm';
 
-export class SealedStore implements SealedData {
+export class StoreEncryption implements EncryptableData {
   readonly #store: LsmStore;
   readonly #keyring: Keyring | undefined;
   readonly #leftovers: () => readonly string[];
@@ -29,7 +29,7 @@ export class SealedStore implements SealedData {
     this.#leftovers = leftovers;
   }
 
-  usage(): SealedUsage {
+  usage(): EncryptionUsage {
     let plaintextBytes = 0;
     const byMasterKey = new Map<string, number>();
     for (const { dataKey, bytes } of this.#store.files) {
