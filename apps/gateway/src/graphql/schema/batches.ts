@@ -1,20 +1,23 @@
 /** Schema fields for batch reads and writes, range deletes and TTL changes. */
+import {
+  CONDITIONS,
+  CONSISTENCY,
+  IDEMPOTENCY_KEY,
+  KEY_BOUNDS,
+  MIN_REVISION,
+  VALUE_AND_METADATA,
+  namespaceOf,
+} from './shared-arguments.ts';
+
 export const BATCHES = `
 extend type Query {
   "Reads 1 to 1,000 keys. Entries are returned in request order, with null for a key that does not exist."
   batchGet(
     "The keys to read, 1 to 1,000."
     keys: [String!]!
-    "The namespace of the keys. Default: \`default\`."
-    namespace: String
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${namespaceOf('keys')}
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): [Entry]
 }
 
@@ -50,39 +53,17 @@ extend type Mutation {
 
 "The keys to write in one batch."
 input BatchPutInput {
-  "The namespace of the keys. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('keys')}
   "The entries to write, 1 to 1,000. They are written concurrently."
   entries: [BatchEntryInput!]!
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${IDEMPOTENCY_KEY}
 }
 
 "One key to write in a batch, with its value and metadata."
 input BatchEntryInput {
   "The key to write: 1 to 1,024 bytes of UTF-8."
   key: String!
-  "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
-  text: String
-  "The value as JSON. If set, the content type defaults to application/json."
-  json: JSON
-  "The value as base64-encoded bytes. Set only one of \`text\`, \`json\` and \`value\`."
-  value: Bytes
-  "The media type to store with the value. Default: application/octet-stream, or application/json with \`json\`."
-  contentType: String
-  "The compression that the client has applied to the value: gzip, br or zstd. Default: none."
-  contentEncoding: String
-  "The tags to store with the key: at most 16, with unique names."
-  tags: [TagInput!]
-  "The time to live of the key, in seconds. Default: the key does not expire."
-  ttlSeconds: BigInt
-  "If true, the key keeps its current time to live or lease. Cannot be combined with \`ttlSeconds\` or \`lease\`."
-  keepTtl: Boolean
-  """
-  The id of a lease to attach the key to, instead of a time to live. The key is deleted when the
-  lease expires or is revoked.
-  """
-  lease: BigInt
+  ${VALUE_AND_METADATA}
   "Writes the key only if it has this version. 0 requires that the key does not exist."
   ifVersion: BigInt
 }
@@ -135,12 +116,10 @@ type ItemError {
 
 "The keys to delete in one batch."
 input BatchDeleteInput {
-  "The namespace of the keys. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('keys')}
   "The keys to delete, 1 to 1,000. They are deleted concurrently."
   keys: [String!]!
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${IDEMPOTENCY_KEY}
 }
 
 "The result of \`batchDelete\`."
@@ -168,16 +147,11 @@ type BatchDeleteResult {
 
 "The key range to delete. At least one of \`prefix\`, \`start\` and \`end\` is required."
 input DeleteRangeInput {
-  "The namespace of the keys. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('keys')}
   "Deletes only keys with this prefix."
   prefix: String
-  "Inclusive lower bound of the key range. Can be combined with \`prefix\`."
-  start: String
-  "Exclusive upper bound of the key range. Can be combined with \`prefix\`."
-  end: String
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${KEY_BOUNDS}
+  ${IDEMPOTENCY_KEY}
 }
 
 "The result of \`deleteRange\`."
@@ -194,13 +168,10 @@ type DeleteRangePayload {
 input SetTtlInput {
   "The key whose time to live is changed."
   key: String!
-  "The namespace of the key. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('key')}
   "The new time to live, in seconds from now. 0 means that the key does not expire."
   ttlSeconds: BigInt!
-  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
-  conditions: ConditionsInput
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${CONDITIONS}
+  ${IDEMPOTENCY_KEY}
 }
 `;

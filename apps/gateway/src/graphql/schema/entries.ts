@@ -1,5 +1,14 @@
 /** Operations on one key. */
 import { JSON_FIELD } from './json.ts';
+import {
+  CONDITIONS,
+  CONSISTENCY,
+  IDEMPOTENCY_KEY,
+  MIN_REVISION,
+  REVISION,
+  VALUE_AND_METADATA,
+  namespaceOf,
+} from './shared-arguments.ts';
 
 export const ENTRIES = `
 scalar Bytes
@@ -142,31 +151,9 @@ input PutInput {
   with a letter or digit. Default: \`default\`.
   """
   namespace: String
-  "The value as text. Set only one of \`text\`, \`json\` and \`value\`."
-  text: String
-  "The value as JSON. If set, the content type defaults to application/json."
-  json: JSON
-  "The value as base64-encoded bytes. Set only one of \`text\`, \`json\` and \`value\`."
-  value: Bytes
-  "The media type to store with the value. Default: application/octet-stream, or application/json with \`json\`."
-  contentType: String
-  "The compression that the client has applied to the value: gzip, br or zstd. Default: none."
-  contentEncoding: String
-  "The tags to store with the key: at most 16, with unique names."
-  tags: [TagInput!]
-  "The time to live of the key, in seconds. Default: the key does not expire."
-  ttlSeconds: BigInt
-  "If true, the key keeps its current time to live or lease. Cannot be combined with \`ttlSeconds\` or \`lease\`."
-  keepTtl: Boolean
-  """
-  The id of a lease to attach the key to, instead of a time to live. The key is deleted when the
-  lease expires or is revoked.
-  """
-  lease: BigInt
-  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
-  conditions: ConditionsInput
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${VALUE_AND_METADATA}
+  ${CONDITIONS}
+  ${IDEMPOTENCY_KEY}
 }
 
 "The result of a write: the new metadata of the key."
@@ -198,14 +185,11 @@ type PutPayload {
 input DeleteInput {
   "The key to delete."
   key: String!
-  "The namespace of the key. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('key')}
   "If true, deleting a key that does not exist fails with KEY_NOT_FOUND. Default: false."
   strict: Boolean
-  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
-  conditions: ConditionsInput
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${CONDITIONS}
+  ${IDEMPOTENCY_KEY}
 }
 
 "The result of \`delete\`."
@@ -224,18 +208,10 @@ type Query {
   key(
     "The key to read."
     key: String!
-    "The namespace of the key. Default: \`default\`."
-    namespace: String
-    "The store revision to read at, for a historical read. Default: the current revision."
-    revision: BigInt
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${namespaceOf('key')}
+    ${REVISION}
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): Entry
   "Fetches an entry by its id. Returns null if the key does not exist. If the id belongs to a past version, that version is returned."
   node(

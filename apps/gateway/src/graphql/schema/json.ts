@@ -1,4 +1,6 @@
 /** Values as JSON: merge patches, and the field `json` of every type that has `text`. */
+import { CONDITIONS, IDEMPOTENCY_KEY, namespaceOf } from './shared-arguments.ts';
+
 export const JSON_VALUES = `
 scalar JSON
 
@@ -17,8 +19,7 @@ extend type Mutation {
 input PatchInput {
   "The key whose value is patched."
   key: String!
-  "The namespace of the key. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('key')}
   "A merge patch (RFC 7396): objects are merged, null removes a member, and any other value replaces the stored one. Pass an object, not the result of JSON.stringify."
   patch: JSON!
   """
@@ -26,10 +27,8 @@ input PatchInput {
   lease. Default: the key keeps its time to live or lease.
   """
   ttlSeconds: BigInt
-  "Preconditions on the key. If one is not met, nothing changes and the mutation fails with CONDITION_FAILED."
-  conditions: ConditionsInput
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${CONDITIONS}
+  ${IDEMPOTENCY_KEY}
 }
 `;
 

@@ -1,34 +1,35 @@
 /** Leases and locks. */
+import { IDEMPOTENCY_KEY, namespaceOf } from './shared-arguments.ts';
+
+const LEASE = `
+  "The lease id returned by \`leaseGrant\`."
+  lease: BigInt!`;
+
+const LOCK_NAME = `
+  "The name of the lock, which is also the key that stores it."
+  name: String!`;
 
 export const LEASES = `
 extend type Query {
   "Reads a lease and its attached keys. Fails with LEASE_NOT_FOUND if the lease has expired or was revoked."
   lease(
-    "The lease id returned by \`leaseGrant\`."
-    lease: BigInt!
-    "The namespace of the lease. Default: \`default\`."
-    namespace: String
+    ${LEASE}
+    ${namespaceOf('lease')}
   ): Lease
   "Reads a lease and its attached keys. Returns null, without an error, if the lease has expired or was revoked."
   findLease(
-    "The lease id returned by \`leaseGrant\`."
-    lease: BigInt!
-    "The namespace of the lease. Default: \`default\`."
-    namespace: String
+    ${LEASE}
+    ${namespaceOf('lease')}
   ): Lease
   "Reads the current holder of a lock. Fails with KEY_NOT_FOUND if the lock is free."
   lock(
-    "The name of the lock, which is also the key that stores it."
-    name: String!
-    "The namespace of the lock. Default: \`default\`."
-    namespace: String
+    ${LOCK_NAME}
+    ${namespaceOf('lock')}
   ): Lock
   "Reads the current holder of a lock. Returns null, without an error, if the lock is free."
   findLock(
-    "The name of the lock, which is also the key that stores it."
-    name: String!
-    "The namespace of the lock. Default: \`default\`."
-    namespace: String
+    ${LOCK_NAME}
+    ${namespaceOf('lock')}
   ): Lock
 }
 
@@ -81,10 +82,8 @@ type Lease {
 input LeaseGrantInput {
   "The time to live of the lease, in seconds: 1 to 86,400 (24 hours)."
   ttlSeconds: BigInt!
-  "The namespace of the lease and of all its keys. Default: \`default\`."
-  namespace: String
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${namespaceOf('lease and of all its keys')}
+  ${IDEMPOTENCY_KEY}
 }
 
 "A lease that was just granted or renewed."
@@ -99,20 +98,15 @@ type LeasePayload {
 
 "The lease to renew."
 input LeaseInput {
-  "The lease id returned by \`leaseGrant\`."
-  lease: BigInt!
-  "The namespace of the lease. Default: \`default\`."
-  namespace: String
+  ${LEASE}
+  ${namespaceOf('lease')}
 }
 
 "The lease to revoke."
 input LeaseRevokeInput {
-  "The lease id returned by \`leaseGrant\`."
-  lease: BigInt!
-  "The namespace of the lease. Default: \`default\`."
-  namespace: String
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${LEASE}
+  ${namespaceOf('lease')}
+  ${IDEMPOTENCY_KEY}
 }
 
 "The result of \`leaseRevoke\`."
@@ -125,8 +119,7 @@ type LeaseRevokePayload {
 
 "A currently held lock, with details of its holder."
 type Lock {
-  "The name of the lock, which is also the key that stores it."
-  name: String!
+  ${LOCK_NAME}
   "The value stored by the lock holder, as text. Null if it is not valid UTF-8."
   text: String
   "The value stored by the lock holder, parsed as JSON. Null if the value is not valid JSON, or if the \`pointer\` argument matches nothing."
@@ -150,10 +143,8 @@ type Lock {
 
 "The lock to acquire, and the lease that will hold it."
 input LockAcquireInput {
-  "The name of the lock, which is also the key that stores it."
-  name: String!
-  "The namespace of the lock. Default: \`default\`."
-  namespace: String
+  ${LOCK_NAME}
+  ${namespaceOf('lock')}
   "The id of the lease that will hold the lock. The lock is released when the lease expires."
   lease: BigInt!
   "Text that describes the lock holder to other clients. Set at most one of \`text\`, \`json\` and \`value\`."
@@ -168,8 +159,7 @@ input LockAcquireInput {
 
 "The result of \`lockAcquire\`."
 type LockAcquirePayload {
-  "The name of the lock, which is also the key that stores it."
-  name: String!
+  ${LOCK_NAME}
   """
   The fencing token: a number that is higher for each new holder of the lock. To write only while
   you hold the lock, save this number. Then write in a transaction that checks that the lock's key
@@ -180,10 +170,8 @@ type LockAcquirePayload {
 
 "The lock to release, and the lease that holds it."
 input LockReleaseInput {
-  "The name of the lock, which is also the key that stores it."
-  name: String!
-  "The namespace of the lock. Default: \`default\`."
-  namespace: String
+  ${LOCK_NAME}
+  ${namespaceOf('lock')}
   "The id of the lease that holds the lock."
   lease: BigInt!
 }

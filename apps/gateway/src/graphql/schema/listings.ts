@@ -1,14 +1,28 @@
 /** Listings of keys, in pages. */
+import {
+  CONSISTENCY,
+  FIRST,
+  KEY_BOUNDS,
+  MIN_REVISION,
+  PREFIX,
+  PRESENT,
+  REVISION,
+  namespaceOf,
+} from './shared-arguments.ts';
+
+const AFTER = `
+  """
+  The cursor to continue after: the previous page's \`endCursor\`, or an edge's \`cursor\`. Keep
+  the other arguments unchanged.
+  """
+  after: String`;
+
 export const LISTINGS = `
 extend type Query {
   "Lists keys in byte order, one page at a time. By default, all pages are read at the revision of the first page."
   keys(
-    "Selects only keys with this prefix. Default: all keys."
-    prefix: String
-    "Inclusive lower bound of the key range. Can be combined with \`prefix\`."
-    start: String
-    "Exclusive upper bound of the key range. Can be combined with \`prefix\`."
-    end: String
+    ${PREFIX}
+    ${KEY_BOUNDS}
     """
     A separator that groups keys into folders. For example, with / the keys users/ada and users/bob
     are not listed as entries. Their folder users/ is listed once in \`prefixes\` instead.
@@ -21,68 +35,30 @@ extend type Query {
     \`version\` and \`modRevision\`.
     """
     every: Int
-    "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
-    first: Int = 100
-    """
-    The cursor to continue after: the previous page's \`endCursor\`, or an edge's \`cursor\`. Keep
-    the other arguments unchanged.
-    """
-    after: String
-    """
-    If true, each page shows the latest data. By default, all pages show the store as it was when
-    the first page was read.
-
-    Set this to true with a normalised client cache, such as Apollo's. Otherwise later pages may
-    contain past versions of keys. These have separate ids, so the cache never updates them.
-    """
-    present: Boolean
+    ${FIRST}
+    ${AFTER}
+    ${PRESENT}
     "If true, lists keys in descending order. Default: false."
     reverse: Boolean
-    "The namespace of the keys. Default: \`default\`."
-    namespace: String
-    "The store revision to read at, for a historical read. Default: the current revision."
-    revision: BigInt
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${namespaceOf('keys')}
+    ${REVISION}
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): EntryConnection
   "Lists the versions of one key, newest first, including its deletions and expirations."
   history(
     "The key whose versions are listed."
     key: String!
-    "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
-    first: Int = 100
-    """
-    The cursor to continue after: the previous page's \`endCursor\`, or an edge's \`cursor\`. Keep
-    the other arguments unchanged.
-    """
-    after: String
-    "The namespace of the key. Default: \`default\`."
-    namespace: String
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${FIRST}
+    ${AFTER}
+    ${namespaceOf('key')}
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): EntryConnection
   "Lists the namespaces that contain at least one key."
   namespaces(
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): [Namespace!]
 }
 

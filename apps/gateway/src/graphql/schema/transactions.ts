@@ -1,4 +1,6 @@
 /** Transactions: changes to several keys in one revision. */
+import { IDEMPOTENCY_KEY, namespaceOf } from './shared-arguments.ts';
+
 export const TRANSACTIONS = `
 extend type Mutation {
   """
@@ -16,8 +18,7 @@ extend type Mutation {
 
 "The operations and conditions of a transaction."
 input TransactionInput {
-  "The namespace of the keys. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('keys')}
   """
   The operations to run atomically. If any operation's \`conditions\` are not met, none runs and the
   transaction fails with CONDITION_FAILED. Each key may be written at most once. Cannot be combined
@@ -33,8 +34,7 @@ input TransactionInput {
   success: [OperationInput!]
   "The operations to run if any comparison in \`compare\` is false."
   failure: [OperationInput!]
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${IDEMPOTENCY_KEY}
 }
 
 "The type of an operation in a transaction."

@@ -1,5 +1,6 @@
 /** Subscriptions to changes of keys. */
 import { JSON_FIELD } from './json.ts';
+import { INDEX_BOUNDS, PREFIX, namespaceOf } from './shared-arguments.ts';
 
 export const WATCHES = `
 "Streams live changes, over a WebSocket to /graphql (graphql-transport-ws) or as server-sent events (graphql-sse)."
@@ -9,8 +10,7 @@ type Subscription {
   change is delivered once and in order.
   """
   watch(
-    "Selects only keys with this prefix. Default: all keys."
-    prefix: String
+    ${PREFIX}
     "A single key to watch, instead of a prefix."
     key: String
     "Inclusive lower bound of the key range to watch, instead of a prefix."
@@ -32,8 +32,7 @@ type Subscription {
     current: Boolean
     "If true, each event includes the entry as it was before the change. Default: false."
     previous: Boolean
-    "The namespace of the keys. Default: \`default\`."
-    namespace: String
+    ${namespaceOf('keys')}
     "The name of an index, which turns the watch into a live query. A PUT event is sent when a key starts to match or a matching key changes, and a DELETE event when a key stops matching. Can be combined with \`prefix\`."
     index: String
     """
@@ -43,18 +42,7 @@ type Subscription {
     is an error.
     """
     eq: [String!]
-    """
-    Inclusive lower bound of an index query. The bound applies to the first indexed field that has
-    no value in \`eq\`. For example, with an index on (city, age) and \`eq: ["Oslo"]\`, the bound
-    limits age. Default: no bound.
-    """
-    from: String
-    """
-    Exclusive upper bound of an index query. The bound applies to the first indexed field that has
-    no value in \`eq\`. For example, with an index on (city, age) and \`eq: ["Oslo"]\`, the bound
-    limits age. Default: no bound.
-    """
-    to: String
+    ${INDEX_BOUNDS}
     """
     The id of a lease that the gateway keeps alive while the subscription is open. The subscription
     fails with LEASE_NOT_FOUND if the lease has expired or was revoked.

@@ -1,20 +1,23 @@
 /** Schema fields for storage usage, hot keys and aggregates of values. */
+import {
+  CONSISTENCY,
+  CURSOR,
+  PREFIX,
+  REVISION,
+  namespaceOf,
+} from '../../schema/shared-arguments.ts';
+
 const SCAN_ARGUMENTS = `
-    "Selects only keys with this prefix. Default: all keys."
-    prefix: String
-    "The namespace of the keys. Default: \`default\`."
-    namespace: String
-    "The store revision to read at, for a historical read. Default: the current revision."
-    revision: BigInt
+    ${PREFIX}
+    ${namespaceOf('keys')}
+    ${REVISION}
     """
     If true, a scan that runs out of time returns a partial result, with a \`nextCursor\` to
     continue from. If false (the default), such a scan fails with DEADLINE_EXCEEDED.
     """
     paged: Boolean
-    "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
-    cursor: String
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency
+    ${CURSOR}
+    ${CONSISTENCY}
     """
     The minimum store revision for this read. The read waits until the store has reached that
     revision. To be sure to see your own write, pass its revision. Required with SESSION

@@ -1,4 +1,6 @@
 /** Schema fields for graph traversal over the edges in an index. */
+import { CONSISTENCY, MIN_REVISION, REVISION, namespaceOf } from '../../schema/shared-arguments.ts';
+
 export const GRAPHS = `
 extend type Query {
   """
@@ -41,18 +43,10 @@ extend type Query {
     only for this prefix, not for the whole index.
     """
     prefix: String
-    "The namespace of the index. Default: \`default\`."
-    namespace: String = "default"
-    "The store revision to read at, for a historical read. Default: the current revision."
-    revision: BigInt
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${namespaceOf('index')} = "default"
+    ${REVISION}
+    ${CONSISTENCY}
+    ${MIN_REVISION}
   ): Traversal!
 }
 

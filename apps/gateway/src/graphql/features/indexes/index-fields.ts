@@ -1,4 +1,21 @@
 /** Queries of secondary indexes. */
+import {
+  CONSISTENCY,
+  FIRST,
+  INDEX_BOUNDS,
+  MIN_REVISION,
+  PRESENT,
+  REVISION,
+  namespaceOf,
+} from '../../schema/shared-arguments.ts';
+
+const INDEX_PREFIX = `
+  """
+  Returns only keys with this prefix. The caller then needs permission only for this prefix, not
+  for the whole index.
+  """
+  prefix: String`;
+
 export const INDEXES = `
 extend type Query {
   """
@@ -14,52 +31,21 @@ extend type Query {
     match. To look up a single entry, use \`findOne\`.
     """
     eq: [String!]
-    """
-    Inclusive lower bound of an index query. The bound applies to the first indexed field that has
-    no value in \`eq\`. For example, with an index on (city, age) and \`eq: ["Oslo"]\`, the bound
-    limits age. Default: no bound.
-    """
-    from: String
-    """
-    Exclusive upper bound of an index query. The bound applies to the first indexed field that has
-    no value in \`eq\`. For example, with an index on (city, age) and \`eq: ["Oslo"]\`, the bound
-    limits age. Default: no bound.
-    """
-    to: String
-    """
-    Returns only keys with this prefix. The caller then needs permission only for this prefix, not
-    for the whole index.
-    """
-    prefix: String
-    "The maximum number of entries in a page, 1 to 1,000. A page is also limited to 3.5 MiB."
-    first: Int = 100
+    ${INDEX_BOUNDS}
+    ${INDEX_PREFIX}
+    ${FIRST}
     """
     The cursor to continue after: the previous page's \`endCursor\` or \`nextCursor\`, or an edge's
     \`cursor\`. Keep the other arguments unchanged.
     """
     after: String
-    """
-    If true, each page shows the latest data. By default, all pages show the store as it was when
-    the first page was read.
-
-    Set this to true with a normalised client cache, such as Apollo's. Otherwise later pages may
-    contain past versions of keys. These have separate ids, so the cache never updates them.
-    """
-    present: Boolean
+    ${PRESENT}
     "If true, returns keys in descending index order. Default: false."
     reverse: Boolean
-    "The namespace of the index. Default: \`default\`."
-    namespace: String
-    "The store revision to read at, for a historical read. Default: the current revision."
-    revision: BigInt
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${namespaceOf('index')}
+    ${REVISION}
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): IndexPage
   """
   Looks up one entry in a secondary index. Returns the first entry whose indexed fields equal the
@@ -74,21 +60,10 @@ extend type Query {
     required.
     """
     eq: [String!]!
-    """
-    Returns only keys with this prefix. The caller then needs permission only for this prefix, not
-    for the whole index.
-    """
-    prefix: String
-    "The namespace of the index. Default: \`default\`."
-    namespace: String
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency = LINEARIZABLE
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${INDEX_PREFIX}
+    ${namespaceOf('index')}
+    ${CONSISTENCY} = LINEARIZABLE
+    ${MIN_REVISION}
   ): Entry
 }
 

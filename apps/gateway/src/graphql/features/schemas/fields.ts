@@ -1,23 +1,25 @@
 /** JSON Schemas for the values under a prefix. */
+import { CURSOR, namespaceOf } from '../../schema/shared-arguments.ts';
+
+const SCHEMA_PREFIX = `
+  "The key prefix that the schema applies to. Empty means the whole namespace."
+  prefix: String = ""`;
+
 export const SCHEMAS = `
 extend type Query {
   "Reads the latest or a specified version of a key prefix's JSON Schema. Fails with KEY_NOT_FOUND if there is none."
   schema(
-    "The key prefix that the schema applies to. Empty means the whole namespace."
-    prefix: String = ""
+    ${SCHEMA_PREFIX}
     "The schema version to read. Default: the latest."
     version: Int
-    "The namespace of the schema. Default: \`default\`."
-    namespace: String = "default"
+    ${namespaceOf('schema')} = "default"
   ): ValueSchema!
   "Reads the JSON Schema of a key prefix. Returns null, without an error, if there is none."
   findSchema(
-    "The key prefix that the schema applies to. Empty means the whole namespace."
-    prefix: String = ""
+    ${SCHEMA_PREFIX}
     "The schema version to read. Default: the latest."
     version: Int
-    "The namespace of the schema. Default: \`default\`."
-    namespace: String = "default"
+    ${namespaceOf('schema')} = "default"
   ): ValueSchema
   "Lists the JSON Schemas of a namespace, sorted by key prefix."
   schemas(
@@ -26,14 +28,11 @@ extend type Query {
   ): [ValueSchema!]!
   "Finds the stored values under a key prefix that violate its current schema or a proposed schema."
   schemaCheck(
-    "The key prefix that the schema applies to. Empty means the whole namespace."
-    prefix: String = ""
+    ${SCHEMA_PREFIX}
     "A proposed JSON Schema, as JSON text. Default: the schema of the prefix."
     schema: String
-    "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
-    cursor: String
-    "The namespace of the schema. Default: \`default\`."
-    namespace: String = "default"
+    ${CURSOR}
+    ${namespaceOf('schema')} = "default"
   ): SchemaCheck!
   "Validates a value against the schemas that apply to a key, without writing the value."
   schemaValidate(
@@ -43,8 +42,7 @@ extend type Query {
     text: String
     "The value to validate, as JSON. Set either \`text\` or \`json\`."
     json: JSON
-    "The namespace of the key. Default: \`default\`."
-    namespace: String = "default"
+    ${namespaceOf('key')} = "default"
   ): SchemaValidation!
 }
 
@@ -135,8 +133,7 @@ type SchemaDeleted {
 
 "The key prefix and the JSON Schema to set for it."
 input SchemaSetInput {
-  "The key prefix that the schema applies to. Empty means the whole namespace."
-  prefix: String = ""
+  ${SCHEMA_PREFIX}
   "The JSON Schema (2020-12 or draft 7), as JSON text."
   schema: String!
   """
@@ -159,15 +156,12 @@ input SchemaSetInput {
   this change only. Default: false.
   """
   force: Boolean
-  "The namespace of the schema. Default: \`default\`."
-  namespace: String = "default"
+  ${namespaceOf('schema')} = "default"
 }
 
 "The key prefix and namespace of the schema to delete."
 input SchemaDeleteInput {
-  "The key prefix that the schema applies to. Empty means the whole namespace."
-  prefix: String = ""
-  "The namespace of the schema. Default: \`default\`."
-  namespace: String = "default"
+  ${SCHEMA_PREFIX}
+  ${namespaceOf('schema')} = "default"
 }
 `;

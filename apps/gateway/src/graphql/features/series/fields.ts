@@ -1,4 +1,13 @@
 /** Schema fields for time series. */
+import {
+  CONSISTENCY,
+  CURSOR,
+  IDEMPOTENCY_KEY,
+  MIN_REVISION,
+  REVISION,
+  namespaceOf,
+} from '../../schema/shared-arguments.ts';
+
 export const SERIES = `
 extend type Query {
   """
@@ -31,20 +40,11 @@ extend type Query {
     aggregated interval counts as one sample.
     """
     limit: Int
-    "The \`nextCursor\` of the previous page. Keep the other arguments unchanged."
-    cursor: String
-    "The namespace of the time series. Default: \`default\`."
-    namespace: String
-    "The store revision to read at, for a historical read. Default: the current revision."
-    revision: BigInt
-    "The consistency level of the read. Default: LINEARIZABLE."
-    consistency: Consistency
-    """
-    The minimum store revision for this read. The read waits until the store has reached that
-    revision. To be sure to see your own write, pass its revision. Required with SESSION
-    consistency.
-    """
-    minRevision: BigInt
+    ${CURSOR}
+    ${namespaceOf('time series')}
+    ${REVISION}
+    ${CONSISTENCY}
+    ${MIN_REVISION}
   ): SeriesPage!
 }
 
@@ -139,10 +139,8 @@ input SeriesAppendInput {
   samples: [SampleInput!]!
   "How long to keep these samples, in seconds from now. Default: they do not expire."
   retentionSeconds: BigInt
-  "The namespace of the time series. Default: \`default\`."
-  namespace: String
-  "A unique token that makes retries safe: the same request with the same token is applied only once within 24 hours."
-  idempotencyKey: String
+  ${namespaceOf('time series')}
+  ${IDEMPOTENCY_KEY}
 }
 
 "One measurement to append to a time series."
@@ -165,8 +163,7 @@ input SeriesDeleteInput {
   from: String
   "Exclusive end of the time range: Unix time in milliseconds (13 digits, or 0), or ISO 8601 with a time zone. Default: no bound."
   to: String
-  "The namespace of the time series. Default: \`default\`."
-  namespace: String
+  ${namespaceOf('time series')}
 }
 
 "The result of \`seriesDelete\`."
