@@ -1,6 +1,6 @@
 /**
  * The reference pages that are generated: errors and configuration from the code's own tables, metrics from what
- * the processes of a cluster serve, and the GraphQL schema.
+ * the processes of a cluster serve, and the GraphQL schema with the types of its arguments.
  * `npm run reference` writes them; a test fails when they are stale.
  */
 import assert from 'node:assert/strict';
@@ -15,6 +15,7 @@ import { scalars } from '../apps/gateway/src/graphql/resolvers/scalars.ts';
 import { SCHEMA } from '../apps/gateway/src/graphql/schema.ts';
 import { findNatsServer } from '../apps/supervisor/src/nats/nats-binary.ts';
 import { faultsPage } from './faults-page.ts';
+import { argumentTypes } from './graphql-arguments.ts';
 import { grpcPage } from './grpc-page.ts';
 import { type ServedMetric, servedMetrics } from './served-metrics.ts';
 import { signalsPage } from './signals-page.ts';
@@ -167,6 +168,7 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
   'docs/operate/faults.md': () => faultsPage(GENERATED, table),
   'docs/operate/signals.md': () => signalsPage(GENERATED, table),
   'schema.graphql': graphqlSchema,
+  'apps/gateway/src/graphql/gen/arguments.ts': () => argumentTypes(buildSchema(SCHEMA)),
 };
 
 async function writePages(): Promise<void> {

@@ -16,7 +16,7 @@ import {
 } from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
 import { AnswerText } from './answer-text.ts';
-import { requestOf } from './messages.ts';
+import { type RequestFields, requestOf } from './messages.ts';
 import { ValueRoom } from './value-room.ts';
 
 /** How many fields of a document may call the store concurrently. Each answer may have 4 MiB. */
@@ -64,7 +64,7 @@ export class GraphqlContext {
    */
   async run<Name extends OperationName>(
     name: Name,
-    args: Readonly<Record<string, unknown>>,
+    args: RequestFields<Name>,
     needsValue = false,
   ): Promise<ReplyOf<Name>> {
     const arrivedMs = performance.now();

@@ -17,15 +17,41 @@ import { refuse } from '@kvstore/contract';
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** The fields of an operation's request, in the form that GraphQL gives them. */
+export type RequestFields<Name extends OperationName> = GraphqlForm<RequestOf<Name>>;
+
+/** A message with camelCase names, in which every field may be absent or null. */
+export type GraphqlForm<Message> = {
+  readonly [Name in keyof Message & string as CamelCase<Name>]?:
+    GraphqlValue<NonNullable<Message[Name]>> | null | undefined;
+};
+
+type GraphqlValue<Value> = Value extends string | number | boolean | Uint8Array
+  ? Value
+  : Value extends readonly (infer Item)[]
+    ? readonly GraphqlValue<Item>[]
+    : string extends keyof Value
+      ? readonly Tag[]
+      : GraphqlForm<Value>;
+
+type CamelCase<Name extends string> = Name extends `${infer Head}_${infer Tail}`
+  ? `${Head}${Capitalize<CamelCase<Tail>>}`
+  : Name;
+
 /**
  * Builds an operation's request from GraphQL arguments, with defaults filled in. `args` may also
  * set message fields that the GraphQL schema does not expose, by their camelCase names.
  */
-export function requestOf<Name extends OperationName>(name: Name, args: Fields): RequestOf<Name> {
+export function requestOf<Name extends OperationName>(
+  name: Name,
+  args: RequestFields<Name>,
+): RequestOf<Name> {
   return messageOf(operationOf(name).request, args) as RequestOf<Name>;
 }
 
-export function watchRequestOf(args: Fields): StreamRequestOf<'Watch'> {
+export function watchRequestOf(
+  args: GraphqlForm<StreamRequestOf<'Watch'>>,
+): StreamRequestOf<'Watch'> {
   return messageOf(streamOf('Watch').request, args) as unknown as StreamRequestOf<'Watch'>;
 }
 
@@ -104,6 +130,6 @@ function graphqlName(snakeCaseName: string): string {
   return name;
 }
 
-function protoName(name: string): string {
+export function protoName(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }

@@ -10,11 +10,12 @@ import { refuse } from '@kvstore/contract';
 import { DEFAULT_NAMESPACE } from '@kvstore/service';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
+import type { RequestFields } from '../messages.ts';
 import { readVersion } from './read-entry.ts';
 
 export interface KeyLocation {
-  readonly namespace?: unknown;
-  readonly key?: unknown;
+  readonly namespace?: string | null | undefined;
+  readonly key?: string | undefined;
 }
 
 interface Identified extends KeyLocation {
@@ -33,16 +34,14 @@ export function asPastVersion<Entry extends object>(entry: Entry): Entry {
  */
 export function entryId({ namespace, key, mod_revision: revision, isPast }: Identified): string {
   const version = isPast === true ? `@${revision}` : '';
-  return `${(namespace as string | undefined) || DEFAULT_NAMESPACE}${version}/${key as string}`;
+  return `${namespace || DEFAULT_NAMESPACE}${version}/${key}`;
 }
 
 /**
  * Converts an entry id to the arguments of the `key` query. Revision 0 means the current version.
  * Throws `FailureException`.
  */
-export function parseEntryId(
-  id: string,
-): Readonly<Record<string, unknown>> & { readonly revision: number } {
+export function parseEntryId(id: string): RequestFields<'Get'> & { readonly revision: number } {
   const [, namespace, revision = 0, key] =
     /^([^/@]+)(?:@([1-9]\d*))?\/(.+)$/s.exec(id) ??
     refuse('The id is not an entry id: pass the id field of an Entry unchanged.');
@@ -60,6 +59,9 @@ export function readWrittenEntry(
   info: FieldInfo,
 ): Promise<object | null> | null {
   if (!revision) return null;
-  const read = { namespace, key, revision, consistency: 'SESSION', minRevision: revision };
-  return readVersion(read, context, info);
+  return readVersion(
+    { namespace, key, revision, consistency: 'SESSION', minRevision: revision },
+    context,
+    info,
+  );
 }

@@ -10,11 +10,14 @@
  * check.
  */
 import { FailureException, Limits, refuse } from '@kvstore/contract';
+import type { QueryArgs } from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
+import type { RequestFields } from '../messages.ts';
 import { limitOf, type ListedEntry } from './connection.ts';
 import { asPastVersion } from './entry-identity.ts';
 
-type Arguments = Readonly<Record<string, unknown>>;
+type PageArgs = Pick<QueryArgs['keys' | 'index'], 'first' | 'after' | 'present' | 'revision'>;
+type PageFields = Pick<RequestFields<'List' | 'IndexQuery'>, 'limit' | 'cursor'>;
 type Entries = readonly ListedEntry[];
 type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
 
@@ -23,14 +26,14 @@ type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
  * pins the revision of the first page. With `present`, `unpinCursor` is called to remove that
  * revision from the cursor.
  */
-export function pageArguments(
-  args: Arguments,
-  unpinCursor: (requestArgs: Arguments) => string,
-): Arguments {
+export function pageArguments<Args extends PageArgs>(
+  args: Args,
+  unpinCursor: (requestArgs: Args & PageFields) => string,
+): Args & PageFields {
   const { after, present, revision } = args;
   if (present && revision)
     refuse('The arguments present and revision contradict each other: pass only one.');
-  const requestArgs = { ...args, limit: limitOf(args), cursor: after };
+  const requestArgs = { ...args, limit: limitOf(args), cursor: after } satisfies PageFields;
   return present && after ? { ...requestArgs, cursor: unpinCursor(requestArgs) } : requestArgs;
 }
 
@@ -40,14 +43,14 @@ export function pageArguments(
  */
 export async function createPastVersionMarker(
   page: { readonly entries?: Entries | null | undefined },
-  args: Arguments,
+  args: PageArgs,
   selected: readonly string[],
   readCurrent: (keys: readonly string[]) => Promise<Versions>,
 ): Promise<(entry: ListedEntry) => ListedEntry> {
   // A listing at an explicit revision reads history, so all its entries count as past.
-  if (args['revision']) return asPastVersion;
-  const isFirstPage = !args['after'];
-  const isReadAtLatestRevision = isFirstPage || Boolean(args['present']);
+  if (args.revision) return asPastVersion;
+  const isFirstPage = !args.after;
+  const isReadAtLatestRevision = isFirstPage || Boolean(args.present);
   // A mark changes only the id, so it does not matter to a query that does not select `id`.
   if (isReadAtLatestRevision || !selected.includes('id')) return (entry) => entry;
   const keys = page.entries?.map(({ key }) => key ?? '') ?? [];
@@ -63,13 +66,13 @@ export async function createPastVersionMarker(
  */
 export async function currentVersionsInRange(
   keys: readonly string[],
-  args: Arguments,
+  args: QueryArgs['keys'],
   context: GraphqlContext,
 ): Promise<Versions> {
-  const [start, last] = args['reverse'] ? [keys.at(-1), keys[0]] : [keys[0], keys.at(-1)];
+  const [start, last] = args.reverse ? [keys.at(-1), keys[0]] : [keys[0], keys.at(-1)];
   // `end` is exclusive, so a NUL is appended to include `last`. `every: 0` turns sampling off, so
   // that all keys are listed.
-  const range = {
+  const range: RequestFields<'List'> = {
     ...args,
     start,
     end: `${last}\0`,
@@ -83,7 +86,7 @@ export async function currentVersionsInRange(
 /** Reads the current versions of the keys on an index page, which are not adjacent. */
 export async function currentVersionsOfKeys(
   keys: readonly string[],
-  args: Arguments,
+  args: QueryArgs['index'],
   context: GraphqlContext,
 ): Promise<Versions> {
   return (await context.run('BatchGet', { ...args, keys })).results ?? [];

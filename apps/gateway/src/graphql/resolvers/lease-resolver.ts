@@ -5,36 +5,47 @@
 import type { ReplyOf } from '@kvstore/api';
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
 import { orNull } from './or-null.ts';
+import type { MutationArgs, QueryArgs } from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import { type ValueInput, valueOf } from './value-input.ts';
-
-type Input = Readonly<Record<string, unknown>>;
+import { valueOf } from './value-input.ts';
 
 @Resolver()
 export class LeaseResolver {
   @Query()
-  lease(@Args() args: Input, @Context() context: GraphqlContext): Promise<ReplyOf<'LeaseGet'>> {
+  lease(
+    @Args() args: QueryArgs['lease'],
+    @Context() context: GraphqlContext,
+  ): Promise<ReplyOf<'LeaseGet'>> {
     return context.run('LeaseGet', args);
   }
 
   @Query()
-  lock(@Args() args: Input, @Context() context: GraphqlContext): Promise<ReplyOf<'LockGet'>> {
+  lock(
+    @Args() args: QueryArgs['lock'],
+    @Context() context: GraphqlContext,
+  ): Promise<ReplyOf<'LockGet'>> {
     return context.run('LockGet', args);
   }
 
   @Query()
-  findLease(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+  findLease(
+    @Args() args: QueryArgs['findLease'],
+    @Context() context: GraphqlContext,
+  ): Promise<unknown> {
     return orNull(this.lease(args, context), 'LEASE_NOT_FOUND');
   }
 
   @Query()
-  findLock(@Args() args: Input, @Context() context: GraphqlContext): Promise<unknown> {
+  findLock(
+    @Args() args: QueryArgs['findLock'],
+    @Context() context: GraphqlContext,
+  ): Promise<unknown> {
     return orNull(this.lock(args, context));
   }
 
   @Mutation()
   leaseGrant(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['leaseGrant'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'LeaseGrant'>> {
     return context.run('LeaseGrant', input);
@@ -42,7 +53,7 @@ export class LeaseResolver {
 
   @Mutation()
   leaseKeepAlive(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['leaseKeepAlive'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'LeaseKeepAlive'>> {
     return context.run('LeaseKeepAlive', input);
@@ -50,7 +61,7 @@ export class LeaseResolver {
 
   @Mutation()
   leaseRevoke(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['leaseRevoke'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'LeaseRevoke'>> {
     return context.run('LeaseRevoke', input);
@@ -58,7 +69,7 @@ export class LeaseResolver {
 
   @Mutation()
   lockAcquire(
-    @Args('input') input: ValueInput,
+    @Args() { input }: MutationArgs['lockAcquire'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'LockAcquire'>> {
     return context.run('LockAcquire', { ...input, value: valueOf(input) });
@@ -66,7 +77,7 @@ export class LeaseResolver {
 
   @Mutation()
   lockRelease(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['lockRelease'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'LockRelease'>> {
     return context.run('LockRelease', input);

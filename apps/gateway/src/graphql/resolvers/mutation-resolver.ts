@@ -2,63 +2,59 @@
  * Resolves the fields of `Mutation`: converts the input to the request of an operation, and returns
  * its reply.
  */
-import type { ReplyOf } from '@kvstore/api';
+import type { ReplyOf, TransactionOperation } from '@kvstore/api';
 import { FailureException, refuse } from '@kvstore/contract';
 import { Args, Context, Mutation, Resolver } from '@nestjs/graphql';
+import type {
+  ConditionsInput,
+  MutationArgs,
+  OperationInput,
+  TransactionInput,
+} from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
+import type { GraphqlForm, RequestFields } from '../messages.ts';
 import type { KeyLocation } from './entry-identity.ts';
-import type { JsonInput } from './json-scalar.ts';
-import { type ValueInput, valueOf, withValue } from './value-input.ts';
-
-type Input = Readonly<Record<string, unknown>>;
-
-interface OperationInput extends ValueInput {
-  readonly type: string;
-  readonly conditions?: (ValueInput & Input) | null;
-}
+import { valueOf, withValue } from './value-input.ts';
 
 interface FailedCondition {
   readonly operation: number;
   readonly condition: string;
 }
 
-interface TransactionInput extends Input {
-  readonly operations?: readonly OperationInput[] | null;
-  readonly compare?: readonly ValueInput[] | null;
-  readonly success?: readonly OperationInput[] | null;
-  readonly failure?: readonly OperationInput[] | null;
-}
-
 @Resolver('Mutation')
 export class MutationResolver {
   @Mutation()
   put(
-    @Args('input') input: ValueInput,
+    @Args() { input }: MutationArgs['put'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Put'>> {
-    return context.run('Put', withCheckedConditions(withValue(input)));
+    const request = withValue(input);
+    checkConditions(input.conditions);
+    return context.run('Put', request);
   }
 
   @Mutation()
   patch(
-    @Args('input') input: Input & { readonly patch: JsonInput },
+    @Args() { input }: MutationArgs['patch'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Patch'>> {
-    return context.run('Patch', withCheckedConditions({ ...input, patch: input.patch.jsonText }));
+    checkConditions(input.conditions);
+    return context.run('Patch', { ...input, patch: input.patch.jsonText });
   }
 
   @Mutation()
   async delete(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['delete'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Delete'> & KeyLocation> {
-    const reply = await context.run('Delete', withCheckedConditions(input));
-    return { ...reply, namespace: input['namespace'], key: input['key'] };
+    checkConditions(input.conditions);
+    const reply = await context.run('Delete', input);
+    return { ...reply, namespace: input.namespace, key: input.key };
   }
 
   @Mutation()
   async batchPut(
-    @Args('input') input: Input & { readonly entries: readonly ValueInput[] },
+    @Args() { input }: MutationArgs['batchPut'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'BatchPut'>> {
     const entries = input.entries.map(withValue);
@@ -67,7 +63,7 @@ export class MutationResolver {
 
   @Mutation()
   async batchDelete(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['batchDelete'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'BatchDelete'>> {
     return withEntryLocations(await context.run('BatchDelete', input), input);
@@ -75,7 +71,7 @@ export class MutationResolver {
 
   @Mutation()
   deleteRange(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['deleteRange'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'DeleteRange'>> {
     return context.run('DeleteRange', input);
@@ -83,15 +79,16 @@ export class MutationResolver {
 
   @Mutation()
   setTtl(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['setTtl'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SetTtl'>> {
-    return context.run('SetTtl', withCheckedConditions(input));
+    checkConditions(input.conditions);
+    return context.run('SetTtl', input);
   }
 
   @Mutation()
   setRetention(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['setRetention'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SetRetention'>> {
     return context.run('SetRetention', input);
@@ -99,7 +96,7 @@ export class MutationResolver {
 
   @Mutation()
   compact(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['compact'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Compact'>> {
     return context.run('Compact', input);
@@ -107,10 +104,10 @@ export class MutationResolver {
 
   @Mutation()
   async transaction(
-    @Args('input') input: TransactionInput,
+    @Args() { input }: MutationArgs['transaction'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Transaction'>> {
-    const request = {
+    const request: RequestFields<'Transaction'> = {
       ...input,
       operations: input.operations?.map(operationOf),
       compare: input.compare?.map((each) => ({ ...each, value: valueOf(each) })),
@@ -131,7 +128,7 @@ export class MutationResolver {
  */
 function withEntryLocations<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | 'Transaction'>>(
   reply: Reply,
-  { namespace }: Input,
+  { namespace }: Pick<KeyLocation, 'namespace'>,
 ): Reply {
   const { results, revision } = reply;
   return { ...reply, results: results?.map((result) => ({ ...result, namespace, revision })) };
@@ -141,16 +138,19 @@ function withEntryLocations<Reply extends ReplyOf<'BatchPut' | 'BatchDelete' | '
  * Converts a transaction's operation from its GraphQL input to the API's form, in which the
  * conditions are a list and have other names.
  */
-function operationOf({ conditions, ...operation }: OperationInput): Input {
+function operationOf({
+  conditions,
+  ...operation
+}: OperationInput): GraphqlForm<TransactionOperation> {
   const isPut = operation.type === 'PUT';
   if (!isPut && valueOf(operation) !== undefined) refuse('Only a PUT accepts text, json or value.');
   return {
     ...(isPut ? withValue(operation) : operation),
     conditions: conditions && [
       {
-        ifExists: conditions['exists'],
-        ifVersionMatch: conditions['version'],
-        ifRevisionMatch: conditions['modRevision'],
+        ifExists: conditions.exists,
+        ifVersionMatch: conditions.version,
+        ifRevisionMatch: conditions.modRevision,
         ifValueMatch: valueOf(conditions),
       },
     ],
@@ -178,7 +178,7 @@ function withGraphqlConditionNames(
   if (!Array.isArray(failed)) return exception;
   const named = (failed as readonly FailedCondition[]).map(({ condition, ...rest }) => {
     const given = operations?.[rest.operation]?.conditions;
-    const valueName = ['json', 'value'].find((name) => given?.[name]) ?? 'text';
+    const valueName = (['json', 'value'] as const).find((name) => given?.[name]) ?? 'text';
     return { ...rest, condition: CONDITION_NAMES[condition] ?? valueName };
   });
   return new FailureException({ ...conflict, extra: { ...conflict.extra, failed: named } });
@@ -188,8 +188,7 @@ function withGraphqlConditionNames(
  * Refuses an empty `modRevisionIn`. A request message cannot distinguish an empty list from a
  * missing one, so the write would become unconditional.
  */
-function withCheckedConditions(input: Input): Input {
-  const { modRevisionIn } = (input['conditions'] ?? {}) as { modRevisionIn?: unknown[] | null };
-  if (modRevisionIn?.length === 0) refuse('The list modRevisionIn is empty: no key could match.');
-  return input;
+function checkConditions(conditions: ConditionsInput | null | undefined): void {
+  if (conditions?.modRevisionIn?.length === 0)
+    refuse('The list modRevisionIn is empty: no key could match.');
 }

@@ -10,16 +10,15 @@ import { type ErrorCode, failure, FailureException } from '@kvstore/contract';
 import { entryCursors, historyCursor, type ListMessage, unpinListCursor } from '@kvstore/service';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../execution/plan.ts';
+import type { QueryArgs } from '../gen/arguments.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
-import { requestOf } from '../messages.ts';
+import { type RequestFields, requestOf } from '../messages.ts';
 import { selectedFieldsOf, needsOnlyCount } from './asked-fields.ts';
 import { connectionOf, limitOf } from './connection.ts';
 import { asPastVersion, parseEntryId } from './entry-identity.ts';
 import { pageArguments, createPastVersionMarker, currentVersionsInRange } from './later-pages.ts';
 import { readEntry, readVersion } from './read-entry.ts';
 import { StoredNodes } from './stored-nodes.ts';
-
-type Arguments = Readonly<Record<string, unknown>>;
 
 /** Fields of an entry that can be answered without reading its value. */
 const WITHOUT_VALUE = new Set(['id', 'namespace', 'key', 'version', 'modRevision', '__typename']);
@@ -28,17 +27,17 @@ const WITHOUT_VALUE = new Set(['id', 'namespace', 'key', 'version', 'modRevision
 export class QueryResolver {
   @Query()
   async key(
-    @Args() args: Arguments,
+    @Args() args: QueryArgs['key'],
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
     const entry = await readEntry(args, context, info);
-    return entry && args['revision'] ? asPastVersion(entry) : entry;
+    return entry && args.revision ? asPastVersion(entry) : entry;
   }
 
   @Query()
   node(
-    @Args('id') id: string,
+    @Args() { id }: QueryArgs['node'],
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<ReplyOf<'Get'> | null> {
@@ -49,7 +48,7 @@ export class QueryResolver {
 
   @Query()
   async keys(
-    @Args() args: Arguments,
+    @Args() args: QueryArgs['keys'],
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
@@ -58,7 +57,7 @@ export class QueryResolver {
     // argument `present: true` unpins the cursor, so that each page reads the latest revision.
     const pageArgs = pageArguments(args, (given) => unpinListCursor(requestOf('List', given)));
     if (needsOnlyCount(pageFields)) {
-      const { count, revision } = await countListing(args, args['revision'], context);
+      const { count, revision } = await countListing(args, args.revision, context);
       return { totalCount: count, revision };
     }
     const keysOnly = entryFields.every((name) => WITHOUT_VALUE.has(name));
@@ -71,7 +70,7 @@ export class QueryResolver {
     // With `present: true`, keys may appear between two pages. The store's `next_cursor` may point
     // further ahead than the last entry, and would skip keys created in that gap. So the next page
     // must start right after the last entry.
-    const endsAtLastEntry = args['present'] === true && !page.prefixes?.length;
+    const endsAtLastEntry = args.present === true && !page.prefixes?.length;
     const connection = connectionOf(
       { entries, nextCursor: page.next_cursor, endsAtLastEntry },
       request,
@@ -80,7 +79,7 @@ export class QueryResolver {
     // `StoredNodes` is a fast path that encodes the stored records directly. It always writes the
     // id of a key's current version, which is wrong for a past version. A page may contain past
     // versions if it is read at a given revision, or after a cursor.
-    const mayHavePastIds = entryFields.includes('id') && Boolean(args['revision'] || args['after']);
+    const mayHavePastIds = entryFields.includes('id') && Boolean(args.revision || args.after);
     const stored = mayHavePastIds ? undefined : page.stored;
     return {
       ...connection,
@@ -93,7 +92,10 @@ export class QueryResolver {
   }
 
   @Query()
-  async batchGet(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<unknown> {
+  async batchGet(
+    @Args() args: QueryArgs['batchGet'],
+    @Context() context: GraphqlContext,
+  ): Promise<unknown> {
     const { results } = await context.run('BatchGet', args);
     return results?.map(({ status, code, detail, ...entry }) => {
       if (status !== 'error') return entry;
@@ -104,8 +106,15 @@ export class QueryResolver {
   }
 
   @Query()
-  async history(@Args() args: Arguments, @Context() context: GraphqlContext): Promise<object> {
-    const pageArgs = { ...args, limit: limitOf(args), cursor: args['after'] };
+  async history(
+    @Args() args: QueryArgs['history'],
+    @Context() context: GraphqlContext,
+  ): Promise<object> {
+    const pageArgs: RequestFields<'History'> = {
+      ...args,
+      limit: limitOf(args),
+      cursor: args.after,
+    };
     const request = requestOf('History', pageArgs);
     const page = await context.run('History', pageArgs);
     const cursorOf = (position: number): string =>
@@ -120,7 +129,7 @@ export class QueryResolver {
 
   @Query()
   async namespaces(
-    @Args() args: Arguments,
+    @Args() args: QueryArgs['namespaces'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'Namespaces'>['namespaces']> {
     return (await context.run('Namespaces', args)).namespaces ?? [];
@@ -144,8 +153,8 @@ export class QueryResolver {
 
 /** Counts the entries of all pages of a listing. */
 async function countListing(
-  args: Arguments,
-  revision: unknown,
+  args: QueryArgs['keys'],
+  revision: number | null | undefined,
   context: GraphqlContext,
 ): Promise<ReplyOf<'List'>> {
   // With `every: N`, the listing has only every Nth key. So count all keys, and divide by N.

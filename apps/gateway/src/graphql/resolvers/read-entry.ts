@@ -5,6 +5,7 @@ import { readKeptVersion } from '@kvstore/service';
 import type { Revision } from '@kvstore/std';
 import type { FieldInfo } from '../execution/plan.ts';
 import type { GraphqlContext } from '../graphql-context.ts';
+import type { RequestFields } from '../messages.ts';
 import { selectedFieldsOf } from './asked-fields.ts';
 import { orNull } from './or-null.ts';
 
@@ -12,7 +13,7 @@ const VALUE_FIELDS: ReadonlySet<string> = new Set(['value', 'text', 'json']);
 
 /** Null if there is no such key. */
 export function readEntry(
-  args: Readonly<Record<string, unknown>>,
+  args: RequestFields<'Get'>,
   context: GraphqlContext,
   info: FieldInfo,
 ): Promise<ReplyOf<'Get'> | null> {
@@ -21,7 +22,7 @@ export function readEntry(
 
 /** Reads the version that `args.revision` wrote, even if history has passed that revision. */
 export function readVersion(
-  args: Readonly<Record<string, unknown>> & { readonly revision: number },
+  args: RequestFields<'Get'> & { readonly revision: number },
   context: GraphqlContext,
   info: FieldInfo,
 ): Promise<ReplyOf<'Get'> | null> {

@@ -4,14 +4,10 @@
  */
 import { JSON_CONTENT_TYPE } from '@kvstore/api';
 import { refuse } from '@kvstore/contract';
+import type { PutInput } from '../gen/arguments.ts';
 import { checkedText } from '../messages.ts';
-import type { JsonInput } from './json-scalar.ts';
 
-export interface ValueInput extends Readonly<Record<string, unknown>> {
-  readonly text?: string | null;
-  readonly json?: JsonInput | null;
-  readonly value?: Uint8Array | null;
-}
+type ValueInput = Pick<PutInput, 'text' | 'json' | 'value' | 'contentType' | 'contentEncoding'>;
 
 /** Returns undefined if no value was given. */
 export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefined {
@@ -29,11 +25,11 @@ export function valueOf({ text, json, value }: ValueInput): Uint8Array | undefin
 }
 
 /** Returns the request fields for an input that must have a value. */
-export function withValue(input: ValueInput): Readonly<Record<string, unknown>> {
+export function withValue<Input extends ValueInput>(input: Input): Input {
   const value = valueOf(input) ?? refuse(NO_VALUE);
   if (!input.json) return { ...input, value };
-  if (input['contentEncoding']) refuse('A json value cannot be compressed: omit contentEncoding.');
-  return { ...input, value, contentType: input['contentType'] || JSON_CONTENT_TYPE };
+  if (input.contentEncoding) refuse('A json value cannot be compressed: omit contentEncoding.');
+  return { ...input, value, contentType: input.contentType || JSON_CONTENT_TYPE };
 }
 
 const NO_VALUE =

@@ -30,6 +30,7 @@ import type { Revision } from '@kvstore/std';
 import { locatedError } from 'graphql';
 import { argumentsOf, type PreparedOperation } from '../execution/execute.ts';
 import type { Plan, PlannedField } from '../execution/plan.ts';
+import type { SubscriptionArgs } from '../gen/arguments.ts';
 import { watchRequestOf } from '../messages.ts';
 import { type ChangeEncoder, fingerprintOf, type SubscriptionSelection } from './change-encoder.ts';
 import type { Outbox, OutboxSender } from './outbox.ts';
@@ -110,13 +111,13 @@ export class Subscription implements WatchOutput, OutboxSender {
       const storeId = storeIn(extensions);
       this.#wantsStoreId = storeId !== undefined;
       const { plan, variables, documentBytes } = this.#selection;
-      const args = argumentsOf(this.#field, variables);
+      const args = argumentsOf(this.#field, variables) as SubscriptionArgs['watch'];
       const message = watchRequestOf({ ...args, progressMs: PROGRESS_MS });
       const request = {
         ...message,
         from_store: storeId ?? undefined,
         // Lets the watch refuse an empty key, which in `message` looks like a missing one.
-        hasEmptyKey: args['key'] === '',
+        hasEmptyKey: args.key === '',
         retained: { plan, documentBytes, variablesBytes: () => footprint(variables) },
       };
       const { watches } = this.#dependencies.service;

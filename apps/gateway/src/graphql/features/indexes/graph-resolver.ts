@@ -5,16 +5,16 @@
 import { refuse } from '@kvstore/contract';
 import { Args, Context, Query, Resolver } from '@nestjs/graphql';
 import { PAGE_SIZE } from '../../execution/document-limits.ts';
+import type { QueryArgs } from '../../gen/arguments.ts';
 import type { GraphqlContext } from '../../graphql-context.ts';
-
-interface TraverseArgs extends Readonly<Record<string, unknown>> {
-  readonly first?: number | null;
-}
 
 @Resolver()
 export class GraphResolver {
   @Query()
-  traverse(@Args() args: TraverseArgs, @Context() context: GraphqlContext): Promise<unknown> {
+  traverse(
+    @Args() args: QueryArgs['traverse'],
+    @Context() context: GraphqlContext,
+  ): Promise<unknown> {
     const limit = args.first ?? PAGE_SIZE;
     if (limit < 1) refuse('first must be at least 1.');
     return context.run('Traverse', { ...args, limit });

@@ -3,8 +3,9 @@ import { refuse } from '@kvstore/contract';
 import { type IndexPage, unpinIndexCursor } from '@kvstore/features/indexes/api';
 import { Args, Context, Info, Query, Resolver } from '@nestjs/graphql';
 import type { FieldInfo } from '../../execution/plan.ts';
+import type { QueryArgs } from '../../gen/arguments.ts';
 import type { GraphqlContext } from '../../graphql-context.ts';
-import { requestOf } from '../../messages.ts';
+import { type RequestFields, requestOf } from '../../messages.ts';
 import { selectedFieldsOf, needsOnlyCount } from '../../resolvers/asked-fields.ts';
 import { connectionOf, type ListedEntry } from '../../resolvers/connection.ts';
 import {
@@ -13,13 +14,11 @@ import {
   currentVersionsOfKeys,
 } from '../../resolvers/later-pages.ts';
 
-type Arguments = Readonly<Record<string, unknown>>;
-
 @Resolver()
 export class IndexResolver {
   @Query()
   async index(
-    @Args() args: Arguments,
+    @Args() args: QueryArgs['index'],
     @Context() context: GraphqlContext,
     @Info() info: FieldInfo,
   ): Promise<object> {
@@ -29,13 +28,13 @@ export class IndexResolver {
       unpinIndexCursor(requestOf('IndexQuery', given)),
     );
     const { directFields: pageFields, entryFields } = selectedFieldsOf(info);
-    const countAt = (revision: unknown) =>
+    const countAt = (revision: number | null | undefined) =>
       context.run('IndexQuery', { ...args, revision, countOnly: true });
     // Skip reading the page if only its count is needed. With a cursor (`after`), the page is still
     // read, because it determines the revision at which to count.
     const selectsOnlyCount = pageFields.includes('totalCount') && needsOnlyCount(pageFields);
-    if (selectsOnlyCount && !args['after']) {
-      const { count, revision } = await countAt(args['revision']);
+    if (selectsOnlyCount && !args.after) {
+      const { count, revision } = await countAt(args.revision);
       return { totalCount: count, revision };
     }
     const page = (await context.run('IndexQuery', pageArgs)) as IndexPage;
@@ -49,7 +48,7 @@ export class IndexResolver {
       {
         entries: () => page.entries.map(markPast),
         nextCursor: next,
-        endsAtLastEntry: args['present'] === true,
+        endsAtLastEntry: args.present === true,
       },
       requestOf('IndexQuery', pageArgs),
       (position) => page.cursorAfter(position),
@@ -66,12 +65,12 @@ export class IndexResolver {
 
   @Query()
   async findOne(
-    @Args() args: Arguments & { readonly eq: readonly string[] },
+    @Args() args: QueryArgs['findOne'],
     @Context() context: GraphqlContext,
   ): Promise<ListedEntry | null> {
     if (args.eq.length === 0)
       refuse('The list eq is empty, so any key would match: pass the value to find.');
-    const query = { ...args, name: args['index'], limit: 1 };
+    const query: RequestFields<'IndexQuery'> = { ...args, name: args.index, limit: 1 };
     let page = await context.run('IndexQuery', query);
     // After many deletes, a page may be empty although more follow. The deadline of the GraphQL
     // request bounds this loop.

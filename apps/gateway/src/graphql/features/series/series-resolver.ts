@@ -1,20 +1,22 @@
 /** Resolves the fields of time series. */
 import type { ReplyOf } from '@kvstore/api';
 import { Args, Context, Mutation, Query, Resolver } from '@nestjs/graphql';
+import type { MutationArgs, QueryArgs } from '../../gen/arguments.ts';
 import type { GraphqlContext } from '../../graphql-context.ts';
-
-type Input = Readonly<Record<string, unknown>>;
 
 @Resolver()
 export class SeriesResolver {
   @Query()
-  series(@Args() args: Input, @Context() context: GraphqlContext): Promise<ReplyOf<'SeriesGet'>> {
+  series(
+    @Args() args: QueryArgs['series'],
+    @Context() context: GraphqlContext,
+  ): Promise<ReplyOf<'SeriesGet'>> {
     return context.run('SeriesGet', args);
   }
 
   @Mutation()
   seriesAppend(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['seriesAppend'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SeriesAppend'>> {
     return context.run('SeriesAppend', input);
@@ -22,7 +24,7 @@ export class SeriesResolver {
 
   @Mutation()
   seriesDelete(
-    @Args('input') input: Input,
+    @Args() { input }: MutationArgs['seriesDelete'],
     @Context() context: GraphqlContext,
   ): Promise<ReplyOf<'SeriesDelete'>> {
     return context.run('SeriesDelete', input);
