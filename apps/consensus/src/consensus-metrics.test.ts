@@ -11,10 +11,10 @@ function observed(role: string) {
   const log: Pick<Sequencer['log'], 'onSynced'> = {};
   const status = () => ({ node: 'node-1', role, lastIndex: 100, progress });
   const configuration = { voters: ['node-1', 'node-3'], learners: [], joining: [] };
-  const silentProcesses = [{ node: 'node-3', part: 'consensus' }];
+  const monitors = { cluster: {}, silence: { silent: [{ node: 'node-3', part: 'consensus' }] } };
   const clocksAheadMs = new Map([['node-3', 1_500]]);
   const metrics = new MetricRegistry();
-  const seen = { silentProcesses, clocks: { aheadMs: clocksAheadMs } };
+  const seen = { monitors, clocks: { aheadMs: clocksAheadMs } };
   const sequencer = {
     log,
     status,

@@ -43,7 +43,7 @@ export function observeConsensus(
   gauge(
     'majority_lost',
     '1 while this node has no leader and does not hear from a majority of the members.',
-    () => Number(sequencer.isMajorityLost),
+    () => Number(sequencer.monitors.cluster.isMajorityLost),
   );
   metrics.observe(
     'gauge',
@@ -51,7 +51,9 @@ export function observeConsensus(
     '1 while the leader receives nothing from a member process. Only the leader reports it.',
     () => {
       if (sequencer.status().role !== 'leader') return [];
-      const silent = new Set(sequencer.silentProcesses.map(({ node, part }) => `${part} ${node}`));
+      const silent = new Set(
+        sequencer.monitors.silence.silent.map(({ node, part }) => `${part} ${node}`),
+      );
       const { voters, learners, joining } = sequencer.configuration;
       return [...voters, ...learners, ...joining].flatMap((member) =>
         ['consensus', 'storage'].map((part) => ({

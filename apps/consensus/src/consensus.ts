@@ -197,7 +197,7 @@ export class Consensus {
     if (start.clusterId === clusterId) return checkAndRecordStart(this.#stores.starts, start);
     // The caller belongs to another store. Only the sequencer can report that. If there is no
     // sequencer yet, the caller is reported when it asks again.
-    if (clusterId !== undefined) this.#sequencer?.reportForeign(start.node);
+    if (clusterId !== undefined) this.#sequencer?.monitors.reportForeign(start.node);
     return undefined;
   }
 

@@ -6,7 +6,7 @@
  * entries that they missed. All frames go through `wire.ts`.
  *
  * The sequencer also answers read-index and membership requests, compacts the log, offers the
- * committed log to the archiver, and runs the monitors that report faults.
+ * committed log to the archiver, and drives the `Monitors`, which report faults.
  *
  * Terms
  *   - beacon: a storage's report of its state.
@@ -47,15 +47,13 @@ import {
   type SoftState,
 } from '@kvstore/raft';
 import type { ArchiveSource, ArchiveState } from './log/archive-source.ts';
-import { ClockMonitor } from './clock/clock-monitor.ts';
+import type { ClockMonitor } from './clock/clock-monitor.ts';
 import { ClusterClock } from './clock/cluster-clock.ts';
-import { ClusterMonitor, GRACE_MS } from './monitors/cluster-monitor.ts';
 import { CommitTimer } from './proposals/commit-timer.ts';
 import { CommittedLog } from './log/committed-log.ts';
 import { createCore } from './start/create-core.ts';
 import { EntryHeaders } from './proposals/entry-headers.ts';
 import { FullDisk } from './log/full-disk.ts';
-import { LeaderMonitor } from './monitors/leader-monitor.ts';
 import { decodeBaseNote } from './wire/log-base-codec.ts';
 import { LeaseKeeper } from './reads/lease-keeper.ts';
 import { EntryBroadcast } from './storages/entry-broadcast.ts';
@@ -67,7 +65,7 @@ import { MemberDisks } from './members/member-disks.ts';
 import { MemberRequests } from './members/member-requests.ts';
 import { Members } from './members/members.ts';
 import { SlowHandover } from './members/slow-handover.ts';
-import { type PartPosition, ProgressMonitor } from './monitors/progress-monitor.ts';
+import { Monitors } from './monitors/monitors.ts';
 import { Proposer } from './proposals/proposer.ts';
 import { type ReadAnswer, ReadRequests } from './reads/read-requests.ts';
 import {
@@ -76,19 +74,12 @@ import {
   type SequencerOptions,
 } from './sequencer-options.ts';
 import type { SequencerCounters } from './sequencer-report.ts';
-import { SilenceMonitor, type SilentPart } from './monitors/silence-monitor.ts';
 import { StorageFeed } from './storages/storage-feed.ts';
 import { Storages } from './storages/storages.ts';
-import { SuccessionMonitor } from './monitors/succession-monitor.ts';
 import { REST_MS, Ticker } from './ticker.ts';
 import { QuorumFirst } from './wire/quorum-first.ts';
 import { Wire, type WireListener } from './wire/wire.ts';
 
-/**
- * The number of election timeouts without a commit, or without an fsync, after which
- * `LeaderMonitor` treats this leader as stalled.
- */
-const STALL_TIMEOUTS = 2;
 const READ_RETRY_MS = 1_000;
 /**
  * A pull from this index asks for no entries, and gets no answer. A storage sends such a pull to
@@ -115,6 +106,7 @@ export class Sequencer {
   };
   /** The committed log, for its archiver. */
   readonly archive: ArchiveSource;
+  readonly monitors: Monitors;
   readonly #options: SequencerOptions;
   readonly #config: SequencerConfig;
   readonly #wire: Wire;
@@ -137,21 +129,14 @@ export class Sequencer {
   /** On a follower, passes committed entries from the local log to the storage of this process. */
   readonly #storageFeed: StorageFeed;
   readonly #cutter: LogCutter;
-  readonly #leaderMonitor: LeaderMonitor;
-  readonly #clockMonitor: ClockMonitor;
   readonly #fullDisk: FullDisk;
   readonly #slowHandover: SlowHandover;
   readonly #disks: MemberDisks;
-  readonly #progressMonitor: ProgressMonitor;
-  readonly #clusterMonitor: ClusterMonitor;
-  readonly #silenceMonitor: SilenceMonitor;
-  readonly #successionMonitor: SuccessionMonitor;
   readonly #announcementPace = new AnnouncementPace();
   /** Undefined if no gateway in this process uses lease reads. */
   readonly #leaseKeeper: LeaseKeeper | undefined;
   /** Id of the cluster that this member belongs to; known from `start` on. */
   #clusterId: string | undefined;
-  readonly #reportedForeignNodes = new Set<string>();
   readonly #reads: ReadRequests;
   readonly #readBarrier: ReadBarrier<BarrierRequest & { readonly answer: ReadAnswer }>;
   readonly #ticker: Ticker;
@@ -200,32 +185,27 @@ export class Sequencer {
     this.#leaseKeeper =
       leaseBoard && new LeaseKeeper(leaseBoard, this.#raft, this.#config.electionTicks);
     this.#members = new Members(this.#raft.status().configuration);
-    this.#leaderMonitor = new LeaderMonitor(
-      options,
-      { raft: this.#raft, members: this.#members },
-      this.counters,
-      STALL_TIMEOUTS * this.#config.electionTicks,
-    );
-    const { node, onNotice } = options;
     this.#outgoing = new QuorumFirst({
-      node,
+      node: options.node,
       clock,
       timers,
       configuration: () => this.#members.inForce,
       transmit: (message) => this.#wire.send(message, this.#ticker.restMs, this.#fullDisk.state),
     });
-    this.#clusterMonitor = new ClusterMonitor({ node, members: this.#members, onNotice });
-    this.#successionMonitor = new SuccessionMonitor(this.#config, onNotice);
     this.#disks = new MemberDisks(this.#raft, this.#members);
     this.#fullDisk = new FullDisk(options, this.#raft, this.#disks, this.#config);
     this.#storages = new Storages(this.#members);
     this.#slowHandover = new SlowHandover(options, this.#raft, this.#storages);
-    this.#silenceMonitor = this.#newSilenceMonitor();
-    this.#progressMonitor = new ProgressMonitor({
-      positions: () => this.#positions(),
-      onNotice: (notice) => onNotice?.(notice),
+    this.monitors = new Monitors(options, {
+      raft: this.#raft,
+      members: this.#members,
+      storages: this.#storages,
+      config: this.#config,
+      counters: this.counters,
+      clusterClock,
+      confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
+      advance: () => this.#advance(),
     });
-    this.#clockMonitor = this.#newClockMonitor(clusterClock);
     this.#commitTimer = new CommitTimer(clock);
     this.#proposer = this.#newProposer(clusterClock);
     this.#memberRequests = this.#newMemberRequests();
@@ -267,20 +247,10 @@ export class Sequencer {
     return this.#isUnderRepair;
   }
 
-  /** Whether this member has no leader and cannot reach a majority. */
-  get isMajorityLost(): boolean {
-    return this.#clusterMonitor.isMajorityLost;
-  }
-
-  /** While this node leads: the processes of members that do not answer. */
-  get silentProcesses(): readonly SilentPart[] {
-    return this.#silenceMonitor.silent;
-  }
-
   /** While this node leads: log time, and the wall clocks of the cluster's processes. */
   get clocks():
     Pick<ClockMonitor, 'aheadMs' | 'wrongClocks' | 'exchangeTime' | 'time'> | undefined {
-    return this.#softState.role === Role.leader ? this.#clockMonitor : undefined;
+    return this.#softState.role === Role.leader ? this.monitors.clock : undefined;
   }
 
   /** Whether this node is an idle leader, which sends heartbeats only once a second. */
@@ -350,8 +320,8 @@ export class Sequencer {
         healthy: each.recentlyActive && this.#canStore(each.node),
         // `isReluctant` marks a member whose disk is full or faulty.
         isDiskFull: each.isReluctant && this.#disks.faultOf(each.node) === undefined,
-        isStuck: this.#progressMonitor.isStuck('consensus', each.node),
-        isStorageStuck: this.#progressMonitor.isStuck('storage', each.node),
+        isStuck: this.monitors.progress.isStuck('consensus', each.node),
+        isStorageStuck: this.monitors.progress.isStuck('storage', each.node),
       })),
     };
   }
@@ -410,25 +380,8 @@ export class Sequencer {
 
   #canStore(node: NodeId): boolean {
     return (
-      this.#disks.faultOf(node) === undefined && !this.#progressMonitor.isStuck('consensus', node)
+      this.#disks.faultOf(node) === undefined && !this.monitors.progress.isStuck('consensus', node)
     );
-  }
-
-  /**
-   * Yields the log index that each responsive consensus and storage process has reached, for
-   * detecting stuck ones.
-   */
-  *#positions(): Generator<PartPosition> {
-    const nowMs = this.#options.clock.monotonicMs();
-    for (const { node, matchIndex } of this.#raft.status().progress) {
-      // A member counts as answering for `GRACE_MS` after its last message. The core's
-      // `recentlyActive` is too strict here: one late heartbeat would drop the member from this
-      // list, and its stuck log would count as healthy again.
-      const silentMs = nowMs - (this.#clusterMonitor.lastMessageAtMs(node) ?? -Infinity);
-      if (silentMs <= GRACE_MS) yield { node, part: 'consensus', index: matchIndex };
-      const applied = this.#storages.appliedIndexOf(node, nowMs);
-      if (applied !== undefined) yield { node, part: 'storage', index: applied };
-    }
   }
 
   #newEntryBroadcast(gateway: string): EntryBroadcast {
@@ -466,39 +419,6 @@ export class Sequencer {
     );
   }
 
-  #newSilenceMonitor(): SilenceMonitor {
-    const { node, onNotice } = this.#options;
-    return new SilenceMonitor({
-      node,
-      members: this.#members,
-      lastMessageAtMs: (part, other) =>
-        part === 'storage'
-          ? this.#storages.lastBeaconAtMs(other)
-          : this.#clusterMonitor.lastMessageAtMs(other),
-      onNotice: (notice) => onNotice?.(notice),
-    });
-  }
-
-  #newClockMonitor(clusterClock: ClusterClock): ClockMonitor {
-    const { node, clock, onNotice } = this.#options;
-    return new ClockMonitor({
-      clock,
-      clusterClock,
-      raft: this.#raft,
-      wallClockOffsetsMs: () =>
-        this.#storages.wallClockOffsetsMs(node, clock.wallMs(), clock.monotonicMs()),
-      hasClocksSince: (sinceMs) => this.#storages.hasClocksSince(node, sinceMs),
-      confirmLeadership: (timeoutMs) => this.#confirmLeadership(timeoutMs),
-      advance: () => this.#advance(),
-      onNotice: (notice) => {
-        // Skew concerns one member's clock. The other notices report that the clocks of a majority
-        // have jumped.
-        if (notice.kind !== 'clock-skew') this.counters.clockJumps += 1;
-        onNotice?.(notice);
-      },
-    });
-  }
-
   #newProposer(clusterClock: ClusterClock): Proposer {
     const { log, clock, timers } = this.#options;
     return new Proposer({
@@ -506,7 +426,7 @@ export class Sequencer {
       log,
       headers: this.#headers,
       clusterClock,
-      clockMonitor: this.#clockMonitor,
+      clockMonitor: this.monitors.clock,
       disks: this.#disks,
       storages: this.#storages,
       clock,
@@ -577,13 +497,13 @@ export class Sequencer {
     this.#ticks += 1;
     this.#fullDisk.tick();
     this.#slowHandover.tick();
-    this.#clusterMonitor.tick(this.#options.clock.monotonicMs());
+    this.monitors.cluster.tick(this.#options.clock.monotonicMs());
     this.#ticker.decideRest(this.#isIdle);
     if (this.#softState.leader === undefined) this.#probeLanes();
     // A follower whose data lane is down does not tick the core, so that it starts no election.
     // Votes travel on the control lane, so the follower could win, but it could then commit
     // nothing.
-    if (this.#softState.role === Role.leader || !this.#leaderMonitor.isDataLaneDown) {
+    if (this.#softState.role === Role.leader || !this.monitors.leader.isDataLaneDown) {
       const nowMs = this.#options.clock.monotonicMs();
       this.#leaseKeeper?.recordTick(nowMs);
       this.#raft.tick(nowMs);
@@ -605,12 +525,9 @@ export class Sequencer {
 
   #tickAsLeader(): void {
     this.#fullDisk.reportHandover();
-    this.#leaderMonitor.tick();
-    this.#clockMonitor.tick();
-    this.#silenceMonitor.tick(this.#options.clock.monotonicMs());
-    this.#progressMonitor.tick(this.#options.clock.monotonicMs(), this.#commitIndex);
+    this.monitors.tickAsLeader(this.#commitIndex);
     this.#proposer.tick();
-    this.#successionMonitor.tick(this.#raft.status(), this.#options.clock.monotonicMs());
+    this.monitors.succession.tick(this.#raft.status(), this.#options.clock.monotonicMs());
   }
 
   /**
@@ -628,7 +545,7 @@ export class Sequencer {
   get #isIdle(): boolean {
     return (
       this.#raft.isQuiescent &&
-      !this.#leaderMonitor.isDataLaneDown &&
+      !this.monitors.leader.isDataLaneDown &&
       !this.#memberRequests.isAwaitingStorages &&
       this.#proposer.isIdleFor(REST_MS)
     );
@@ -676,7 +593,7 @@ export class Sequencer {
     this.#logWriter.write(ready);
     for (const message of ready.messages) this.#outgoing.send(message);
     this.#members.update(ready.configuration, ready.commitIndex ?? this.#commitIndex);
-    this.#clusterMonitor.reportMemberChanges();
+    this.monitors.cluster.reportMemberChanges();
     if (ready.commitIndex !== undefined) this.#onCommitted(ready.commitIndex, ready.committed);
     for (const { context, index } of ready.reads) {
       this.#reads.answer(context, { kind: 'granted', index });
@@ -728,19 +645,13 @@ export class Sequencer {
     this.#outgoing.reset();
     this.#broadcast?.reset();
     this.#softState = newState;
-    this.#clusterMonitor.onSoftStateChange(newState, this.#options.clock.monotonicMs());
+    this.monitors.onSoftStateChange(newState, wasLeader);
     const isLeader = newState.role === Role.leader;
-    if (isLeader !== wasLeader) {
-      this.#silenceMonitor.reset();
-      this.#progressMonitor.reset();
-    }
     if (isLeader && !wasLeader) {
       this.counters.electionsWon += 1;
       this.#proposer.onBecameLeader();
-      this.#leaderMonitor.reset();
-      this.#clockMonitor.onBecomeLeader();
+      this.monitors.onBecameLeader();
       this.#announcementPace.reset();
-      this.#successionMonitor.reset();
       this.#options.onNotice?.({ kind: 'leads', term: newState.term });
     }
     if (!isLeader && wasLeader) this.#proposer.abandon();
@@ -903,7 +814,7 @@ export class Sequencer {
         // Record the sender's wall clock first. If the message is a vote, it may make this node
         // leader, and a new leader stamps its opening entry at once.
         this.#storages.recordWallClock(message.from, wallMs, clock.monotonicMs());
-        this.#clusterMonitor.recordMessage(message.from, clock.monotonicMs());
+        this.monitors.cluster.recordMessage(message.from, clock.monotonicMs());
         if (disk !== undefined) this.#disks.set(message.from, disk);
         if (feedsStorage !== undefined)
           this.#broadcast?.setFeedsStorage(message.from, feedsStorage);
@@ -926,7 +837,7 @@ export class Sequencer {
         this.#storageFeed.onCommitNotice(notice, leaderTerm);
         this.#advance();
       },
-      onForeignCluster: (name) => this.reportForeign(name),
+      onForeignCluster: (name) => this.monitors.reportForeign(name),
     };
   }
 
@@ -986,17 +897,5 @@ export class Sequencer {
     } catch (error) {
       this.#handleReadError(error);
     }
-  }
-
-  /**
-   * Called when the process `node` turns out to belong to another cluster. If that is also the name
-   * of a member here, warns once per name.
-   */
-  reportForeign(node: string): void {
-    this.#options.onOtherStore?.(node);
-    if (this.#reportedForeignNodes.has(node) || !this.#members.all.some((each) => each === node))
-      return;
-    this.#reportedForeignNodes.add(node);
-    this.#options.onNotice?.({ kind: 'foreign-member', node });
   }
 }

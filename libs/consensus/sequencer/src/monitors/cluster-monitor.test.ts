@@ -34,10 +34,10 @@ test('a lost majority is reported once, and once when it is back', async () => {
   const left = await group.crash(n2);
   await group.crash(n3);
   const { sequencer } = group.of(n1);
-  await eventually('it is noticed', () => sequencer.isMajorityLost);
+  await eventually('it is noticed', () => sequencer.monitors.cluster.isMajorityLost);
   expect(reported('majority-lost')).toEqual([{ kind: 'majority-lost', silent: [n2, n3] }]);
   await group.start(n2, ...left);
-  await eventually('it is over', () => !sequencer.isMajorityLost);
+  await eventually('it is over', () => !sequencer.monitors.cluster.isMajorityLost);
   expect(reported('majority-back')).toEqual([
     { kind: 'majority-back', back: [n2], leader: expect.any(String), lostMs: expect.any(Number) },
   ]);
