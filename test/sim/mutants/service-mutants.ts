@@ -196,9 +196,9 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'libs/runtime/cluster-client/src/writer.ts',
-        find: 'if (batch.committedIndex === undefined) this.#propose(batch);\n    else this.#queryNextStorage(batch, this.#session);',
+        find: 'if (batch.committedIndex === undefined) this.#propose(batch);\n    else this.#queryNextStorage(batch, session);',
         replace:
-          'if (batch.committedIndex === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#removeFromWindow(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#queryNextStorage(batch, this.#session);',
+          'if (batch.committedIndex === undefined) {\n      const again = batch.waiting.filter((each) => each !== undefined);\n      this.#removeFromWindow(batch);\n      this.#heldBytes += bytesOf(again);\n      this.#queue.push(...again);\n      this.#gathering.begin();\n    } else this.#queryNextStorage(batch, session);',
       },
     ],
   },

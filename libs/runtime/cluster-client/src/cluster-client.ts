@@ -72,6 +72,7 @@ import { LogClock } from './log-clock.ts';
 import { MemberClient } from './member-client.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
+import { SessionKeeper } from './session-keeper.ts';
 import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
 import { WatchHub, type WatchHubOptions } from './watch/watch-hub.ts';
@@ -176,6 +177,7 @@ export class ClusterClient implements KvCluster, FeedSource {
    * such in a namespace with schemas. A namespace is added here when it rejects an unmarked write.
    */
   readonly #namespacesWithSchemas = new Set<string>();
+  readonly #sessions: SessionKeeper;
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
@@ -267,6 +269,15 @@ export class ClusterClient implements KvCluster, FeedSource {
       subjects: this.#subjects,
       routing: this.#routing,
     };
+    this.#sessions = new SessionKeeper({
+      ...sharedOptions,
+      gateway,
+      random,
+      sessionTtlMs: SESSION_TTL_MS,
+      knows: FEATURE_LEVEL,
+      featureLevel: () => this.#featureLevels.level,
+      onLevel: (level) => this.#featureLevels.recordLevel(level),
+    });
     this.#writer = new Writer({
       ...sharedOptions,
       gateway,
@@ -274,12 +285,9 @@ export class ClusterClient implements KvCluster, FeedSource {
       queuedRequestsMax: QUEUED_REQUESTS_MAX,
       heldBytesMax: options.heldBytesMax ?? HELD_BYTES_MAX,
       sentBytesMax: options.sentBytesMax ?? HELD_BYTES_MAX,
-      sessionTtlMs: SESSION_TTL_MS,
-      knows: FEATURE_LEVEL,
-      featureLevel: () => this.#featureLevels.level,
-      onLevel: (level) => this.#featureLevels.recordLevel(level),
+      sessions: this.#sessions,
       onSession: () => {
-        this.onSession?.(this.#writer.session as number);
+        this.onSession?.(this.#sessions.current?.id as number);
         this.#featureLevels.onSessionStarted();
         this.logClock.refresh();
       },
@@ -426,8 +434,8 @@ export class ClusterClient implements KvCluster, FeedSource {
       return this.#routing.conflict ?? 'no leader is known';
     }
     if (this.#routing.home === undefined) return 'no healthy storage is known';
-    if (this.#writer.session !== undefined) return undefined;
-    return this.#writer.sessionRefusal ?? 'the session is not registered yet';
+    if (this.#sessions.current !== undefined) return undefined;
+    return this.#sessions.refusal ?? 'the session is not registered yet';
   }
 
   write(request: WriteRequest, timeoutMs: number, allowedBy?: number): Promise<WriteResult> {
@@ -597,11 +605,9 @@ export class ClusterClient implements KvCluster, FeedSource {
    * level that it supports.
    */
   get #ownClaim(): GatewayClaim | undefined {
-    const { session, formerSessions } = this.#writer;
+    const { current, formerIds: formerSessions } = this.#sessions;
     const { gateway: name } = this.#options;
-    return session === undefined
-      ? undefined
-      : { name, session, knows: FEATURE_LEVEL, formerSessions };
+    return current && { name, session: current.id, knows: FEATURE_LEVEL, formerSessions };
   }
 
   /**
@@ -665,8 +671,8 @@ export class ClusterClient implements KvCluster, FeedSource {
       this.#requestStatus<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
     ]);
     // The storage's list may include sessions that this process registered without receiving the
-    // outcome. Let the writer recognize them as its own.
-    this.#writer.addOwnSessions(storage?.sessions ?? []);
+    // outcome.
+    this.#sessions.claimOwnSessions(storage?.sessions ?? []);
     if (consensus?.host !== undefined) this.#hosts.set(node, consensus.host);
     return { node, host: this.#hosts.get(node), consensus, storage };
   }

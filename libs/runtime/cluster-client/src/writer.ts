@@ -7,8 +7,7 @@
  * is asked. If the leader's answer is missing, the same bytes are proposed again. That is harmless,
  * because the state machine recognises a batch by its session and number.
  *
- * The writer also maintains that session. It registers one, renews it with keep-alives, and
- * registers another if the session is lost. Writes wait in the queue while there is none.
+ * `SessionKeeper` provides that session. Writes wait in the queue while there is none.
  *
  * The window is the set of outstanding batches: those that were sent and have not ended. A periodic
  * sweep (`#sweep`) enforces deadlines, and acts on each batch at its `nextActionMs`. Two fields of
@@ -43,7 +42,6 @@ import {
   failure,
   type FrameCodec,
   FrameKind,
-  type LiveSession,
   type Outcomes,
   OUTCOMES,
   OutcomeStatus,
@@ -86,9 +84,9 @@ import {
   routesOf,
   settleAll,
 } from './outstanding-batch.ts';
-import { Registration } from './registration.ts';
 import type { Routing } from './routing.ts';
-import { Session } from './session.ts';
+import type { Session } from './session.ts';
+import type { SessionKeeper } from './session-keeper.ts';
 import { Sweeper } from './sweeper.ts';
 import { bytesOf, nextBatchSize, encodeBatch } from './write-batch.ts';
 
@@ -105,12 +103,7 @@ export interface WriterOptions {
   readonly queuedRequestsMax: number;
   readonly heldBytesMax: number;
   readonly sentBytesMax: number;
-  readonly sessionTtlMs: number;
-  /** The highest feature level that this build supports. */
-  readonly knows: number;
-  readonly featureLevel: () => number;
-  /** Called when a refused registration shows that the cluster has at least this feature level. */
-  readonly onLevel: (level: number) => void;
+  readonly sessions: SessionKeeper;
   readonly onSession: () => void;
   readonly onFatal: (error: unknown) => void;
 }
@@ -120,8 +113,6 @@ const DIRECTORY_LOST =
   'the data directory was removed or replaced: nothing was written. Do not stop the store: save its data with `kvstore export`, then see `kvstore status`';
 const NO_BYTES = new Uint8Array(0);
 const KEEP_ALIVE_BYTES = 16;
-/** An unused session is certain to survive for this fraction of its TTL, even if log time runs 10% fast. */
-const SESSION_SAFE_FRACTION = 0.8;
 const SWEEP_MS = 10;
 const IDLE_SWEEP_MS = 5_000;
 const OUTCOME_WAIT_MS = 20;
@@ -154,19 +145,7 @@ export class Writer {
    * ended.
    */
   readonly #refusedBatches = new RefusedBatches(this.#outstanding);
-  #session: Session | undefined;
-  readonly #registration: Registration;
-  /**
-   * When the session was last used, by a proposal or its registration, on the monotonic clock
-   * (`atMs`) and on the wall clock. Both are needed, because the monotonic clock stands still while
-   * a machine sleeps.
-   */
-  #lastSent = { atMs: 0, wallMs: 0 };
-  /**
-   * Set when a new term has begun. The session could not be renewed while there was no leader, and
-   * the new leader guarantees it only a few more seconds of life. So a keep-alive is due.
-   */
-  #isKeepAliveDue = false;
+  readonly #sessions: SessionKeeper;
   readonly #sweeper: Sweeper;
   #subscription: { unsubscribe(): void } | undefined;
   #stopped = false;
@@ -174,32 +153,9 @@ export class Writer {
   constructor(options: WriterOptions) {
     this.#options = options;
     this.#sweeper = new Sweeper(options.timers, SWEEP_MS, IDLE_SWEEP_MS, () => this.#sweep());
-    this.#registration = new Registration(options);
+    this.#sessions = options.sessions;
     const queueLength = (): number => this.#queue.length;
     this.#gathering = new Gathering(options.timers, queueLength, () => this.#sendQueued());
-  }
-
-  get session(): number | undefined {
-    return this.#session?.id;
-  }
-
-  /** Other sessions that this process has registered. */
-  get formerSessions(): readonly number[] {
-    return this.#registration.sessions.filter((id) => id !== this.session);
-  }
-
-  /**
-   * Searches the cluster's live `sessions` for any that this process has registered, and adds them
-   * to `formerSessions`. If the outcome of a registration was lost, this is how the process learns
-   * the session's id.
-   */
-  addOwnSessions(sessions: readonly LiveSession[]): void {
-    this.#registration.claimOwnSessions(sessions);
-  }
-
-  /** Why the cluster refuses this gateway a session. */
-  get sessionRefusal(): string | undefined {
-    return this.#registration.refusal;
   }
 
   get outstandingBatches(): number {
@@ -261,11 +217,10 @@ export class Writer {
 
   /** Called when a leader announces a newer term. Batches without an answer are proposed again at once. */
   onNewTerm(): void {
-    if (this.#session === undefined) this.#registration.send();
+    this.#sessions.onNewTerm();
     for (const batch of this.#outstanding.values()) {
       if (batch.committedIndex === undefined && !waitsForRoom(batch)) this.#propose(batch);
     }
-    this.#isKeepAliveDue = true;
     this.#sweeper.wake();
   }
 
@@ -283,7 +238,8 @@ export class Writer {
   #sendQueued(): void {
     // After a long pause of this process, replace the session before a write relies on it.
     if (this.#sessionMayHaveExpired) this.#onSessionLost();
-    if (this.#session === undefined) return;
+    const session = this.#sessions.current;
+    if (session === undefined) return;
     if (this.#options.routing.leader === undefined) {
       this.#options.routing.wakeFollowers();
       return;
@@ -293,14 +249,14 @@ export class Writer {
     if (this.#outstanding.size === 0) this.#queue = this.#deferrals.resume(this.#queue);
     if (!this.#refusedBatches.isEmpty) return;
     let sentCount = 0;
-    while (sentCount < this.#queue.length && !this.#session.isFull) {
+    while (sentCount < this.#queue.length && !session.isFull) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
       const count = nextBatchSize(this.#queue, sentCount, this.#options.batchLimits);
       const batchWrites = this.#queue.slice(sentCount, sentCount + count);
       const sentBytesWithBatch = this.#sentBytes + bytesOf(batchWrites);
       // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
       if (this.#sentBytes > 0 && sentBytesWithBatch > this.#options.sentBytesMax) break;
-      this.#sendNewBatch(this.#session, batchWrites);
+      this.#sendNewBatch(session, batchWrites);
       sentCount += batchWrites.length;
     }
     if (sentCount > 0) this.#queue = this.#queue.slice(sentCount);
@@ -352,7 +308,7 @@ export class Writer {
     batch.home = home;
     batch.nextActionMs = now + this.#retryDelayMs(batch.attempts);
     recordAttempt(batch, home, now);
-    this.#recordSent();
+    this.#sessions.recordUse();
     this.#requestProposal(leader, home, batch).then(
       (reply) => this.#onProposeReply(batch, leader, reply),
       (error: unknown) => this.#options.onFatal(error),
@@ -465,7 +421,7 @@ export class Writer {
     try {
       // Session 0 marks the outcomes of registrations, which belong to no session.
       if (session === 0) this.#onRegistered(batches);
-      else if (session === this.#session?.id)
+      else if (session === this.#sessions.current?.id)
         for (const each of batches) this.#onBatchOutcome(each);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
@@ -521,7 +477,7 @@ export class Writer {
   #removeFromWindow(batch: OutstandingBatch): void {
     this.#outstanding.delete(batch.batchNo);
     this.#refusedBatches.onFinished(batch);
-    this.#session?.end(batch.batchNo);
+    this.#sessions.current?.end(batch.batchNo);
     this.#heldBytes -= batch.bytesMax;
     this.#sentBytes -= batch.bytesMax;
     batch.bytes = NO_BYTES;
@@ -532,7 +488,6 @@ export class Writer {
    * that were outstanding under it will never be known.
    */
   #onSessionLost(): void {
-    this.#session = undefined;
     const lost = [...this.#outstanding.values()];
     this.#outstanding.clear();
     this.#refusedBatches.clear();
@@ -541,7 +496,7 @@ export class Writer {
       this.#heldBytes -= batch.bytesMax;
       settleAll(batch, commitUnknown);
     }
-    this.#registration.restart();
+    this.#sessions.replace();
   }
 
   /**
@@ -603,32 +558,18 @@ export class Writer {
   // --- the session ------------------------------------------------------------------------------
 
   #onRegistered(batches: readonly BatchOutcomeBytes[]): void {
-    const id = this.#registration.receiveOutcomes(batches);
-    if (id === undefined) return;
-    this.#session = new Session(id);
-    this.#isKeepAliveDue = false;
-    this.#recordSent();
+    if (!this.#sessions.receiveOutcomes(batches)) return;
     this.#gathering.begin();
     this.#options.onSession();
   }
 
-  #recordSent(): void {
-    const { clock } = this.#options;
-    this.#lastSent = { atMs: clock.monotonicMs(), wallMs: clock.wallMs() };
-  }
-
   /**
-   * Whether the session may have expired, because this process was paused or its machine slept. A
-   * write under an expired session would end as COMMIT_UNKNOWN, so callers replace the session
+   * A write under an expired session would end as COMMIT_UNKNOWN, so callers replace the session
    * first. Replacing it would lose the outcomes of outstanding batches, so the result is false
    * while there are any.
    */
   get #sessionMayHaveExpired(): boolean {
-    if (this.#session === undefined || this.#outstanding.size > 0) return false;
-    const { clock, sessionTtlMs } = this.#options;
-    const { atMs, wallMs } = this.#lastSent;
-    const unusedMs = Math.max(clock.monotonicMs() - atMs, clock.wallMs() - wallMs);
-    return unusedMs > SESSION_SAFE_FRACTION * sessionTtlMs;
+    return this.#outstanding.size === 0 && this.#sessions.mayHaveExpired;
   }
 
   #sendKeepAlive(session: Session): void {
@@ -640,8 +581,8 @@ export class Writer {
     // would do that, and 9 would be applied ahead of the writes of 8.
     const hasWritesToResend = this.#deferrals.isDraining || !this.#refusedBatches.isEmpty;
     if (hasWritesToResend && this.#outstanding.size > 0) return;
-    this.#isKeepAliveDue = false;
-    const deadlineMs = this.#options.clock.monotonicMs() + this.#options.sessionTtlMs;
+    this.#sessions.isKeepAliveDue = false;
+    const deadlineMs = this.#options.clock.monotonicMs() + this.#sessions.ttlMs;
     const settle = (): void => undefined;
     this.#heldBytes += KEEP_ALIVE_BYTES;
     const command: EncodableCommand = { kind: 'keep-alive' };
@@ -659,17 +600,15 @@ export class Writer {
     const now = this.#options.clock.monotonicMs();
     this.#sweepQueue(now);
     for (const batch of this.#outstanding.values()) this.#sweepBatch(batch, now);
-    if (this.#session === undefined) {
-      this.#registration.retryIfDue();
+    const session = this.#sessions.current;
+    if (session === undefined) {
+      this.#sessions.retryRegistration();
       return true;
     }
-    const unusedMs = now - this.#lastSent.atMs;
     if (this.#sessionMayHaveExpired) this.#onSessionLost();
-    else if (this.#isKeepAliveDue || unusedMs > this.#options.sessionTtlMs / 3) {
-      this.#sendKeepAlive(this.#session);
-    }
+    else if (this.#sessions.needsKeepAlive(now)) this.#sendKeepAlive(session);
     if (this.#queue.length > 0) this.#gathering.begin();
-    return this.#queue.length > 0 || this.#outstanding.size > 0 || this.#isKeepAliveDue;
+    return this.#queue.length > 0 || this.#outstanding.size > 0 || this.#sessions.isKeepAliveDue;
   }
 
   #sweepQueue(now: number): void {
@@ -703,9 +642,10 @@ export class Writer {
         return;
       }
     }
-    if (now < batch.nextActionMs || batch.isQueryingOutcome || this.#session === undefined) return;
+    const session = this.#sessions.current;
+    if (now < batch.nextActionMs || batch.isQueryingOutcome || session === undefined) return;
     if (batch.committedIndex === undefined) this.#propose(batch);
-    else this.#queryNextStorage(batch, this.#session);
+    else this.#queryNextStorage(batch, session);
   }
 
   /**
