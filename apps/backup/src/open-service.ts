@@ -59,7 +59,7 @@ export interface ServiceContext {
   /** Reads cluster data to verify backups, and writes restored data. */
   readonly client: RestoreServiceOptions['client'] &
     RegistryClient &
-    Pick<ClusterClient, 'status' | 'logClock' | 'memberNames'>;
+    Pick<ClusterClient, 'admin' | 'logClock' | 'memberNames'>;
   /**
    * Holds the cluster's master key, which is needed only to make a backup. A restore only checks
    * whether there is one.
@@ -152,7 +152,7 @@ export async function openService(
         // The backup gets its timestamp right after this call, so the clock is synchronized here
         // too.
         const [nodes] = await Promise.all([
-          context.client.status(STATUS_TIMEOUT_MS),
+          context.client.admin.status(STATUS_TIMEOUT_MS),
           logClock.sync(),
         ]);
         return Math.max(0, ...nodes.map(({ consensus }) => consensus?.commitIndex ?? 0));
@@ -241,7 +241,7 @@ async function fetchConfirmedCommitIndex(
 ): Promise<number | undefined> {
   const probeResult = await client.get(PROBE_READ, STATUS_TIMEOUT_MS);
   if (isFailure(probeResult)) return undefined;
-  const consensusStatuses = (await client.status(STATUS_TIMEOUT_MS)).flatMap(
+  const consensusStatuses = (await client.admin.status(STATUS_TIMEOUT_MS)).flatMap(
     ({ consensus }) => consensus ?? [],
   );
   if (!consensusStatuses.some(({ role }) => role === 'leader')) return undefined;

@@ -219,7 +219,9 @@ export async function openGateway(
       control: new ControlTransport({ bus: lanes.control, subjects, services, log }),
     }),
     // With `exchangeProtection`, the gateways tell each other whether they require credentials.
-    ...(hasClusterDuties && { exchangeProtection: client.exchangeProtection.bind(client) }),
+    ...(hasClusterDuties && {
+      exchangeProtection: client.admin.exchangeProtection.bind(client.admin),
+    }),
   });
   addWarningChecks(health, gateway.service, config, log);
   observeClient(metrics, client, name);

@@ -7,6 +7,7 @@ import {
   type GetRequest,
   type GetResult,
   type InitResult,
+  type KvAdmin,
   type KvCluster,
   type NextChanges,
   type NodeStatus,
@@ -57,7 +58,8 @@ import { MemoryBackups } from './memory-backups.ts';
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
 const START_MS = Date.UTC(2026, 0, 2, 3, 4, 5, 678);
 
-export class MemoryKvCluster implements KvCluster {
+export class MemoryKvCluster implements KvCluster, KvAdmin {
+  readonly admin: KvAdmin = this;
   readonly definitionKinds = DEFINITION_KINDS;
   notReadyReason: string | undefined;
   upgradePending: readonly string[] = [];

@@ -89,7 +89,9 @@ export class BackupStandby {
       context,
       client,
     } = this.#options;
-    const own = (await client.status(STATUS_TIMEOUT_MS)).find(({ node }) => node === context.node);
+    const own = (await client.admin.status(STATUS_TIMEOUT_MS)).find(
+      ({ node }) => node === context.node,
+    );
     const clusterId = own?.consensus?.clusterId;
     if (clusterId === undefined) return undefined;
     const checks = await import('@kvstore/backup/standby-check');

@@ -1,5 +1,5 @@
 /** Asks the cluster to add this node, and waits until it is a voter. */
-import type { ClusterClient } from '@kvstore/cluster-client';
+import type { ClusterAdmin } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { NodeId } from '@kvstore/std';
@@ -14,7 +14,7 @@ export type JoinOutcome = 'joined' | 'member' | 'refused';
 
 /** Resolves when the node is a voter, or after logging why it was permanently refused. */
 export async function becomeMember(
-  client: Pick<ClusterClient, 'members' | 'status'>,
+  admin: Pick<ClusterAdmin, 'members' | 'status'>,
   node: NodeId,
   log: EventLog,
 ): Promise<JoinOutcome> {
@@ -22,7 +22,7 @@ export async function becomeMember(
   let lastLoggedDetail: string | undefined;
   const beganMs = performance.now();
   for (;;) {
-    const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
+    const list = await admin.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
     if (isFailure(list)) {
       await pause(PAUSE_MS, undefined, { ref: false });
       continue;
@@ -30,13 +30,13 @@ export async function becomeMember(
     const role = list.members.find((each) => each.node === node)?.role;
     // Being listed as a voter is not enough. A node that has lost its disk is still listed under
     // its id, but takes no part in Raft. The consensus service logs that case.
-    if (role === 'voter' && (await isParticipating(client, node))) {
+    if (role === 'voter' && (await isParticipating(admin, node))) {
       log.event('info', `${node} is a member of the cluster, and votes`);
       return wasSeenAsNonVoter ? 'joined' : 'member';
     }
     if (role !== 'voter') wasSeenAsNonVoter = true;
     if (role === undefined) {
-      const addResult = await client.members({ kind: 'add', node }, REQUEST_TIMEOUT_MS);
+      const addResult = await admin.members({ kind: 'add', node }, REQUEST_TIMEOUT_MS);
       if (isFailure(addResult)) {
         // This refusal is permanent: the node's disk or name has belonged to a member before.
         const isPermanent = addResult.code === 'INVALID_ARGUMENT';
@@ -59,10 +59,10 @@ export async function becomeMember(
  * belongs to the cluster.
  */
 async function isParticipating(
-  client: Pick<ClusterClient, 'status'>,
+  admin: Pick<ClusterAdmin, 'status'>,
   node: NodeId,
 ): Promise<boolean> {
-  const nodes = await client.status(PAUSE_MS);
+  const nodes = await admin.status(PAUSE_MS);
   return nodes.find((each) => each.node === node)?.consensus?.clusterId !== undefined;
 }
 

@@ -22,7 +22,7 @@ async function replace({ lost, membership = 'joined', calledHere = [], failures 
     return { kind: 'members', members: entries } as unknown as MemberList;
   };
   await replaceMember({
-    client: { members: ask },
+    admin: { members: ask },
     node: nodeId('node-4'),
     lost,
     membership,

@@ -12,14 +12,14 @@
  * only be restarting, or may have swapped addresses with this node.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ClusterClient } from '@kvstore/cluster-client';
+import type { ClusterAdmin } from '@kvstore/cluster-client';
 import { isFailure } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { backoffMs, type NodeId } from '@kvstore/std';
 import type { JoinOutcome } from './become-member.ts';
 
 export interface Replacement {
-  readonly client: Pick<ClusterClient, 'members'>;
+  readonly admin: Pick<ClusterAdmin, 'members'>;
   readonly node: NodeId;
   /**
    * The value of `replace_member`: the name of the lost member, or `auto` for the members that used
@@ -84,7 +84,7 @@ async function formerMembers({
  * `options.lost`, which may be `auto`, `lost` is always a node name.
  */
 async function removeLostMember(lost: NodeId, options: Replacement): Promise<void> {
-  const { client, node, membership, log, wait = waitUnref } = options;
+  const { admin, node, membership, log, wait = waitUnref } = options;
   const logNotReplaced = (cause: string): void =>
     log.event('error', `${lost} is not replaced`, {
       cause,
@@ -93,7 +93,7 @@ async function removeLostMember(lost: NodeId, options: Replacement): Promise<voi
   let lastFailure = '';
   for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
     if (attempts > 0) await wait(backoffMs(RETRY, attempts - 1));
-    const list = await client.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
+    const list = await admin.members({ kind: 'list' }, REQUEST_TIMEOUT_MS);
     if (isFailure(list)) {
       lastFailure = list.detail;
       continue;
@@ -116,7 +116,7 @@ async function removeLostMember(lost: NodeId, options: Replacement): Promise<voi
       if (attempts < HEALTHY_ATTEMPTS_MAX) continue;
       return logNotReplaced('it is still running and responding to the leader');
     }
-    const removed = await client.members({ kind: 'remove', node: lost }, REQUEST_TIMEOUT_MS);
+    const removed = await admin.members({ kind: 'remove', node: lost }, REQUEST_TIMEOUT_MS);
     if (!isFailure(removed)) {
       return log.event('info', `${node} has replaced ${lost}, which is removed from the cluster`);
     }

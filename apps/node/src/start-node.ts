@@ -159,7 +159,7 @@ export async function startNode(
   // The ports open now, but the gateway reports itself as not ready until `client.start()` below.
   await gateway.listen();
   observeStorage(metrics, replica, GROUP);
-  const catchUp = new CatchUp(node, client, context.clock);
+  const catchUp = new CatchUp(node, client.admin, context.clock);
   // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
   // only drops pods that are not ready.
   const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
@@ -231,8 +231,10 @@ function startMembershipTasks(
   }
   if (isLaunchedByStart(process.env) || lost !== undefined) {
     const namesDialedHere = async () => (await consensus.knownNodes())?.namesDialedHere ?? [];
-    becomeMember(client, node, log)
-      .then((membership) => replaceMember({ client, node, lost, membership, namesDialedHere, log }))
+    becomeMember(client.admin, node, log)
+      .then((membership) =>
+        replaceMember({ admin: client.admin, node, lost, membership, namesDialedHere, log }),
+      )
       .catch(onFatal);
   }
   if (config.join !== undefined && hasPeers) {

@@ -55,7 +55,7 @@ afterEach(async () => {
 });
 
 const ask = (request: MemberRequest, timeoutMs = WAIT_MS): Promise<MemberList | Failure> =>
-  client.members(request, timeoutMs);
+  client.admin.members(request, timeoutMs);
 
 async function members(request: MemberRequest): Promise<MemberList> {
   const answer = await ask(request);
@@ -111,7 +111,7 @@ test('an added member is a learner and then a voter, and a removed member cannot
   expect(await ask({ kind: 'add', node: victim })).toMatchObject({ code: 'INVALID_ARGUMENT' });
   expect(await client.write(put('a', 'b'), WAIT_MS)).toMatchObject({ kind: 'decided' });
   await eventually('announcements tell that it is gone', async () =>
-    (await client.status(500)).every(({ node }) => node !== victim),
+    (await client.admin.status(500)).every(({ node }) => node !== victim),
   );
 });
 

@@ -114,7 +114,7 @@ export class Operator {
     const open = { process };
     this.#open.add(open);
     this.#overAtUs = this.#scheduler.nowUs + OVER_AFTER_US;
-    client.members(request, TIMEOUT_MS).then(
+    client.admin.members(request, TIMEOUT_MS).then(
       (reply) => {
         this.#open.delete(open);
         const fault = DONE[request.kind];

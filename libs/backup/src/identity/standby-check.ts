@@ -29,7 +29,7 @@ import { backupIdsIn, checkKeys, recognizeDestination } from './recognition.ts';
 
 export interface StandbyCheckOptions {
   readonly config: Parameters<typeof destinationOf>[0] & Parameters<typeof copyTargetOf>[0];
-  readonly client: RegistryClient & Pick<ClusterClient, 'backups'>;
+  readonly client: RegistryClient & Pick<ClusterClient, 'admin'>;
   readonly clusterId: string;
   readonly isEncrypted: boolean;
 }
@@ -58,7 +58,7 @@ export async function readExpectedDestinations({
     // Both requests name the active service's destination (`report.target`). `restore-state` is
     // cheap, because it lists no backups. But with an empty registry there is no record to look up,
     // and one must be built from the newest backup. That needs `list`.
-    const report = await client.backups(
+    const report = await client.admin.backups(
       { kind: known.length === 0 ? 'list' : 'restore-state' },
       REPLY_TIMEOUT_MS,
     );

@@ -59,7 +59,7 @@ function serve(): () => void {
 async function ask(client: ClusterClient): Promise<{ ms: number; answer: BackupReport | Failure }> {
   const beganMs = time.nowMs;
   let answer: BackupReport | Failure | undefined;
-  client
+  client.admin
     .backups({ kind: 'list' }, 5_000)
     .then((given) => (answer = given))
     .catch(crash);
@@ -117,7 +117,7 @@ test('a restore or a backup whose answer is lost may have started', async () => 
   const client = start();
   bus.subscribe(new Subjects('test', 'g0').control('backup', 'backup-1', 'backup'), () => {});
   const unknown = { code: 'COMMIT_UNKNOWN' };
-  expect(await client.backups({ kind: 'restore', replace: true }, 1)).toMatchObject(unknown);
-  expect(await client.backups({ kind: 'make' }, 1)).toMatchObject(unknown);
-  expect(await client.backups({ kind: 'list' }, 1)).toMatchObject({ code: 'UNAVAILABLE' });
+  expect(await client.admin.backups({ kind: 'restore', replace: true }, 1)).toMatchObject(unknown);
+  expect(await client.admin.backups({ kind: 'make' }, 1)).toMatchObject(unknown);
+  expect(await client.admin.backups({ kind: 'list' }, 1)).toMatchObject({ code: 'UNAVAILABLE' });
 });

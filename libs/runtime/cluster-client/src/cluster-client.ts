@@ -4,35 +4,21 @@
  *
  * The client also:
  *   - serves watches, through a `WatchHub`
- *   - sends the control requests for status, members, `kvstore init` and backups. A status request
- *     doubles as the carrier for clocks, encryption requests and the gateways' reports.
+ *   - offers administration, as `admin`
  *   - raises the cluster's feature level, and holds back each request until the level that it needs
  *     is reached. A single node may put off the raise until a request needs it, and its queries
  *     never wait for a level.
  *   - tracks log time and the work limit, if the options ask for that
  */
 import {
-  tryRequestControl,
-  type BackupReport,
-  type BackupRequest,
-  type ConsensusStatus,
-  ControlOperation,
-  type EncryptionRequest,
   type Failure,
   failure,
   FEATURE_LEVEL,
   FrameCodec,
   type FrameSecret,
-  type GatewayClaim,
   isFailure,
   type Lanes,
-  type MemberList,
-  type MemberRequest,
-  type Protection,
-  type ReportedProtection,
   SenderRole,
-  type StatusRequest,
-  type StorageStatus,
   Subjects,
 } from '@kvstore/contract';
 import {
@@ -50,29 +36,26 @@ import {
 import type { Clock, LogIndex, NodeId, Random, Revision, Timers } from '@kvstore/std';
 import { type AccessView, TrustedAccess } from './access-view.ts';
 import { advanceRevision } from './advance-revision.ts';
-import { BackupClient } from './backup-client.ts';
 import { BATCH_LIMITS, type BatchLimits } from './batch-limits.ts';
 import type { CallTracer, WriteRoute } from './call-tracer.ts';
+import { ClusterAdmin } from './cluster-admin.ts';
 import type { ClusterChoiceOptions } from './cluster-choice.ts';
 import type {
   GetRequest,
   GetResult,
   KvCluster,
-  InitResult,
-  NodeStatus,
   QueryAnswer,
   QueryOptions,
   WriteResult,
 } from './kv-cluster.ts';
-import { FeatureLevelTracker } from './features.ts';
+import { FeatureLevelTracker, NO_LEVEL_NEEDED } from './features.ts';
 import type { PreferredHome } from './home-choice.ts';
-import { InitClient } from './init-client.ts';
 import { lastStamp } from './last-stamp.ts';
 import { LogClock } from './log-clock.ts';
-import { MemberClient } from './member-client.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
 import { SessionKeeper } from './session-keeper.ts';
+import { StatusRequests } from './status-requests.ts';
 import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
 import { WatchHub, type WatchHubOptions } from './watch/watch-hub.ts';
@@ -147,10 +130,6 @@ const HELD_BYTES_MAX = 64 * 1024 * 1024;
 const WAITING_READS_MAX = 65_536;
 const WAITING_QUERIES_MAX = 1_024;
 const SESSION_TTL_MS = 60_000;
-/** The feature level that resealing (encrypting the stored data again) requires. */
-const ENCRYPTION_LEVEL = 9;
-/** Below every feature level, so `#sendOnceLevelReached` sends at once. */
-const NO_LEVEL_NEEDED = 0;
 const RAISE_LEVEL_TIMEOUT_MS = 2_000;
 const DEFAULT_BACKUP_NAME = 'backup-1';
 
@@ -161,16 +140,12 @@ export class ClusterClient implements KvCluster, FeedSource {
   /** Called whenever `featureLevel` has risen. */
   onLevel?: (level: number) => void;
   tracer?: CallTracer;
+  readonly admin: ClusterAdmin;
   readonly logClock: LogClock;
   readonly definitionKinds: DefinitionKinds;
   readonly #options: ClusterClientOptions;
   readonly #frames: FrameCodec;
   readonly #subjects: Subjects;
-  /**
-   * The host that each node last reported, so that the status can name it while the node does not
-   * answer.
-   */
-  readonly #hosts = new Map<NodeId, string>();
   readonly #routing: Routing;
   /**
    * Writes by the cluster's own services are exempt from schema validation, but must be marked as
@@ -178,12 +153,10 @@ export class ClusterClient implements KvCluster, FeedSource {
    */
   readonly #namespacesWithSchemas = new Set<string>();
   readonly #sessions: SessionKeeper;
+  readonly #statuses: StatusRequests;
   readonly #writer: Writer;
   readonly #timings: WriteTimings;
   readonly #reader: Reader;
-  readonly #memberClient: MemberClient;
-  readonly #initClient: InitClient;
-  readonly #backupClient: BackupClient;
   readonly #featureLevels: FeatureLevelTracker;
   readonly #workLimitTracker: WorkLimitTracker | undefined;
   readonly #changeRequests: ChangeRequests;
@@ -227,7 +200,7 @@ export class ClusterClient implements KvCluster, FeedSource {
       askLeader: async (wallMs, timeoutMs) => {
         const { leader } = this.#routing;
         const request = { clock: { name: gateway, wallMs } };
-        return leader && this.#requestStatus(SenderRole.consensus, leader, request, timeoutMs);
+        return leader && this.#statuses.ofProcess(SenderRole.consensus, leader, request, timeoutMs);
       },
       readLastTimestamp: (timeoutMs) => lastStamp(this, timeoutMs),
       clock,
@@ -237,8 +210,8 @@ export class ClusterClient implements KvCluster, FeedSource {
     this.#featureLevels = new FeatureLevelTracker({
       buildLevel: FEATURE_LEVEL,
       isAlone: options.isAlone ?? false,
-      ownClaim: () => this.#ownClaim,
-      requestStatuses: (timeoutMs) => this.#nodeStatuses(timeoutMs),
+      ownClaim: () => this.#statuses.ownClaim,
+      requestStatuses: (timeoutMs) => this.#statuses.ofMembers(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
       onLevelRaised: () => {
         this.#workLimitTracker?.recheck();
@@ -249,7 +222,7 @@ export class ClusterClient implements KvCluster, FeedSource {
       onFatal,
     });
     if (options.tracksWorkLimit === true) {
-      const ask = (timeoutMs: number) => this.#nodeStatuses(timeoutMs);
+      const ask = (timeoutMs: number) => this.#statuses.ofMembers(timeoutMs);
       this.#workLimitTracker = new WorkLimitTracker({
         client: this,
         fetchStatuses: ask,
@@ -278,6 +251,8 @@ export class ClusterClient implements KvCluster, FeedSource {
       featureLevel: () => this.#featureLevels.level,
       onLevel: (level) => this.#featureLevels.recordLevel(level),
     });
+    const controlOptions = { ...sharedOptions, gateway, bus: lanes.control };
+    this.#statuses = new StatusRequests({ ...controlOptions, sessions: this.#sessions });
     this.#writer = new Writer({
       ...sharedOptions,
       gateway,
@@ -293,7 +268,7 @@ export class ClusterClient implements KvCluster, FeedSource {
       },
     });
     this.#timings = new WriteTimings({
-      requestStatus: (...question) => this.#requestStatus(...question),
+      requestStatus: (...question) => this.#statuses.ofProcess(...question),
       clock,
       timers,
       onFatal,
@@ -316,21 +291,15 @@ export class ClusterClient implements KvCluster, FeedSource {
       random,
       onFatal,
     });
-    this.#memberClient = new MemberClient({ ...sharedOptions, bus: lanes.control });
-    this.#initClient = new InitClient({
+    this.admin = new ClusterAdmin({
+      ...controlOptions,
       process: `${gateway}/${options.incarnation}`,
-      requestStatus: (node, request, timeoutMs) =>
-        this.#requestStatus(SenderRole.consensus, node, request, timeoutMs),
-      clock,
-      timers,
-    });
-    const { backup = DEFAULT_BACKUP_NAME, isAlone = false, isBackupStandby = false } = options;
-    this.#backupClient = new BackupClient({
-      ...sharedOptions,
-      bus: lanes.control,
-      backup,
-      isAlone,
-      isBackupStandby,
+      backup: options.backup ?? DEFAULT_BACKUP_NAME,
+      isAlone: options.isAlone ?? false,
+      isBackupStandby: options.isBackupStandby ?? false,
+      statuses: this.#statuses,
+      featureLevels: this.#featureLevels,
+      writer: this.#writer,
     });
   }
 
@@ -473,8 +442,10 @@ export class ClusterClient implements KvCluster, FeedSource {
     let leftMs = timeoutMs;
     for (;;) {
       const accessRevision = allowedBy ?? this.#access.revision;
-      const result = await this.#sendOnceLevelReached(requiredLevelOf(request), leftMs, (ms) =>
-        this.#writer.write(request, ms, accessRevision, route),
+      const result = await this.#featureLevels.sendOnceReached(
+        requiredLevelOf(request),
+        leftMs,
+        (ms) => this.#writer.write(request, ms, accessRevision, route),
       );
       if (isFailure(result)) return result;
       if (result.kind === 'rejected' && result.code === RejectCode.schemasChanged) {
@@ -525,7 +496,7 @@ export class ClusterClient implements KvCluster, FeedSource {
     // process to protect, so a read-only query need not have that effect there.
     const level = this.#options.isAlone === true ? NO_LEVEL_NEEDED : levelOfQuery(query);
     const ask = (leftMs: number) => this.#reader.query(query, options, leftMs);
-    return this.#traced(options, this.#sendOnceLevelReached(level, timeoutMs, ask));
+    return this.#traced(options, this.#featureLevels.sendOnceReached(level, timeoutMs, ask));
   }
 
   watch(request: WatchRequest, sink: WatchSink): Watch {
@@ -536,98 +507,9 @@ export class ClusterClient implements KvCluster, FeedSource {
     return this.#changeRequests.next(at, waitMs);
   }
 
-  async status(timeoutMs: number): Promise<readonly NodeStatus[]> {
-    const nodes = await this.#nodeStatuses(timeoutMs);
-    // The replies also show which feature levels the other processes support.
-    if (this.#options.isAlone !== true) this.#featureLevels.updateView(nodes);
-    const leader = nodes.find(({ node }) => node === this.#routing.leader);
-    // The leader is unknown or silent. The followers of an idle cluster may not have noticed, so
-    // wake them to elect another (ADR 18).
-    if (leader?.consensus === undefined) this.#routing.wakeFollowers();
-    return nodes;
-  }
-
-  encryption(
-    request: EncryptionRequest,
-    timeoutMs: number,
-  ): Promise<readonly NodeStatus[] | Failure> {
-    // Only 'reseal', which starts rewriting the data, needs a feature level.
-    const level = request === 'reseal' ? ENCRYPTION_LEVEL : NO_LEVEL_NEEDED;
-    return this.#sendOnceLevelReached(level, timeoutMs, () =>
-      this.#nodeStatuses(timeoutMs, { encryption: request }),
-    );
-  }
-
-  /**
-   * Tells each consensus process whether this gateway requires credentials, and returns the reports
-   * that they hold for all gateways.
-   */
-  async exchangeProtection(
-    protection: Protection,
-    timeoutMs: number,
-  ): Promise<readonly ReportedProtection[]> {
-    const request = { protection, featureLevel: this.#featureLevels.level };
-    const replies = this.#routing.members.map((node) =>
-      this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
-    );
-    return (await Promise.all(replies)).flatMap((status) => status?.protections ?? []);
-  }
-
-  init(timeoutMs: number): Promise<InitResult> {
-    return this.#initClient.run(this.#routing.members, timeoutMs);
-  }
-
-  /**
-   * Lists or changes the members. A listing with `afterNewEntry` first appends a log entry, because
-   * a stuck member of an idle cluster would otherwise look up to date.
-   */
-  async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
-    if (request.kind !== 'list' || !request.afterNewEntry)
-      return this.#memberClient.request(request, timeoutMs);
-    const halfMs = Math.ceil(timeoutMs / 2);
-    // Write a keep-alive only to create a new log entry. Its outcome is ignored, because the member
-    // list shows which members have stored the entry.
-    await this.#writer.write({ kind: 'keep-alive' }, halfMs);
-    return this.#memberClient.request({ kind: 'list' }, halfMs);
-  }
-
-  backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
-    return this.#backupClient.request(request, timeoutMs);
-  }
-
   #traced<Answer>({ consistency }: QueryOptions, read: Promise<Answer>): Promise<Answer> {
     const endTrace = this.tracer?.traceRead(consistency.kind);
     return endTrace === undefined ? read : read.finally(endTrace);
-  }
-
-  /**
-   * This gateway's description of itself for other processes: its sessions, and the highest feature
-   * level that it supports.
-   */
-  get #ownClaim(): GatewayClaim | undefined {
-    const { current, formerIds: formerSessions } = this.#sessions;
-    const { gateway: name } = this.#options;
-    return current && { name, session: current.id, knows: FEATURE_LEVEL, formerSessions };
-  }
-
-  /**
-   * Calls `send` once the cluster has reached the feature level `level`, and tries to raise the
-   * level if necessary. A request must not be sent earlier, because processes of an older version
-   * would halt on it.
-   */
-  #sendOnceLevelReached<Answer>(
-    level: number,
-    timeoutMs: number,
-    send: (leftMs: number) => Promise<Answer>,
-  ): Promise<Answer | Failure> {
-    if (level <= this.#featureLevels.level) return send(timeoutMs);
-    const { clock } = this.#options;
-    const deadlineMs = clock.monotonicMs() + timeoutMs;
-    return this.#featureLevels
-      .waitForLevel(level, timeoutMs)
-      .then<Answer | Failure>(
-        (levelFailure) => levelFailure ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)),
-      );
   }
 
   /**
@@ -642,7 +524,7 @@ export class ClusterClient implements KvCluster, FeedSource {
     // same batch that raises the level, by queueing both writes before awaiting either.
     const setsLimit = this.#workLimitTracker !== undefined && level >= WORK_LIMIT_LEVEL;
     const limitView = setsLimit
-      ? workLimitView(await this.#nodeStatuses(RAISE_LEVEL_TIMEOUT_MS))
+      ? workLimitView(await this.#statuses.ofMembers(RAISE_LEVEL_TIMEOUT_MS))
       : undefined;
     const levelWrite = this.#writer.write(command, RAISE_LEVEL_TIMEOUT_MS);
     let limitWrite: Promise<unknown> | undefined;
@@ -653,43 +535,5 @@ export class ClusterClient implements KvCluster, FeedSource {
     }
     const [outcome] = await Promise.all([levelWrite, limitWrite]);
     return outcome.kind === 'level-raised';
-  }
-
-  #nodeStatuses(
-    timeoutMs: number,
-    extraFields: StatusRequest = {},
-  ): Promise<readonly NodeStatus[]> {
-    const request = { gateway: this.#ownClaim, ...extraFields };
-    return Promise.all(
-      this.#routing.members.map((node) => this.#nodeStatus(node, request, timeoutMs)),
-    );
-  }
-
-  async #nodeStatus(node: NodeId, request: StatusRequest, timeoutMs: number): Promise<NodeStatus> {
-    const [consensus, storage] = await Promise.all([
-      this.#requestStatus<ConsensusStatus>(SenderRole.consensus, node, request, timeoutMs),
-      this.#requestStatus<StorageStatus>(SenderRole.storage, node, request, timeoutMs),
-    ]);
-    // The storage's list may include sessions that this process registered without receiving the
-    // outcome.
-    this.#sessions.claimOwnSessions(storage?.sessions ?? []);
-    if (consensus?.host !== undefined) this.#hosts.set(node, consensus.host);
-    return { node, host: this.#hosts.get(node), consensus, storage };
-  }
-
-  #requestStatus<Status>(
-    role: SenderRole,
-    node: NodeId,
-    request: StatusRequest,
-    timeoutMs: number,
-  ): Promise<Status | undefined> {
-    const subject = this.#subjects.control(role, node, ControlOperation.status);
-    return tryRequestControl(
-      this.#options.lanes.control,
-      this.#frames,
-      subject,
-      request,
-      timeoutMs,
-    );
   }
 }

@@ -58,6 +58,8 @@ interface Waiter {
   readonly settle: (failure: Failure | undefined) => void;
 }
 
+/** Below every feature level, so `sendOnceReached` sends at once. */
+export const NO_LEVEL_NEEDED = 0;
 const LEVEL_MIN = 1;
 const POLL_TIMEOUT_MS = 1_000;
 /**
@@ -113,6 +115,24 @@ export class FeatureLevelTracker {
     this.#options.onLevelRaised?.();
     if (this.#isAtBuildLevel) this.#timer?.cancel();
     for (const waiter of this.#waiters) if (waiter.level <= level) this.#settle(waiter, undefined);
+  }
+
+  /**
+   * Calls `send` once the cluster has reached the feature level `level`, and tries to raise the
+   * level if necessary. A request must not be sent earlier, because processes of an older version
+   * would halt on it.
+   */
+  sendOnceReached<Answer>(
+    level: number,
+    timeoutMs: number,
+    send: (leftMs: number) => Promise<Answer>,
+  ): Promise<Answer | Failure> {
+    if (level <= this.#stateLevel) return send(timeoutMs);
+    const { clock } = this.#options;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    return this.waitForLevel(level, timeoutMs).then<Answer | Failure>(
+      (levelFailure) => levelFailure ?? send(Math.max(deadlineMs - clock.monotonicMs(), 0)),
+    );
   }
 
   /** Called when this gateway has a new session, which the other members do not know yet. */

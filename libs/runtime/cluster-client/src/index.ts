@@ -4,6 +4,7 @@
  */
 export type { AccessView } from './access-view.ts';
 export type { CallTracer, WriteTiming } from './call-tracer.ts';
+export type { ClusterAdmin } from './cluster-admin.ts';
 export { ClusterChoice } from './cluster-choice.ts';
 export { ClusterClient } from './cluster-client.ts';
 export type { ClusterClientOptions } from './cluster-client.ts';
@@ -28,6 +29,7 @@ export type {
   DeleteRequest,
   GetRequest,
   GetResult,
+  KvAdmin,
   KvCluster,
   KvEntry,
   InitResult,

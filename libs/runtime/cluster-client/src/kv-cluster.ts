@@ -166,6 +166,21 @@ export interface KvCluster {
   ): Promise<QueryAnswer<Asked>>;
   /** Sends `sink` every change of a range, in order, from `request.after` on. */
   watch(request: WatchRequest, sink: WatchSink): Watch;
+  readonly admin: KvAdmin;
+  /** A one-line reason why writes and linearizable reads cannot be served, or undefined if they can. */
+  readonly notReadyReason: string | undefined;
+  /** Feature level of the cluster's state, as far as this gateway knows. */
+  readonly featureLevel: number;
+  /** Names of processes that are, or may be, too old for all features of this gateway, as last seen. */
+  readonly upgradePending: readonly string[];
+  /**
+   * The current log time (the cluster's clock), for comparison with stored times. Falls back to
+   * this machine's clock until a leader has answered.
+   */
+  readonly logTimeMs: number;
+}
+
+export interface KvAdmin {
   /**
    * Returns the status of each known node. `consensus` or `storage` is undefined if that process
    * does not answer in time.
@@ -191,15 +206,4 @@ export interface KvCluster {
    * the background.
    */
   backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure>;
-  /** A one-line reason why writes and linearizable reads cannot be served, or undefined if they can. */
-  readonly notReadyReason: string | undefined;
-  /** Feature level of the cluster's state, as far as this gateway knows. */
-  readonly featureLevel: number;
-  /** Names of processes that are, or may be, too old for all features of this gateway, as last seen. */
-  readonly upgradePending: readonly string[];
-  /**
-   * The current log time (the cluster's clock), for comparison with stored times. Falls back to
-   * this machine's clock until a leader has answered.
-   */
-  readonly logTimeMs: number;
 }

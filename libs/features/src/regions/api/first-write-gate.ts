@@ -25,11 +25,7 @@ export function gateFirstWrites(
     get: (...call) => client.get(...call),
     query: (...call) => client.query(...call),
     watch: (...call) => client.watch(...call),
-    status: (...call) => client.status(...call),
-    encryption: (...call) => client.encryption(...call),
-    init: (...call) => client.init(...call),
-    members: (...call) => client.members(...call),
-    backups: (...call) => client.backups(...call),
+    admin: client.admin,
     get notReadyReason() {
       return client.notReadyReason;
     },

@@ -31,6 +31,7 @@ import {
   type GetRequest,
   type GetResult,
   type InitResult,
+  type KvAdmin,
   type KvCluster,
   type NodeStatus,
   type QueryAnswer,
@@ -130,7 +131,7 @@ const RETRY_AFTER_MS = 1_000;
  */
 const ATTEMPTS_MAX = 10;
 
-export class GuardedClient implements KvCluster, ShareHolder {
+export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
   readonly #client: KvCluster;
   readonly #access: Access;
   readonly #limits: Limits;
@@ -475,9 +476,13 @@ export class GuardedClient implements KvCluster, ShareHolder {
     };
   }
 
+  get admin(): KvAdmin {
+    return this;
+  }
+
   async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
     return this.#runWithLeaderlessAuthorization(needsOfStatus, undefined, () =>
-      this.#client.status(timeoutMs),
+      this.#client.admin.status(timeoutMs),
     );
   }
 
@@ -485,7 +490,7 @@ export class GuardedClient implements KvCluster, ShareHolder {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure> {
-    const send = () => this.#client.encryption(request, timeoutMs);
+    const send = () => this.#client.admin.encryption(request, timeoutMs);
     if (request === 'status')
       return this.#runWithLeaderlessAuthorization(needsOfEncryption, request, send);
     return (await this.#authorizeByLatestRules(needsOfEncryption, request, timeoutMs)) ?? send();
@@ -497,19 +502,21 @@ export class GuardedClient implements KvCluster, ShareHolder {
    */
   async init(timeoutMs: number): Promise<InitResult> {
     return this.#runWithLeaderlessAuthorization(needsOfInit, undefined, () =>
-      this.#client.init(timeoutMs),
+      this.#client.admin.init(timeoutMs),
     );
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
-    const send = (): Promise<MemberList | Failure> => this.#client.members(request, timeoutMs);
+    const send = (): Promise<MemberList | Failure> =>
+      this.#client.admin.members(request, timeoutMs);
     if (request.kind === 'list')
       return this.#runWithLeaderlessAuthorization(needsOfMembers, request, send);
     return (await this.#authorizeByLatestRules(needsOfMembers, request, timeoutMs)) ?? send();
   }
 
   async backups(request: BackupRequest, timeoutMs: number): Promise<BackupReport | Failure> {
-    const send = (): Promise<BackupReport | Failure> => this.#client.backups(request, timeoutMs);
+    const send = (): Promise<BackupReport | Failure> =>
+      this.#client.admin.backups(request, timeoutMs);
     let report: BackupReport | Failure;
     if (request.kind === 'list') {
       report = await this.#runWithLeaderlessAuthorization(needsOfBackups, request, send);

@@ -13,7 +13,7 @@ import { type Lockout, lockoutOf } from './logins.ts';
 import { restoreOfTicket } from './restore-ticket.ts';
 
 export interface RestoreAccessParts {
-  readonly client: Pick<KvCluster, 'backups'>;
+  readonly client: Pick<KvCluster, 'admin'>;
   readonly access: Access;
   readonly authenticator: Authenticator;
   /** Whether TLS rejects clients without a certificate. */

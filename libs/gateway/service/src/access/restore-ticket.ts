@@ -23,11 +23,11 @@ export function newTicket(): { readonly ticket: string; readonly hash: string } 
 }
 
 export async function restoreOfTicket(
-  client: Pick<KvCluster, 'backups'>,
+  client: Pick<KvCluster, 'admin'>,
   ticket: string,
   timeoutMs: number,
 ): Promise<RestoreState | Failure> {
-  const report = await client.backups({ kind: 'restore-state' }, timeoutMs);
+  const report = await client.admin.backups({ kind: 'restore-state' }, timeoutMs);
   if (isFailure(report)) return report;
   const { restore } = report;
   // `changedKey` is removed, because a ticket gives no right to see the names of keys.

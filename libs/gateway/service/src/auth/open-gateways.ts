@@ -20,7 +20,7 @@ import type { Access } from '../access/access.ts';
 
 /**
  * Reports whether this gateway requires credentials, and returns the reports of all gateways
- * (`ClusterClient.exchangeProtection`). Never rejects.
+ * (`ClusterAdmin.exchangeProtection`). Never rejects.
  */
 export type ExchangeProtection = (
   own: Protection,

@@ -214,14 +214,14 @@ export class KvApi {
   }
 
   async status(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
-    return checkTimeout(timeoutMs) ?? (await this.#client.status(memberWaitMs(timeoutMs)));
+    return checkTimeout(timeoutMs) ?? (await this.#client.admin.status(memberWaitMs(timeoutMs)));
   }
 
   async members(request: MemberRequest, timeoutMs: number): Promise<MemberList | Failure> {
     return (
       checkMemberRequest(request) ??
       checkTimeout(timeoutMs) ??
-      (await this.#client.members(request, timeoutMs))
+      (await this.#client.admin.members(request, timeoutMs))
     );
   }
 

@@ -15,14 +15,14 @@ const CHECK_BACKOFF = { pauseMsMin: 1_000, pauseMsMax: 30_000 };
 
 /** Returns a function that stops the monitor. */
 export function monitorMasterKeys(
-  client: Pick<KvCluster, 'encryption'>,
+  client: Pick<KvCluster, 'admin'>,
   { gateway, log, metrics }: { gateway: string; log: EventLog; metrics: MetricRegistry },
 ): () => void {
   let mismatch: string | undefined;
   let timer: NodeJS.Timeout | undefined;
   const backoff = new Backoff(CHECK_BACKOFF);
   const check = async (): Promise<void> => {
-    const nodes = await client.encryption('status', STATUS_TIMEOUT_MS);
+    const nodes = await client.admin.encryption('status', STATUS_TIMEOUT_MS);
     // The monitor was stopped during the request.
     if (timer === undefined) return;
     // If the request has failed, keep the result of the previous check.

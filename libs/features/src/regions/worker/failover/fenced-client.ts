@@ -29,11 +29,7 @@ const LEASE_LOST_DURING_WRITE = failure(
 );
 
 export class FencedClient implements KvCluster {
-  readonly status: KvCluster['status'];
-  readonly encryption: KvCluster['encryption'];
-  readonly init: KvCluster['init'];
-  readonly members: KvCluster['members'];
-  readonly backups: KvCluster['backups'];
+  readonly admin: KvCluster['admin'];
   readonly #client: KvCluster;
   readonly #refusal: () => Failure | undefined;
   readonly #endWatchCallbacks = new Set<(why: Failure) => void>();
@@ -42,11 +38,7 @@ export class FencedClient implements KvCluster {
   constructor(client: KvCluster, refusal: () => Failure | undefined) {
     this.#client = client;
     this.#refusal = refusal;
-    this.status = client.status.bind(client);
-    this.encryption = client.encryption.bind(client);
-    this.init = client.init.bind(client);
-    this.members = client.members.bind(client);
-    this.backups = client.backups.bind(client);
+    this.admin = client.admin;
   }
 
   get notReadyReason(): string | undefined {

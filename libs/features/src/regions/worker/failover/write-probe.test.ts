@@ -23,7 +23,7 @@ test.each([
     appliedIndex += entries;
     return [{ consensus: { role: 'leader', ...member }, storage: { appliedIndex } } as NodeStatus];
   };
-  const probe = new WriteProbe({ write: async () => written, status }, 1_000);
+  const probe = new WriteProbe({ write: async () => written, admin: { status } }, 1_000);
   await probe.run();
   await probe.run();
   expect(probe.problem).toEqual(problem && expect.stringContaining(problem));

@@ -6,12 +6,12 @@
  * Invariant: a region that is only busy has no problem. Any outcome of the write proves a commit,
  * also a rejection. A write that is late or shed counts only if no other entry is applied either.
  */
-import type { KvCluster, NodeStatus } from '@kvstore/cluster-client';
+import type { KvAdmin, KvCluster, NodeStatus } from '@kvstore/cluster-client';
 import { type Failure, isDirectoryFault, isFailure } from '@kvstore/contract';
 import { DEFINITIONS_LEVEL, type WriteRequest } from '@kvstore/state-machine';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 
-type Client = Pick<KvCluster, 'write' | 'status'>;
+type Client = Pick<KvCluster, 'write'> & { readonly admin: Pick<KvAdmin, 'status'> };
 
 /** Deletes a definition that never exists. This takes no revision, and no quota applies to it. */
 const TEST_WRITE: WriteRequest = {
@@ -40,7 +40,7 @@ export class WriteProbe {
   /** Calls must not overlap. */
   async run(): Promise<void> {
     const written = await this.#client.write(TEST_WRITE, this.#timeoutMs);
-    const status = await this.#client.status(this.#timeoutMs);
+    const status = await this.#client.admin.status(this.#timeoutMs);
     const nodes = isFailure(status) ? [] : status;
     const appliedIndex = Math.max(0, ...nodes.map(({ storage }) => storage?.appliedIndex ?? 0));
     const hasAdvanced = appliedIndex > this.#appliedIndex;
