@@ -51,7 +51,7 @@ async function watch(protocol: Protocol, request: Request) {
   return { events: () => messages.flatMap(({ events = [] }) => events), end: ended.promise };
 }
 
-test('at every revision, the view of a live query equals the index query', async () => {
+test('at every revision, the view of a live query equals its query', async () => {
   const counts = { left: 0, delete: 0, expire: 0 };
   await forSeeds(amount(1, 10), async (dice) => {
     gateway.client.clear();
@@ -59,7 +59,7 @@ test('at every revision, the view of a live query equals the index query', async
     gateway.client.isTimeUp = () => isSliced;
     const model = new LiveQueryModel(kv, dice);
     disconnects.push(() => model.close());
-    await model.start(amount(4, 12), () => [gateway.gateway]);
+    await model.start(amount(8, 15), () => [gateway.gateway]);
     for (let round = 0; round < 2; round++) {
       await model.write(15);
       gateway.client.nowMs += 1_000;
@@ -70,7 +70,10 @@ test('at every revision, the view of a live query equals the index query', async
     await kv.put('other/unseen', {});
     await gateway.client.compact();
     await model.check();
-    expect(model.count('snapshot')).toBe(snapshots + model.viewers.length);
+    await eventually(
+      'each viewer has one more snapshot',
+      () => model.count('snapshot') === snapshots + model.viewers.length,
+    );
     for (const kind of ['left', 'delete', 'expire'] as const) counts[kind] += model.count(kind);
     model.close();
   });
@@ -154,6 +157,9 @@ test.each([
   ['index=owner&key=a', 'not key, start or end'],
   ['index=owner&from_revision=0', 'was built later'],
   ['from=7', 'set index as well'],
+  ['limit=0', 'between 1 and 1000'],
+  ['limit=1001', 'between 1 and 1000'],
+  ['key=a&reverse=true', 'one key has no limit'],
   ['lease=0', 'lease is missing'],
   ['lease=7', 'LEASE_NOT_FOUND'],
   ['lease_only=true', 'needs lease'],

@@ -1,7 +1,8 @@
 /**
  * A seeded model of live queries. Random queries are watched in every protocol and with `kv.watch` while random writes run.
- * At every revision, each view must have the keys, versions and order that the index query has at that revision.
+ * At every revision, each view must have the keys, versions and order that the query has at that revision.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { KvClient, Watch } from '@kvstore/client';
 import { type Dice, eventually } from '@kvstore/testing';
 import { type Message, type Ports, type Protocol, WATCHERS } from './watchers.ts';
@@ -16,12 +17,21 @@ const INDEXES = {
   recent: ['/owner', 'create_revision'],
 };
 const PROTOCOLS = Object.keys(WATCHERS) as readonly Protocol[];
+const WINDOWS = [{}, { reverse: true }, { limit: 2 }, { limit: 3, reverse: true }, { limit: 1 }];
 const WAIT_MS = 60_000;
 
 interface Query {
-  readonly index: string;
   readonly prefix: string;
-  readonly match: { readonly eq: readonly string[]; readonly from?: string; readonly to?: string };
+  /** Undefined for a query of all keys with the prefix. */
+  readonly live: Match | undefined;
+  readonly window: { readonly limit?: number; readonly reverse?: boolean };
+}
+
+interface Match {
+  readonly index: string;
+  readonly eq: readonly string[];
+  readonly from?: string;
+  readonly to?: string;
 }
 
 export class LiveQueryModel {
@@ -40,7 +50,8 @@ export class LiveQueryModel {
     for (const [name, fields] of Object.entries(INDEXES))
       await this.#kv.addIndex(name, { prefix: 'c/', fields });
     for (let n = 0; n < queries; n++) {
-      const query = this.#query();
+      // Some queries come twice, so that their watches share a window.
+      const query = this.viewers.at(n % 3 === 2 ? -1 : n)?.view.query ?? this.#query(n);
       this.viewers.push(new Viewer(query, PROTOCOLS[n % PROTOCOLS.length] as Protocol, gateways));
       if (n % 3 === 0) this.#watchWithClient(query);
     }
@@ -73,9 +84,12 @@ export class LiveQueryModel {
       marks.put(`${view.query.prefix || 'c/'}mark${n}`, matchingCard(view.query));
     const { revision } = await marks.commit();
     for (const view of views) {
+      // A mark may be outside a window, which then shows the right keys without a new message.
+      const isWindow = view.query.window.limit !== undefined;
+      const result = isWindow ? await resultOf(this.#kv, view.query, revision) : undefined;
       await eventually(
         () => `${view.name} has revision ${revision}`,
-        () => view.revision >= revision || view.error !== undefined,
+        () => view.revision >= revision || view.shows(result) || view.error !== undefined,
         WAIT_MS,
       );
     }
@@ -105,8 +119,8 @@ export class LiveQueryModel {
   #watchWithClient(query: Query): void {
     const view = new View('kv.watch', query);
     const watch = this.#kv.watch(query.prefix, {
-      index: query.index,
-      ...query.match,
+      ...query.live,
+      ...query.window,
       current: true,
     });
     const follow = async (): Promise<void> => {
@@ -135,13 +149,16 @@ export class LiveQueryModel {
     };
   }
 
-  #query(): Query {
+  #query(n: number): Query {
     const dice = this.#dice;
+    const window = WINDOWS[n % WINDOWS.length] ?? {};
+    if (n > 0 && dice.oneIn(3))
+      return { prefix: dice.pick(['c/', 'c/a']), live: undefined, window };
     const [index, fields] = dice.pick(Object.entries(INDEXES));
     if (index === 'recent') {
       // The keys that mark a check are created after this revision.
       const bounds = dice.pick([{}, { from: '5' }]);
-      return { index, prefix: '', match: { eq: [dice.pick(WORDS)], ...bounds } };
+      return { prefix: '', live: { index, eq: [dice.pick(WORDS)], ...bounds }, window };
     }
     const eq = fields
       .slice(0, dice.below(fields.length + 1))
@@ -149,7 +166,7 @@ export class LiveQueryModel {
     const next = fields[eq.length];
     const [from, to] = isNumeric(next ?? '') ? ['0', '1e1'] : ['anna', 'я'];
     const bounds = next === undefined ? {} : dice.pick([{}, { from }, { to }, { from, to }]);
-    return { index, prefix: dice.pick(['', '', 'c/a', 'c/a/']), match: { eq, ...bounds } };
+    return { prefix: dice.pick(['', '', 'c/a', 'c/a/']), live: { index, eq, ...bounds }, window };
   }
 }
 
@@ -158,7 +175,8 @@ function isNumeric(field: string): boolean {
 }
 
 /** The defaults lie within all bounds that queries have. */
-function matchingCard({ index, match: { eq } }: Query): object {
+function matchingCard({ live }: Query): object {
+  const { index, eq = [] } = live ?? {};
   const [word = 'anna', rank = 0] = index === 'ranked' ? [eq[1], eq[0]] : eq;
   return { owner: word, labels: [word], rank: Number(rank) };
 }
@@ -181,10 +199,10 @@ class Viewer {
 
   connect(): void {
     if (this.#disconnect !== undefined) return;
-    const { index, prefix, match } = this.view.query;
+    const { prefix, live, window } = this.view.query;
     const gateways = this.#gateways();
     const gateway = gateways[this.#attempts++ % gateways.length] as Ports;
-    const request = { prefix, current: true, from: this.#position, live: { index, ...match } };
+    const request = { prefix, current: true, from: this.#position, live: { ...live }, ...window };
     const end = (why = ''): void => {
       if (this.#disconnect !== disconnect) return;
       if (/INTERNAL|INVALID|CONDITION|COMPACTED/.test(why)) this.view.error = why;
@@ -222,6 +240,16 @@ class Viewer {
 
 type Event = NonNullable<Message['events']>[number];
 
+async function resultOf(kv: KvClient, { prefix, live, window }: Query, revision: number) {
+  const { limit = Infinity, reverse = false } = window;
+  const request = { prefix, revision, reverse, keys_only: true, limit: 1_000 };
+  const { index: name = '', ...match } = live ?? {};
+  const { entries = [] } = await (live === undefined
+    ? kv.call('List', request)
+    : kv.call('IndexQuery', { name, ...match, ...request }));
+  return entries.slice(0, limit).map(({ key, version }) => `${key}@${version}`);
+}
+
 class View {
   readonly name: string;
   readonly query: Query;
@@ -236,6 +264,10 @@ class View {
   constructor(protocol: string, query: Query) {
     this.name = `${protocol} ${JSON.stringify(query)}`;
     this.query = query;
+  }
+
+  shows(result: readonly string[] | undefined): boolean {
+    return this.revision > 0 && isDeepStrictEqual(this.#shown, result);
   }
 
   clear(): void {
@@ -266,20 +298,11 @@ class View {
   }
 
   async compare(kv: KvClient, oldest: number): Promise<void> {
-    const { index, prefix, match } = this.query;
     expect([this.name, this.error]).toEqual([this.name, undefined]);
     for (const [revision, shown] of this.#states) {
       this.#states.delete(revision);
       if (revision < oldest) continue;
-      const { entries = [] } = await kv.call('IndexQuery', {
-        name: index,
-        ...match,
-        prefix,
-        revision,
-        keys_only: true,
-        limit: 1_000,
-      });
-      const found = entries.map(({ key, version }) => `${key}@${version}`);
+      const found = await resultOf(kv, this.query, revision);
       expect([this.name, revision, shown]).toEqual([this.name, revision, found]);
     }
   }

@@ -15,6 +15,8 @@ export interface Request {
   readonly authorization?: string;
   readonly lease?: number;
   readonly lease_only?: boolean;
+  readonly limit?: number;
+  readonly reverse?: boolean;
   readonly live?: {
     readonly index?: string;
     readonly eq?: readonly string[];
@@ -32,6 +34,7 @@ export interface Message {
     readonly version?: number;
     readonly order?: string | null;
     readonly left?: boolean;
+    readonly previous?: object | null | undefined;
   }[];
   readonly snapshot?: { readonly first?: boolean; readonly last?: boolean } | null;
 }
@@ -106,10 +109,12 @@ const websocket: Connect = ({ gateway }, { from, authorization, live, ...rest },
 };
 
 const QUERY = `subscription ($prefix: String, $key: String, $current: Boolean, $previous: Boolean, $after: BigInt,
-  $lease: BigInt, $lease_only: Boolean, $index: String, $eq: [String!], $from: String, $to: String) {
+  $lease: BigInt, $lease_only: Boolean, $index: String, $eq: [String!], $from: String, $to: String,
+  $limit: Int, $reverse: Boolean) {
   watch(prefix: $prefix, key: $key, current: $current, previous: $previous, fromRevision: $after,
-    lease: $lease, leaseOnly: $lease_only, index: $index, eq: $eq, from: $from, to: $to) {
-    revision snapshot { first last } events { type key version order left }
+    lease: $lease, leaseOnly: $lease_only, index: $index, eq: $eq, from: $from, to: $to,
+    limit: $limit, reverse: $reverse) {
+    revision snapshot { first last } events { type key version order left previous { key } }
   }
 }`;
 

@@ -424,9 +424,12 @@ export interface Change {
    * bytes. Not set in watches.
    */
   readonly key_base64?: string;
-  /** An opaque sort key, set on the PUT events of a live query. Sort by it, then by `key`, to get the index order. */
+  /**
+   * An opaque sort key, set on the PUT events of a live query, or of a watch with `reverse`. Sort by it, then by `key`,
+   * to get the order of the query.
+   */
   readonly order?: string;
-  /** True on a delete of a live query if the key still exists, but no longer matches. */
+  /** True on a delete of a live query if the key still exists, but no longer matches or is beyond `limit`. */
   readonly left?: boolean;
   /** The time when the key was created, by the store's clock. Set only on a put. */
   readonly created_at?: string;

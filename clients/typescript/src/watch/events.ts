@@ -9,8 +9,8 @@ export interface PutEvent<Value = unknown> {
   readonly value: Value;
   readonly entry: Entry<Value>;
   /**
-   * Set in a live query, which is a watch on an index. Sorting by this opaque text, then by key,
-   * gives the order of the index.
+   * Set in a watch with `index` or `reverse`. Sorting by this opaque text, then by key, gives the
+   * order of the query.
    */
   readonly order?: string;
   /** The previous entry, if the watch has the option `previous`. Undefined if the key did not exist. */
@@ -19,7 +19,7 @@ export interface PutEvent<Value = unknown> {
 
 export interface RemovalEvent<Value = unknown> {
   readonly type: 'delete' | 'expire';
-  /** Set in a live query if the key still exists, but no longer matches. */
+  /** Set in a live query if the key still exists, but no longer matches or is beyond the limit. */
   readonly left?: true;
   readonly key: string;
   readonly revision: number;

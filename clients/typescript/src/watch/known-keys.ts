@@ -25,8 +25,8 @@ export class KnownKeys {
     return this.#unseen !== undefined;
   }
 
-  recordChange(event: JsonEvent, revision: number): void {
-    if (event.type === 'put') this.#states.set(event.key, stateOf(event, revision));
+  recordChange(event: JsonEvent): void {
+    if (event.type === 'put') this.#states.set(event.key, stateOf(event));
     else this.#states.delete(event.key);
   }
 
@@ -38,7 +38,7 @@ export class KnownKeys {
   recordSnapshotPage(entries: readonly SnapshotEntry[]): WatchEvent[] {
     return entries.flatMap((json) => {
       const { key, mod_revision: changedAt = 0 } = json;
-      const state = stateOf(json, changedAt);
+      const state = stateOf(json);
       // Any different state counts, not only a newer one, because a restore can take a key back to
       // an older value.
       const isNewOrChanged = changedAt > this.#since && state !== this.#states.get(key);
@@ -72,6 +72,6 @@ export class KnownKeys {
  * The state includes `order`, the key's position in the watched index, because rebuilding the index
  * can move an unchanged key.
  */
-function stateOf({ order }: SnapshotEntry, revision: number): number | string {
+function stateOf({ order, mod_revision: revision = 0 }: SnapshotEntry): number | string {
   return order === undefined ? revision : `${revision} ${order}`;
 }

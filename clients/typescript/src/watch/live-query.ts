@@ -1,5 +1,5 @@
-/** The options that make a watch a live query of an index. */
-import { checkName, invalid, type Rules } from '../checks.ts';
+/** The options that make a watch a live query: an index, a limit, or the reverse order. */
+import { checkBoolean, checkCount, checkName, invalid, type Rules } from '../checks.ts';
 import { checkValue, type FieldRange, matchRequestFields, checkedFieldTexts } from '../find.ts';
 
 export interface LiveQueryOptions extends FieldRange {
@@ -8,6 +8,13 @@ export interface LiveQueryOptions extends FieldRange {
    * is a put, and one that leaves it is a delete.
    */
   readonly index?: string;
+  /**
+   * Watches only the first keys, 1 to 1,000. When a key leaves them, the next one is a put in the
+   * same revision. A key that is pushed out is a delete with `left`.
+   */
+  readonly limit?: number;
+  /** Descending order, so `limit` keeps the last keys. */
+  readonly reverse?: boolean;
 }
 
 export const LIVE_QUERY_RULES: Rules = {
@@ -15,10 +22,20 @@ export const LIVE_QUERY_RULES: Rules = {
   eq: checkedFieldTexts,
   from: checkValue,
   to: checkValue,
+  limit: checkCount,
+  reverse: checkBoolean,
 };
 
 /** The fields of the request. Undefined if the watch is not a live query. */
 export function liveQueryFields(options: LiveQueryOptions): object | undefined {
+  const { limit, reverse = false } = options;
+  const index = indexFields(options);
+  // Older gateways refuse both fields, so they are sent only if they have an effect.
+  if (limit === undefined && !reverse) return index;
+  return { ...index, limit, reverse };
+}
+
+function indexFields(options: LiveQueryOptions): object | undefined {
   const given = Object.entries(options).filter(([name]) => ['eq', 'from', 'to'].includes(name));
   const { index, to } = options;
   if (index === undefined) {

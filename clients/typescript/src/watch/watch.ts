@@ -10,7 +10,7 @@
  *
  * A watch starts in one of three ways:
  *   - Without `current`, it just subscribes on the socket.
- *   - With `current` on an index (a live query) or one key, it subscribes, and the store sends
+ *   - With `current` on a live query or one key, it subscribes, and the store sends
  *     the snapshot.
  *   - With `current` on a key range, it lists the range, then subscribes from the listing's
  *     revision. During the listing, a temporary subscription holds its place on the socket.
@@ -118,7 +118,7 @@ export class Watch<Value = unknown>
   readonly #knownKeys: KnownKeys | undefined;
   /**
    * Whether the snapshot arrives on the socket instead of being listed. A live query needs this,
-   * because a listing lacks the index order. So does one key, whose reader may not be allowed to
+   * because a listing lacks `order`. So does one key, whose reader may not be allowed to
    * list.
    */
   readonly #isSnapshotOnSocket: boolean;
@@ -384,7 +384,7 @@ export class Watch<Value = unknown>
   #onChanges(revision: number, events: readonly JsonEvent[]): void {
     this.#lastSocketRevision = revision;
     this.#queuedRevision = revision;
-    for (const event of events) this.#knownKeys?.recordChange(event, revision);
+    for (const event of events) this.#knownKeys?.recordChange(event);
     this.#enqueue(events.map((event) => eventOf(event, revision)));
     this.#pauseIfFull();
   }

@@ -15,7 +15,7 @@ export type { ChangeSource, FeedSource, NextChanges } from './watch/change-sourc
 export { type IndexMatch, matchedChange, type WatchedIndex } from './watch/live/index-match.ts';
 export { STALLED_MS_MAX, stalledReader, tooManyWatchers, WatchHub } from './watch/watch-hub.ts';
 export type { WatchHubOptions } from './watch/watch-hub.ts';
-export { boundsOf, matchOf, rangeName } from './watch/watch-range.ts';
+export { boundsOf, mapKeyOf, matchOf, rangeName } from './watch/watch-range.ts';
 export type { WatchRange } from './watch/watch-range.ts';
 export {
   type SnapshotMarks,

@@ -196,6 +196,8 @@ export interface SubscriptionArgs {
     readonly eq?: ReadonlyArray<string> | null;
     readonly from?: string | null;
     readonly to?: string | null;
+    readonly limit?: number | null;
+    readonly reverse?: boolean | null;
     readonly lease?: number | null;
     readonly leaseOnly?: boolean | null;
   };

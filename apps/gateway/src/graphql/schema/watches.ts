@@ -44,6 +44,17 @@ type Subscription {
     eq: [String!]
     ${INDEX_BOUNDS}
     """
+    Watches only the first keys of the range or the index query, 1 to 1,000. When a key leaves them,
+    the next one arrives as a PUT in the same revision. A key that is pushed out is a DELETE with
+    \`left\`. Default: all keys.
+    """
+    limit: Int
+    """
+    If true, the keys are in descending order: \`limit\` keeps the last ones, and snapshots and
+    \`order\` follow that order. Default: false.
+    """
+    reverse: Boolean
+    """
     The id of a lease that the gateway keeps alive while the subscription is open. The subscription
     fails with LEASE_NOT_FOUND if the lease has expired or was revoked.
     """
@@ -139,11 +150,12 @@ type KeyEvent {
   entryId: ID!
   "The entry before the change. Null unless the watch has \`previous: true\` and the key existed."
   previous: Entry
-  "An opaque sort key, set on PUT events when watching an index. For index order, sort by this field, then by \`key\`."
+  "An opaque sort key, set on PUT events when watching an index or with \`reverse\`. For the order of the query, sort by this field, then by \`key\`."
   order: String
   """
-  True if the key has dropped out of a watched index query, but still exists in the store. The event
-  then has the type DELETE. False for a real deletion, and for all other events.
+  True if the key has dropped out of a watched index query or beyond \`limit\`, but still exists in
+  the store. The event then has the type DELETE. False for a real deletion, and for all other
+  events.
   """
   left: Boolean!
 }
@@ -152,7 +164,7 @@ type KeyEvent {
 enum KeyEventType {
   "The key was created or updated."
   PUT
-  "The key was deleted or, in a watch with \`index\`, no longer matches the query."
+  "The key was deleted or, in a watch with \`index\` or \`limit\`, has left the result."
   DELETE
   "The key expired."
   EXPIRE

@@ -21,9 +21,9 @@ const CACHED_INDEXES_MAX = 64;
 export function liveQueryResolver(): LiveQueryResolver {
   /** Lets all watches of an index share one decoded definition and one `TermReader`. */
   const cache = new Map<string, ReadyIndex>();
-  const indexOf = (build: IndexBuild): ReadyIndex => {
-    const id = `${build.namespace} ${build.name} ${build.readyAt} ${Buffer.from(build.body).toString('base64')}`;
-    const index = cache.get(id) ?? new ReadyIndex(id, build);
+  const indexOf = (build: IndexBuild, isDescending: boolean): ReadyIndex => {
+    const id = `${build.namespace} ${build.name} ${build.readyAt} ${isDescending} ${Buffer.from(build.body).toString('base64')}`;
+    const index = cache.get(id) ?? new ReadyIndex(id, build, isDescending);
     if (cache.size === CACHED_INDEXES_MAX) cache.clear();
     cache.set(id, index);
     return index;
@@ -51,7 +51,9 @@ export function liveQueryResolver(): LiveQueryResolver {
       new QueryRun(client, LINEARIZABLE, timeoutMs),
       query,
     );
-    const index = indexOf({ namespace, name, body: encodeIndexSpec(spec), readyAt });
+    // Without an array a key has one term, so both directions can share their index.
+    const isDescending = live.reverse && spec.fields.some(({ isArray }) => isArray);
+    const index = indexOf({ namespace, name, body: encodeIndexSpec(spec), readyAt }, isDescending);
     // The range of terms (encoded field values) that the query matches. A string would be the
     // reason why the query does not fit the index.
     const termRange = index.reader.rangeOf(query);
@@ -77,16 +79,19 @@ class ReadyIndex implements WatchedIndex {
   readonly build: IndexBuild;
   readonly prefix: Uint8Array;
   readonly reader: TermReader;
+  readonly #isDescending: boolean;
 
-  constructor(id: string, build: IndexBuild) {
+  constructor(id: string, build: IndexBuild, isDescending: boolean) {
     const { prefix, fields } = decodeIndexSpec(build.body);
     this.id = id;
     this.build = build;
     this.prefix = prefix;
     this.reader = new TermReader(fields);
+    this.#isDescending = isDescending;
   }
 
   termsOf(record: StoredRecord): readonly Uint8Array[] {
-    return this.reader.termsOfRecord(record);
+    const terms = this.reader.termsOfRecord(record);
+    return this.#isDescending ? terms.toReversed() : terms;
   }
 }

@@ -441,6 +441,16 @@ export interface WatchRequest {
   readonly lease: number | undefined;
   /** If true, the watch covers no keys and only keeps `lease` alive. Default: false. */
   readonly lease_only: boolean;
+  /**
+   * Watches only the first keys of the range or the index query, 1 to 1,000. When a key leaves them, the next one is a
+   * put in the same revision. A key that is pushed out is a delete with `left`. Default: all keys.
+   */
+  readonly limit: number | undefined;
+  /**
+   * If true, the keys are in descending order: `limit` keeps the last ones, and snapshots and `order` follow that
+   * order. Default: false.
+   */
+  readonly reverse: boolean;
 }
 
 export interface Change {
@@ -475,9 +485,12 @@ export interface Change {
    * bytes. Not set in watches.
    */
   readonly key_base64: string | undefined;
-  /** An opaque sort key, set on the PUT events of a live query. Sort by it, then by `key`, to get the index order. */
+  /**
+   * An opaque sort key, set on the PUT events of a live query, or of a watch with `reverse`. Sort by it, then by `key`,
+   * to get the order of the query.
+   */
   readonly order: string | undefined;
-  /** True on a delete of a live query if the key still exists, but no longer matches. */
+  /** True on a delete of a live query if the key still exists, but no longer matches or is beyond `limit`. */
   readonly left: boolean | undefined;
   /** The time when the key was created, by the store's clock. Set only on a put. */
   readonly created_at: number | undefined;
@@ -502,7 +515,10 @@ export interface WatchResponse {
    * snapshot it is 0 until the last page, so an interrupted snapshot starts again.
    */
   readonly revision: number;
-  /** The changes of this revision, in operation order. Empty if nothing has changed since the previous message. */
+  /**
+   * The changes of this revision, in operation order, or with `limit` the removals before the puts. Empty if nothing
+   * has changed since the previous message.
+   */
   readonly events: readonly Change[];
   /**
    * The position of this page in a snapshot, or unset for ordinary changes. A snapshot delivers the current keys as PUT

@@ -255,6 +255,8 @@ const WatchRequest = message('WatchRequest', [
   ['to', 13, 'text', 'one'],
   ['lease', 14, 'uint64', 'optional'],
   ['lease_only', 15, 'bool', 'one'],
+  ['limit', 16, 'uint32', 'optional'],
+  ['reverse', 17, 'bool', 'one'],
 ]);
 const Change = message('Change', [
   ['type', 1, 'text', 'one'],

@@ -360,8 +360,9 @@ export class ChangeQueue {
    * shared.
    */
   #sharingKeyOf({ revision, snapshot }: WatchedRevision): string | undefined {
-    const { store } = this.#target;
-    return snapshot === undefined ? `${store?.id} ${revision} ${rangeName(this.range)}` : undefined;
+    if (snapshot !== undefined) return undefined;
+    const { store, limit, reverse = false } = this.#target;
+    return `${store?.id} ${revision} ${limit} ${reverse} ${rangeName(this.range)}`;
   }
 }
 

@@ -40,6 +40,11 @@ const RETRY_MS = 500;
 
 export interface SnapshotParts {
   readonly client: KvCluster;
+  /** Opens the watch that delivers the changes after a snapshot. */
+  readonly follow: (request: WatchRequest, sink: WatchSink) => Watch;
+  /** A snapshot has at most this many keys. */
+  readonly limit: number;
+  readonly reverse: boolean;
   /** Limits the pages that all watches read at a time. */
   readonly readLimiter: Semaphore;
   /** Returns a failure if a rate limit is exceeded. The page is then read later. */
@@ -66,6 +71,7 @@ export class CurrentWatch implements Watch {
   #isFollowing = false;
   #hasReportedOpen = false;
   #isFirstPage = true;
+  #snapshotKeys = 0;
   /**
    * Ends the watch if the sink stays full for too long. Set only while the sink is full, so it also
    * serves as the flag for that.
@@ -111,6 +117,7 @@ export class CurrentWatch implements Watch {
   #beginSnapshot(): void {
     this.#resumeAfter = INCOMPLETE;
     this.#isFirstPage = true;
+    this.#snapshotKeys = 0;
     this.#replaceUnderlyingWatch(undefined, {
       open: (revision) => {
         this.#sendSnapshot(revision).catch(this.#parts.onError);
@@ -141,10 +148,9 @@ export class CurrentWatch implements Watch {
     const waitsForStore = this.#hasReportedOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
     this.#underlyingWatch?.close();
-    this.#underlyingWatch = this.#parts.client.watch(
-      { ...this.#request, after, waitsForStore },
-      sink,
-    );
+    const { client, follow } = this.#parts;
+    const request = { ...this.#request, after, waitsForStore };
+    this.#underlyingWatch = this.#isFollowing ? follow(request, sink) : client.watch(request, sink);
   }
 
   #reportOpen(): void {
@@ -173,13 +179,14 @@ export class CurrentWatch implements Watch {
    * read failed or the sink declined the page, so that the same page is tried again.
    */
   async #sendPage(revision: Revision, pageStart: PageStart): Promise<PageStart | 'done'> {
-    const { client, readLimiter, chargePage } = this.#parts;
+    const { client, readLimiter, chargePage, reverse, limit } = this.#parts;
+    const request = { resumeAt: pageStart, reverse, limit: limit - this.#snapshotKeys };
     const watchOfSnapshot = this.#underlyingWatch;
     const page =
       chargePage() ??
       (await readLimiter.run(async () =>
         this.#underlyingWatch === watchOfSnapshot
-          ? readSnapshotPage(client, this.#request.range, revision, pageStart)
+          ? readSnapshotPage(client, this.#request.range, revision, request)
           : undefined,
       ));
     if (page === undefined || this.#underlyingWatch !== watchOfSnapshot) return pageStart;
@@ -189,16 +196,20 @@ export class CurrentWatch implements Watch {
       return pageStart;
     }
     // Copy the key, because a view would keep the whole page alive.
-    const nextPageStart = page.resumeAt === undefined ? 'done' : new Uint8Array(page.resumeAt);
+    const nextPageStart =
+      page.resumeAt === undefined || page.changes.length === request.limit
+        ? 'done'
+        : new Uint8Array(page.resumeAt);
     // Skip empty pages. In a watch on an index, their number would reveal how many index rows
     // belong to keys outside the watched prefix.
     if (page.changes.length === 0 && nextPageStart !== 'done') return nextPageStart;
-    const pageFlags = { first: this.#isFirstPage, last: page.resumeAt === undefined };
+    const pageFlags = { first: this.#isFirstPage, last: nextPageStart === 'done' };
     const pageRevision = pageFlags.last ? revision : INCOMPLETE;
     const outcome = this.#deliver(new WatchedRevision(pageRevision, page.changes, pageFlags));
     if (outcome === 'declined') return pageStart;
     this.#resumeAfter = pageRevision;
     this.#isFirstPage = false;
+    this.#snapshotKeys += page.changes.length;
     return nextPageStart;
   }
 

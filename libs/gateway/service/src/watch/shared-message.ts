@@ -10,6 +10,7 @@ import {
   followUpOptions,
   type KvCluster,
   type KvEntry,
+  type WatchedChange,
   WatchedRevision,
 } from '@kvstore/cluster-client';
 import { errorRow, FailureException } from '@kvstore/contract';
@@ -142,8 +143,9 @@ export function previousCountOf({ changes, snapshot }: WatchedRevision): number 
 }
 
 /** Whether the key existed before the change: it was deleted or overwritten, not created. */
-function hasPrevious({ record }: Change): boolean {
+function hasPrevious({ record, isUnchanged }: WatchedChange): boolean {
   return (
+    isUnchanged === undefined &&
     record.modRevision > 1 &&
     (record.kind === 'tombstone' || record.createRevision < record.modRevision)
   );

@@ -27,6 +27,18 @@ export interface SnapshotPage {
   readonly resumeAt: Uint8Array | undefined;
 }
 
+export interface PageRequest {
+  /** Undefined for the first page. */
+  readonly resumeAt: Uint8Array | undefined;
+  readonly reverse: boolean;
+  /** The page has at most this many keys. */
+  readonly limit: number;
+}
+
+interface KeysPage extends Omit<SnapshotPage, 'changes'> {
+  readonly changes: readonly Pick<Change, 'key'>[];
+}
+
 const KEYS_MAX = 250;
 /** A page with a single entry may be larger. */
 const BYTES_MAX = 64 * 1024;
@@ -42,22 +54,47 @@ export async function readSnapshotPage(
   client: KvCluster,
   range: WatchRange,
   revision: Revision,
-  resumeAt: Uint8Array | undefined,
+  request: PageRequest,
 ): Promise<SnapshotPage | Failure> {
   // At revision 0 nothing has been written yet.
   if (revision === 0) return EMPTY;
   const { namespace } = range;
   if (range.kind === 'key') return readKey(client, namespace, range.key, revision);
   if (range.kind === 'prefix' && range.match)
-    return readMatches(client, range.match, revision, resumeAt);
+    return readMatches(client, range.match, revision, request);
+  const result = await readRange(client, range, revision, request, 'entries');
+  if (isFailure(result)) return result;
+  return { kind: 'page', changes: putsOf(namespace, result), resumeAt: result.resumeAt };
+}
+
+/** Like `readSnapshotPage` for a range of keys, but without the records. */
+export async function readKeysPage(
+  client: KvCluster,
+  range: WatchRange,
+  revision: Revision,
+  request: PageRequest,
+): Promise<KeysPage | Failure> {
+  if (revision === 0) return EMPTY;
+  const result = await readRange(client, range, revision, request, 'keys');
+  if (isFailure(result)) return result;
+  return { kind: 'page', changes: result.entries, resumeAt: result.resumeAt };
+}
+
+async function readRange(
+  client: KvCluster,
+  range: WatchRange,
+  revision: Revision,
+  { resumeAt, reverse, limit }: PageRequest,
+  give: RangeQuery['give'],
+): Promise<RangeResult | Failure> {
   const query: RangeQuery = {
     kind: 'range',
     ...boundsOf(range),
     prefix: new Uint8Array(0),
     delimiter: undefined,
-    reverse: false,
-    give: 'entries',
-    limit: KEYS_MAX,
+    reverse,
+    give,
+    limit: Math.min(limit, KEYS_MAX),
     bytesMax: BYTES_MAX,
     // Read without a log time, so that keys past their TTL are included. The watch reports their
     // removal later, as a change.
@@ -65,22 +102,24 @@ export async function readSnapshotPage(
     resumeAt,
   };
   const answer = await client.query(query, followUpOptions(revision), TIMEOUT_MS);
-  if (isFailure(answer)) return answer;
-  return {
-    kind: 'page',
-    changes: putsOf(namespace, answer.result),
-    resumeAt: answer.result.resumeAt,
-  };
+  return isFailure(answer) ? answer : answer.result;
 }
 
 async function readMatches(
   client: KvCluster,
   match: IndexMatch,
   revision: Revision,
-  resumeAt: Uint8Array | undefined,
+  { resumeAt, reverse, limit }: PageRequest,
 ): Promise<SnapshotPage | Failure> {
   const at = { revision, logTime: undefined };
-  const query: IndexQuery = { ...match.query, limit: KEYS_MAX, bytesMax: BYTES_MAX, at, resumeAt };
+  const query: IndexQuery = {
+    ...match.query,
+    reverse,
+    limit: Math.min(limit, KEYS_MAX),
+    bytesMax: BYTES_MAX,
+    at,
+    resumeAt,
+  };
   const answer = await client.query(query, followUpOptions(revision), TIMEOUT_MS);
   if (isFailure(answer)) return answer;
   const { page, spec } = answer.result;

@@ -12,6 +12,7 @@ import type { RetainedOperation } from './watch-share.ts';
 const PROGRESS_MS_DEFAULT = 10_000;
 const PROGRESS_MS_MIN = 100;
 const PROGRESS_MS_MAX = 3_600_000;
+const LIMIT_MAX = 1_000;
 
 export type WatchCall = StreamRequestOf<'Watch'> & {
   /**
@@ -31,7 +32,7 @@ export type WatchCall = StreamRequestOf<'Watch'> & {
  * A watch of the keys that match a query on an index. `eq`, `from` and `to` are values of the
  * indexed fields.
  */
-interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to'> {
+interface LiveQuery extends Pick<WatchCall, 'namespace' | 'eq' | 'from' | 'to' | 'reverse'> {
   readonly index: string;
   readonly prefix: Uint8Array;
 }
@@ -50,6 +51,9 @@ export interface WatchTarget {
   readonly range: WatchRange;
   /** Set for a watch of an index. Once the index has been looked up, the resulting range replaces `range`. */
   readonly liveQuery?: LiveQuery | undefined;
+  /** Only this many keys are watched: the first ones, or with `reverse` the last ones. */
+  readonly limit?: number | undefined;
+  readonly reverse?: boolean;
   /** The lease that the watch keeps alive. */
   readonly lease?: number | undefined;
   /** True if the watch only keeps a lease alive. It covers no keys, so a gap in history does not end it. */
@@ -89,6 +93,7 @@ export function watchTargetOf(request: WatchCall): WatchTarget {
   return {
     range,
     liveQuery: liveQueryOf(request, range),
+    ...orderAndLimitOf(request),
     lease: lease === undefined ? undefined : leaseIdOf({ lease }),
     leaseOnly: request.lease_only,
     // A lease-only watch ignores `from_revision`: it covers no keys, so the client cannot have
@@ -123,13 +128,36 @@ function rangeOf(request: StreamRequestOf<'Watch'>): WatchRange {
 /** Returns a range that matches only the empty key. That key cannot exist, so the watch gets no changes. */
 function leaseOnlyRange(request: WatchCall): WatchRange {
   if (request.lease === undefined) refuseField('lease_only needs lease');
-  const selectors = ['key', 'prefix', 'start', 'end', 'index', 'current', 'previous'] as const;
+  const selectors = [
+    'key',
+    'prefix',
+    'start',
+    'end',
+    'index',
+    'current',
+    'previous',
+    'limit',
+    'reverse',
+  ] as const;
   const given = selectors.find((name) => request[name]);
   if (given !== undefined) refuseField(`lease_only watches no keys: leave out ${given}`);
   return { namespace: validatedNamespace(request), kind: 'key', key: new Uint8Array(0) };
 }
 
-function liveQueryOf({ index, eq, from, to }: WatchCall, range: WatchRange): LiveQuery | undefined {
+function orderAndLimitOf({
+  key,
+  limit,
+  reverse,
+}: WatchCall): Pick<WatchTarget, 'limit' | 'reverse'> {
+  if (limit === 0 || (limit ?? 0) > LIMIT_MAX)
+    refuseField(`limit must be between 1 and ${LIMIT_MAX}: leave it out to watch all keys`);
+  if (key !== '' && (limit !== undefined || reverse))
+    refuse('A watch of one key has no limit and no reverse. Leave them out, or watch a prefix.');
+  return { limit, reverse };
+}
+
+function liveQueryOf(request: WatchCall, range: WatchRange): LiveQuery | undefined {
+  const { index, eq, from, to, reverse } = request;
   if (index === undefined) {
     if (eq.length === 0 && from === '' && to === '') return undefined;
     refuse(
@@ -138,7 +166,7 @@ function liveQueryOf({ index, eq, from, to }: WatchCall, range: WatchRange): Liv
   }
   if (range.kind !== 'prefix')
     refuse('A watch of an index accepts prefix, but not key, start or end.');
-  return { namespace: range.namespace, prefix: range.prefix, index, eq, from, to };
+  return { namespace: range.namespace, prefix: range.prefix, index, eq, from, to, reverse };
 }
 
 export function watchBoundOf(name: string, text: string): Uint8Array {

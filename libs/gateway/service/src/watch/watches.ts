@@ -90,6 +90,11 @@ export class Watches {
       'Connections that were closed because their watchers read nothing while memory was short.',
       () => this.memory.backlogs.disconnects,
     );
+    metrics.additiveGauge(
+      'kvstore_gateway_watch_window_bytes',
+      'Memory for the keys of watches with a limit.',
+      () => this.memory.windows.bytes,
+    );
     const help = `Open watches, by protocol: ${Object.keys(this.#watchesByProtocol).join(', ')}.`;
     for (const [protocol, watches] of Object.entries(this.#watchesByProtocol)) {
       metrics.additiveGauge('kvstore_gateway_watches', help, () => watches.size, { protocol });
@@ -188,6 +193,7 @@ export class Watches {
       refusal: isFailure(holding) ? holding : undefined,
       charge: () => opener.client.chargeWatch(range.namespace),
       client: opener.client,
+      share: opener.client.share,
       timeoutMs: opener.timeoutMs,
       memory: this.memory,
       expiryLimit: this.#parts.expiryLimit,

@@ -9,6 +9,7 @@
  * Besides a plain watch on keys, there are these variants:
  *   - `current` begins with a snapshot of the keys.
  *   - A live query watches an index query, and has to look up the index first.
+ *   - With a `limit`, only the first keys of the range or the query are watched.
  *   - A watch may keep a lease alive. With `leaseOnly`, it does nothing else.
  *
  * Where a plain watch would lose its position and end, a `current` or `leaseOnly` watch can start
@@ -27,17 +28,20 @@ import type {
   KvCluster,
   Watch,
   WatchedRevision,
+  WatchRequest,
   WatchSink,
 } from '@kvstore/cluster-client';
-import { assert, type Revision } from '@kvstore/std';
+import { assert, type Revision, type Share } from '@kvstore/std';
 import { ChangeQueue } from './change-queue.ts';
 import { CurrentWatch } from './current-watch.ts';
 import type { LeaseRenewal } from './lease-renewal.ts';
 import type { WatchMemory } from './memory/watch-memory.ts';
 import { isOutage, isPositionLost } from './outage.ts';
 import { RegionWatch, type WatchExpiryLimit } from './region-watch.ts';
+import { withReversedOrder } from './reversed-order.ts';
 import type { LiveQueryResolver, WatchTarget } from './watch-target.ts';
 import type { WatchOutput } from './watch-output.ts';
+import { WindowWatch } from './window/window-watch.ts';
 
 export interface WatchingParts {
   /** If set, the watch never opens, and ends with this failure. */
@@ -45,6 +49,7 @@ export interface WatchingParts {
   /** Charges the opening, or a page of a snapshot. Returns a failure if a rate limit is exceeded. */
   readonly charge?: () => Failure | undefined;
   readonly client: KvCluster;
+  readonly share?: Share | undefined;
   readonly memory: WatchMemory;
   readonly timeoutMs: number;
   readonly expiryLimit?: WatchExpiryLimit | undefined;
@@ -144,7 +149,8 @@ export class Watching implements WatchSink {
     if (this.#endIfStoreReplaced()) return false;
     this.#progressTimer?.refresh();
     try {
-      return this.#queue.add(revision);
+      const isReversed = this.#target.reverse === true;
+      return this.#queue.add(isReversed ? revision.renderCached(withReversedOrder) : revision);
     } catch (error) {
       this.#endWithError(error);
       return false;
@@ -247,24 +253,36 @@ export class Watching implements WatchSink {
    * undefined.
    */
   #startUnderlying(after: Revision | undefined): Watch {
-    const { client, memory, timeoutMs, expiryLimit } = this.#dependencies;
+    const { client, share, memory, timeoutMs, expiryLimit } = this.#dependencies;
     const { range } = this.#queue;
-    const { current: startsWithSnapshot = false } = this.#target;
+    const { current: startsWithSnapshot = false, limit, reverse = false } = this.#target;
     // With `waitsForStore`, the start waits through an outage instead of failing. A watch that is
     // already open always waits.
     const waitsForStore = this.#target.waitsForStore === true || this.#hasOpenedOutput;
     const request = { range, after, timeoutMs, waitsForStore };
     if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
+    const chargePage = () => this.#chargePage();
+    const onError = (error: unknown): void => this.#endWithError(error);
+    const follow = (from: WatchRequest, sink: WatchSink): Watch =>
+      limit === undefined
+        ? client.watch(from, sink)
+        : new WindowWatch(
+            { client, share, memory, chargePage, onError },
+            from,
+            { limit, reverse },
+            sink,
+          );
     const snapshotOptions = {
       client,
+      follow,
+      limit: limit ?? Infinity,
+      reverse,
       readLimiter: memory.snapshotReads,
-      chargePage: () => this.#chargePage(),
-      onError: (error: unknown) => this.#endWithError(error),
+      chargePage,
+      onError,
     };
     const startWatch = (sink: WatchSink): Watch =>
-      startsWithSnapshot
-        ? new CurrentWatch(snapshotOptions, request, sink)
-        : client.watch(request, sink);
+      startsWithSnapshot ? new CurrentWatch(snapshotOptions, request, sink) : follow(request, sink);
     // With two regions, a key that expires here may still exist in the primary. `RegionWatch` holds
     // back expiry events until this region knows whether it may report them.
     return expiryLimit ? new RegionWatch(startWatch, this, expiryLimit) : startWatch(this);

@@ -16,6 +16,8 @@ export interface WatchedChange extends Change {
   readonly order?: string;
   /** Set if the key still exists, but has left the result of a live query. The record is a tombstone then. */
   readonly left?: true;
+  /** Set on the put of a key that enters a watch with a limit because another key has left it. */
+  readonly isUnchanged?: true;
 }
 
 export class WatchedRevision {

@@ -13,6 +13,7 @@ import { Semaphore } from '@kvstore/std';
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import type { SharedMessage } from '../shared-message.ts';
 import type { WatchConnection } from '../watch-output.ts';
+import { WindowMemory } from '../window/window-memory.ts';
 import { Backlogs } from './backlogs.ts';
 import { type Hold, MemoryPool } from './memory-pool.ts';
 
@@ -48,6 +49,10 @@ export class WatchMemory {
   readonly readsMax: number;
   /** Limits how many snapshot pages all watches together read at a time. */
   readonly snapshotReads: Semaphore;
+  /** Memory for the entries that are read to refill a window. Its holders wait for no other pool. */
+  readonly refills: MemoryPool;
+  /** Windows last as long as their watches, so they do not count against the `AnswerBudget`. */
+  readonly windows: WindowMemory;
 
   constructor(budget: AnswerBudget) {
     // The four pools divide the budget in the ratio 1 : 1 : 4 : 2. `messages` has extra room for
@@ -57,6 +62,8 @@ export class WatchMemory {
     this.messages = new MemoryPool(budget, eighth + ORDINARY_BYTES_MAX);
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
     this.copies = new MemoryPool(budget, 2 * eighth);
+    this.refills = new MemoryPool(budget, eighth);
+    this.windows = new WindowMemory(4 * eighth);
     this.messageBytesMax = clamp(MESSAGE_BYTES_BOUNDS, 4 * eighth);
     // The values that are read concurrently should fit in a sixteenth of the budget.
     this.readsMax = clamp(CONCURRENT_READS_BOUNDS, Math.floor(eighth / 2 / Limits.inlineBytesMax));

@@ -14,12 +14,15 @@ import { compareBytes } from '@kvstore/std';
 import type { WatchedChange } from '../watched-revision.ts';
 
 export interface WatchedIndex {
-  /** A string that identifies `build`. */
+  /** A string that identifies `build`, and the order of `termsOf`. */
   readonly id: string;
   readonly build: IndexBuild;
   /** The index covers the keys with this prefix. */
   readonly prefix: Uint8Array;
-  /** Returns the record's terms (its indexed values) in ascending order. A tombstone has none. */
+  /**
+   * Returns the record's terms (its indexed values) in the order in which the query reaches them. A
+   * tombstone has none.
+   */
   termsOf(record: StoredRecord): readonly Uint8Array[];
 }
 
@@ -39,9 +42,10 @@ export function matchedChange(
   { index, terms: { from, to } }: IndexMatch,
   change: Change,
 ): WatchedChange {
-  const first = index.termsOf(change.record).find((term) => compareBytes(term, from) >= 0);
-  const matches = first !== undefined && compareBytes(first, to) < 0;
-  return matches ? putInResult(change, first) : removalFromResult(change);
+  const first = index
+    .termsOf(change.record)
+    .find((term) => compareBytes(term, from) >= 0 && compareBytes(term, to) < 0);
+  return first === undefined ? removalFromResult(change) : putInResult(change, first);
 }
 
 /**
