@@ -9,7 +9,7 @@ import type { Row } from '../output.ts';
 import { Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
 import { valueForTable } from './keys.ts';
-import { DELIVERY_OPTIONS, createWatchRunner } from './watch.ts';
+import { DELIVERY_OPTIONS, createWatchRunner, WINDOW_OPTIONS } from './watch.ts';
 
 type Index = NonNullable<ReplyOf<'IndexGet'>['index']>;
 
@@ -103,6 +103,7 @@ const watch: ClientCommand = {
       excludes: ['from-revision'],
     },
     'from-revision': { value: 'N', text: 'changes after this revision' },
+    ...WINDOW_OPTIONS,
     ...DELIVERY_OPTIONS,
   },
   async run(session, given) {

@@ -1,7 +1,7 @@
 /**
  * `kvstore watch`: prints each change, or starts a program for it.
  *
- * The command that watches an index query shares `DELIVERY_OPTIONS` and `createWatchRunner`.
+ * The command that watches an index query shares the options and `createWatchRunner`.
  */
 import type { KeyRange, KvClient, WatchEvent, WatchOptions } from '@kvstore/client';
 import type { Arguments, Options } from '@kvstore/config';
@@ -19,6 +19,14 @@ export const DELIVERY_OPTIONS: Options = {
   count: { value: 'N', text: 'exits after this many changes' },
 };
 
+export const WINDOW_OPTIONS: Options = {
+  limit: {
+    value: 'N',
+    text: 'watches only the first N keys; when one leaves them, the next one is a put',
+  },
+  reverse: { text: 'descending order, so --limit keeps the last keys' },
+};
+
 export const watch: ClientCommand = {
   name: 'watch',
   usage: 'PREFIX [-- COMMAND]',
@@ -29,12 +37,13 @@ export const watch: ClientCommand = {
     'The program runs once for each change, one after the other. It reads the value from its standard input, and has the variables KVSTORE_KEY, KVSTORE_TYPE (put, delete or expire), KVSTORE_REVISION, and KVSTORE_VALUE when the value is text of at most 64 KiB. If the program falls behind, changes are queued and none is skipped. With --latest, only the newest queued change of each key is delivered.',
   ].join('\n'),
   options: {
-    key: { text: 'treats PREFIX as an exact key' },
+    key: { text: 'treats PREFIX as an exact key', excludes: ['limit', 'reverse'] },
     current: { text: 'first reports the existing keys as changes', excludes: ['from'] },
     from: {
       value: 'REVISION',
       text: 'starts after this revision; 0: starts at the first revision',
     },
+    ...WINDOW_OPTIONS,
     ...DELIVERY_OPTIONS,
   },
   wordsAllowedEmpty: (given) => (given.has('key') ? [] : ['PREFIX']),
@@ -53,7 +62,7 @@ export const watch: ClientCommand = {
   },
 };
 
-/** Checks `DELIVERY_OPTIONS`, and returns a function that prints the changes of a watch or starts the program for them. */
+/** Checks the shared options, and returns a function that prints the changes of a watch or starts the program for them. */
 export function createWatchRunner(
   { kv, output }: Session,
   given: Arguments,
@@ -61,9 +70,11 @@ export function createWatchRunner(
   const { program } = given;
   // The 1 is the lowest value that `--count` accepts.
   let remaining = given.number('count', 1) ?? Infinity;
+  const limit = given.number('limit', 1);
+  const window = { ...(limit !== undefined && { limit }), reverse: given.has('reverse') };
   return async (range, options) => {
     using _signals = program.length > 0 ? exitOnSignals() : undefined;
-    const events = kv.watch(range, { ...options, omitLarge: program.length === 0 });
+    const events = kv.watch(range, { ...options, ...window, omitLarge: program.length === 0 });
     for await (const event of given.has('latest') ? latestPerKey(events) : events) {
       if (program.length === 0) await output.printRows([rowOf(event, output.isJson)], COLUMNS);
       else {
@@ -81,8 +92,7 @@ const COLUMNS = ['revision', 'type', 'key', 'value'];
 function rowOf(event: WatchEvent, isJson: boolean): Row {
   const { revision, type, key } = event;
   if (event.type !== 'put') {
-    // In a watch on an index, `left` means that the key still exists but no longer matches the
-    // query.
+    // `left` means that the key still exists, but no longer matches or is beyond the limit.
     const leftResultFields = isJson ? { left: true } : { value: '(left the result)' };
     return { revision, type, key, ...(event.left && leftResultFields) };
   }
