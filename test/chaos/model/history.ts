@@ -105,6 +105,7 @@ export interface WatchQuery {
   readonly prefix: string;
   /** Makes it a live query. */
   readonly color: string | undefined;
+  readonly window?: { readonly limit: number; readonly reverse: boolean } | undefined;
   readonly previous: boolean;
   /** Undefined to begin with a snapshot. */
   readonly fromRevision: number | undefined;

@@ -71,11 +71,12 @@ export class Watcher {
   }
 
   #request(): WatchRequest {
-    const { prefix, previous, color, fromRevision } = this.query;
+    const { prefix, previous, color, window, fromRevision } = this.query;
     const { revision } = this;
     return {
       prefix,
       previous,
+      ...window,
       current: fromRevision === undefined,
       ...(revision !== undefined && { from_revision: revision }),
       ...(color !== undefined && { index: indexOf(prefix)!, eq: [color] }),

@@ -40,9 +40,14 @@ export class Workload {
     this.#actions = new Map(callers.map((caller) => [caller, dice.shuffled(actionsOf(caller))]));
     this.#watchers = callers.flatMap((caller) => {
       caller.beginAction(dice.below(SEED_END));
-      return [undefined, caller.scene.base].map(
-        (from) => new Watcher(caller, drawQuery(caller, from)),
-      );
+      const { base } = caller.scene;
+      const window = { limit: caller.dice.pick([1, 2, 5]), reverse: caller.dice.oneIn(2) };
+      const queries = [
+        drawQuery(caller, undefined),
+        drawQuery(caller, base),
+        { ...drawQuery(caller, caller.dice.oneIn(2) ? base : undefined), window },
+      ];
+      return queries.map((query) => new Watcher(caller, query));
     });
   }
 
@@ -104,12 +109,14 @@ export class Workload {
   /** Makes a last change for each watch, and waits until it has arrived. */
   async untilWatchesAreCurrent(): Promise<void> {
     for (const watcher of this.#watchers.filter(({ isAllowed }) => isAllowed)) {
-      const { prefix, color = COLORS[0] } = watcher.query;
+      const { prefix, color = COLORS[0], window } = watcher.query;
       const writer = this.#callers.find(({ scene, person }) =>
         scene.rights.allows(person, writes(prefix)),
       )!;
       const value = JSON.stringify({ id: writer.nextId(), color });
-      const { code } = await putKey(writer, `${prefix}last`, { value });
+      // The key sorts before all others in the direction of the watch, so it is in every window.
+      const key = `${prefix}${window?.reverse === true ? '~' : '!'}last`;
+      const { code } = await putKey(writer, key, { value });
       if (code !== 'OK') continue;
       await eventually(
         `the watch of ${watcher.caller.name} is current: ${JSON.stringify(watcher.query)}`,

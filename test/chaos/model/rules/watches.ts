@@ -1,8 +1,13 @@
-/** The rule `watch`: a snapshot or a view equals the store at its revision, and each change comes once and in order. */
+/**
+ * The rule `watch`: a snapshot or a view equals the store at its revision, and each change comes once and in order. A
+ * watch with a limit delivers exactly what each revision does to the result of its query.
+ */
 import type { RecordedWatch, Violation, WatchedEvent, WatchQuery } from '../history.ts';
 import { documentOf } from '../values.ts';
 import type { Change, ChangeLog, StoredEntry } from './change-log.ts';
 import { difference } from './difference.ts';
+
+const NO_ENTRY = { modRevision: 0 };
 
 export function watchViolations(log: ChangeLog, watches: readonly RecordedWatch[]): Violation[] {
   return watches.flatMap((watch) => {
@@ -14,13 +19,15 @@ export function watchViolations(log: ChangeLog, watches: readonly RecordedWatch[
 }
 
 function firstFlaw(log: ChangeLog, { query, messages }: RecordedWatch): string | undefined {
-  const due = log.changes.flatMap((change) => eventOf(log, query, change) ?? []);
+  const due = query.window === undefined ? dueEvents(log, query) : dueWindowEvents(log, query);
   let last = query.fromRevision ?? 0;
   for (const { revision, isSnapshot, events } of messages) {
     if (revision < last) return `went back from revision ${last} to ${revision}`;
     const expected = isSnapshot
       ? snapshotOf(log, query, revision)
-      : due.filter(({ entry }) => entry.modRevision > last && entry.modRevision <= revision);
+      : due.flatMap((each) =>
+          each.revision > last && each.revision <= revision ? each.events : [],
+        );
     const flaw = difference(events, expected, 'events');
     if (flaw !== undefined) return `from revision ${last} to ${revision}: ${flaw}`;
     last = revision;
@@ -28,12 +35,58 @@ function firstFlaw(log: ChangeLog, { query, messages }: RecordedWatch): string |
   return undefined;
 }
 
-function snapshotOf(log: ChangeLog, query: WatchQuery, revision: number): WatchedEvent[] {
-  return log
+interface DueEvents {
+  readonly revision: number;
+  readonly events: readonly WatchedEvent[];
+}
+
+function dueEvents(log: ChangeLog, query: WatchQuery): DueEvents[] {
+  return log.changes.flatMap((change) => {
+    const event = eventOf(log, query, change);
+    return event === undefined ? [] : { revision: change.revision, events: [event] };
+  });
+}
+
+/** The difference between the query's results before and after each revision. */
+function dueWindowEvents(log: ChangeLog, query: WatchQuery): DueEvents[] {
+  let after = resultOf(log, query, log.base);
+  return [...log.byRevision].flatMap(([revision, changes]) => {
+    if (!changes.some(({ key }) => key.startsWith(query.prefix))) return [];
+    const before = after;
+    after = resultOf(log, query, revision);
+    const changeOf = (key: string) => changes.find((change) => change.key === key);
+    const removals = before
+      .filter(({ key }) => !after.some((entry) => entry.key === key))
+      .map((previous) => ({
+        type: changeOf(previous.key)?.type === 'expire' ? 'expire' : 'delete',
+        key: previous.key,
+        entry: { modRevision: revision },
+        previous,
+      }));
+    const puts = after
+      .filter((entry) => !before.includes(entry))
+      .map((entry) => ({
+        type: 'put',
+        key: entry.key,
+        entry,
+        previous: (changeOf(entry.key) && log.at(revision - 1).get(entry.key)) ?? NO_ENTRY,
+      }));
+    return { revision, events: [...removals, ...puts] };
+  });
+}
+
+function resultOf(log: ChangeLog, query: WatchQuery, revision: number): StoredEntry[] {
+  const { limit = Infinity, reverse = false } = query.window ?? {};
+  const entries = log
     .at(revision)
     .list(query.prefix)
-    .filter((entry) => matches(query, entry))
-    .map((entry) => ({ type: 'put', key: entry.key, entry, previous: undefined }));
+    .filter((entry) => matches(query, entry));
+  return (reverse ? entries.toReversed() : entries).slice(0, limit);
+}
+
+function snapshotOf(log: ChangeLog, query: WatchQuery, revision: number): WatchedEvent[] {
+  const entries = resultOf(log, query, revision);
+  return entries.map((entry) => ({ type: 'put', key: entry.key, entry, previous: undefined }));
 }
 
 export function eventOf(
@@ -43,7 +96,7 @@ export function eventOf(
 ): WatchedEvent | undefined {
   if (!key.startsWith(query.prefix)) return undefined;
   const before = log.at(revision - 1).get(key);
-  const previous = before ?? { modRevision: 0 };
+  const previous = before ?? NO_ENTRY;
   if (entry !== undefined && matches(query, entry)) return { type, key, entry, previous };
   if (before === undefined || !matches(query, before)) return undefined;
   return {

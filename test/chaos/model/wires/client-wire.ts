@@ -104,8 +104,11 @@ export class ClientWire implements Wire {
   }
 }
 
-function liveQueryOf({ index, eq }: WatchRequest) {
-  return index === undefined || eq === undefined ? {} : { index, eq };
+function liveQueryOf({ index, eq, limit, reverse = false }: WatchRequest) {
+  return {
+    ...(index !== undefined && eq !== undefined && { index, eq }),
+    ...(limit !== undefined && { limit, reverse }),
+  };
 }
 
 function wireEventOf(event: WatchEvent): WireEvent {

@@ -51,7 +51,11 @@ function requestOf({ name, selection }: GraphqlField, request: Fields): HttpRequ
   const fieldOf = (kind: OperationTypeNode) => schema.getRootType(kind)?.getFields()[name];
   const kind = Object.values(OperationTypeNode).find(fieldOf)!;
   const { count_only: _countOnly, keys_only: _keysOnly, ...fields } = request;
-  const input = mapMembers(fields, toArgument) as Fields;
+  const input = mapMembers(fields, (member, value) =>
+    kind === OperationTypeNode.SUBSCRIPTION && member === 'limit'
+      ? [member, value]
+      : toArgument(member, value),
+  ) as Fields;
   const variables = kind === OperationTypeNode.MUTATION ? { input } : input;
   const given = Object.keys(variables);
   const typeOf = (each: string) => String(fieldOf(kind)?.args.find((it) => it.name === each)?.type);

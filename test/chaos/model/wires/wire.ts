@@ -23,6 +23,8 @@ export interface WatchRequest {
   readonly from_revision?: number;
   readonly index?: string;
   readonly eq?: readonly [string];
+  readonly limit?: number;
+  readonly reverse?: boolean;
 }
 
 export interface WatchReply {
