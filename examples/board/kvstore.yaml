@@ -8,3 +8,6 @@ roles:
       - kvstore:write:presence/${sub}/*
       - kvstore:read:presence/*
       - kvstore:list:presence/*
+      - kvstore:create:activity/${sub}/* # Items that nobody can change.
+      - kvstore:read:activity/*
+      - kvstore:list:activity/*

@@ -64,10 +64,12 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     );
     const local = {
       cors_origins: origin,
+      gateway_threads: 2,
       jwt: { ...jwt, issuer: 'issuer', keys: file('keys.json') },
     };
     writeFileSync(file('kvstore.yaml'), stringify({ ...example, ...local }));
-    copyFileSync(join(EXAMPLE, 'card.schema.json'), file('card.schema.json'));
+    for (const name of ['card.schema.json', 'activity.schema.json'])
+      copyFileSync(join(EXAMPLE, name), file(name));
   }
 
   beforeAll(async () => {
@@ -174,11 +176,48 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows('Shared (3)');
   });
 
-  test.each(['cards/', 'users/', 'presence/'])('%s refuses malformed JSON', async (prefix) => {
-    const put = cleo.put(`${prefix}cleo/x`, Buffer.from('{x'), { contentType: 'application/json' });
-    await expect(put).rejects.toMatchObject({ code: 'SCHEMA_VIOLATION' });
-    expect(codeOf(MANUAL, 'Valid values and their types', 'sh')).toContain(`schema set ${prefix} `);
+  test('recent activity shows the newest ten items in the order of the store', async () => {
+    const showsItems = (newest: number, oldest: number) => {
+      const numbers = Array.from({ length: newest - oldest + 1 }, (_, n) => newest - n);
+      const items = numbers.map((n) => `cleo did ${n}! [^!]*\\d:\\d\\d[^!]*`);
+      return page.shows(new RegExp(`Recent activity ${items.join('')}$`));
+    };
+    await open(`import './examples/board/src/main.tsx'`);
+    await logIn('ann', readFileSync(file('ann.password'), 'utf8').trim());
+    await cleo.put('cards/1', { title: 'Plan' });
+    await page.click('Take Plan');
+    await page.shows('Recent activity ann took Plan');
+    // Neither the order of the keys nor its reverse is the order of creation.
+    const keyOf = (n: number): string => `activity/cleo/${(n * 5) % 13}`;
+    for (let n = 1; n <= 11; n++) await cleo.put(keyOf(n), { text: `did ${n}!` });
+    await showsItems(11, 2);
+    await page.look('board-activity');
+    const denied = { code: 'PERMISSION_DENIED' };
+    await expect(cleo.put(keyOf(11), { text: 'edited' })).rejects.toMatchObject(denied);
+    await expect(cleo.delete(keyOf(11))).rejects.toMatchObject(denied);
+    await expect(cleo.put('activity/password~ann/1', { text: '' })).rejects.toMatchObject(denied);
+
+    await admin.delete(keyOf(11));
+    await showsItems(10, 1);
+    detour.close();
+    await page.shows('Reconnecting…');
+    for (const n of [11, 12]) await cleo.put(keyOf(n), { text: `did ${n}!` });
+    detour.isOpen = true;
+    await showsItems(12, 3);
   });
+
+  test.each(['cards/', 'users/', 'presence/', 'activity/'])(
+    '%s refuses malformed JSON',
+    async (prefix) => {
+      const put = cleo.put(`${prefix}cleo/x`, Buffer.from('{x'), {
+        contentType: 'application/json',
+      });
+      await expect(put).rejects.toMatchObject({ code: 'SCHEMA_VIOLATION' });
+      expect(codeOf(MANUAL, 'Valid values and their types', 'sh')).toContain(
+        `schema set ${prefix} `,
+      );
+    },
+  );
 
   longTest()('presence ends with the connection, and returns after a long outage', async () => {
     await open(`import './examples/board/src/main.tsx'`);

@@ -1,8 +1,9 @@
-/** Three live columns. A write changes no state of the page: it shows when the views deliver it. */
+/** The live columns. A write changes no state of the page: it shows when the views deliver it. */
 import type { Entry, View } from 'kvstore/client';
 import { useView } from 'kvstore/client/react';
 import type { ReactNode } from 'react';
 import { Form, useAction } from './action.tsx';
+import { Activity, record } from './activity.tsx';
 import { Card, cardOf } from './card.ts';
 import { nameOf, type Session } from './session.ts';
 
@@ -21,9 +22,17 @@ export function Board({ kv, sub }: Session) {
     const move = kv.atomic().check(card).delete(card.fullKey).set(`cards/${newId()}`, card.value);
     if (!(await move.commit()).ok) throw new Error('The card has changed. Try again.');
   };
+  const recorded =
+    (verb: string, action: Action): Action =>
+    (card) =>
+      action(card).then(() => record({ kv, sub }, `${verb} ${cardOf(card).title}`));
   return (
     <main>
-      <Column title="Private" view={own.view()} actions={{ Share: share, Delete: remove }}>
+      <Column
+        title="Private"
+        view={own.view()}
+        actions={{ Share: recorded('shared', share), Delete: remove }}
+      >
         <Form onSubmit={({ title = '' }) => own.put(newId(), { title })}>
           <label>
             New card
@@ -32,12 +41,17 @@ export function Board({ kv, sub }: Session) {
           <button>Add</button>
         </Form>
       </Column>
-      <Column title="Shared" view={shared.view()} actions={{ Take: take, Delete: remove }} />
+      <Column
+        title="Shared"
+        view={shared.view()}
+        actions={{ Take: recorded('took', take), Delete: remove }}
+      />
       <Column
         title="My cards"
         view={shared.view({ index: 'assignee', eq: sub })}
-        actions={{ Drop: drop }}
+        actions={{ Drop: recorded('dropped', drop) }}
       />
+      <Activity kv={kv} sub={sub} />
     </main>
   );
 }
