@@ -1,7 +1,7 @@
 /**
  * Compares GraphQL subscriptions with the server-sent events of the REST API, on one node:
  * deliveries a second to many subscribers of one prefix, and the memory for each idle subscriber.
- * `--live` measures live queries instead.
+ * `--live` measures live queries instead, and `--newest` those with a limit.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { benchLiveQueries } from './live-queries.ts';
@@ -21,6 +21,7 @@ import { machine } from './report/machine.ts';
 import { cell, printTable } from './report/table.ts';
 import { startKvstoreNode } from './systems/kvstore-node.ts';
 import { Teardown } from './teardown.ts';
+import { benchWindows } from './windows.ts';
 
 const WRITERS = 16;
 const DELIVERY_MS_MAX = 60_000;
@@ -29,6 +30,7 @@ const VALUE = MARK.padEnd(SMALL_VALUES.bytes, 'v');
 export async function benchSubscriptions(args: readonly string[]): Promise<unknown> {
   const given = parseOptions(args, {
     live: { type: 'boolean', default: false },
+    newest: { type: 'boolean', default: false },
     subscribers: { type: 'string' },
     idle: { type: 'string', default: '10000' },
     seconds: { type: 'string', default: '3' },
@@ -36,11 +38,12 @@ export async function benchSubscriptions(args: readonly string[]): Promise<unkno
   });
   const subscribers = positiveInteger(
     'subscribers',
-    given.subscribers ?? (given.live ? '5000' : '500'),
+    given.subscribers ?? defaultSubscribers(given),
   );
   const idle = positiveInteger('idle', given.idle);
   const seconds = positiveInteger('seconds', given.seconds);
   const roundCount = positiveInteger('rounds', given.rounds);
+  if (given.newest) return benchWindows(subscribers, roundCount);
   if (given.live) return benchLiveQueries({ subscribers, idle, seconds, rounds: roundCount });
   const teardown = new Teardown();
   try {
@@ -86,6 +89,11 @@ export async function benchSubscriptions(args: readonly string[]): Promise<unkno
   } finally {
     await teardown.run();
   }
+}
+
+function defaultSubscribers({ live, newest }: { live: boolean; newest: boolean }): string {
+  if (newest) return '1000';
+  return live ? '5000' : '500';
 }
 
 /** The clock runs until every subscriber has received every write. */

@@ -18,13 +18,20 @@ export const MARK = '#mark#';
 const FIELDS =
   'revision events { type namespace key text contentType version createRevision modRevision }';
 const QUERY = `subscription { watch(prefix: "${PREFIX}") { ${FIELDS} } }`;
-const SELECTING_QUERY = `subscription ($prefix: String, $index: String, $eq: [String!]) {
-  watch(prefix: $prefix, index: $index, eq: $eq) { ${FIELDS} }
+const SELECTING_QUERY = `subscription ($prefix: String, $index: String, $eq: [String!],
+  $limit: Int, $reverse: Boolean, $current: Boolean) {
+  watch(prefix: $prefix, index: $index, eq: $eq, limit: $limit, reverse: $reverse, current: $current) { ${FIELDS} }
 }`;
 const OPENING_AT_ONCE = 50;
 
-export type Selector =
-  { readonly prefix: string } | { readonly index: string; readonly eq: readonly string[] };
+export interface Selector {
+  readonly prefix?: string;
+  readonly index?: string;
+  readonly eq?: readonly string[];
+  readonly limit?: number;
+  readonly reverse?: boolean;
+  readonly current?: boolean;
+}
 
 export async function subscribeAll(
   count: number,
@@ -46,10 +53,7 @@ export async function subscribeTo(
   url: string,
   onChange: () => void,
 ): Promise<Socket> {
-  return countMarks(
-    await openSocket(url, { query: SELECTING_QUERY, variables: selector }),
-    onChange,
-  );
+  return openSocket(url, { query: SELECTING_QUERY, variables: selector }, onChange);
 }
 
 /** Resolves when the watch is open. The caller destroys the socket. */
@@ -58,10 +62,8 @@ export async function subscribe(
   url: string,
   onChange: () => void,
 ): Promise<Socket> {
-  const socket = await (transport === 'graphql-ws'
-    ? openSocket(url, { query: QUERY })
-    : openStream(transport, url));
-  return countMarks(socket, onChange);
+  if (transport === 'graphql-ws') return openSocket(url, { query: QUERY }, onChange);
+  return countMarks(await openStream(transport, url), onChange);
 }
 
 function countMarks(socket: Socket, onChange: () => void): Socket {
@@ -74,17 +76,19 @@ function countMarks(socket: Socket, onChange: () => void): Socket {
   return socket;
 }
 
-async function openSocket(url: string, payload: object): Promise<Socket> {
+async function openSocket(url: string, payload: object, onChange: () => void): Promise<Socket> {
   const socket = new WebSocket(`${url}/graphql`, ['graphql-transport-ws']);
   const [upgraded] = await Promise.all([once(socket, 'upgrade'), once(socket, 'open')]);
   socket.send(JSON.stringify({ type: 'connection_init' }));
   await once(socket, 'message');
+  // Count from the first byte on, because a snapshot may arrive together with the first result.
+  const raw = countMarks((upgraded[0] as IncomingMessage).socket, onChange);
   socket.send(JSON.stringify({ type: 'subscribe', id: '1', payload }));
-  const first = String(await once(socket, 'message'));
+  const first = String(await once(raw, 'data'));
   if (!first.includes('"next"')) throw new Error(`the subscription was refused: ${first}`);
   // Pings are no longer parsed, so pongs are sent on a timer.
   const alive = setInterval(() => socket.pong(), 15_000).unref();
-  return (upgraded[0] as IncomingMessage).socket.on('close', () => clearInterval(alive));
+  return raw.on('close', () => clearInterval(alive));
 }
 
 async function openStream(transport: Transport, url: string): Promise<Socket> {
