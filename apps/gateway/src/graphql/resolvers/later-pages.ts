@@ -16,8 +16,8 @@ import type { RequestFields } from '../messages.ts';
 import { limitOf, type ListedEntry } from './connection.ts';
 import { asPastVersion } from './entry-identity.ts';
 
-type PageArgs = Pick<QueryArgs['keys' | 'index'], 'first' | 'after' | 'present' | 'revision'>;
-type PageFields = Pick<RequestFields<'List' | 'IndexQuery'>, 'limit' | 'cursor'>;
+type PageArgs = QueryArgs['keys' | 'index'];
+type PageRequest = RequestFields<'List'> & RequestFields<'IndexQuery'>;
 type Entries = readonly ListedEntry[];
 type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
 
@@ -26,14 +26,14 @@ type Versions = readonly Pick<ListedEntry, 'key' | 'mod_revision'>[];
  * pins the revision of the first page. With `present`, `unpinCursor` is called to remove that
  * revision from the cursor.
  */
-export function pageArguments<Args extends PageArgs>(
-  args: Args,
-  unpinCursor: (requestArgs: Args & PageFields) => string,
-): Args & PageFields {
+export function pageArguments(
+  args: PageArgs,
+  unpinCursor: (requestArgs: PageRequest) => string,
+): PageRequest {
   const { after, present, revision } = args;
   if (present && revision)
     refuse('The arguments present and revision contradict each other: pass only one.');
-  const requestArgs = { ...args, limit: limitOf(args), cursor: after } satisfies PageFields;
+  const requestArgs: PageRequest = { ...args, limit: limitOf(args), cursor: after };
   return present && after ? { ...requestArgs, cursor: unpinCursor(requestArgs) } : requestArgs;
 }
 
