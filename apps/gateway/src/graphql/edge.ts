@@ -100,7 +100,7 @@ export class GraphqlEdge {
     this.#engine = engine;
     this.#endpoints = new Endpoints(service.calls);
     this.#subscriptionParts = { service, encoder: new ChangeEncoder(service.calls) };
-    this.documents = new DocumentCache(engine.schema);
+    this.documents = new DocumentCache(engine.schema, service.answers.bytesPerThread / 4);
     this.handlerFactory = (socket) =>
       new GraphqlSocket(socket, this.#subscriptionParts, this.documents);
   }

@@ -1,7 +1,7 @@
 /**
  * Caches the most recently used documents, so that each is parsed, checked and planned once.
  *
- * Invariant: the cached documents use at most `CACHE_BYTES_MAX`, whatever clients send.
+ * Invariant: the cached documents use at most the memory that the cache was given, whatever clients send.
  */
 import type { GraphQLSchema } from 'graphql';
 import { LRUCache } from 'lru-cache';
@@ -19,16 +19,19 @@ export const CACHE_BYTES_MAX = 16 * 1024 * 1024;
 
 export class DocumentCache {
   readonly #schema: GraphQLSchema;
-  readonly #documents = new LRUCache<string, Document>({
-    maxSize: CACHE_BYTES_MAX,
-    // One document must not evict all others.
-    maxEntrySize: CACHE_BYTES_MAX / 4,
-    sizeCalculation: ({ bytes }) => bytes,
-  });
+  readonly #documents: LRUCache<string, Document>;
   #misses = 0;
 
-  constructor(schema: GraphQLSchema) {
+  /** Takes `affordableBytes`, but no more than `CACHE_BYTES_MAX`. */
+  constructor(schema: GraphQLSchema, affordableBytes = CACHE_BYTES_MAX) {
+    const maxSize = Math.floor(Math.min(affordableBytes, CACHE_BYTES_MAX));
     this.#schema = schema;
+    this.#documents = new LRUCache({
+      maxSize,
+      // One document must not evict all others.
+      maxEntrySize: Math.ceil(maxSize / 4),
+      sizeCalculation: ({ bytes }) => bytes,
+    });
   }
 
   get bytes(): number {
