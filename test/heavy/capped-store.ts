@@ -40,7 +40,7 @@ export class CappedNode implements CappedStore {
     this.#options = options;
   }
 
-  get addresses(): Addresses {
+  get addresses(): Addresses & { readonly metrics: string } {
     if (this.#process === undefined) throw new Error('the node is not started');
     return this.#process;
   }

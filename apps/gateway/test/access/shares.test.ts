@@ -7,7 +7,7 @@ import { WebSocket } from 'ws';
 import { type Login, loginOf, PeopleHarness } from '../../test-support/people-harness.ts';
 
 const MIB = 1024 ** 2;
-const WATCHERS_MAX = 64;
+const WATCHERS_MAX = 128;
 
 let store: PeopleHarness;
 const sockets: Socket[] = [];
@@ -71,7 +71,7 @@ async function stallUploads(login: Login, key: string, count: number, refusals: 
   expect(answers).toEqual(times(refusals, '429'));
 }
 
-test('guests get half of the watches and a person an eighth, less their document', async () => {
+test('with little memory, guests get a quarter of the watches and a person a sixteenth, less their document', async () => {
   await start({ watchersMax: WATCHERS_MAX });
   const [ann, bob] = [await loginOf('ann'), await loginOf('bob')];
   expect(await subscribe({}, times(WATCHERS_MAX, watchOf('public/')))).toBe(30);

@@ -40,6 +40,11 @@ const GUESTS_FRACTION = 1 / 2;
 const PERSON_FRACTION = 1 / 8;
 /** A user's own limit `watches` raises its share of the watches, but not beyond this. */
 const RAISED_FRACTION_MAX = 3 / 4;
+/**
+ * Scales the shares of watches where memory limits their number. That limit counts on memory that
+ * others leave unused, but these callers can use up all their other shares at the same time.
+ */
+const LOW_MEMORY_FACTOR = 1 / 2;
 
 export function shareOf(user: KnownUser): Share | undefined {
   if (!isIsolated(user)) return undefined;
@@ -95,7 +100,8 @@ export class Shares {
     if (resource === 'uploads') return UPLOADS_MAX * fraction;
     if (resource === 'reads of large values') return LARGE_READS_MAX * fraction;
     const raised = Math.min(watches, this.watchersMax * RAISED_FRACTION_MAX);
-    return Math.floor(Math.max(this.watchersMax * fraction, raised));
+    const factor = this.watchersMax < Limits.watchersMax ? LOW_MEMORY_FACTOR : 1;
+    return Math.floor(Math.max(this.watchersMax * fraction * factor, raised));
   }
 }
 
