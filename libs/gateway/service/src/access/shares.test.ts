@@ -31,7 +31,7 @@ test.each<[Resource, number, number]>([
   ['uploads', 64, 16],
   ['reads of large values', 128, 32],
 ])('on all threads together, guests and a person get their shares of %s', (resource, ...counts) => {
-  const threads = linkedThreads(2).map((thread) => new Shares(80, shareMeters(thread, 1)));
+  const threads = linkedThreads(2).map((thread) => new Shares(160, shareMeters(thread, 1)));
   const take = (user: KnownUser) => takeAll(threads, user, resource);
   const [ofGuests, ofAnn] = [take(GUEST), take(ANN)];
   expect([ofGuests.length, ofAnn.length]).toEqual(counts);
@@ -42,6 +42,12 @@ test.each<[Resource, number, number]>([
   expect(take(ANN)).toHaveLength(1);
 });
 
+test('with memory for all watches, a person gets an eighth of them', () => {
+  const hold = (count: number) => new Shares().hold(ANN, 'open watches', count).kind;
+  const eighth = Limits.watchersMax / 8;
+  expect([hold(eighth), hold(eighth + 1)]).toEqual(['holding', 'failure']);
+});
+
 test('a limit of watches raises the share, but never to all of them', () => {
   const countWith = (watches: number) =>
     takeAll([new Shares(80)], { ...ANN, watches }, 'open watches').length;
@@ -49,7 +55,7 @@ test('a limit of watches raises the share, but never to all of them', () => {
 });
 
 test('holdings of one object count once, until the last is released', () => {
-  const shares = new Shares(8);
+  const shares = new Shares(16);
   const hold = (key: object) => shares.hold(ANN, 'watch memory', Limits.watcherBytes, key);
   const [plan, otherPlan] = [{}, {}];
   for (const holding of [hold(plan), hold(plan)]) {
