@@ -97,7 +97,13 @@ const featureRules = [
 ];
 
 /** A feature may import the features of lower layers. One that is not listed may import none. */
-const featureLayers = [['feed', 'quotas'], ['indexes', 'schemas'], ['regions'], ['sinks', 'etcd']];
+const featureLayers = [
+  ['feed'],
+  ['quotas'],
+  ['indexes', 'schemas'],
+  ['regions'],
+  ['sinks', 'etcd'],
+];
 const FEATURE = '^libs/features/src/([^/]+)/';
 const featureFolder = (name) => `^libs/features/src/${name}/`;
 

@@ -16,7 +16,7 @@ const GUIDES: readonly (readonly [methods: RegExp, link: string])[] = [
   [/^Audit/, '../operate/audit.md#verify'],
   [/^(Retention|SetRetention|Compact)/, '../operate/resources.md#history'],
   [/^WorkLimit/, '../operate/resources.md#the-work-limit'],
-  [/^Quota/, '../operate/quotas.md#api'],
+  [/^(Folder)?Quota/, '../operate/quotas.md#api'],
   [/^Schema/, '../build/schemas.md#api'],
   [/^Index/, '../build/indexes.md#api'],
   [/^Traverse/, '../build/graphs.md#api'],

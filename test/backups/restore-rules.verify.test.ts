@@ -80,3 +80,19 @@ test('a key of a lease does not conflict with the key of the same name in the ba
   await kv.call('QuotaSet', { namespace: 'default', keys: KEYS });
   expect(await restore('--prefix', 'u/a/')).toMatchObject({ code: 0 });
 });
+
+test('a folder has to fit its quota with the keys that stay, and a full restore brings the quota back', async () => {
+  const quota = { namespace: 'default', prefix: 'homes/' };
+  await kv.call('FolderQuotaSet', { ...quota, keys: 2 });
+  for (const key of ['ann/old/1', 'ann/old/2', 'bob/1']) await kv.put(`homes/${key}`, '');
+  await backUp();
+  await kv.delete('homes/ann/old/1');
+  await kv.put('homes/ann/new', '');
+  await expectRefusal('a folder below homes/ .* would have 3 keys', '--prefix', 'homes/ann/old/');
+  expect(await restore('--prefix', 'homes/')).toMatchObject({ code: 0 });
+  await kv.call('FolderQuotaDelete', quota);
+  expect(await restore()).toMatchObject({ code: 0 });
+  expect(await kv.call('FolderQuotaGet', { ...quota, folder: 'ann' })).toMatchObject({
+    quota: { keys: 2, usage: { used_keys: 2 } },
+  });
+});

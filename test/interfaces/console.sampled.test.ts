@@ -271,6 +271,19 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.deleteRange('people/');
   });
 
+  longTest()('an index on the order of creation needs no path', async () => {
+    await page.goTo('Data', 'Indexes');
+    await page.click('New index');
+    await page.fill('Name', 'created');
+    await page.fill('Key prefix', 'chat/');
+    await page.click('Add index');
+    await page.shows('Fill in each field');
+    await page.choose('Type of field 1', 'create_revision');
+    await page.click('Add index');
+    await page.shows('create_revision no ready');
+    await kv.call('IndexRemove', { name: 'created' });
+  });
+
   test('a schema is shown, checked against the stored values, and deleted', async () => {
     await kv.put('typed/old', { count: 1 });
     await kv.call('SchemaSet', {
@@ -316,6 +329,18 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows(/in 18 keys.* images\/ 3 176 KB 51 % orders\/ 3 .* <b>\/ 3 /);
     await page.shows(/Hot keys.* shop\/config\/2 20 1 .*through gateway-1 only/);
     await page.look('usage');
+  });
+
+  longTest()('a quota for folders is listed, and shows the usage of a folder', async () => {
+    const quota = { namespace: 'default', prefix: 'homes/' };
+    await kv.call('FolderQuotaSet', { ...quota, keys: 4 });
+    await Promise.all([kv.put('homes/ann/a', 'x'), kv.put('homes/ann/b', 'x')]);
+    await page.open(gateway, '#cluster');
+    await page.fill('Folder in homes/', 'ann');
+    await page.click('Show');
+    await page.shows(/2 keys, 24 \w+, 50 %/);
+    await page.look('folder-quotas');
+    await kv.call('FolderQuotaDelete', quota);
   });
 
   longTest()('a series is plotted, with its latest value', async () => {

@@ -47,7 +47,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     role: 'manages roles and their permissions',
     whoami: 'shows who you are, and what you may do',
     limit: 'limits the request rate of a namespace',
-    quota: 'limits the keys and bytes of a namespace',
+    quota: 'limits the keys and bytes of a namespace or folder',
     'work-limit': 'limits what one transaction or lease may write',
     certificates: 'creates a certificate authority, and certificates for TLS',
     encryption: 'shows the state of encryption at rest, or encrypts all data again',

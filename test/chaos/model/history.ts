@@ -127,7 +127,7 @@ export interface WatchedEvent {
 }
 
 export interface Violation {
-  readonly rule: 'once' | 'definite-error' | 'rights' | 'watch' | 'progress';
+  readonly rule: 'once' | 'definite-error' | 'rights' | 'watch' | 'progress' | 'quota';
   readonly reason: string;
   readonly calls: readonly Call[];
 }

@@ -11,11 +11,12 @@ import { castOf } from './callers/cast.ts';
 import { Workload } from './callers/workload.ts';
 import { type Circumstances, circumstancesOf } from './circumstances.ts';
 import { History } from './history.ts';
-import { Rights } from './people.ts';
+import { PEOPLE, Rights } from './people.ts';
 import type { Product } from './product.ts';
 import { keepEvidence, type SeedReport } from './report.ts';
 import { ChangeLog } from './rules/change-log.ts';
 import { difference } from './rules/difference.ts';
+import { overfullFolders } from './rules/folder-quota.ts';
 import { violationsOf } from './rules/rules.ts';
 import { Administrator, REQUESTS_PER_SECOND, type Snapshot } from './store/administrator.ts';
 import { age, fill } from './store/ageing.ts';
@@ -72,6 +73,8 @@ class SeedRun {
   readonly #rights: Rights;
   readonly #faults: CallerFaults;
   readonly #history = new History();
+  /** The quota for folders was in force up to this revision. */
+  #limitedUntil = 0;
 
   constructor(circumstances: Circumstances, product: Product, deployment: Deployment, dice: Dice) {
     this.#circumstances = circumstances;
@@ -114,6 +117,10 @@ class SeedRun {
       await this.#workUnderFaults(workload);
       this.#history.aloneFrom = performance.now();
       await workload.repeatFailed();
+      if (this.#circumstances.limits === 'quota') {
+        for (const folder of this.#foldersOfPeople)
+          this.#limitedUntil = await this.#admin.untilUsageIsListed(folder);
+      }
       await this.#admin.removeLimits(this.#circumstances);
       await workload.untilWatchesAreCurrent();
       await workload.jobWorkers.checkEffects();
@@ -153,7 +160,14 @@ class SeedRun {
       'the last listing differs',
       difference(last.entries, log.at(last.revision).list('')),
     );
+    this.#history.violations.push(
+      ...overfullFolders(log, this.#foldersOfPeople, this.#limitedUntil),
+    );
     return log;
+  }
+
+  get #foldersOfPeople(): readonly string[] {
+    return PEOPLE.map((person) => this.#rights.folderOf(person));
   }
 
   #startProxies(): Promise<FaultyProxy[]> {

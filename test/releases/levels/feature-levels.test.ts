@@ -15,7 +15,7 @@ import {
 } from '@kvstore/contract';
 import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import { indexId } from '@kvstore/features/indexes/apply';
-import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
+import { encodeQuotaLimits, folderQuotaId, quotaId } from '@kvstore/features/quotas/apply';
 import { encodeActiveParts } from '@kvstore/features/regions/apply';
 import { SCHEMA_KIND, schemaDigest } from '@kvstore/features/schemas/apply';
 import { encodeSinkBody, SINK_KIND } from '@kvstore/features/feed/apply';
@@ -33,6 +33,7 @@ import {
   encodeCommand as encode,
   encodeIndexSpec,
   EXEMPT,
+  FOLDER_QUOTAS_LEVEL,
   ID_BASE_LEVEL,
   INDEX_OPTIONS_LEVEL,
   INDEXES_LEVEL,
@@ -122,6 +123,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-27': { level: 27, hasLives: true },
   'level-28': { level: 28, hasLives: true },
   'level-29': { level: 29, hasLives: true },
+  'level-30': { level: 30, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
@@ -317,6 +319,36 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
     ))
       writeMirrorItem(items, item);
     return { kind: 'mirror-apply', ...write, turn, step: step + 1, items: items.finish() };
+  };
+  /** Changes a quota for the folders of a namespace of its own, or writes there. */
+  const inFolders = (): EncodableCommand => {
+    const write = { principal: 'alice', namespace: 'folders', ...NOT_ONCE };
+    const key = encodeUtf8(`u/${pick('a/', 'a/b/', 'c/', '')}${random.below(5)}`);
+    const onKey = { ...write, key, conditions: [] };
+    const limits = { keys: pick(undefined, 3), bytes: pick(undefined, 30) };
+    const set = { kind: 'set', body: encodeQuotaLimits(limits) } as const;
+    const put: EncodableCommand = {
+      kind: 'put',
+      ...onKey,
+      value: new Uint8Array(random.below(9)),
+      contentType: '',
+      tags: pick([], [{ name: 'team', value: 'ö' }]),
+      ttlMs: 1 + random.below(5 * HOUR_MS),
+    };
+    return pick<EncodableCommand>(
+      put,
+      put,
+      put,
+      { kind: 'delete', ...onKey },
+      { kind: 'upload-begin', ...onKey, bytes: 9 },
+      withLevel({
+        kind: 'change-definition',
+        ...write,
+        id: folderQuotaId(write.namespace, pick('u/', 'u/a/')),
+        ifVersion: undefined,
+        change: pick<DefinitionChange>(set, set, set, { kind: 'delete' }),
+      }),
+    );
   };
   const changeIndex = (): EncodableCommand => {
     const fields = pick<IndexSpec['fields']>(
@@ -741,9 +773,10 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       next.set(machine.liveSessionIds(Infinity).at(-1) as number, 1);
       continue;
     }
-    if (level >= LIVE_SCANS_LEVEL && entry === 20) {
+    const hasFolders = level >= FOLDER_QUOTAS_LEVEL && entry % 10 === 5;
+    if (hasFolders || (level >= LIVE_SCANS_LEVEL && entry === 20)) {
       const [session, batchNo] = pick(...next);
-      const commands = indexAmongRemovedKeys();
+      const commands = hasFolders ? Array.from({ length: 12 }, inFolders) : indexAmongRemovedKeys();
       const writer = new ByteWriter();
       beginBatch(writer, { session, batchNo, doneBelow: batchNo, commands: commands.length });
       for (const each of commands)

@@ -12,6 +12,7 @@ import { RangePicker } from '../plots/range-picker.tsx';
 import { LAST_HOUR, rangeOf, type Span, spanOf, type TimeRange } from '../plots/time-range.ts';
 import type { Session } from '../session.ts';
 import { ActiveNamespaces } from './active-namespaces.tsx';
+import { FolderQuotas } from './folder-quotas.tsx';
 import { Health } from './health.tsx';
 import { faultOf, alertsOf } from './needs.ts';
 
@@ -75,6 +76,7 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
         <Capacities rows={byNode(status.capacity)} />
         {status.active?.length ? <ActiveNamespaces rows={status.active} /> : null}
         {status.quotas?.length ? <Quotas rows={status.quotas} /> : null}
+        <FolderQuotas kv={kv} />
       </div>
     </>
   );

@@ -265,7 +265,9 @@ export class EtcdRoutes implements EtcdRegistry {
     codec: Codec<C, Input, Output, Answer>,
   ): Endpoint<C, Answer> {
     const fail = (call: C, why: Failure): Answer => {
-      if (why.code === 'QUOTA_EXCEEDED') this.alarm.noteRefusal();
+      // A full folder does not mean that the namespace is out of space.
+      if (why.code === 'QUOTA_EXCEEDED' && why.extra?.['reason'] !== 'folder-quota')
+        this.alarm.noteRefusal();
       return codec.fail(call, why);
     };
     // These methods wait for other clients, so they are not logged as slow.

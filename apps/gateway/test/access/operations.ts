@@ -81,6 +81,13 @@ export const rows: Readonly<Record<OperationName, Row>> = {
   QuotaGet: { request: { namespace: 'spare' }, needs: ['cluster:read'] },
   QuotaList: { request: {}, needs: ['cluster:read'] },
   QuotaDelete: { request: { namespace: 'none' }, needs: ['cluster:write'] },
+  FolderQuotaSet: {
+    request: { namespace: 'spare', prefix: 'a/', keys: 1 },
+    needs: ['cluster:write'],
+  },
+  FolderQuotaGet: { request: { namespace: 'spare', prefix: 'a/' }, needs: ['cluster:read'] },
+  FolderQuotaList: { request: {}, needs: ['cluster:read'] },
+  FolderQuotaDelete: { request: { namespace: 'none', prefix: 'a/' }, needs: ['cluster:write'] },
   SchemaSet: { request: { prefix: 'spare/', schema: '{}' }, needs: ['cluster:write'] },
   SchemaGet: { request: { prefix: 'spare/' }, needs: ['cluster:read'] },
   SchemaList: { request: {}, needs: ['cluster:read'] },

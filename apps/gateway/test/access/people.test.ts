@@ -306,6 +306,30 @@ test('a full quota does not reveal how much others have stored', async () => {
   );
 });
 
+test('a person who fills its folder leaves room for others, and a refusal has no usage', async () => {
+  await start();
+  const quota = { namespace: 'default', prefix: 'users/' };
+  await store.admin.call('FolderQuotaSet', { ...quota, bytes: 500_000 });
+  const [ann, bob] = [await person('ann'), await person('bob')];
+  const large = 'x'.repeat(400_000);
+  await ann.put('users/ann/a', large);
+  await ann.put('users/ann/a', large);
+  const refusal = {
+    code: 'QUOTA_EXCEEDED',
+    message: expect.stringContaining(
+      'Nothing was changed: the write would exceed the quota of 500000 bytes for each folder below users/. Delete',
+    ) as string,
+  };
+  await expect(ann.put('users/ann/b', large)).rejects.toMatchObject(refusal);
+  await expect(ann.put('users/ann/b', 'x'.repeat(100_000))).rejects.toMatchObject(refusal);
+  await bob.put('users/bob/a', large);
+
+  const usage = () => bob.call('FolderQuotaGet', { ...quota, folder: 'ann' });
+  await expect(usage()).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+  await store.setRole('member', 'cluster:read', 'kvstore:*:users/${sub}/*');
+  await expect(usage()).rejects.toThrow('kvstore:list');
+});
+
 test('whoami and a refusal say that a claim is stored as literal text', async () => {
   await start();
   await store.setRole('member', 'kvstore:*:users/$${sub}/*', 'kvstore:*:orgs/${org}/*');

@@ -42,6 +42,8 @@ export type Write =
   | { readonly delete: string; readonly namespace?: string }
   | {
       readonly quota: { readonly keys?: number; readonly bytes?: number };
+      /** Sets the quota for each folder below this prefix instead. */
+      readonly each?: string;
       readonly namespace?: string;
     }
   /** Adds a sink of this name, whose reader pulls all keys. */

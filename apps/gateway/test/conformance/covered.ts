@@ -11,6 +11,12 @@ import { leaseGet, leaseGrant, leaseKeepAlive, leaseRevoke } from './cases/lease
 import { list } from './cases/list.ts';
 import { lockAcquire, lockGet, lockRelease } from './cases/locks.ts';
 import { namespaces } from './cases/namespaces.ts';
+import {
+  folderQuotaDelete,
+  folderQuotaGet,
+  folderQuotaList,
+  folderQuotaSet,
+} from './cases/folder-quotas.ts';
 import { quotaDelete, quotaGet, quotaList, quotaSet } from './cases/quotas.ts';
 import { compact, retention, setRetention } from './cases/retention.ts';
 import * as schemas from './cases/schemas.ts';
@@ -87,6 +93,10 @@ const covered: Readonly<Record<Exclude<OperationName, Elsewhere>, OperationCases
   QuotaGet: quotaGet,
   QuotaList: quotaList,
   QuotaDelete: quotaDelete,
+  FolderQuotaSet: folderQuotaSet,
+  FolderQuotaGet: folderQuotaGet,
+  FolderQuotaList: folderQuotaList,
+  FolderQuotaDelete: folderQuotaDelete,
   SchemaSet: schemas.set,
   SchemaGet: schemas.get,
   SchemaList: schemas.list,

@@ -1,6 +1,6 @@
 /** Plays a case through one protocol. */
 import { Definitions } from '@kvstore/cluster-client';
-import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
+import { encodeQuotaLimits, folderQuotaId, quotaId } from '@kvstore/features/quotas/apply';
 import { KvApi } from '@kvstore/service';
 import type { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import type { Fields, OperationCases, Step, Write } from './case.ts';
@@ -77,7 +77,7 @@ async function write(gateway: GatewayHarness, step: Write): Promise<void> {
   if ('quota' in step) {
     const limits = encodeQuotaLimits({ keys: undefined, bytes: undefined, ...step.quota });
     await new Definitions(client, common.principal).set(
-      quotaId(common.namespace),
+      step.each ? folderQuotaId(common.namespace, step.each) : quotaId(common.namespace),
       limits,
       undefined,
       1_000,

@@ -88,6 +88,18 @@ test('a full quota raises NOSPACE until there is room, and shows in /metrics', a
   await admin.call('QuotaDelete', { namespace: 'etcd' });
 });
 
+test('a full folder refuses a put, and raises no alarm for the namespace', async () => {
+  const admin = new KvClient(`127.0.0.1:${port.harness.gateway.httpPort}`);
+  const quota = { namespace: 'etcd', prefix: 'users/' };
+  await admin.call('QuotaSet', { namespace: 'etcd', keys: 1_000 });
+  await admin.call('FolderQuotaSet', { ...quota, keys: 1 });
+  await port.etcd3.put('users/ann/a').value('v');
+  await expect(port.etcd3.put('users/ann/b').value('v')).rejects.toThrow('space exceeded');
+  expect((await port.post('maintenance/alarm', { action: 'GET' }))['alarms']).toBeUndefined();
+  await admin.call('FolderQuotaDelete', quota);
+  await admin.call('QuotaDelete', { namespace: 'etcd' });
+});
+
 test('/version names the emulated etcd version, and /health follows the cluster', async () => {
   const get = async (path: string) => {
     const response = await fetch(port.url + path);

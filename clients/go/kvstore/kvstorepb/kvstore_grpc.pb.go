@@ -202,6 +202,20 @@ type KVStoreClient interface {
 	// Removes the quota of a namespace. Succeeds even if none exists.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(ctx context.Context, in *QuotaDeleteRequest, opts ...grpc.CallOption) (*QuotaDeleteResponse, error)
+	// Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
+	// "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
+	// replaces both limits, and deletes nothing.
+	// Example: {"namespace": "shop", "prefix": "users/", "keys": 1000, "bytes": 1048576}
+	FolderQuotaSet(ctx context.Context, in *FolderQuotaSetRequest, opts ...grpc.CallOption) (*FolderQuotaSetResponse, error)
+	// Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota.
+	// Example: {"namespace": "shop", "prefix": "users/", "folder": "ann"}
+	FolderQuotaGet(ctx context.Context, in *FolderQuotaGetRequest, opts ...grpc.CallOption) (*FolderQuotaGetResponse, error)
+	// Lists all quotas for folders.
+	// Example: {}
+	FolderQuotaList(ctx context.Context, in *FolderQuotaListRequest, opts ...grpc.CallOption) (*FolderQuotaListResponse, error)
+	// Removes a quota for folders. Succeeds even if none exists.
+	// Example: {"namespace": "shop", "prefix": "users/"}
+	FolderQuotaDelete(ctx context.Context, in *FolderQuotaDeleteRequest, opts ...grpc.CallOption) (*FolderQuotaDeleteResponse, error)
 	// Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
 	// SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
 	// the previous version. Setting the same schema again creates no new version.
@@ -824,6 +838,42 @@ func (c *kVStoreClient) QuotaDelete(ctx context.Context, in *QuotaDeleteRequest,
 	return out, nil
 }
 
+func (c *kVStoreClient) FolderQuotaSet(ctx context.Context, in *FolderQuotaSetRequest, opts ...grpc.CallOption) (*FolderQuotaSetResponse, error) {
+	out := new(FolderQuotaSetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/FolderQuotaSet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) FolderQuotaGet(ctx context.Context, in *FolderQuotaGetRequest, opts ...grpc.CallOption) (*FolderQuotaGetResponse, error) {
+	out := new(FolderQuotaGetResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/FolderQuotaGet", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) FolderQuotaList(ctx context.Context, in *FolderQuotaListRequest, opts ...grpc.CallOption) (*FolderQuotaListResponse, error) {
+	out := new(FolderQuotaListResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/FolderQuotaList", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *kVStoreClient) FolderQuotaDelete(ctx context.Context, in *FolderQuotaDeleteRequest, opts ...grpc.CallOption) (*FolderQuotaDeleteResponse, error) {
+	out := new(FolderQuotaDeleteResponse)
+	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/FolderQuotaDelete", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *kVStoreClient) SchemaSet(ctx context.Context, in *SchemaSetRequest, opts ...grpc.CallOption) (*SchemaSetResponse, error) {
 	out := new(SchemaSetResponse)
 	err := c.cc.Invoke(ctx, "/kvstore.v1.KVStore/SchemaSet", in, out, opts...)
@@ -1436,6 +1486,20 @@ type KVStoreServer interface {
 	// Removes the quota of a namespace. Succeeds even if none exists.
 	// Example: {"namespace": "shop"}
 	QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error)
+	// Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
+	// "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
+	// replaces both limits, and deletes nothing.
+	// Example: {"namespace": "shop", "prefix": "users/", "keys": 1000, "bytes": 1048576}
+	FolderQuotaSet(context.Context, *FolderQuotaSetRequest) (*FolderQuotaSetResponse, error)
+	// Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota.
+	// Example: {"namespace": "shop", "prefix": "users/", "folder": "ann"}
+	FolderQuotaGet(context.Context, *FolderQuotaGetRequest) (*FolderQuotaGetResponse, error)
+	// Lists all quotas for folders.
+	// Example: {}
+	FolderQuotaList(context.Context, *FolderQuotaListRequest) (*FolderQuotaListResponse, error)
+	// Removes a quota for folders. Succeeds even if none exists.
+	// Example: {"namespace": "shop", "prefix": "users/"}
+	FolderQuotaDelete(context.Context, *FolderQuotaDeleteRequest) (*FolderQuotaDeleteResponse, error)
 	// Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
 	// SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
 	// the previous version. Setting the same schema again creates no new version.
@@ -1749,6 +1813,18 @@ func (UnimplementedKVStoreServer) QuotaList(context.Context, *QuotaListRequest) 
 }
 func (UnimplementedKVStoreServer) QuotaDelete(context.Context, *QuotaDeleteRequest) (*QuotaDeleteResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method QuotaDelete not implemented")
+}
+func (UnimplementedKVStoreServer) FolderQuotaSet(context.Context, *FolderQuotaSetRequest) (*FolderQuotaSetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FolderQuotaSet not implemented")
+}
+func (UnimplementedKVStoreServer) FolderQuotaGet(context.Context, *FolderQuotaGetRequest) (*FolderQuotaGetResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FolderQuotaGet not implemented")
+}
+func (UnimplementedKVStoreServer) FolderQuotaList(context.Context, *FolderQuotaListRequest) (*FolderQuotaListResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FolderQuotaList not implemented")
+}
+func (UnimplementedKVStoreServer) FolderQuotaDelete(context.Context, *FolderQuotaDeleteRequest) (*FolderQuotaDeleteResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FolderQuotaDelete not implemented")
 }
 func (UnimplementedKVStoreServer) SchemaSet(context.Context, *SchemaSetRequest) (*SchemaSetResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method SchemaSet not implemented")
@@ -2749,6 +2825,78 @@ func _KVStore_QuotaDelete_Handler(srv interface{}, ctx context.Context, dec func
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(KVStoreServer).QuotaDelete(ctx, req.(*QuotaDeleteRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_FolderQuotaSet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FolderQuotaSetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).FolderQuotaSet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/FolderQuotaSet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).FolderQuotaSet(ctx, req.(*FolderQuotaSetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_FolderQuotaGet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FolderQuotaGetRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).FolderQuotaGet(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/FolderQuotaGet",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).FolderQuotaGet(ctx, req.(*FolderQuotaGetRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_FolderQuotaList_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FolderQuotaListRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).FolderQuotaList(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/FolderQuotaList",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).FolderQuotaList(ctx, req.(*FolderQuotaListRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _KVStore_FolderQuotaDelete_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FolderQuotaDeleteRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(KVStoreServer).FolderQuotaDelete(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/kvstore.v1.KVStore/FolderQuotaDelete",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(KVStoreServer).FolderQuotaDelete(ctx, req.(*FolderQuotaDeleteRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -3786,6 +3934,22 @@ var _KVStore_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "QuotaDelete",
 			Handler:    _KVStore_QuotaDelete_Handler,
+		},
+		{
+			MethodName: "FolderQuotaSet",
+			Handler:    _KVStore_FolderQuotaSet_Handler,
+		},
+		{
+			MethodName: "FolderQuotaGet",
+			Handler:    _KVStore_FolderQuotaGet_Handler,
+		},
+		{
+			MethodName: "FolderQuotaList",
+			Handler:    _KVStore_FolderQuotaList_Handler,
+		},
+		{
+			MethodName: "FolderQuotaDelete",
+			Handler:    _KVStore_FolderQuotaDelete_Handler,
 		},
 		{
 			MethodName: "SchemaSet",

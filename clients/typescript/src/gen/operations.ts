@@ -1425,6 +1425,89 @@ export interface QuotaDeleteResponse {
   readonly existed?: boolean;
 }
 
+/** What one folder holds. */
+export interface FolderUsage {
+  /** The name of the folder, without the prefix. */
+  readonly folder?: string;
+  readonly used_keys?: number;
+  readonly used_bytes?: number;
+  /** The bytes that unfinished uploads of large values will add. They also count against the limit of bytes. */
+  readonly upload_bytes?: number;
+  /**
+   * The usage as a percentage of the key limit or the byte limit, whichever is higher. Above 100 if the usage exceeds
+   * the quota.
+   */
+  readonly used_percent?: number;
+}
+
+/** The limits that hold for each folder below a prefix. History does not count. */
+export interface FolderQuota {
+  readonly namespace?: string;
+  readonly prefix?: string;
+  /** The maximum number of keys in a folder. Unset means no limit. */
+  readonly keys?: number;
+  /** The maximum total size of the keys, values and tags in a folder, in bytes. Unset means no limit. */
+  readonly bytes?: number;
+  /**
+   * True while the keys that existed before the quota are being counted. The quota is not enforced until the count
+   * completes.
+   */
+  readonly counting?: boolean;
+  /** The usage of the folder that the request names. Unset if it names none. */
+  readonly usage?: FolderUsage;
+  /** A warning if keys are still being counted, or if a standby is too old to copy the quota. */
+  readonly warning?: string;
+}
+
+export interface FolderQuotaSetRequest {
+  readonly namespace: string;
+  /** The prefix of the folders, such as "users/". It ends with a slash. */
+  readonly prefix: string;
+  /** The maximum number of keys in a folder. 0 allows no keys. Default: no limit. */
+  readonly keys?: number;
+  /**
+   * The maximum total size of the keys, values and tags in a folder, in bytes. Default: no limit. At least one of
+   * `keys` and `bytes` is required.
+   */
+  readonly bytes?: number;
+}
+
+export interface FolderQuotaSetResponse {
+  readonly quota?: FolderQuota;
+}
+
+export interface FolderQuotaGetRequest {
+  readonly namespace: string;
+  /** The prefix with which the quota was set. */
+  readonly prefix: string;
+  /**
+   * The name of a folder whose usage is shown, such as "ann" for "users/ann/". It needs the permission to list that
+   * folder. Default: no usage is shown.
+   */
+  readonly folder?: string;
+}
+
+export interface FolderQuotaGetResponse {
+  readonly quota?: FolderQuota;
+}
+
+export interface FolderQuotaListRequest {}
+
+export interface FolderQuotaListResponse {
+  /** The quotas, sorted by namespace and prefix. */
+  readonly quotas?: readonly FolderQuota[];
+}
+
+export interface FolderQuotaDeleteRequest {
+  readonly namespace: string;
+  /** The prefix with which the quota was set. */
+  readonly prefix: string;
+}
+
+export interface FolderQuotaDeleteResponse {
+  readonly existed?: boolean;
+}
+
 export interface Sink {
   readonly name?: string;
   readonly destination?: string;
@@ -2916,6 +2999,18 @@ export interface Operations {
   /** Removes the quota of a namespace. Succeeds even if none exists. */
   readonly QuotaDelete: { readonly request: QuotaDeleteRequest; readonly reply: QuotaDeleteResponse };
   /**
+   * Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
+   * "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
+   * replaces both limits, and deletes nothing.
+   */
+  readonly FolderQuotaSet: { readonly request: FolderQuotaSetRequest; readonly reply: FolderQuotaSetResponse };
+  /** Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota. */
+  readonly FolderQuotaGet: { readonly request: FolderQuotaGetRequest; readonly reply: FolderQuotaGetResponse };
+  /** Lists all quotas for folders. */
+  readonly FolderQuotaList: { readonly request: FolderQuotaListRequest; readonly reply: FolderQuotaListResponse };
+  /** Removes a quota for folders. Succeeds even if none exists. */
+  readonly FolderQuotaDelete: { readonly request: FolderQuotaDeleteRequest; readonly reply: FolderQuotaDeleteResponse };
+  /**
    * Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
    * SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with
    * the previous version. Setting the same schema again creates no new version.
@@ -3123,6 +3218,10 @@ export const routes = {
   QuotaGet: {"method":"GET","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"quota","once":false,"namespaced":true},
   QuotaList: {"method":"GET","path":"/api/v1/admin/quotas","body":"","answer":"","once":false,"namespaced":false},
   QuotaDelete: {"method":"DELETE","path":"/api/v1/admin/quotas/{namespace}","body":"","answer":"","once":false,"namespaced":true},
+  FolderQuotaSet: {"method":"PUT","path":"/api/v1/admin/folder-quotas/{namespace}","body":"*","answer":"quota","once":false,"namespaced":true},
+  FolderQuotaGet: {"method":"GET","path":"/api/v1/admin/folder-quotas/{namespace}","body":"","answer":"quota","once":false,"namespaced":true},
+  FolderQuotaList: {"method":"GET","path":"/api/v1/admin/folder-quotas","body":"","answer":"","once":false,"namespaced":false},
+  FolderQuotaDelete: {"method":"DELETE","path":"/api/v1/admin/folder-quotas/{namespace}","body":"","answer":"","once":false,"namespaced":true},
   SchemaSet: {"method":"PUT","path":"/api/v1/admin/schema","body":"*","answer":"schema","once":false,"namespaced":true},
   SchemaGet: {"method":"GET","path":"/api/v1/admin/schema","body":"","answer":"schema","once":false,"namespaced":true},
   SchemaList: {"method":"GET","path":"/api/v1/admin/schemas","body":"","answer":"","once":false,"namespaced":true},

@@ -14,7 +14,12 @@
  *   3. A warning lists definitions that the cluster refuses or already has with different content.
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
-import type { DefinitionId, DefinitionKinds, FoundDefinition } from '@kvstore/state-machine';
+import type {
+  DefinitionId,
+  DefinitionKind,
+  DefinitionKinds,
+  FoundDefinition,
+} from '@kvstore/state-machine';
 import type { ScratchStore } from '../scratch/scratch-store.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import { settingOutcomeOf } from './settings-plan.ts';
@@ -41,14 +46,12 @@ export async function planDefinitions(
 ): Promise<DefinitionOutcomes> {
   const kinds = scratch.definitionKinds;
   const outcomes: Record<string, SettingOutcome> = {};
-  for (const { name: kind, restore } of kinds.all) {
-    // `reportField` names the field that has this kind's outcome in the restore's report. Some
-    // kinds are not reported.
-    if (restore.reportField === undefined) continue;
-    const existing = byId(await cluster.definitions(kind), kinds);
-    const backedUp = backedUpOfKind(scratch, kind);
+  for (const [reportField, group] of byReportField(kinds)) {
+    if (reportField === undefined) continue;
+    const existing = await definitionsOfKinds(cluster, group, kinds);
+    const backedUp = group.flatMap(({ name }) => backedUpOfKind(scratch, name));
     const toAdd = backedUp.filter(({ id }) => !existing.has(kinds.describe(id)));
-    outcomes[restore.reportField] = settingOutcomeOf(toAdd.length, existing.size, isFullRestore);
+    outcomes[reportField] = settingOutcomeOf(toAdd.length, existing.size, isFullRestore);
   }
   return outcomes;
 }
@@ -68,22 +71,23 @@ export async function copyDefinitions(
   // Adding never overwrites a definition, so the cluster may have kept versions that differ from
   // the backup's. Find those.
   const differing: FoundDefinition[] = [];
-  for (const { name: kind, restore } of kinds.all) {
+  for (const [reportField, group] of byReportField(kinds)) {
     // Skip the kinds that users do not define, which have no `isEquivalent`.
-    if (restore.isEquivalent === undefined) continue;
-    const inCluster = byId(await cluster.definitions(kind), kinds);
+    const compared = group.filter(({ restore }) => restore.isEquivalent !== undefined);
+    const inCluster = await definitionsOfKinds(cluster, compared, kinds);
     let equivalentCount = 0;
-    for (const backedUp of backedUpOfKind(scratch, kind)) {
+    for (const backedUp of compared.flatMap(({ name }) => backedUpOfKind(scratch, name))) {
       const existing = inCluster.get(kinds.describe(backedUp.id));
       if (existing === undefined) continue;
-      if (restore.isEquivalent(backedUp.body, existing.body)) equivalentCount += 1;
+      const { restore } = kinds.byName(backedUp.id.kind);
+      if (restore.isEquivalent?.(backedUp.body, existing.body)) equivalentCount += 1;
       else differing.push(backedUp);
     }
     // `planDefinitions` assumed that nothing is refused. Correct its outcome if, after refusals,
-    // the cluster has none of the backup's definitions of this kind.
-    const isNoneRestored = equivalentCount === 0 && refused.some(({ id }) => id.kind === kind);
-    if (isNoneRestored && restore.reportField !== undefined) {
-      outcomes[restore.reportField] = inCluster.size > 0 ? 'kept' : 'skipped';
+    // the cluster has none of the backup's definitions of these kinds.
+    const hasRefusal = refused.some(({ id }) => compared.some(({ name }) => name === id.kind));
+    if (hasRefusal && equivalentCount === 0 && reportField !== undefined) {
+      outcomes[reportField] = inCluster.size > 0 ? 'kept' : 'skipped';
     }
   }
   if (differing.length > 0) {
@@ -121,11 +125,29 @@ async function addAll(scratch: ScratchStore, cluster: RestoreTarget) {
   return refused;
 }
 
-function byId(
-  all: readonly FoundDefinition[],
+/**
+ * Groups the kinds by the field that has their outcome in the restore's report. Those that are not
+ * reported are under undefined.
+ */
+function byReportField(kinds: DefinitionKinds) {
+  const fields = new Set(kinds.all.map(({ restore }) => restore.reportField));
+  return Array.from(
+    fields,
+    (field) => [field, kinds.all.filter(({ restore }) => restore.reportField === field)] as const,
+  );
+}
+
+/** The cluster's definitions of the kinds in `group`, by their descriptions. */
+async function definitionsOfKinds(
+  cluster: Pick<RestoreTarget, 'definitions'>,
+  group: readonly DefinitionKind[],
   kinds: DefinitionKinds,
-): ReadonlyMap<string, FoundDefinition> {
-  return new Map(all.map((each) => [kinds.describe(each.id), each]));
+): Promise<ReadonlyMap<string, FoundDefinition>> {
+  const found = new Map<string, FoundDefinition>();
+  for (const { name } of group) {
+    for (const each of await cluster.definitions(name)) found.set(kinds.describe(each.id), each);
+  }
+  return found;
 }
 
 function formatNames(

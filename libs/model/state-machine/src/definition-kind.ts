@@ -66,7 +66,7 @@ interface RestorePolicy {
   readonly pause: RestorePause | undefined;
   /**
    * The field of `RestoredSettings` in which a restore reports what it did with this kind, such as
-   * "restored" or "kept". Undefined if this kind is not reported.
+   * "restored" or "kept". Kinds may share a field. Undefined if this kind is not reported.
    */
   readonly reportField: string | undefined;
   /**

@@ -1,6 +1,11 @@
 /** For tests: commands that change definitions and quotas. */
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
-import { encodeQuotaLimits, quotaId, type QuotaLimits } from '@kvstore/features/quotas/apply';
+import {
+  encodeQuotaLimits,
+  folderQuotaId,
+  quotaId,
+  type QuotaLimits,
+} from '@kvstore/features/quotas/apply';
 import { assert } from '@kvstore/std';
 import {
   type ChangeDefinitionCommand,
@@ -25,6 +30,11 @@ export function change(
 export function quota(limits?: Partial<QuotaLimits>, namespace = 'default') {
   const body = limits && encodeQuotaLimits({ keys: undefined, bytes: undefined, ...limits });
   return change(quotaId(namespace), body ? { kind: 'set', body } : { kind: 'delete' });
+}
+
+/** The same for a quota of each folder below `prefix`. */
+export function folderQuota(prefix: string, limits?: Partial<QuotaLimits>) {
+  return change(folderQuotaId('default', prefix), quota(limits).change);
 }
 
 export function definitionsOf(

@@ -37,8 +37,9 @@
  *   27. Removed keys do not count towards the limits and the work of a scan.
  *   28. In a segment, the reference to a large record repeats the record's first fields.
  *   29. Indexes on the revision in which a key was created.
+ *   30. Quotas for each folder below a prefix.
  */
-export const FEATURE_LEVEL = 29;
+export const FEATURE_LEVEL = 30;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
 export const TRANSACTION_UPLOADS_LEVEL = 17;

@@ -140,11 +140,24 @@ export {
   type UsageQuery,
   type UsageResult,
 } from './formats/usage-query.ts';
+export {
+  FOLDER_QUOTAS_LEVEL,
+  type FolderUsage,
+  readFolderUsage,
+  writeFolderUsage,
+} from './formats/folder-usage-query.ts';
 export { idempotencyLife } from './idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
 export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
 export { keptPairs } from './kept-pairs.ts';
-export type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';
+export {
+  type Growth,
+  type LoadedKey,
+  type KeyChanges,
+  type KeyGrowth,
+  type NewValue,
+  tagBytesOf,
+} from './key-change.ts';
 export { Keyspace, type ReadResult } from './keyspace.ts';
 export { after } from './log-time.ts';
 export {
@@ -301,13 +314,14 @@ export { type Operation, putOperation } from './transactions/operation.ts';
 export {
   CHUNK_BYTES_MAX,
   type StagedTotals,
+  quotaChargeOf,
   type Upload,
   UPLOAD_CHUNKS_MAX,
 } from './upload-table.ts';
 export { JOINED_BYTES_MAX, type UploadReference, UPLOADED_BYTES } from './uploaded-values.ts';
 export { wideLeaseId } from './wide-ids.ts';
 export { changeWork, leasedKeyRemovalWork } from './work/change-work.ts';
-export { pairWork, scanWork } from './work/prices.ts';
+export { PAIR_WORK, pairWork, scanWork } from './work/prices.ts';
 export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './work/work-limit.ts';
 export { STEP_WORK_BUDGET, type WorkMeter, type WorkObserver } from './work/work-meter.ts';
 export { workLimitText } from './work/work-refusals.ts';

@@ -1,5 +1,7 @@
 /** A key that a command is about to write, its new value, and how much that adds to its namespace. */
 import type { Content } from './commands/content.ts';
+import type { Tag } from './commands/write.ts';
+import { utf8Length } from './fixed-fields.ts';
 import type { UserKey } from './ordered-keys.ts';
 import type { Chunks, LiveVersion } from './stored-record.ts';
 
@@ -16,6 +18,15 @@ export interface LoadedKey extends UserKey {
   readonly recordBytes: number;
   /** Data that a feature derives from the key and keeps up to date. Only that feature knows the type. */
   readonly derived: object | undefined;
+  /** Undefined unless a feature counts this key in a part of its namespace, such as a folder. */
+  readonly metering: KeyMetering | undefined;
+}
+
+export interface KeyMetering {
+  /** The number of stored counters that a change of the key updates. */
+  readonly counters: number;
+  /** The size of the tags of `live`, or 0. */
+  readonly tagBytes: number;
 }
 
 /**
@@ -58,6 +69,37 @@ export function growthOf({ key, live }: LoadedKey, valueLength: number | undefin
   const after = valueLength === undefined ? 0 : key.length + valueLength;
   // No key is empty, so the sign of a size is 1 if the key exists, and 0 otherwise.
   return { keys: Math.sign(after) - Math.sign(before), bytes: after - before };
+}
+
+/** What the change of one key adds to its counters. Unlike the usage of a namespace, these include tags. */
+export interface KeyGrowth extends Growth {
+  readonly key: Uint8Array;
+}
+
+/** The growth if a key with `metering` gets a value of this size, and these tags. Without a size, it is deleted. */
+export function keyGrowthOf(
+  loadedKey: LoadedKey,
+  valueLength: number | undefined,
+  tags: readonly Tag[] = [],
+): KeyGrowth {
+  const { keys, bytes } = growthOf(loadedKey, valueLength);
+  const tagGrowth = tagBytesOf(tags) - (loadedKey.metering?.tagBytes ?? 0);
+  return { key: loadedKey.key, keys, bytes: bytes + tagGrowth };
+}
+
+/** The growth of each changed key that has `metering`. */
+export function keyGrowthsOf(changes: KeyChanges): KeyGrowth[] {
+  return changes.flatMap((change) => {
+    if (change?.loadedKey.metering === undefined) return [];
+    const { loadedKey, content } = change;
+    return keyGrowthOf(loadedKey, content?.chunks?.bytes ?? content?.value.length, content?.tags);
+  });
+}
+
+export function tagBytesOf(tags: readonly Tag[]): number {
+  let bytes = 0;
+  for (const { name, value } of tags) bytes += utf8Length(name) + utf8Length(value);
+  return bytes;
 }
 
 export function netGrowth(changes: KeyChanges): Growth {

@@ -6,25 +6,24 @@
  *   - An index keeps rows that are computed from a key's value, and must change together with the
  *     key. The hooks call such rows the key's derived data.
  *   - A quota limits a namespace's usage: its number of keys and bytes. Growth is what a write
- *     would add to the usage.
+ *     would add to the usage. A quota for folders has a stored counter for each folder.
  *   - Replication between regions notes which keys were written, and when the store's role or
  *     history changes.
  */
 import type { Instances, Revision } from '@kvstore/std';
-import type { Growth, LoadedKey, KeyChanges, NewValue } from './key-change.ts';
+import type { Growth, LoadedKey, KeyChanges, KeyGrowth, NewValue } from './key-change.ts';
 import type { Outcome, Rejected } from './outcome.ts';
 import type { RetentionHooks } from './retention.ts';
 import type { LiveVersion } from './stored-record.ts';
+import type { Upload, UploadHooks } from './upload-table.ts';
 
-export interface KeyspaceHooks extends RetentionHooks {
+export interface KeyspaceHooks extends RetentionHooks, UploadHooks {
   /**
    * Checks new values before they are written (`write-checks.ts`). Called when a key with derived
    * data, such as index rows, gets a value. If `namesOperations` is true, the refusal says which
    * operation of a transaction caused it.
    */
   readonly refuseValues: (changes: KeyChanges, namesOperations: boolean) => Rejected | undefined;
-  /** Whether the growth of this namespace has to be computed and checked. */
-  readonly isMetered: (namespace: string) => boolean;
   /**
    * Checks whether the namespace may grow by this much (`write-checks.ts`). A large value is
    * uploaded before its key is written, and counts as usage from then on (`uploadCharged`).
@@ -34,6 +33,20 @@ export interface KeyspaceHooks extends RetentionHooks {
     namespace: string,
     growth: Growth,
     chargedBytes: number,
+  ) => Rejected | undefined;
+  /**
+   * The number of stored counters that a change of this key updates, or undefined if there are
+   * none. A key with counters gets `LoadedKey.metering`.
+   */
+  readonly countersOfKey: (namespace: string, key: Uint8Array) => number | undefined;
+  /**
+   * Checks whether keys with counters may grow by this much together. `uploads` are those that the
+   * command consumes or discards, so their charge ends with it.
+   */
+  readonly refuseKeyGrowth: (
+    namespace: string,
+    growths: readonly KeyGrowth[],
+    uploads: readonly Upload[],
   ) => Rejected | undefined;
 
   /**
@@ -83,11 +96,8 @@ export interface KeyspaceHooks extends RetentionHooks {
     keysDelta: number,
     bytesDelta: number,
   ) => void;
-  /**
-   * Unfinished uploads count towards a namespace's usage (`quotaChargeOf`). Called when that
-   * charge has changed by `bytesDelta`.
-   */
-  readonly uploadCharged: (namespace: string, bytesDelta: number) => void;
+  /** Called after `usageChanged` if the key has counters. */
+  readonly keyUsageChanged: (namespace: string, growth: KeyGrowth) => void;
 
   /** Whether keys and definitions are copied from another store, which has checked them. */
   readonly isStandby: () => boolean;

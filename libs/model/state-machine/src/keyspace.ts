@@ -42,7 +42,13 @@ import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import { LIVE_SCANS_LEVEL } from './feature-level.ts';
-import type { LoadedKey, NewValue } from './key-change.ts';
+import {
+  keyGrowthOf,
+  type KeyMetering,
+  type LoadedKey,
+  type NewValue,
+  tagBytesOf,
+} from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
@@ -201,7 +207,16 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const live = isHeadEnough ? readLiveVersion(head.bytes) : undefined;
     if (live === undefined) return this.loadFromRecord(namespace, key, readRecord());
     const derived = this.features.lookUpDerived(namespace, key, live, readRecord);
-    return { namespace, key, live, smallRecord: undefined, recordBytes: head.length, derived };
+    const metering = this.#meteringOf(namespace, key, live, readRecord);
+    return {
+      namespace,
+      key,
+      live,
+      smallRecord: undefined,
+      recordBytes: head.length,
+      derived,
+      metering,
+    };
   }
 
   /** Like `peek`, for a key whose newest record the caller has read. */
@@ -212,8 +227,22 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const record = live === undefined ? undefined : newest;
     const recordBytes = record?.length ?? 0;
     const smallRecord = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
-    const derived = this.features.lookUpDerived(namespace, key, live, () => record as Uint8Array);
-    return { namespace, key, live, smallRecord, recordBytes, derived };
+    const readRecord = () => record as Uint8Array;
+    const derived = this.features.lookUpDerived(namespace, key, live, readRecord);
+    const metering = this.#meteringOf(namespace, key, live, readRecord);
+    return { namespace, key, live, smallRecord, recordBytes, derived, metering };
+  }
+
+  #meteringOf(
+    namespace: string,
+    key: Uint8Array,
+    live: LiveVersion | undefined,
+    readRecord: () => Uint8Array,
+  ): KeyMetering | undefined {
+    const counters = this.features.countersOfKey(namespace, key);
+    if (counters === undefined) return undefined;
+    const tags = live === undefined ? [] : (decodeRecord(readRecord()) as ValueRecord).tags;
+    return { counters, tagBytes: tagBytesOf(tags) };
   }
 
   /**
@@ -354,6 +383,11 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     if (live === undefined)
       this.#updateUsage(loadedKey, versionKey, 1, loadedKey.key.length + valueLength);
     else this.#updateUsage(loadedKey, versionKey, 0, valueLength - live.valueLength);
+    if (loadedKey.metering !== undefined)
+      this.features.keyUsageChanged(
+        loadedKey.namespace,
+        keyGrowthOf(loadedKey, valueLength, content.tags),
+      );
     this.#moveExpiry(identity, live?.expiresAt, expiresAt);
     this.leases.moveKey(
       identity,
@@ -551,6 +585,8 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       this.#state.keys >= 0 && this.#state.bytes >= 0,
       'the counts of live keys and bytes must not be negative',
     );
+    if (loadedKey.metering !== undefined)
+      this.features.keyUsageChanged(loadedKey.namespace, keyGrowthOf(loadedKey, undefined));
     this.#moveExpiry(identity, live.expiresAt, undefined);
     this.leases.moveKey(identity, live.lease, undefined);
     if (live.chunks !== undefined) this.uploads.markReplaced(live.chunks, revision);

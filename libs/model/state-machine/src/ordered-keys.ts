@@ -41,6 +41,9 @@
  *                19                                          work limit
  *                1A                                          items that a mirror has accepted and not written yet
  *                1B                                          revision of a restore from files
+ *                1C · text namespace · prefix                state of a quota for folders
+ *                1D · u64 id · folder                        usage of a folder
+ *                1E · u64 id                                 usage of folders that is being removed
  *   01 versions  text namespace · text key · u64 ~revision   one version of a user key
  *   02 changes   u64 revision · u32 n                        identity of the n-th changed key
  */
@@ -76,6 +79,9 @@ export const System = {
   workLimit: 25,
   mirrorBacklog: 26,
   restored: 27,
+  folderQuota: 28,
+  folderUsage: 29,
+  droppedFolderUsage: 30,
 } as const;
 
 const REVISION_BYTES = 8;

@@ -88,6 +88,8 @@ export const RejectCode = {
   workLimit: 35,
   /** Deleting the lease's keys would exceed the work limit. Not stored under an idempotency key. */
   leaseWorkLimit: 36,
+  /** A folder would grow beyond its quota. Not stored under an idempotency key. */
+  folderQuotaExceeded: 37,
 } as const;
 export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
 
@@ -101,6 +103,7 @@ export type RejectCode = (typeof RejectCode)[keyof typeof RejectCode];
  */
 export const TRANSIENT_REFUSALS: ReadonlySet<RejectCode> = new Set([
   RejectCode.quotaExceeded,
+  RejectCode.folderQuotaExceeded,
   RejectCode.valueChanged,
   RejectCode.indexBuilding,
   RejectCode.deferred,

@@ -7,7 +7,7 @@
  * In the stored formats, `·` means "followed by", `u8+x` is a u8 length followed by the bytes of x,
  * and brackets mark an optional field.
  *
- *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces]
+ *   upload  u8+namespace · u32 chunks · u64 bytes · u64 due at · [u64 bytes that it replaces · [u16+key]]
  *   totals  u64 last id · u32 uploads · u64 bytes that are staged · u64 stored chunks
  *
  * Invariants
@@ -35,7 +35,6 @@ import { ReleasedChunks } from './ended-chunks.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import { readU64, u64Bytes } from './fixed-fields.ts';
-import type { KeyspaceHooks } from './keyspace-hooks.ts';
 import { after } from './log-time.ts';
 import { chunkKey, UPLOAD_TOTALS_KEY, uploadKey, UPLOADS_END } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
@@ -62,10 +61,12 @@ export interface Upload {
   readonly bytes: number;
   readonly dueAt: LogTimeMs;
   /**
-   * The size of the value that this upload will replace, as of the upload's start. Absent if that
-   * size is 0, or if the namespace's usage was not being counted for a quota.
+   * The size of the value that this upload will replace, as of the upload's start. Absent or 0 if
+   * that size is 0, or if the namespace's usage was not being counted for a quota.
    */
   readonly replaces?: number;
+  /** The key that the upload began for. Present only if that key had counters (`KeyMetering`). */
+  readonly key?: Uint8Array;
 }
 
 /**
@@ -89,8 +90,18 @@ export interface StagedTotals {
   readonly chunks: number;
 }
 
+export interface UploadHooks {
+  /** Whether the growth of this namespace has to be computed and checked. */
+  readonly isMetered: (namespace: string) => boolean;
+  /**
+   * Unfinished uploads count towards a namespace's usage (`quotaChargeOf`). Called when that
+   * charge has changed by `bytesDelta`.
+   */
+  readonly uploadCharged: (upload: Upload, bytesDelta: number) => void;
+}
+
 /** The hooks are fetched lazily, because the features that provide them are opened after this table. */
-type Hooks = () => Pick<KeyspaceHooks, 'isMetered' | 'uploadCharged'>;
+type Hooks = () => UploadHooks;
 
 export class UploadTable {
   /** The chunks of replaced values and discarded uploads, which await removal. */
@@ -130,25 +141,37 @@ export class UploadTable {
 
   /** The sum of `quotaChargeOf` over the staged uploads of a namespace. Scans all staged uploads. */
   chargeIn(namespace: string): number {
-    if (this.#totals.uploads === 0) return 0;
-    let bytes = 0;
-    for (const { value } of this.#store.scan({ from: uploadKey(0), to: UPLOADS_END })) {
-      // The charge does not depend on the upload's id, so 0 serves as a placeholder.
-      const upload = decodeUpload(0, value);
-      if (upload.namespace === namespace) bytes += quotaChargeOf(upload);
-    }
-    return bytes;
+    return this.stagedIn(namespace).reduce((bytes, upload) => bytes + quotaChargeOf(upload), 0);
   }
 
-  /** Starts an upload. `replacedBytes` is the size of the key's current value. */
-  begin(namespace: string, replacedBytes: number): Upload {
+  /** Scans all staged uploads. */
+  stagedIn(namespace: string): readonly Upload[] {
+    if (this.#totals.uploads === 0) return [];
+    const pairs = this.#store.scan({ from: uploadKey(0), to: UPLOADS_END });
+    // In the store key, the id follows a prefix of two bytes.
+    const all = Array.from(pairs, ({ key, value }) => decodeUpload(readU64(key, 2), value));
+    return all.filter((upload) => upload.namespace === namespace);
+  }
+
+  /**
+   * Starts an upload. `replacedBytes` is the size of the key's current value. `key` is given if it
+   * has counters, which the upload is then charged to.
+   */
+  begin(namespace: string, replacedBytes: number, key?: Uint8Array): Upload {
     // `nextId` may return the same id twice within one entry, so `#lastId` keeps the ids increasing
     // (invariant 3).
     const id = Math.max(this.#lastId + 1, this.#state.nextId());
     this.#lastId = id;
-    const replacesMeteredValue = replacedBytes > 0 && this.#hooks().isMetered(namespace);
-    const replacesField = replacesMeteredValue ? { replaces: replacedBytes } : undefined;
-    const upload = { id, namespace, chunks: 0, bytes: 0, dueAt: this.#nextDueAt, ...replacesField };
+    const isMetered = key !== undefined || this.#hooks().isMetered(namespace);
+    const upload = {
+      id,
+      namespace,
+      chunks: 0,
+      bytes: 0,
+      dueAt: this.#nextDueAt,
+      ...(isMetered && replacedBytes > 0 && { replaces: replacedBytes }),
+      ...(key && { key }),
+    };
     this.#write(upload);
     this.#addToTotals({ uploads: 1 });
     return upload;
@@ -171,7 +194,7 @@ export class UploadTable {
     const grown = { ...upload, chunks: chunks + 1, bytes: size, dueAt: this.#nextDueAt };
     this.#write(grown);
     this.#addToTotals({ bytes: chunk.length, chunks: 1 });
-    this.#hooks().uploadCharged(upload.namespace, quotaChargeOf(grown) - quotaChargeOf(upload));
+    this.#hooks().uploadCharged(upload, quotaChargeOf(grown) - quotaChargeOf(upload));
     return grown;
   }
 
@@ -258,7 +281,7 @@ export class UploadTable {
 
   #unstage(upload: Upload): void {
     const { id, bytes, dueAt } = upload;
-    this.#hooks().uploadCharged(upload.namespace, -quotaChargeOf(upload));
+    this.#hooks().uploadCharged(upload, -quotaChargeOf(upload));
     this.#store.delete(uploadKey(id));
     this.#expiry.remove(dueAt, ExpiryKind.upload, u64Bytes(id));
     this.#addToTotals({ uploads: -1, bytes: -bytes });
@@ -293,9 +316,15 @@ export function encodeUpload({
   bytes,
   dueAt,
   replaces: replacedBytes,
+  key,
 }: Upload): Uint8Array {
   const writer = new ByteWriter(84).bytes8(encodeUtf8(namespace)).u32(chunks);
   writer.u64(bytes).u64(dueAt);
+  if (key !== undefined)
+    return writer
+      .u64(replacedBytes ?? 0)
+      .bytes16(key)
+      .finish();
   return (replacedBytes === undefined ? writer : writer.u64(replacedBytes)).finish();
 }
 
@@ -308,7 +337,9 @@ export function decodeUpload(id: number, bytes: Uint8Array): Upload {
     chunks: reader.u32(),
     bytes: reader.u64(),
     dueAt: logTimeMs(reader.u64()),
-    ...(reader.remaining === 8 && { replaces: reader.u64() }),
+    ...(reader.remaining >= 8 && { replaces: reader.u64() }),
+    // Copy the key, because a view of the store is valid only until the next write.
+    ...(reader.remaining > 2 && { key: new Uint8Array(reader.bytes16()) }),
   };
   reader.end();
   return upload;

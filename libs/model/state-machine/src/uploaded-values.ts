@@ -22,7 +22,7 @@ import type { NewValue } from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { RejectCode, type Rejected, rejected } from './outcome.ts';
 import type { Chunks } from './stored-record.ts';
-import { quotaChargeOf, type Upload } from './upload-table.ts';
+import type { Upload } from './upload-table.ts';
 import { uploadNotFound } from './uploads.ts';
 
 const INLINE_BYTES_MAX = 320 * 1024;
@@ -102,9 +102,8 @@ export class UploadedValues {
     }
   }
 
-  /** The bytes that these uploads have already added to the quota usage. */
-  get chargedBytes(): number {
-    return [...this.#staged.values()].reduce((sum, upload) => sum + quotaChargeOf(upload), 0);
+  get staged(): readonly Upload[] {
+    return [...this.#staged.values()];
   }
 
   /**

@@ -12,12 +12,15 @@ import {
   type Growth,
   type KeyChange,
   type KeyChanges,
+  type KeyGrowth,
+  keyGrowthsOf,
   type KeyWrite,
   netGrowth,
 } from './key-change.ts';
 import type { Keyspace } from './keyspace.ts';
 import { refusedByLease } from './leased-keys.ts';
 import type { Rejected } from './outcome.ts';
+import { quotaChargeOf, type Upload } from './upload-table.ts';
 import { refusedByWork } from './work/work-refusals.ts';
 
 /**
@@ -40,8 +43,10 @@ export interface WritePlan {
   checkUpload?(): Rejected | undefined;
   /** How much the command adds to the namespace's quota usage. Default: the net growth of the changes. */
   readonly growth?: Growth;
-  /** The bytes that the command's uploads have added to the usage already. */
-  readonly uploads?: { readonly chargedBytes: number } | undefined;
+  /** The same for each key with counters of its own. Default: the growths of the changes. */
+  readonly keyGrowths?: readonly KeyGrowth[];
+  /** The command's uploads, which have added their bytes to the usage already. */
+  readonly uploads?: { readonly staged: readonly Upload[] } | undefined;
 }
 
 /**
@@ -60,7 +65,8 @@ export function refusedByChecks(
     refusedByWork(keyspace, writes, plan?.otherWork) ??
     refusedByValues(keyspace, writes, plan) ??
     plan?.checkUpload?.() ??
-    refusedByGrowth(keyspace, namespace, writes, plan)
+    refusedByGrowth(keyspace, namespace, writes, plan) ??
+    refusedByKeyGrowth(keyspace, namespace, writes, plan)
   );
 }
 
@@ -86,5 +92,21 @@ function refusedByGrowth(
 ): Rejected | undefined {
   if (!features.isMetered(namespace)) return undefined;
   const growth = plan?.growth ?? netGrowth(plan?.changes?.() ?? writes);
-  return features.refuseGrowth(namespace, growth, plan?.uploads?.chargedBytes ?? 0);
+  const chargedBytes = plan?.uploads?.staged.reduce((sum, each) => sum + quotaChargeOf(each), 0);
+  return features.refuseGrowth(namespace, growth, chargedBytes ?? 0);
+}
+
+function refusedByKeyGrowth(
+  { features }: Keyspace,
+  namespace: string,
+  writes: readonly KeyWrite[],
+  plan: WritePlan | undefined,
+): Rejected | undefined {
+  if (!writes.some(hasMetering)) return undefined;
+  const growths = plan?.keyGrowths ?? keyGrowthsOf(plan?.changes?.() ?? writes);
+  return features.refuseKeyGrowth(namespace, growths, plan?.uploads?.staged ?? []);
+}
+
+function hasMetering({ loadedKey }: KeyWrite): boolean {
+  return loadedKey.metering !== undefined;
 }

@@ -4,6 +4,7 @@ import { eventually } from '@kvstore/testing';
 import type { Circumstances } from '../circumstances.ts';
 import { PEOPLE, permissionsOf, Rights } from '../people.ts';
 import type { Change, StoredEntry } from '../rules/change-log.ts';
+import { FOLDER_QUOTA } from '../rules/folder-quota.ts';
 import { digestOf, type WireEntry } from '../values.ts';
 import { CALM_TIMEOUT_MS } from '../wires/client-wire.ts';
 import { Http } from '../wires/http.ts';
@@ -72,13 +73,54 @@ export class Administrator {
   async setLimits({ limits }: Circumstances): Promise<void> {
     const rate = { requests_per_second: REQUESTS_PER_SECOND, bytes_per_second: 8 * MIB };
     if (limits === 'rate') await this.insist('LimitSet', { ...NAMESPACE, ...rate });
-    if (limits === 'quota')
-      await this.insist('QuotaSet', { ...NAMESPACE, keys: 2_500, bytes: 12 * MIB });
+    if (limits !== 'quota') return;
+    await this.insist('QuotaSet', { ...NAMESPACE, keys: 2_500, bytes: 12 * MIB });
+    await this.insist('FolderQuotaSet', { ...NAMESPACE, ...FOLDER_QUOTA });
   }
 
   async removeLimits({ limits }: Circumstances): Promise<void> {
     if (limits === 'rate') await this.insist('LimitSet', NAMESPACE);
-    if (limits === 'quota') await this.insist('QuotaDelete', NAMESPACE);
+    if (limits !== 'quota') return;
+    await this.insist('QuotaDelete', NAMESPACE);
+    await this.insist('FolderQuotaDelete', { ...NAMESPACE, prefix: FOLDER_QUOTA.prefix });
+  }
+
+  /**
+   * Waits until the usage of a folder equals its listing, because keys may expire between the two
+   * reads. Returns the revision of that listing.
+   */
+  async untilUsageIsListed(folder: string): Promise<number> {
+    const { prefix } = FOLDER_QUOTA;
+    const request = { ...NAMESPACE, prefix, folder: folder.slice(prefix.length, -1) };
+    let [listed, counted, revision] = ['', '', 0];
+    await eventually(
+      () => `the usage of ${folder} (${counted}) equals its listing (${listed})`,
+      async () => {
+        const size = await this.#sizeOf(folder);
+        const { usage } = (await this.call('FolderQuotaGet', request)).quota ?? {};
+        listed = `${size.keys} keys, ${size.bytes} bytes`;
+        counted = `${usage?.used_keys ?? 0} keys, ${usage?.used_bytes ?? 0} bytes`;
+        ({ revision } = size);
+        return listed === counted;
+      },
+    );
+    return revision;
+  }
+
+  async #sizeOf(prefix: string): Promise<{ keys: number; bytes: number; revision: number }> {
+    const size = { keys: 0, bytes: 0 };
+    for (let cursor: string | undefined; ;) {
+      const page = await this.call('List', { prefix, limit: 1_000, ...(cursor && { cursor }) });
+      for (const { key = '', value = '', encoding, omitted_bytes, tags = {} } of page.entries ??
+        []) {
+        size.keys += 1;
+        size.bytes += Buffer.byteLength(key + Object.entries(tags).flat().join(''));
+        size.bytes +=
+          omitted_bytes ?? Buffer.byteLength(value, encoding === 'base64' ? encoding : 'utf8');
+      }
+      cursor = page.next_cursor;
+      if (cursor === undefined) return { ...size, revision: page.revision ?? 0 };
+    }
   }
 
   async snapshot(): Promise<Snapshot> {

@@ -1,7 +1,7 @@
 import { readArguments } from '@kvstore/config';
 import { clientCommandOf } from '../client-commands.ts';
 import type { Session } from '../session.ts';
-import { quotaRow } from './quotas.ts';
+import { folderQuotaRow, quotaRow } from './quotas.ts';
 
 /** The request that `kvstore quota set` sends. */
 async function requestOf(...words: readonly string[]): Promise<unknown> {
@@ -42,4 +42,19 @@ test('a row shows the usage next to each limit', () => {
     bytes: '1.5 KB of 2 KB',
     used: '75 %',
   });
+});
+
+test('--each passes its prefix, and an empty one never sets the quota of the namespace', async () => {
+  const request = await requestOf('shop', '--each', 'users/', '--keys', '1');
+  expect(request).toEqual({ namespace: 'shop', prefix: 'users/', keys: 1 });
+  await expect(requestOf('shop', '--each', '', '--keys', '1')).rejects.toThrow('--each is empty');
+});
+
+test('the row of a quota for folders shows its limits, or the usage of one folder', () => {
+  const quota = { namespace: 'shop', prefix: 'users/', bytes: 2_048 };
+  expect(Object.values(folderQuotaRow(quota)).join()).toBe('shop,users/,no limit,2 KB,enforced');
+  const usage = { folder: 'ann', used_keys: 3, used_bytes: 1_536, used_percent: 75 };
+  expect(Object.values(folderQuotaRow({ ...quota, usage })).join()).toBe(
+    'shop,users/ann/,3,1.5 KB of 2 KB,75 %',
+  );
 });

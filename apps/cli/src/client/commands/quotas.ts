@@ -9,16 +9,19 @@ import type { Session } from '../session.ts';
 import { parseSize } from '../size.ts';
 
 type Quota = NonNullable<ReplyOf<'QuotaGet'>['quota']>;
+type FolderQuota = NonNullable<ReplyOf<'FolderQuotaGet'>['quota']>;
 
 const NAMESPACE_HELP = 'NAMESPACE defaults to the value of --namespace.';
+const EXISTING_EACH = { value: 'PREFIX', text: 'the quota for each folder below this prefix' };
 
 const set: ClientCommand = {
   name: 'quota set',
   usage: '[NAMESPACE]',
-  operations: ['QuotaSet'],
-  summary: 'Limits how many keys and bytes a namespace may hold',
-  details: `The command replaces both limits, so an omitted limit is removed. A quota below the current usage deletes nothing. ${NAMESPACE_HELP}`,
+  operations: ['QuotaSet', 'FolderQuotaSet'],
+  summary: 'Limits how many keys and bytes a namespace, or each of its folders, may hold',
+  details: `The command replaces both limits, so an omitted limit is removed. A quota below the current usage deletes nothing. With --each users/, the limits hold for users/ann/, users/bob/ and so on, each on its own, and tags count too. ${NAMESPACE_HELP}`,
   options: {
+    each: { value: 'PREFIX', text: 'limit each folder below this prefix, such as users/' },
     keys: { value: 'NUMBER', text: 'maximum number of keys' },
     bytes: { value: 'SIZE', text: 'maximum total size of keys and values, such as 500MB or 1.5GB' },
   },
@@ -27,11 +30,17 @@ const set: ClientCommand = {
     if (keys === undefined && size === undefined) {
       throw new UsageError('pass --keys, --bytes or both; kvstore quota delete removes a quota');
     }
-    const { quota = {} } = await session.kv.call('QuotaSet', {
+    const request = {
       namespace: namespaceArgument(session, given),
       ...(keys !== undefined && { keys }),
       ...(size !== undefined && { bytes: parseSize(size, '--bytes') }),
-    });
+    };
+    const prefix = given.text('each');
+    if (prefix !== undefined) {
+      const { quota = {} } = await session.kv.call('FolderQuotaSet', { ...request, prefix });
+      return showFolderQuotas(session, [quota]);
+    }
+    const { quota = {} } = await session.kv.call('QuotaSet', request);
     await show(session, [quota]);
   },
 };
@@ -39,10 +48,26 @@ const set: ClientCommand = {
 const get: ClientCommand = {
   name: 'quota get',
   usage: '[NAMESPACE]',
-  operations: ['QuotaGet'],
+  operations: ['QuotaGet', 'FolderQuotaGet'],
+  summary: 'Shows the quota of a namespace or of a folder, and its usage',
   details: NAMESPACE_HELP,
+  options: {
+    each: EXISTING_EACH,
+    folder: { value: 'NAME', text: 'with --each, show the usage of this folder, such as ann' },
+  },
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
+    const [prefix, folder] = [given.text('each'), given.text('folder')];
+    if (prefix !== undefined) {
+      const request = { namespace, prefix, ...(folder !== undefined && { folder }) };
+      const { quota = {} } = await session.kv.call('FolderQuotaGet', request);
+      return showFolderQuotas(session, [quota]);
+    }
+    if (folder !== undefined) {
+      throw new UsageError(
+        '--folder needs the prefix of its quota, as in --each users/ --folder ann',
+      );
+    }
     const { quota = {} } = await session.kv.call('QuotaGet', { namespace });
     await show(session, [quota]);
   },
@@ -51,8 +76,14 @@ const get: ClientCommand = {
 const list: ClientCommand = {
   name: 'quota list',
   usage: '',
-  operations: ['QuotaList'],
-  async run(session) {
+  operations: ['QuotaList', 'FolderQuotaList'],
+  summary: 'Lists all quotas, and their usage',
+  options: { folders: { text: 'list the quotas that were set with --each instead' } },
+  async run(session, given) {
+    if (given.has('folders')) {
+      const { quotas = [] } = await session.kv.call('FolderQuotaList', {});
+      return showFolderQuotas(session, quotas);
+    }
     const { quotas = [] } = await session.kv.call('QuotaList', {});
     await show(session, quotas);
   },
@@ -61,11 +92,16 @@ const list: ClientCommand = {
 const remove: ClientCommand = {
   name: 'quota delete',
   usage: '[NAMESPACE]',
-  operations: ['QuotaDelete'],
+  operations: ['QuotaDelete', 'FolderQuotaDelete'],
+  summary: 'Removes the quota of a namespace, or that of its folders',
   details: NAMESPACE_HELP,
+  options: { each: EXISTING_EACH },
   async run(session, given) {
     const namespace = namespaceArgument(session, given);
-    const { existed = false } = await session.kv.call('QuotaDelete', { namespace });
+    const prefix = given.text('each');
+    const { existed = false } = await (prefix === undefined
+      ? session.kv.call('QuotaDelete', { namespace })
+      : session.kv.call('FolderQuotaDelete', { namespace, prefix }));
     await session.output.printDocument({ existed });
   },
 };
@@ -100,6 +136,30 @@ export function quotaRow(quota: Quota): Row {
     bytes: formatUsage(used_bytes + upload_bytes, bytes, sizeText),
     used: quota.counting === true ? 'counting' : `${quota.used_percent ?? 0} %`,
   };
+}
+
+/** With a folder's `usage`, the row is like that of a namespace. Without, it has only the limits. */
+export function folderQuotaRow({ prefix = '', usage, ...quota }: FolderQuota): Row {
+  const { namespace, keys, bytes, counting } = quota;
+  if (usage)
+    return { namespace, folder: `${prefix}${usage.folder}/`, ...quotaRow({ ...quota, ...usage }) };
+  return {
+    namespace,
+    each: prefix,
+    keys: keys ?? 'no limit',
+    bytes: typeof bytes === 'number' ? sizeText(bytes) : 'no limit',
+    state: counting === true ? 'counting' : 'enforced',
+  };
+}
+
+async function showFolderQuotas(
+  { output }: Session,
+  quotas: readonly FolderQuota[],
+): Promise<void> {
+  await output.printRows(
+    quotas.map((quota) => (output.isJson ? { ...quota } : folderQuotaRow(quota))),
+  );
+  for (const { warning } of quotas) if (warning) notice(`warning: ${warning}`);
 }
 
 async function show({ output }: Session, quotas: readonly Quota[]): Promise<void> {

@@ -14,7 +14,7 @@ const CORE_TAGS = {
   Changes: 'Follow changes as they happen, or read them page by page.',
   Leases: 'Keys that expire with the client that wrote them, and locks.',
   Access: 'Manage users and roles.',
-  Limits: 'Set quotas and rate limits, and how much history is kept.',
+  Limits: 'Set rate limits, and how much history is kept.',
   Backups: 'Take, verify and restore backups.',
   Security: 'Check encryption at rest and the audit log.',
   Monitoring: 'Read the status, the metrics and advice on the configuration.',

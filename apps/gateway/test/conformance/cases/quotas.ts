@@ -78,6 +78,7 @@ export const quotaList: OperationCases = {
     'they are listed by namespace': [
       { quota: { keys: 5 }, namespace },
       { quota: { bytes: 7 } },
+      { quota: { keys: 9 }, each: 'users/', namespace },
       { put: 'a', namespace },
       {
         ask: {},

@@ -7,7 +7,7 @@ import { type Quota, usedPercent } from '../apply/quota.ts';
 /** The alert `KVStoreQuotaNearlyFull` has the same threshold. */
 const WARNING_PERCENT = 80;
 /** Caps the percentage at the 32-bit limit of its API field. A tiny quota could otherwise overflow it. */
-const PERCENT_MAX = 2 ** 31 - 1;
+export const PERCENT_MAX = 2 ** 31 - 1;
 
 /** Returns the quotas as reported by the most up-to-date storage. */
 export function quotaStatus(nodes: readonly NodeStatus[]): readonly Draft<Shown>[] {

@@ -8,7 +8,7 @@ import { QuotaTable } from './quota-table.ts';
 import type { QuotaLimits } from './quota.ts';
 
 /** How many keys one step counts. */
-const KeysPerStepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
+export const KeysPerStepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
 /**
  * Against the limit of a step, a record counts as one extra key per this many bytes, because its
  * bytes are read along with the key.
@@ -38,6 +38,11 @@ export function countUsage(keyspace: Keyspace, quotas: QuotaTable, hasCommands: 
   );
 }
 
+/** The number of keys as which a record counts against the limit of a step. */
+export function countingWeightOf(record: Uint8Array | undefined): number {
+  return 1 + Math.floor((record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
+}
+
 function countNextKeys(
   keyspace: Keyspace,
   quotas: QuotaTable,
@@ -54,7 +59,7 @@ function countNextKeys(
       next = key;
       break;
     }
-    work += 1 + Math.floor((record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
+    work += countingWeightOf(record);
     const version = record && readLiveVersion(record);
     // A removed key takes work to read, but uses no quota.
     if (version === undefined) continue;

@@ -1,4 +1,5 @@
 /** The exports of the quotas feature for apps and tests. */
+export { folderQuotaId } from './folders/folder-quota.ts';
 export { QuotaTable } from './quota-table.ts';
 export {
   decodeQuota,

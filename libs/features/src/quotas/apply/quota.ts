@@ -69,6 +69,10 @@ export function decodeQuotaLimits(body: Uint8Array): QuotaLimits {
  */
 export function whyQuotaIsInvalid(id: DefinitionId, body: Uint8Array): string | undefined {
   if (id.namespace === '' || id.name !== '') return 'a quota has a namespace and no name';
+  return whyLimitsAreInvalid(body);
+}
+
+export function whyLimitsAreInvalid(body: Uint8Array): string | undefined {
   try {
     decodeQuotaLimits(body);
     return undefined;
@@ -91,7 +95,12 @@ export function decodeQuota(found: {
 }
 
 /** How much of the tighter limit is used, rounded down. Above 100 if the quota is below the usage. */
-export function usedPercent({ limits, keys, bytes, uploadBytes }: Quota): number {
+export function usedPercent({
+  limits,
+  keys,
+  bytes,
+  uploadBytes,
+}: Omit<Quota, 'namespace' | 'isCounting'>): number {
   const percent = (used: number, limit = Infinity): number =>
     limit === 0 ? 100 : Math.floor((100 * used) / limit);
   return Math.max(percent(keys, limits.keys), percent(bytes + uploadBytes, limits.bytes));

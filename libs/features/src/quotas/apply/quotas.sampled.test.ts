@@ -1,5 +1,7 @@
 import {
   type Command,
+  decodeRecord,
+  type FolderUsage,
   type Operation,
   type Outcome,
   readLiveVersion,
@@ -7,10 +9,11 @@ import {
   Space,
   System,
 } from '@kvstore/state-machine';
-import { compareBytes, encodeUtf8, revision, type SeededRandom } from '@kvstore/std';
+import { compareBytes, decodeUtf8, encodeUtf8, revision, type SeededRandom } from '@kvstore/std';
 import { amount, forSeeds } from '@kvstore/testing';
 import {
   definitionsOf,
+  folderQuota,
   quota,
 } from '../../../../model/state-machine/src/definitions.test-support.ts';
 import {
@@ -20,12 +23,14 @@ import {
   TestMachine,
   write,
 } from '../../../../model/state-machine/src/machine.test-support.ts';
+import { nested, putOf } from '../../../../model/state-machine/src/nested/nested.test-support.ts';
 import {
   decodeIdentity,
   identityOf,
   isSameUserKey,
 } from '../../../../model/state-machine/src/ordered-keys.ts';
 import { decodeUpload } from '../../../../model/state-machine/src/upload-table.ts';
+import { FolderQuotaTable } from './folders/folder-quota-table.ts';
 import { QuotaTable } from './quota-table.ts';
 import { decodeQuota, type Quota } from './quota.ts';
 
@@ -130,24 +135,32 @@ function recount({ store }: TestMachine, namespace: string) {
   return used;
 }
 
+/** Turns `k1250x` into `k/12/5/0x`, and `n1` into `k/n1`, which lies directly below a prefix. */
+function inFolder(name: string): string {
+  return name.replace(/^k(..)(.)/, 'k/$1/$2/').replace(/^n/, 'k/n');
+}
+
 /** Commands of every kind that adds or removes data. Their keys lie on both sides of a cursor. */
 class Workload {
   readonly #random: SeededRandom;
+  readonly #hasFolders: boolean;
   readonly #leases = [1];
   readonly #uploads = [{ upload: 1, count: 0, bytes: 0 }];
 
-  constructor(random: SeededRandom) {
+  constructor(random: SeededRandom, { hasFolders = false } = {}) {
     this.#random = random;
+    this.#hasFolders = hasFolders;
   }
 
   next(used: Pick<Quota, 'keys' | 'bytes'>): Command {
     const below = (bound: number): number => this.#random.below(bound);
     const pick = <T>(...values: readonly T[]): T => values[below(values.length)] as T;
-    const name = (): string => `k${1_000 + 50 * below(28)}${pick('', '', '\0', 'x')}`;
+    const keyOf = (text: string): string => (this.#hasFolders ? inFolder(text) : text);
+    const name = (): string => keyOf(`k${1_000 + 50 * below(28)}${pick('', '', '\0', 'x')}`);
     const value = (): string => pick('', '9', '99', 'x'.repeat(below(60)));
     const lease = pick(...this.#leases.slice(-2));
     const upload = pick(...this.#uploads.slice(-2));
-    const [a, b, c] = [`${name()}a`, name(), `n${below(3)}`];
+    const [a, b, c] = [`${name()}a`, name(), keyOf(`n${below(3)}`)];
     const makers: readonly (() => Command)[] = [
       () => put(name(), value(), { idempotencyKey: pick(undefined, `once-${below(1e6)}`) }),
       () => put(name(), value(), { ttlMs: 1 + below(5_000) }),
@@ -158,7 +171,11 @@ class Workload {
       () => transaction(put(a, value()), del(b), { kind: 'get', key: key(a) }),
       () => transaction({ kind: 'add', key: key(c), by: below(2_000) - 1_000 }, del(b)),
       () => {
-        const range = { from: key(b), to: key(`${b.slice(0, 4)}3`), notAfter: undefined };
+        const range = {
+          from: key(b),
+          to: key(`${b.slice(0, b.lastIndexOf('0'))}3`),
+          notAfter: undefined,
+        };
         return { kind: 'delete-range', ...write, ...range };
       },
       () => ({ kind: 'lease-grant', ...write, ttlMs: 1_000 + below(20_000) }),
@@ -176,7 +193,15 @@ class Workload {
         ),
       () => quota({ keys: used.keys + below(4) - 1, bytes: used.bytes + below(80) - 10 }),
     ];
-    return pick(...makers)();
+    const inFolders: readonly (() => Command)[] = [
+      () => put(name(), value(), { tags: [{ name: 'tag', value: 'ä'.repeat(below(20)) }] }),
+      () =>
+        nested([
+          putOf(a, value()),
+          { kind: 'delete', key: key(`${b}\0`), end: key(`${b}y`), withPrevious: false },
+        ]),
+    ];
+    return pick(...makers, ...(this.#hasFolders ? inFolders : []))();
   }
 
   saw(outcome: Outcome | undefined): void {
@@ -244,9 +269,125 @@ test('after random commands, restarts and counting steps, the usage is that of a
   expect(Math.min(...Object.values(seen))).toBeGreaterThan(3);
 });
 
-function growsBeyond(before: Quota, after: ReturnType<typeof recount>): boolean {
+function growsBeyond(
+  before: Omit<Quota, 'namespace' | 'isCounting'>,
+  after: ReturnType<typeof recount>,
+): boolean {
   const { keys = Infinity, bytes = Infinity } = before.limits;
   const total = after.bytes + after.uploadBytes;
   const hasMoreBytes = after.bytes > before.bytes || total > before.bytes + before.uploadBytes;
   return (after.keys > before.keys && after.keys > keys) || (hasMoreBytes && total > bytes);
 }
+
+const PREFIXES = ['k/', 'k/12/'];
+
+/** The usage of each folder below a prefix, recounted without the quota's own counters. */
+function recountFolders({ store }: TestMachine, prefix: string): Map<string, FolderUsage> {
+  const used = new Map<string, FolderUsage>();
+  const add = (name: Uint8Array, change: Partial<FolderUsage>): void => {
+    const folder = new RegExp(`^${prefix}[^/]*/?`).exec(decodeUtf8(name))?.[0];
+    if (folder === undefined) return;
+    const { keys = 0, bytes = 0, uploadBytes = 0 } = used.get(folder) ?? {};
+    used.set(folder, {
+      keys: keys + (change.keys ?? 0),
+      bytes: bytes + (change.bytes ?? 0),
+      uploadBytes: uploadBytes + (change.uploadBytes ?? 0),
+    });
+  };
+  let newest: Uint8Array | undefined;
+  for (const pair of store.pairs()) {
+    if (pair.key[0] === Space.system && pair.key[1] === System.upload && pair.key.length > 2) {
+      const { key: name, bytes, replaces = 0 } = decodeUpload(0, pair.value);
+      if (name !== undefined && bytes > replaces) add(name, { uploadBytes: bytes - replaces });
+    }
+    if (pair.key[0] !== Space.versions || (newest && isSameUserKey(newest, pair.key))) continue;
+    newest = pair.key;
+    const [id, record] = [decodeIdentity(identityOf(pair.key)), decodeRecord(pair.value)];
+    if (id.namespace !== 'default' || record.kind !== 'value') continue;
+    const tags = key(record.tags.map(({ name, value }) => name + value).join(''));
+    const valueLength = record.chunks?.bytes ?? record.value.length;
+    add(id.key, { keys: 1, bytes: id.key.length + valueLength + tags.length });
+  }
+  return used;
+}
+
+test('after random commands, the usage of each folder is that of a recount, and no write has exceeded a limit', async () => {
+  const seen = { counting: 0, dropping: 0, uploading: 0, compared: 0, refused: 0 };
+  const filled = new TestMachine();
+  filled.raise();
+  filled.run(Array.from({ length: 1_400 }, (_, n) => put(inFolder(`k${1_000 + n}`), '7')));
+  await forSeeds(amount(1, 8), (random) => {
+    const workload = new Workload(random, { hasFolders: true });
+    const restarted = new TestMachine(filled.store.clone());
+    const steady = new TestMachine(filled.store.clone());
+    const table = () => restarted.machine.table(FolderQuotaTable);
+    const changeQuota = (): Command => {
+      const prefix = PREFIXES[random.below(2)] as string;
+      if (random.below(4) === 0) return folderQuota(prefix);
+      // These limits are near what the folders hold at first.
+      const keys = prefix === 'k/' ? 100 : 10;
+      return folderQuota(prefix, {
+        keys: keys + random.below(3),
+        bytes: 9 * keys + random.below(150),
+      });
+    };
+    const enforced = () =>
+      table()
+        .inNamespace('default')
+        .filter(({ cursor }) => cursor === undefined)
+        .map(({ prefix, limits }) => ({ prefix, limits, used: recountFolders(restarted, prefix) }));
+    let stamp = 1_000;
+    for (let step = 0; step < 250; step++) {
+      if (random.below(5) === 0) restarted.restart();
+      if (random.below(8) === 0) {
+        stamp += random.below(40) === 0 ? 3_600_000 : random.below(3_000);
+        for (const each of [restarted, steady]) each.clock(stamp);
+      }
+      const before = enforced();
+      seen.counting += Number(table().nextToCount !== undefined);
+      seen.dropping += Number(table().counters.isDropping);
+      for (const { prefix, used } of before) {
+        const stored = [...used.keys()].map((each) =>
+          table().usageOf('default', prefix, key(each)),
+        );
+        expect(stored).toEqual([...used.values()]);
+        seen.uploading += Number(stored.some(({ uploadBytes }) => uploadBytes > 0));
+      }
+      if (before.length === table().inNamespace('default').length && !table().counters.isDropping) {
+        const counters = restarted.store
+          .pairs()
+          .filter(
+            ({ key: [space, kind] }) => space === Space.system && kind === System.folderUsage,
+          );
+        expect(counters).toHaveLength(before.reduce((sum, { used }) => sum + used.size, 0));
+      }
+      const command =
+        random.below(12) === 0 ? changeQuota() : workload.next({ keys: 1e4, bytes: 1e6 });
+      const [outcome] = restarted.run([command]);
+      expect(steady.run([command])).toEqual([outcome]);
+      workload.saw(outcome);
+      if (before.length === 0 || command.kind === 'change-definition') continue;
+      const exceedsIn = (store: TestMachine): boolean =>
+        before.some(({ prefix, limits, used }) =>
+          [...recountFolders(store, prefix)].some(([folder, after]) =>
+            growsBeyond({ limits, keys: 0, bytes: 0, uploadBytes: 0, ...used.get(folder) }, after),
+          ),
+        );
+      seen.compared += 1;
+      if (outcome?.kind !== 'rejected' || outcome.code !== RejectCode.folderQuotaExceeded) {
+        expect(exceedsIn(restarted)).toBe(false);
+      } else if (
+        command.kind !== 'upload-begin' &&
+        before.length === table().inNamespace('default').length
+      ) {
+        // Without the limits, the same command would have exceeded them.
+        const unlimited = new TestMachine(restarted.store.clone());
+        unlimited.run([...before.map(({ prefix }) => folderQuota(prefix, {})), command]);
+        expect(exceedsIn(unlimited)).toBe(true);
+        seen.refused += 1;
+      }
+    }
+    expect(restarted.store.pairs()).toEqual(steady.store.pairs());
+  });
+  expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
+}, 170_000);

@@ -4,7 +4,9 @@
  */
 import { type Growth, RejectCode, rejected, type Rejected } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
-import type { Quota } from './quota.ts';
+import type { Quota, QuotaLimits } from './quota.ts';
+
+const RESOURCES = ['keys', 'bytes'] as const;
 
 /**
  * `chargedBytes` is the part of the write that was already charged as an upload, and must not count
@@ -18,12 +20,19 @@ export function refusedByQuota(
 ): Rejected | undefined {
   if (quota.isCounting) return undefined;
   const used = { keys: quota.keys, bytes: quota.bytes + quota.uploadBytes - chargedBytes };
-  for (const resource of ['keys', 'bytes'] as const) {
-    const limit = quota.limits[resource] ?? Infinity;
-    const added = growth[resource];
-    if (added <= 0 || used[resource] + added <= limit) continue;
-    const detail = `the namespace ${quota.namespace} uses ${used[resource]} of the ${limit} ${resource} of its quota, and the write needs ${added} more`;
-    return rejected(RejectCode.quotaExceeded, revision, detail);
-  }
-  return undefined;
+  const resource = exceededResource(quota.limits, used, growth);
+  if (resource === undefined) return undefined;
+  const detail = `the namespace ${quota.namespace} uses ${used[resource]} of the ${quota.limits[resource]} ${resource} of its quota, and the write needs ${growth[resource]} more`;
+  return rejected(RejectCode.quotaExceeded, revision, detail);
+}
+
+/** The first resource that grows, and would then be above its limit. */
+export function exceededResource(
+  limits: QuotaLimits,
+  used: Growth,
+  growth: Growth,
+): keyof Growth | undefined {
+  return RESOURCES.find(
+    (each) => growth[each] > 0 && used[each] + growth[each] > (limits[each] ?? Infinity),
+  );
 }

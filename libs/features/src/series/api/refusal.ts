@@ -17,9 +17,10 @@ export function appendRefusal(name: string, refusal: Failure): Failure {
 }
 
 export function deletionRefusal(name: string, refusal: Failure): Failure {
+  const limited = refusal.extra?.['reason'] === 'folder-quota' ? 'folder' : 'namespace';
   const cause =
     refusal.code === 'QUOTA_EXCEEDED'
-      ? 'the quota of the namespace has no room for its new encoding'
+      ? `the quota of the ${limited} has no room for its new encoding`
       : jsonRuleOf(name, refusal);
   if (cause === undefined) return refusal;
   return {

@@ -50,6 +50,10 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaGet": "Shows the quota of a namespace, and its usage. Fails with KEY_NOT_FOUND if the namespace has no quota.",
     "QuotaList": "Lists all quotas, and their usage.",
     "QuotaDelete": "Removes the quota of a namespace. Succeeds even if none exists.",
+    "FolderQuotaSet": "Limits how many keys and bytes each folder below a prefix may hold. With the prefix \"users/\", the keys below \"users/ann/\" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call replaces both limits, and deletes nothing.",
+    "FolderQuotaGet": "Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota.",
+    "FolderQuotaList": "Lists all quotas for folders.",
+    "FolderQuotaDelete": "Removes a quota for folders. Succeeds even if none exists.",
     "SchemaSet": "Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with the previous version. Setting the same schema again creates no new version.",
     "SchemaGet": "Shows the schema of a prefix, or one of its last versions. Fails with KEY_NOT_FOUND if it does not exist.",
     "SchemaList": "Lists the schemas of a namespace.",
@@ -425,6 +429,23 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaSetRequest.keys": "The maximum number of keys in the namespace. 0 allows no keys. Default: no limit.",
     "QuotaSetRequest.bytes": "The maximum total size of keys and values, in bytes. Default: no limit. At least one of `keys` and `bytes` is required.",
     "QuotaListResponse.quotas": "The quotas, sorted by namespace.",
+    "FolderQuota": "The limits that hold for each folder below a prefix. History does not count.",
+    "FolderQuota.keys": "The maximum number of keys in a folder. Unset means no limit.",
+    "FolderQuota.bytes": "The maximum total size of the keys, values and tags in a folder, in bytes. Unset means no limit.",
+    "FolderQuota.counting": "True while the keys that existed before the quota are being counted. The quota is not enforced until the count completes.",
+    "FolderQuota.usage": "The usage of the folder that the request names. Unset if it names none.",
+    "FolderQuota.warning": "A warning if keys are still being counted, or if a standby is too old to copy the quota.",
+    "FolderUsage": "What one folder holds.",
+    "FolderUsage.folder": "The name of the folder, without the prefix.",
+    "FolderUsage.upload_bytes": "The bytes that unfinished uploads of large values will add. They also count against the limit of bytes.",
+    "FolderUsage.used_percent": "The usage as a percentage of the key limit or the byte limit, whichever is higher. Above 100 if the usage exceeds the quota.",
+    "FolderQuotaSetRequest.prefix": "The prefix of the folders, such as \"users/\". It ends with a slash.",
+    "FolderQuotaSetRequest.keys": "The maximum number of keys in a folder. 0 allows no keys. Default: no limit.",
+    "FolderQuotaSetRequest.bytes": "The maximum total size of the keys, values and tags in a folder, in bytes. Default: no limit. At least one of `keys` and `bytes` is required.",
+    "FolderQuotaGetRequest.prefix": "The prefix with which the quota was set.",
+    "FolderQuotaGetRequest.folder": "The name of a folder whose usage is shown, such as \"ann\" for \"users/ann/\". It needs the permission to list that folder. Default: no usage is shown.",
+    "FolderQuotaListResponse.quotas": "The quotas, sorted by namespace and prefix.",
+    "FolderQuotaDeleteRequest.prefix": "The prefix with which the quota was set.",
     "Sink.only_namespace": "The namespace whose changes the sink delivers. Empty means all namespaces.",
     "Sink.on_gap": "The action taken if changes are compacted before delivery: \"stop\" or \"resync\".",
     "Sink.owner": "The principal that owns the sink. The sink delivers only keys that its owner may read.",
@@ -1048,6 +1069,30 @@ export const declarationTexts = (): DeclarationTexts => ({
     "QuotaDelete": [
       {
         "namespace": "shop"
+      }
+    ],
+    "FolderQuotaSet": [
+      {
+        "namespace": "shop",
+        "prefix": "users/",
+        "keys": 1000,
+        "bytes": 1048576
+      }
+    ],
+    "FolderQuotaGet": [
+      {
+        "namespace": "shop",
+        "prefix": "users/",
+        "folder": "ann"
+      }
+    ],
+    "FolderQuotaList": [
+      {}
+    ],
+    "FolderQuotaDelete": [
+      {
+        "namespace": "shop",
+        "prefix": "users/"
       }
     ],
     "SchemaSet": [

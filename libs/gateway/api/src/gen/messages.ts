@@ -1502,6 +1502,89 @@ export interface QuotaDeleteResponse {
   readonly existed: boolean;
 }
 
+/** What one folder holds. */
+export interface FolderUsage {
+  /** The name of the folder, without the prefix. */
+  readonly folder: string;
+  readonly used_keys: number;
+  readonly used_bytes: number;
+  /** The bytes that unfinished uploads of large values will add. They also count against the limit of bytes. */
+  readonly upload_bytes: number;
+  /**
+   * The usage as a percentage of the key limit or the byte limit, whichever is higher. Above 100 if the usage exceeds
+   * the quota.
+   */
+  readonly used_percent: number;
+}
+
+/** The limits that hold for each folder below a prefix. History does not count. */
+export interface FolderQuota {
+  readonly namespace: string;
+  readonly prefix: string;
+  /** The maximum number of keys in a folder. Unset means no limit. */
+  readonly keys: number | undefined;
+  /** The maximum total size of the keys, values and tags in a folder, in bytes. Unset means no limit. */
+  readonly bytes: number | undefined;
+  /**
+   * True while the keys that existed before the quota are being counted. The quota is not enforced until the count
+   * completes.
+   */
+  readonly counting: boolean;
+  /** The usage of the folder that the request names. Unset if it names none. */
+  readonly usage: FolderUsage | undefined;
+  /** A warning if keys are still being counted, or if a standby is too old to copy the quota. */
+  readonly warning: string | undefined;
+}
+
+export interface FolderQuotaSetRequest {
+  readonly namespace: string;
+  /** The prefix of the folders, such as "users/". It ends with a slash. */
+  readonly prefix: string;
+  /** The maximum number of keys in a folder. 0 allows no keys. Default: no limit. */
+  readonly keys: number | undefined;
+  /**
+   * The maximum total size of the keys, values and tags in a folder, in bytes. Default: no limit. At least one of
+   * `keys` and `bytes` is required.
+   */
+  readonly bytes: number | undefined;
+}
+
+export interface FolderQuotaSetResponse {
+  readonly quota: FolderQuota | undefined;
+}
+
+export interface FolderQuotaGetRequest {
+  readonly namespace: string;
+  /** The prefix with which the quota was set. */
+  readonly prefix: string;
+  /**
+   * The name of a folder whose usage is shown, such as "ann" for "users/ann/". It needs the permission to list that
+   * folder. Default: no usage is shown.
+   */
+  readonly folder: string;
+}
+
+export interface FolderQuotaGetResponse {
+  readonly quota: FolderQuota | undefined;
+}
+
+export type FolderQuotaListRequest = Readonly<Record<never, never>>;
+
+export interface FolderQuotaListResponse {
+  /** The quotas, sorted by namespace and prefix. */
+  readonly quotas: readonly FolderQuota[];
+}
+
+export interface FolderQuotaDeleteRequest {
+  readonly namespace: string;
+  /** The prefix with which the quota was set. */
+  readonly prefix: string;
+}
+
+export interface FolderQuotaDeleteResponse {
+  readonly existed: boolean;
+}
+
 export interface Sink {
   readonly name: string;
   readonly destination: string;

@@ -821,6 +821,50 @@ const QuotaDeleteRequest = message('QuotaDeleteRequest', [
 const QuotaDeleteResponse = message('QuotaDeleteResponse', [
   ['existed', 1, 'bool', 'one'],
 ]);
+const FolderUsage = message('FolderUsage', [
+  ['folder', 1, 'text', 'one'],
+  ['used_keys', 2, 'uint64', 'one'],
+  ['used_bytes', 3, 'uint64', 'one'],
+  ['upload_bytes', 4, 'uint64', 'one'],
+  ['used_percent', 5, 'uint32', 'one'],
+]);
+const FolderQuota = message('FolderQuota', [
+  ['namespace', 1, 'text', 'one'],
+  ['prefix', 2, 'text', 'one'],
+  ['keys', 3, 'uint64', 'optional'],
+  ['bytes', 4, 'uint64', 'optional'],
+  ['counting', 5, 'bool', 'one'],
+  ['usage', 6, FolderUsage, 'optional'],
+  ['warning', 7, 'text', 'optional'],
+]);
+const FolderQuotaSetRequest = message('FolderQuotaSetRequest', [
+  ['namespace', 1, 'text', 'required'],
+  ['prefix', 2, 'text', 'required'],
+  ['keys', 3, 'uint64', 'optional'],
+  ['bytes', 4, 'uint64', 'optional'],
+]);
+const FolderQuotaSetResponse = message('FolderQuotaSetResponse', [
+  ['quota', 1, FolderQuota, 'optional'],
+]);
+const FolderQuotaGetRequest = message('FolderQuotaGetRequest', [
+  ['namespace', 1, 'text', 'required'],
+  ['prefix', 2, 'text', 'required'],
+  ['folder', 3, 'text', 'one'],
+]);
+const FolderQuotaGetResponse = message('FolderQuotaGetResponse', [
+  ['quota', 1, FolderQuota, 'optional'],
+]);
+const FolderQuotaListRequest = message('FolderQuotaListRequest', []);
+const FolderQuotaListResponse = message('FolderQuotaListResponse', [
+  ['quotas', 1, FolderQuota, 'list'],
+]);
+const FolderQuotaDeleteRequest = message('FolderQuotaDeleteRequest', [
+  ['namespace', 1, 'text', 'required'],
+  ['prefix', 2, 'text', 'required'],
+]);
+const FolderQuotaDeleteResponse = message('FolderQuotaDeleteResponse', [
+  ['existed', 1, 'bool', 'one'],
+]);
 const Sink = message('Sink', [
   ['name', 1, 'text', 'one'],
   ['destination', 2, 'text', 'one'],
@@ -1978,6 +2022,42 @@ export const operations = {
     request: QuotaDeleteRequest,
     reply: QuotaDeleteResponse,
   } as Operation<messages.QuotaDeleteRequest, messages.QuotaDeleteResponse>,
+  /**
+   * Limits how many keys and bytes each folder below a prefix may hold. With the prefix "users/", the keys below
+   * "users/ann/" are one folder. A write that would grow a folder beyond a limit fails with QUOTA_EXCEEDED. The call
+   * replaces both limits, and deletes nothing.
+   */
+  FolderQuotaSet: {
+    name: 'FolderQuotaSet',
+    path: '/kvstore.v1.KVStore/FolderQuotaSet',
+    routes: [{"method":"PUT","path":"/api/v1/admin/folder-quotas/{namespace}","body":"*","answer":"quota"}],
+    request: FolderQuotaSetRequest,
+    reply: FolderQuotaSetResponse,
+  } as Operation<messages.FolderQuotaSetRequest, messages.FolderQuotaSetResponse>,
+  /** Shows a quota for folders, and the usage of one folder. Fails with KEY_NOT_FOUND if the prefix has no such quota. */
+  FolderQuotaGet: {
+    name: 'FolderQuotaGet',
+    path: '/kvstore.v1.KVStore/FolderQuotaGet',
+    routes: [{"method":"GET","path":"/api/v1/admin/folder-quotas/{namespace}","body":"","answer":"quota"}],
+    request: FolderQuotaGetRequest,
+    reply: FolderQuotaGetResponse,
+  } as Operation<messages.FolderQuotaGetRequest, messages.FolderQuotaGetResponse>,
+  /** Lists all quotas for folders. */
+  FolderQuotaList: {
+    name: 'FolderQuotaList',
+    path: '/kvstore.v1.KVStore/FolderQuotaList',
+    routes: [{"method":"GET","path":"/api/v1/admin/folder-quotas","body":"","answer":""}],
+    request: FolderQuotaListRequest,
+    reply: FolderQuotaListResponse,
+  } as Operation<messages.FolderQuotaListRequest, messages.FolderQuotaListResponse>,
+  /** Removes a quota for folders. Succeeds even if none exists. */
+  FolderQuotaDelete: {
+    name: 'FolderQuotaDelete',
+    path: '/kvstore.v1.KVStore/FolderQuotaDelete',
+    routes: [{"method":"DELETE","path":"/api/v1/admin/folder-quotas/{namespace}","body":"","answer":""}],
+    request: FolderQuotaDeleteRequest,
+    reply: FolderQuotaDeleteResponse,
+  } as Operation<messages.FolderQuotaDeleteRequest, messages.FolderQuotaDeleteResponse>,
   /**
    * Sets the JSON Schema that values under a prefix must match. Writes of invalid values then fail with
    * SCHEMA_VIOLATION; existing values are not changed. Fails with CONDITION_FAILED if the schema is incompatible with

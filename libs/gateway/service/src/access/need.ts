@@ -227,6 +227,8 @@ export function needsOfQuery(query: Query, kinds: DefinitionKinds): readonly Nee
       return needsOfChanges(undefined, ALL_KEYS);
     case 'usage':
       return [keyNeed('list', query.namespace, keysWithPrefix(query.prefix))];
+    case 'folder-usage':
+      return [CLUSTER_READ, keyNeed('list', query.namespace, keysWithPrefix(query.folder))];
     case 'history':
       return [keyNeed('read', query.namespace, onlyKey(query.key))];
     case 'changes': {

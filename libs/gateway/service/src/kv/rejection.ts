@@ -76,6 +76,12 @@ export function failureOfRejection(outcome: Rejected): Failure {
         'QUOTA_EXCEEDED',
         `Nothing was changed: ${outcome.detail}. Delete keys there, or have the quota raised with \`kvstore quota set\`.`,
       );
+    case RejectCode.folderQuotaExceeded:
+      return failure(
+        'QUOTA_EXCEEDED',
+        `Nothing was changed: ${outcome.detail}. Delete keys in that folder, or have the quota raised with \`kvstore quota set --each\`.`,
+        { extra: { reason: 'folder-quota' } },
+      );
     case RejectCode.activeActive:
       return failure(
         'INVALID_ARGUMENT',

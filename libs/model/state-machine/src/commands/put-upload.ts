@@ -11,7 +11,7 @@ import { refusedByConditions } from '../conditions.ts';
 import type { Keyspace } from '../keyspace.ts';
 import { RejectCode, rejected, type Rejected } from '../outcome.ts';
 import type { Chunks } from '../stored-record.ts';
-import { quotaChargeOf, type Upload } from '../upload-table.ts';
+import type { Upload } from '../upload-table.ts';
 import { uploadNotFound } from '../uploads.ts';
 import { refusedByChecks } from '../write-checks.ts';
 import type { Content } from './content.ts';
@@ -88,13 +88,12 @@ export const putUpload: WriteType<PutUploadCommand> = {
     const { namespace, key, conditions, lease, chunks } = command;
     const loadedKey = keyspace.loadForWrite(namespace, key);
     const upload = keyspace.uploads.find(namespace, chunks.upload);
-    // The upload already counts toward the namespace's quota. `chargedBytes` keeps the quota check
-    // from counting those bytes twice.
+    // The upload already counts toward the quotas, whose checks must not count it twice.
     const refusal =
       refusedByConditions(keyspace, conditions, loadedKey) ??
       refusedByChecks(keyspace, namespace, [{ loadedKey, lease, content: command }], {
         checkUpload: () => refusedByUpload(keyspace, upload, chunks),
-        uploads: upload && { chargedBytes: quotaChargeOf(upload) },
+        uploads: upload && { staged: [upload] },
       });
     if (refusal !== undefined) return refusal;
     assert(upload !== undefined, 'a missing upload has passed the checks');

@@ -10,7 +10,7 @@
  */
 import { invalidKey } from '../command-validity.ts';
 import { refusedByConditions } from '../conditions.ts';
-import { growthOf } from '../key-change.ts';
+import { growthOf, keyGrowthOf } from '../key-change.ts';
 import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads.ts';
 import { keyWriteBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
@@ -47,11 +47,16 @@ export const uploadBegin: WriteType<UploadBeginCommand> = {
     const keyState = keyspace.loadForWrite(namespace, key);
     const refusal =
       refusedByConditions(keyspace, conditions, keyState) ??
-      keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), /* chargedBytes */ 0);
+      keyspace.features.refuseGrowth(namespace, growthOf(keyState, bytes), /* chargedBytes */ 0) ??
+      (keyState.metering &&
+        keyspace.features.refuseKeyGrowth(namespace, [keyGrowthOf(keyState, bytes)], []));
     if (refusal !== undefined) return refusal;
     if (!keyspace.uploads.hasRoom(/* uploads */ 1, bytes)) return uploadsFull(keyspace);
     // Record the size of the key's current value. The upload will replace that value, so only the
     // bytes beyond that size count against the quota.
-    return uploadOutcome(keyspace.uploads.begin(namespace, keyState.live?.valueLength ?? 0));
+    const replacedBytes = keyState.live?.valueLength ?? 0;
+    return uploadOutcome(
+      keyspace.uploads.begin(namespace, replacedBytes, keyState.metering && key),
+    );
   },
 };

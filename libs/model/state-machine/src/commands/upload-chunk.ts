@@ -42,18 +42,17 @@ export const uploadChunk: WriteType<UploadChunkCommand> = {
     return isValid ? undefined : `a chunk has 1 to ${CHUNK_BYTES_MAX} bytes`;
   },
   apply(keyspace, { namespace, upload: id, n, bytes }) {
-    const { uploads } = keyspace;
+    const { uploads, features } = keyspace;
     const upload = uploads.find(namespace, id);
     if (upload === undefined) return uploadNotFound(keyspace);
     if (n !== upload.chunks) return uploadOutcome(upload);
     // The bytes that this chunk adds to the namespace's quota usage.
     const addedBytes =
       quotaChargeOf({ ...upload, bytes: upload.bytes + bytes.length }) - quotaChargeOf(upload);
-    const refusal = keyspace.features.refuseGrowth(
-      namespace,
-      { keys: 0, bytes: addedBytes },
-      /* chargedBytes */ 0,
-    );
+    const growth = { keys: 0, bytes: addedBytes };
+    const refusal =
+      features.refuseGrowth(namespace, growth, /* chargedBytes */ 0) ??
+      (upload.key && features.refuseKeyGrowth(namespace, [{ key: upload.key, ...growth }], []));
     if (refusal !== undefined) return refusal;
     if (!uploads.hasRoom(/* uploads */ 0, bytes.length)) return uploadsFull(keyspace);
     return uploadOutcome(uploads.appendChunk(upload, bytes));

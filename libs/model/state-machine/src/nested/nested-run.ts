@@ -18,6 +18,8 @@ import {
   type LoadedKey,
   type KeyChange,
   type KeyChanges,
+  type KeyGrowth,
+  keyGrowthOf,
   type NewValue,
 } from '../key-change.ts';
 import type { Keyspace } from '../keyspace.ts';
@@ -55,6 +57,7 @@ const CONTENT_TYPE = 'application/octet-stream';
 const NOT_LOOKED_UP = {
   live: undefined,
   smallRecord: undefined,
+  metering: undefined,
   recordBytes: 0,
   derived: undefined,
 };
@@ -91,6 +94,7 @@ export class NestedRun {
   #deleteWork = 0;
   /** The net change that the prepared steps make to the number of keys and to their size. */
   readonly #growth = { keys: 0, bytes: 0 };
+  readonly #keyGrowths: KeyGrowth[] = [];
 
   constructor(keyspace: Keyspace, namespace: string, uploads: readonly UploadReference[]) {
     this.#keyspace = keyspace;
@@ -118,6 +122,7 @@ export class NestedRun {
       changes: () => this.#derivedChanges(),
       otherWork: this.#deleteWork,
       growth: this.#growth,
+      keyGrowths: this.#keyGrowths,
       write: () => this.#write(),
     });
   }
@@ -195,8 +200,7 @@ export class NestedRun {
         content: keepsValue ? undefined : content,
       });
       if (keepsValue) continue;
-      const { keys, bytes } = growthOf(loadedKey, content.chunks?.bytes ?? content.value.length);
-      this.#grow(keys, bytes);
+      this.#grow(loadedKey, content.chunks?.bytes ?? content.value.length);
     }
     return undefined;
   }
@@ -249,7 +253,7 @@ export class NestedRun {
     }
     step.push(loadedKey.key);
     this.#deletedCount += 1;
-    this.#grow(-1, growthOf(loadedKey, undefined).bytes);
+    this.#grow(loadedKey, undefined);
     if (this.#deletedCount > NestedLimits.deletedKeysMax) {
       const detail = `a transaction deletes at most ${NestedLimits.deletedKeysMax} keys`;
       return this.#rejected(RejectCode.tooManyKeys, detail);
@@ -259,7 +263,11 @@ export class NestedRun {
     return this.#deleteWork > keyspace.work.limit.bytes ? tooMuchWork(keyspace) : undefined;
   }
 
-  #grow(keys: number, bytes: number): void {
+  /** Records that the key gets a value of this size, which has no tags. Without a size, it is deleted. */
+  #grow(loadedKey: LoadedKey, valueLength: number | undefined): void {
+    if (loadedKey.metering !== undefined)
+      this.#keyGrowths.push(keyGrowthOf(loadedKey, valueLength));
+    const { keys, bytes } = growthOf(loadedKey, valueLength);
     this.#growth.keys += keys;
     this.#growth.bytes += bytes;
   }

@@ -59,6 +59,7 @@ hostileBytes('query', {
     encodeQuery({ kind: 'active', namespace: 'a', after: { stamp: 3, key } }),
     encodeQuery(indexQuery('a', { equal: ['b'], from: '', to: 'c', at, resumeAt: key })),
     encodeQuery({ ...usage, at, resumeAt: key }),
+    encodeQuery({ kind: 'folder-usage', namespace: 'a', prefix: 'b/', folder: key }),
     encodeQuery({ kind: 'definitions', prefix: ['quota', 'a'], resumeAt: key }),
     encodeQuery({ kind: 'namespaces', at, resumeAt: { namespace: 'default', key } }),
     ...liveReads.map(encodeQuery),

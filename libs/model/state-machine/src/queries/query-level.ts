@@ -4,6 +4,7 @@
  */
 import { ACTIVE_LEVEL } from '../formats/active-state.ts';
 import { COMPACTION_MARKS_LEVEL, LEASE_LIST_LEVEL, RANGE_OPTIONS_LEVEL } from '../feature-level.ts';
+import { FOLDER_QUOTAS_LEVEL } from '../formats/folder-usage-query.ts';
 import { levelOfIndexQuery } from '../formats/index-query.ts';
 import { LIVE_QUERIES_LEVEL } from '../formats/live-query.ts';
 import { MIRRORS_LEVEL } from '../formats/mirror-state.ts';
@@ -23,6 +24,7 @@ const LEVELS: { readonly [Kind in Exclude<Query['kind'], 'lease' | 'index'>]: nu
   mirror: MIRRORS_LEVEL,
   active: ACTIVE_LEVEL,
   usage: USAGE_LEVEL,
+  'folder-usage': FOLDER_QUOTAS_LEVEL,
   leases: LEASE_LIST_LEVEL,
   compaction: COMPACTION_MARKS_LEVEL,
   'index-changes': LIVE_QUERIES_LEVEL,

@@ -28,6 +28,13 @@ import {
   writeActiveQuery,
 } from '../formats/active-query.ts';
 import {
+  type FolderUsage,
+  type FolderUsageQuery,
+  readFolderUsage,
+  readFolderUsageQuery,
+  writeFolderUsageQuery,
+} from '../formats/folder-usage-query.ts';
+import {
   type IndexQuery,
   type IndexResult,
   readIndexQuery,
@@ -153,6 +160,7 @@ export type Query =
   | HistoryQuery
   | NamespacesQuery
   | UsageQuery
+  | FolderUsageQuery
   | ChangesQuery
   | LeaseQuery
   | LeasesQuery
@@ -172,6 +180,7 @@ interface Results {
   readonly history: HistoryResult;
   readonly namespaces: NamespacesResult;
   readonly usage: UsageResult;
+  readonly 'folder-usage': FolderUsage;
   readonly lease: LeaseResult;
   readonly leases: LeasesResult;
   readonly changes: ChangesResult;
@@ -206,6 +215,7 @@ const QueryKind = {
   compaction: 20,
   'index-changes': 22,
   'index-terms': 23,
+  'folder-usage': 24,
 } as const;
 /** The kind of a lease query by wide id, the 64-bit lease id of etcd's API. */
 const WIDE_LEASE = 21;
@@ -232,6 +242,7 @@ export function revisionNeededBy(query: Query): Revision | undefined {
     case 'mirror':
     case 'active':
     case 'definitions':
+    case 'folder-usage':
       return undefined;
     default:
       return query.at?.revision;
@@ -264,6 +275,9 @@ export function encodeQuery(query: Query): Uint8Array {
       break;
     case 'usage':
       writeUsageQuery(writer, query);
+      break;
+    case 'folder-usage':
+      writeFolderUsageQuery(writer, query);
       break;
     case 'lease':
       writeLeaseQuery(writer, query);
@@ -320,6 +334,8 @@ function readQuery(reader: ByteReader): Query {
       return readNamespacesQuery(reader);
     case QueryKind.usage:
       return readUsageQuery(reader);
+    case QueryKind['folder-usage']:
+      return readFolderUsageQuery(reader);
     case QueryKind.lease:
       return readLeaseQuery(reader, /* isWide */ false);
     case WIDE_LEASE:
@@ -417,6 +433,7 @@ export function runQuery(
     case 'chunk':
       return runChunk(source.uploads, query, writer);
     case 'index-changes':
+    case 'folder-usage':
     case 'mirror':
     case 'active': {
       const readPoint = { revision: state.revision, logTime: state.logTime };
@@ -472,6 +489,8 @@ function readResult(
       return readNamespacesResult(reader);
     case 'usage':
       return readUsageResult(reader);
+    case 'folder-usage':
+      return readFolderUsage(reader);
     case 'lease':
       return readLeaseResult(reader);
     case 'leases':

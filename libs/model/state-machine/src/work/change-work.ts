@@ -53,7 +53,8 @@ export function leasedKeyRemovalWork(
     keyState.derived && keyspace.features.derivedRemovalWork(keyState, content);
   const workOfReading = readWork(content ? valueWork(content) : keyState.recordBytes);
   // The extra pair is the one that links the key to its lease.
-  return (PAIRS_PER_CHANGE + 1) * pairWork(keyState) + workOfReading + (workOnDerivedData ?? 0);
+  const pairs = PAIRS_PER_CHANGE + 1 + (keyState.metering?.counters ?? 0);
+  return pairs * pairWork(keyState) + workOfReading + (workOnDerivedData ?? 0);
 }
 
 /**
@@ -63,7 +64,8 @@ export function leasedKeyRemovalWork(
  */
 function pairsWork({ features }: WithFeatures, keyState: LoadedKey, getsExpiry: boolean): number {
   const hadExpiry = (keyState.live?.expiresAt ?? keyState.live?.lease) !== undefined;
-  const featurePairs = features.pairsPerWrite(keyState.namespace) ?? 0;
+  const featurePairs =
+    (features.pairsPerWrite(keyState.namespace) ?? 0) + (keyState.metering?.counters ?? 0);
   return (
     (PAIRS_PER_CHANGE + Number(hadExpiry) + Number(getsExpiry) + featurePairs) * pairWork(keyState)
   );

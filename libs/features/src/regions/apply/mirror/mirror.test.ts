@@ -1,5 +1,10 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
-import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
+import {
+  encodeQuotaLimits,
+  folderQuotaId,
+  quotaId,
+  QuotaTable,
+} from '@kvstore/features/quotas/apply';
 import {
   type Command,
   decodeResult,
@@ -210,6 +215,18 @@ test('expiry is absolute, chunks become one value, and a quota refuses nothing',
   store.step();
   expect(store.machine.table(QuotaTable).all).toMatchObject([{ keys: 2 }]);
   expect(store.step(chunk('ab'), large('short'), commit(4))).toMatchObject(INVALID);
+});
+
+test('a standby counts each folder, and enforces their quota once it is promoted', () => {
+  const store = standby();
+  const body = encodeQuotaLimits({ keys: 2, bytes: undefined });
+  store.step({ kind: 'definition', id: folderQuotaId('default', 'u/'), body });
+  store.step(set('u/a/1', ''), set('u/a/2', ''), set('u/a/3', ''), set('u/b/1', ''), commit(1));
+  expect(store.machine.statistics.keys).toBe(4);
+  expect(store.run([control(FORCE), put('u/a/4', ''), put('u/b/2', '')]).slice(1)).toMatchObject([
+    { code: RejectCode.folderQuotaExceeded },
+    { kind: 'put' },
+  ]);
 });
 
 test('invalid items write nothing of their revision, and end the turn', () => {
