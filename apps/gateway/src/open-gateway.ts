@@ -24,7 +24,13 @@ import {
 } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
-import { claimName, ControlTransport, monitorGatewayName, Self } from '@kvstore/nest-kit';
+import {
+  claimName,
+  ControlTransport,
+  monitorGatewayName,
+  Self,
+  type ServiceModule,
+} from '@kvstore/nest-kit';
 import {
   HealthRegistry,
   logPlainTraffic,
@@ -51,14 +57,11 @@ import {
   openRequestMonitor,
   openSharedState,
 } from '@kvstore/service';
-import type { DynamicModule } from '@nestjs/common';
 import type { GatewayOptions } from './gateway-options.ts';
 import { Gateway } from './gateway.ts';
 import type { GatewayThreads } from './threads/gateway-threads.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
 import { addWarningChecks } from './warning-checks.ts';
-
-type ControlServices = ConstructorParameters<typeof ControlTransport>[0]['services'];
 
 export interface GatewayHost {
   /** How the gateway reaches the cluster. */
@@ -67,8 +70,7 @@ export interface GatewayHost {
   readonly identity: Pick<GatewayIdentity, 'nats' | 'addresses' | 'invite' | 'backups'>;
   readonly metrics: MetricRegistry;
   /** Other services on this thread, which share the application and the control plane. */
-  readonly imports?: readonly DynamicModule[];
-  readonly services?: ControlServices;
+  readonly imports?: readonly ServiceModule[];
   /**
    * The shared memory behind `cluster.lease`, which holds the Raft leader's lease. Additional
    * gateway threads need it for their `lease` reads.
@@ -176,7 +178,8 @@ export async function openGateway(
     health,
     isProtected,
   });
-  const services = { ...hostProcess.services, [role]: { name, frames } };
+  const services = { [role]: { name, frames } };
+  for (const module of imports) Object.assign(services, module.services);
   const gateway = await Gateway.create({
     client,
     access,

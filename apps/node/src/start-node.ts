@@ -13,7 +13,6 @@ import { NodeDisk } from '@kvstore/disk';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
-import { claimName, type Self } from '@kvstore/nest-kit';
 import {
   type Addresses,
   addressesOf,
@@ -25,19 +24,10 @@ import {
   openMember,
   serveMetrics,
   type ServiceStart,
-  monitorDisk,
-  monitorFrames,
 } from '@kvstore/process';
-import type { Replica } from '@kvstore/replica';
 import type { BackupDuties } from '@kvstore/service';
 import { isLaunchedByStart, type NodeId } from '@kvstore/std';
-import {
-  observeStorage,
-  REPLICA,
-  STORAGE_SELF,
-  StorageModule,
-  stopReplica,
-} from '@kvstore/storage';
+import { StorageModule, StorageService } from '@kvstore/storage';
 import { becomeMember } from './become-member.ts';
 import { CatchUp } from './catch-up.ts';
 import { ConsensusProcess } from './consensus-process.ts';
@@ -62,7 +52,7 @@ export async function startNode(
   start: ServiceStart<FeatureConfig>,
   consensusEntryPoint: URL,
 ): Promise<Addresses> {
-  const { config, memory, log, shutdown } = start;
+  const { config, log, shutdown } = start;
   const { cluster, gatewayName } = config;
   const node = nodeIdOf(config);
   const subjects = new Subjects(cluster, GROUP);
@@ -94,9 +84,6 @@ export async function startNode(
   // The time serves as the gateway's incarnation, because a stateless gateway cannot count its
   // starts. The storage has its own, `context.incarnation`.
   const startedAtMs = Date.now();
-  const frameCodecFor = (role: SenderRole, incarnation: number): FrameCodec =>
-    new FrameCodec({ cluster, group: GROUP, secret, sender: { role, name: node, incarnation } });
-  const storageFrames = frameCodecFor(SenderRole.storage, context.incarnation);
   const hasPeers = config.peers !== undefined;
   const { gateway, client, health, allMetrics, hasTls, threads, claimGatewayName } =
     await openGateway(start, {
@@ -127,29 +114,23 @@ export async function startNode(
       metrics,
       leases: consensus.leaseBoard.memory,
       imports: [
-        StorageModule.register(
-          context,
-          {
-            memory,
-            config,
-            metrics,
-            archive: consensus.archive,
-            progress: consensus.applyProgress,
-          },
-          log,
-        ),
+        StorageModule.register(start, context, {
+          metrics,
+          openArchive: () => consensus.archive,
+          progress: consensus.applyProgress,
+        }),
       ],
-      services: { [SenderRole.storage]: { name: node, frames: storageFrames } },
     });
+  const backupSender = { role: SenderRole.backup, name: node, incarnation: startedAtMs };
   const backups: NodeBackups = new NodeBackups({
     start,
     context,
     client,
     subjects,
     externalBus: externalLanes.control,
-    frames: frameCodecFor(SenderRole.backup, startedAtMs),
+    frames: new FrameCodec({ cluster, group: GROUP, secret, sender: backupSender }),
   });
-  const replica = gateway.http.get<Replica>(REPLICA);
+  const storage = gateway.http.get(StorageService);
   if (config.waitForInit === 'true') {
     // A store exists once the disk or the client knows a cluster id (`clusterTag`). The client may
     // know it first, because a gateway can serve from other nodes before its own node is a member.
@@ -158,17 +139,12 @@ export async function startNode(
   }
   // The ports open now, but the gateway reports itself as not ready until `client.start()` below.
   await gateway.listen();
-  observeStorage(metrics, replica, GROUP);
   const catchUp = new CatchUp(node, client.admin, context.clock);
   // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
   // only drops pods that are not ready.
   const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
   health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? whyNotMember());
-  const writeErrorSources = [() => replica.status().flushError];
-  const { dataPath: path, probe } = context;
-  monitorDisk({ path, probe, writers: writeErrorSources, metrics, health, log, shutdown });
-  const codecs = [replica.frames, storageFrames];
-  monitorFrames({ codecs, metrics, part: 'storage', labels: { group: GROUP }, log, shutdown });
+  storage.monitor({ health });
   const metricSource = {
     families: async () => {
       const others = await Promise.all([consensus.families(), backups.families()]);
@@ -181,15 +157,14 @@ export async function startNode(
   await consensus.untilBusJoined();
   // Fail the start if another process runs under the name of this storage or gateway.
   await Promise.all([
-    claimName(externalLanes.control, storageFrames, subjects, gateway.http.get<Self>(STORAGE_SELF)),
+    storage.claimName(externalLanes.control),
     claimGatewayName(externalLanes.control),
   ]);
   await threads?.startClients();
   consensus.gatewayThreads = threads;
   // Start the client first, or it would miss the storage's first beacon (status broadcast).
   client.start();
-  replica.start();
-  shutdown.add('storage', () => stopReplica(replica, log));
+  storage.start();
   shutdown.add('client', async () => client.stop());
   shutdown.add('gateway', () => gateway.close());
   startMembershipTasks(start, { node, client, consensus, hasPeers, onFatal: context.onFatal });

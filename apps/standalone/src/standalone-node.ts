@@ -21,7 +21,6 @@ import {
   clusterIdOf,
   failure,
   type Failure,
-  FrameCodec,
   isUnusedStore,
   newLocalTag,
   SenderRole,
@@ -32,7 +31,7 @@ import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
 import { type Shutdown, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
-import type { ControlService } from '@kvstore/nest-kit';
+import { controlServiceOf } from '@kvstore/nest-kit';
 import {
   type Addresses,
   addressesOf,
@@ -40,7 +39,6 @@ import {
   clusterSecret,
   hasBackups,
   logTornTail,
-  monitorDisk,
   monitorFrames,
   type NodeContext,
   nodeIdOf,
@@ -53,7 +51,7 @@ import {
 import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
 import { assert, crash } from '@kvstore/std';
-import { observeStorage, REPLICA, stopReplica, StorageModule } from '@kvstore/storage';
+import { StorageModule, StorageService } from '@kvstore/storage';
 import type { StandaloneStart } from './founding/find-store.ts';
 import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
 import { growthBlocker } from './grow.ts';
@@ -114,34 +112,29 @@ export async function startStandalone(
     },
     metrics,
     imports: [
-      ConsensusModule.register(async () => {
-        const opened = await Consensus.open(context, sequencerConfig(config, memory), log);
-        return new ConsensusControl(opened, context);
-      }),
-      StorageModule.register(context, { memory, config, metrics }, log),
+      {
+        ...ConsensusModule.register(async () => {
+          const opened = await Consensus.open(context, sequencerConfig(config, memory), log);
+          return new ConsensusControl(opened, context);
+        }),
+        services: { [SenderRole.consensus]: controlServiceOf(context, SenderRole.consensus) },
+      },
+      StorageModule.register(start, context, { metrics }),
     ],
-    services: {
-      [SenderRole.consensus]: controlService(context, SenderRole.consensus),
-      [SenderRole.storage]: controlService(context, SenderRole.storage),
-    },
   });
   const { consensus } = gateway.http.get(ConsensusControl);
-  const replica = gateway.http.get<Replica>(REPLICA);
+  const storage = gateway.http.get(StorageService);
   const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
   await gatewayThreads?.startClients();
-  await startServices(context, { sequencer, replica, client }, log, shutdown);
+  await startServices(context, { sequencer, storage, client }, log, shutdown);
 
   // 2. Set up metrics and monitors.
   consensus.usage = observeConsensus(metrics, sequencer, GROUP);
   consensus.encryption.registerMetrics(metrics);
-  observeStorage(metrics, replica, GROUP);
-  const writeErrorGetters = [() => sequencer.log.spaceError, () => replica.status().flushError];
-  const { dataPath: path, probe } = context;
-  monitorDisk({ path, probe, writers: writeErrorGetters, metrics, health, log, shutdown });
-  for (const [part, { frames }] of Object.entries({ consensus: sequencer, storage: replica })) {
-    monitorFrames({ codecs: [frames], metrics, part, labels: { group: GROUP }, log, shutdown });
-  }
+  const codecs = [sequencer.frames];
+  monitorFrames({ codecs, metrics, part: 'consensus', labels: { group: GROUP }, log, shutdown });
+  storage.monitor({ health, writers: [() => sequencer.log.spaceError] });
   // The alarm reports traffic from another store with the same cluster name.
   const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
   consensus.otherStoreAlarm = otherStoreAlarm;
@@ -152,7 +145,7 @@ export async function startStandalone(
   }).catch(crash);
 
   // 3. Open the ports, once that is safe.
-  newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, replica), otherStoreAlarm);
+  newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, storage.replica), otherStoreAlarm);
   await newStoreGuard?.untilSafeToServe();
   // Set up an edge mirror before the ports open, so that it never accepts a write.
   if (config.follow !== undefined) {
@@ -273,28 +266,22 @@ async function openBackups(
   return backups;
 }
 
-function controlService(context: NodeContext, role: SenderRole): ControlService {
-  const { cluster, group, node: name, incarnation, secret } = context;
-  const sender = { role, name, incarnation };
-  return { name, frames: new FrameCodec({ cluster, group, secret, sender }) };
-}
-
 interface Services {
   readonly sequencer: Sequencer;
-  readonly replica: Replica;
+  readonly storage: StorageService;
   readonly client: ClusterClient;
 }
 
 /** Checks that the log and the storage's data fit together, and then starts the services. */
 async function startServices(
   { directory }: NodeContext,
-  { sequencer, replica, client }: Services,
+  { sequencer, storage, client }: Services,
   log: KvLogger,
   shutdown: Shutdown,
 ): Promise<void> {
   const { base, truncatedTail: tornTail, last } = sequencer.log.recovered;
   if (tornTail !== undefined) logTornTail(log, tornTail);
-  const { appliedIndex } = replica.status();
+  const { appliedIndex } = storage.replica.status();
   if (appliedIndex > last.index) {
     throw new StartError(
       'DATA_DIR_DAMAGED',
@@ -318,8 +305,7 @@ async function startServices(
   // Start the client first, or it would miss the storage's first beacon (status broadcast), and
   // wait a second for the next one.
   client.start();
-  replica.start();
-  shutdown.add('storage', () => stopReplica(replica, log));
+  storage.start();
   const { clusterId } = directory.identity;
   assert(
     clusterId !== undefined,

@@ -7,22 +7,17 @@
  * moved aside and rebuilt from them.
  */
 import { join } from 'node:path';
+import { type FrameCodec, SenderRole } from '@kvstore/contract';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { type ApplyProgress, crash } from '@kvstore/std';
-import { type DynamicModule, Module } from '@nestjs/common';
+import { Module } from '@nestjs/common';
 import { KeyUnavailableError, type EncryptableData } from '@kvstore/encryption';
 import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
 import { collectConcurrently, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { MetricRegistry } from '@kvstore/metrics';
-import { Self } from '@kvstore/nest-kit';
-import {
-  DataEncryption,
-  type MemoryBudget,
-  type NodeContext,
-  processWarnings,
-  type ServiceStart,
-} from '@kvstore/process';
+import { controlServiceOf, type ServiceModule } from '@kvstore/nest-kit';
+import { DataEncryption, type NodeContext, type ServiceStart } from '@kvstore/process';
 import {
   type EntryArchive,
   Replica,
@@ -34,10 +29,9 @@ import { FeatureLevelError, KEY_RULES, FIRST_RELEASE_LEVEL } from '@kvstore/stat
 import { observeCapacity } from './capacity/capacity-metrics.ts';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { leftoversOf } from './leftovers.ts';
-import { memoryStatus, observeMemory } from './memory-status.ts';
 import { freezeShare } from './freeze-share.ts';
 import { StorageController } from './storage.controller.ts';
-import { DISK_FAULT, MEMORY_STATUS, REPLICA, STORAGE_SELF, WARNINGS } from './storage-tokens.ts';
+import { StorageService } from './storage-service.ts';
 import { UnfinishedEntries } from './unfinished-entries.ts';
 
 const OPENED_REPLICA = Symbol('OpenedReplica');
@@ -45,11 +39,9 @@ const NEWER_VERSION_REMEDY =
   'Run the newer version, or run this version on a copy of the data from before the upgrade.';
 
 export interface StorageOptions {
-  readonly memory: MemoryBudget;
-  readonly config: ServiceStart['config'];
   readonly metrics: MetricRegistry;
-  /** The fallback source for log entries that no consensus process has any more. */
-  readonly archive?: EntryArchive;
+  /** Opens the fallback source for log entries that no consensus process has any more. */
+  readonly openArchive?: (frames: FrameCodec) => EntryArchive;
   /** Set if a watchdog observes this thread. */
   readonly progress?: ApplyProgress;
 }
@@ -62,59 +54,59 @@ interface OpenedReplica {
 
 @Module({})
 export class StorageModule {
-  static register(context: NodeContext, options: StorageOptions, log: KvLogger): DynamicModule {
+  static register(
+    start: ServiceStart,
+    context: NodeContext,
+    options: StorageOptions,
+  ): ServiceModule {
+    const { config, log } = start;
+    const { metrics, progress } = options;
+    const control = controlServiceOf(context, SenderRole.storage);
+    const archive = options.openArchive?.(control.frames);
     return {
       module: StorageModule,
+      services: { [SenderRole.storage]: control },
       controllers: [StorageController],
       providers: [
-        { provide: OPENED_REPLICA, useFactory: () => openReplica(context, options, log) },
         {
-          provide: REPLICA,
+          provide: OPENED_REPLICA,
+          useFactory: () => openReplica(start, context, archive, progress),
+        },
+        {
+          provide: StorageService,
           inject: [OPENED_REPLICA],
-          useFactory: ({ replica }: OpenedReplica) => replica,
+          useFactory: ({ replica }: OpenedReplica) =>
+            new StorageService(start, { context, replica, metrics, controlFrames: control.frames }),
         },
         {
           provide: DataEncryption,
           inject: [OPENED_REPLICA],
           useFactory({ encryptedFiles }: OpenedReplica) {
             const encryption = new DataEncryption('storage', context.keyring, encryptedFiles, log);
-            encryption.registerMetrics(options.metrics);
+            encryption.registerMetrics(metrics);
             return encryption;
           },
         },
-        { provide: WARNINGS, useValue: () => processWarnings(log, context.keyring) },
         {
           provide: UsageMonitor,
-          inject: [REPLICA],
-          async useFactory(replica: Replica) {
-            const { config, metrics } = options;
+          inject: [OPENED_REPLICA],
+          async useFactory({ replica }: OpenedReplica) {
             const directory = join(context.dataPath, 'storage');
             const monitor = await UsageMonitor.open({ replica, directory, config, log });
             observeCapacity(metrics, () => monitor.capacity());
             return monitor;
           },
         },
-        {
-          provide: MEMORY_STATUS,
-          inject: [REPLICA],
-          useFactory(replica: Replica) {
-            const readMemoryStatus = () => memoryStatus(options.memory, replica.storeStatistics);
-            observeMemory(options.metrics, readMemoryStatus, { group: context.group });
-            return readMemoryStatus;
-          },
-        },
-        { provide: DISK_FAULT, useValue: () => context.probe?.fault },
-        { provide: STORAGE_SELF, useValue: new Self('storage', context.node) },
       ],
-      exports: [REPLICA, STORAGE_SELF],
     };
   }
 }
 
 async function openReplica(
+  { config, memory, log }: ServiceStart,
   context: NodeContext,
-  { archive, memory, config, progress }: StorageOptions,
-  log: KvLogger,
+  archive: EntryArchive | undefined,
+  progress: ApplyProgress | undefined,
 ): Promise<OpenedReplica> {
   const { disk, dataPath, cluster, group, timers, clock, node, nodes, keyring } = context;
   requireCodec(config.compression);

@@ -53,7 +53,7 @@ export { stopOn } from './stop-on.ts';
 export { systemRandom } from './system-random.ts';
 export { version } from './version.ts';
 export { logTornTail } from './monitoring/torn-log.ts';
-export { monitorDisk } from './monitoring/disk-monitor.ts';
+export { type DiskMonitorOptions, monitorDisk } from './monitoring/disk-monitor.ts';
 export { monitorFrames } from './monitoring/frame-monitor.ts';
 export { NameMonitor } from './monitoring/name-monitor.ts';
 export { SecretMonitor } from './monitoring/secret-monitor.ts';
