@@ -6,7 +6,7 @@ import { root } from '../support/node-process.ts';
 
 /** Source files, each with the start of a string that only it has. The second is in the command line's bundle. */
 const STRINGS = [
-  ['apps/standalone/src/standalone-node.ts', 'a standalone node must have founded'],
+  ['apps/consensus/src/sole-consensus.ts', 'a standalone node must have founded'],
   ['apps/cli/src/docs/docs.ts', 'this installation has no manual'],
 ] as const;
 

@@ -27,10 +27,12 @@ import {
 } from '@kvstore/disk';
 import { StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
+import type { MetricRegistry } from '@kvstore/metrics';
 import {
   DataEncryption,
   processWarnings,
   hasBackups,
+  logTornTail,
   type MemoryBudget,
   type NodeContext,
   type OtherStoreAlarm,
@@ -46,6 +48,7 @@ import {
   type StartStore,
 } from '@kvstore/sequencer';
 import { assert, crash, type NodeId } from '@kvstore/std';
+import { observeConsensus } from './consensus-metrics.ts';
 import { LogEncryption } from './log-encryption.ts';
 import { logSequencerNotice } from './logging/sequencer-logging.ts';
 
@@ -184,7 +187,15 @@ export class Consensus {
       onFatal: (cause) => void this.#onSequencerFailure(cause).catch(crash),
     });
     this.logEncryption.start(this.#sequencer);
+    const { truncatedTail: tornTail } = this.#sequencer.log.recovered;
+    if (tornTail !== undefined) logTornTail(this.#logger, tornTail);
     return this.#sequencer;
+  }
+
+  registerMetrics(metrics: MetricRegistry): void {
+    assert(this.#sequencer !== undefined, 'the sequencer must be created before its metrics');
+    this.usage = observeConsensus(metrics, this.#sequencer, this.#context.group);
+    this.encryption.registerMetrics(metrics);
   }
 
   /**

@@ -24,14 +24,12 @@ import {
   plainNatsTraffic,
   type ClusterConnection,
   type ServiceStart,
-  logTornTail,
   monitorDisk,
   monitorFrames,
 } from '@kvstore/process';
 import { lastConfigurationOf, renewStart, type Sequencer, takePart } from '@kvstore/sequencer';
 import { Consensus, initialVotersOf, sequencerConfig } from './consensus.ts';
 import { ConsensusControl } from './consensus-control.ts';
-import { observeConsensus } from './consensus-metrics.ts';
 import { foundOrJoinCluster } from './found-cluster.ts';
 import { foundsWith } from './founds-with.ts';
 import { NodeDiscovery } from './heard-nodes.ts';
@@ -239,13 +237,10 @@ export async function serveConsensus(
   const sequencer = consensus.createSequencer();
   // `monitorFrames` has kept a reference to this array.
   monitoredCodecs.push(sequencer.frames);
-  consensus.usage = observeConsensus(metrics, sequencer, GROUP);
-  consensus.encryption.registerMetrics(metrics);
+  consensus.registerMetrics(metrics);
   const spaceErrorSources = [() => sequencer.log.spaceError];
   const { dataPath: path, probe } = context;
   monitorDisk({ path, probe, writers: spaceErrorSources, metrics, log, shutdown });
-  const { truncatedTail: tornTail } = sequencer.log.recovered;
-  if (tornTail !== undefined) logTornTail(log, tornTail);
   // The sequencer is stopped only once: at shutdown, or earlier if `OtherStoreMonitor` finds that
   // this store was founded by mistake.
   let stopping: Promise<void> | undefined;

@@ -29,11 +29,7 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
     nats: connection.lanes,
     lanes: localTag === undefined ? connection.lanes : signingLanes(connection, localTag),
     serveControl: (control, options) =>
-      ServiceApp.start(
-        ConsensusModule.register(() => control),
-        new ControlTransport(options),
-        log,
-      ),
+      ServiceApp.start(ConsensusModule.forMember(control), new ControlTransport(options), log),
     onOpened: () => serveMetrics(connection.metrics, config, shutdown),
   });
 }

@@ -10,36 +10,20 @@
 import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
-import {
-  Consensus,
-  ConsensusControl,
-  ConsensusModule,
-  observeConsensus,
-  sequencerConfig,
-} from '@kvstore/consensus';
-import {
-  clusterIdOf,
-  failure,
-  type Failure,
-  isUnusedStore,
-  newLocalTag,
-  SenderRole,
-} from '@kvstore/contract';
+import { ConsensusModule, SoleConsensus } from '@kvstore/consensus';
+import { clusterIdOf, failure, type Failure, isUnusedStore, newLocalTag } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { regionOf } from '@kvstore/features/regions/api';
 import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
-import { type Shutdown, StartError } from '@kvstore/lifecycle';
+import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
-import { controlServiceOf } from '@kvstore/nest-kit';
 import {
   type Addresses,
   addressesOf,
   BackupThread,
   clusterSecret,
   hasBackups,
-  logTornTail,
-  monitorFrames,
   type NodeContext,
   nodeIdOf,
   observeProcess,
@@ -50,7 +34,7 @@ import {
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import type { Sequencer } from '@kvstore/sequencer';
-import { assert, crash } from '@kvstore/std';
+import { crash } from '@kvstore/std';
 import { StorageModule, StorageService } from '@kvstore/storage';
 import type { StandaloneStart } from './founding/find-store.ts';
 import { NewStoreGuard, type StoreUse } from './founding/new-store-guard.ts';
@@ -74,7 +58,7 @@ export async function startStandalone(
   start: ServiceStart<FeatureConfig>,
   standalone: StandaloneStart,
 ): Promise<Addresses> {
-  const { config, memory, log, shutdown } = start;
+  const { config, log, shutdown } = start;
   if (start.set?.has('gatewayName') && config.gatewayName !== GATEWAY) {
     log.event(
       'warn',
@@ -112,32 +96,28 @@ export async function startStandalone(
     },
     metrics,
     imports: [
-      {
-        ...ConsensusModule.register(async () => {
-          const opened = await Consensus.open(context, sequencerConfig(config, memory), log);
-          return new ConsensusControl(opened, context);
-        }),
-        services: { [SenderRole.consensus]: controlServiceOf(context, SenderRole.consensus) },
-      },
+      ConsensusModule.forSoleVoter(start, context),
       StorageModule.register(start, context, { metrics }),
     ],
   });
-  const { consensus } = gateway.http.get(ConsensusControl);
+  const consensus = gateway.http.get(SoleConsensus);
   const storage = gateway.http.get(StorageService);
   const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
   await gatewayThreads?.startClients();
-  await startServices(context, { sequencer, storage, client }, log, shutdown);
+  await consensus.establish(storage.replica.status().appliedIndex);
+  // Start the client first, or it would miss the storage's first beacon (status broadcast), and
+  // wait a second for the next one.
+  client.start();
+  storage.start();
+  await consensus.start();
+  shutdown.add('client', async () => client.stop());
 
   // 2. Set up metrics and monitors.
-  consensus.usage = observeConsensus(metrics, sequencer, GROUP);
-  consensus.encryption.registerMetrics(metrics);
-  const codecs = [sequencer.frames];
-  monitorFrames({ codecs, metrics, part: 'consensus', labels: { group: GROUP }, log, shutdown });
+  consensus.monitor(metrics);
   storage.monitor({ health, writers: [() => sequencer.log.spaceError] });
   // The alarm reports traffic from another store with the same cluster name.
   const otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
-  consensus.otherStoreAlarm = otherStoreAlarm;
   monitorJoinNodes({
     config,
     clusterTag: () => context.directory.clusterTag,
@@ -264,56 +244,6 @@ async function openBackups(
   const backups = new BackupThread(start, { ...context, clusterId, externalBus: new MemoryBus() });
   await backups.untilOpened();
   return backups;
-}
-
-interface Services {
-  readonly sequencer: Sequencer;
-  readonly storage: StorageService;
-  readonly client: ClusterClient;
-}
-
-/** Checks that the log and the storage's data fit together, and then starts the services. */
-async function startServices(
-  { directory }: NodeContext,
-  { sequencer, storage, client }: Services,
-  log: KvLogger,
-  shutdown: Shutdown,
-): Promise<void> {
-  const { base, truncatedTail: tornTail, last } = sequencer.log.recovered;
-  if (tornTail !== undefined) logTornTail(log, tornTail);
-  const { appliedIndex } = storage.replica.status();
-  if (appliedIndex > last.index) {
-    throw new StartError(
-      'DATA_DIR_DAMAGED',
-      `the log ends at entry ${last.index}, but storage has applied entry ${appliedIndex}: ` +
-        'acknowledged entries are missing from the log',
-      'Keep this data directory: it may be the last copy. Restore the log from a copy, or restore a backup into another data_dir.',
-    );
-  }
-  const baseIndex = base?.position.index ?? 0;
-  if (appliedIndex < baseIndex) {
-    throw new StartError(
-      'DATA_DIR_DAMAGED',
-      `the log begins after entry ${baseIndex}, but storage has applied entry ${appliedIndex} only: ` +
-        'earlier writes are missing from storage',
-      'Keep this data directory: only it has the newest writes. Restore another data_dir from a copy or a backup.',
-    );
-  }
-  // Record on disk that this node has begun to take part in Raft. On later starts, a missing log
-  // then counts as damage.
-  await directory.markEstablished();
-  // Start the client first, or it would miss the storage's first beacon (status broadcast), and
-  // wait a second for the next one.
-  client.start();
-  storage.start();
-  const { clusterId } = directory.identity;
-  assert(
-    clusterId !== undefined,
-    'a standalone node must have founded its cluster before it starts',
-  );
-  await sequencer.start(clusterId);
-  shutdown.add('consensus', () => sequencer.stop());
-  shutdown.add('client', async () => client.stop());
 }
 
 /** Resolves when writes can be acknowledged, without a time limit. */
