@@ -23,7 +23,7 @@ import {
   regionOptionConflict,
 } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
-import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
+import { joinMetrics, type MetricRegistry, type MetricSource } from '@kvstore/metrics';
 import {
   claimName,
   ControlTransport,
@@ -32,6 +32,8 @@ import {
   type ServiceModule,
 } from '@kvstore/nest-kit';
 import {
+  type Addresses,
+  addressesOf,
   HealthRegistry,
   logPlainTraffic,
   monitorFrames,
@@ -43,6 +45,7 @@ import {
   plainBackupTraffic,
   type PlainTraffic,
   processWarnings,
+  serveMetrics,
   type ServiceStart,
   version,
 } from '@kvstore/process';
@@ -83,12 +86,9 @@ export interface OpenedGateway {
   /** The caller has to start this client. */
   readonly client: ClusterClient;
   readonly health: HealthRegistry;
-  /** The metrics of the hosting process, and those of the gateway's additional threads. */
-  readonly allMetrics: MetricSource;
-  readonly hasTls: boolean;
   /**
    * The additional gateway threads, or undefined if this thread serves the connections itself. Call
-   * `threads.connect` when starting `client`.
+   * `threads.startClients` when starting `client`.
    */
   readonly threads: GatewayThreads | undefined;
   /**
@@ -96,6 +96,17 @@ export interface OpenedGateway {
    * Throws `StartError`.
    */
   readonly claimGatewayName: (bus: Bus) => Promise<void>;
+  /**
+   * Opens the metrics port, with the metrics of all gateway threads and of `otherThreads`. Call it
+   * after `gateway.listen`.
+   */
+  readonly openMetricsPort: (otherThreads?: readonly MetricSource[]) => Promise<MetricsPort>;
+}
+
+interface MetricsPort {
+  readonly metricsPort: number;
+  /** The addresses of all ports of the process. */
+  readonly addresses: Addresses;
 }
 
 /**
@@ -247,7 +258,15 @@ export async function openGateway(
     const stopMonitor = monitorGatewayName({ bus, frames, subjects, self, timers, log });
     shutdown.add('name monitor', async () => stopMonitor());
   };
-  const allMetrics = sharedState?.shareMetrics(metrics) ?? metrics;
+  const gatewayMetrics = sharedState?.shareMetrics(metrics) ?? metrics;
+  const openMetricsPort: OpenedGateway['openMetricsPort'] = async (otherThreads = []) => {
+    const families = async () => {
+      const others = await Promise.all(otherThreads.map(async (each) => each.families()));
+      return others.reduce(joinMetrics, await gatewayMetrics.families());
+    };
+    const metricsPort = await serveMetrics({ families }, config, shutdown, health);
+    return { metricsPort, addresses: addressesOf(config, gateway, metricsPort, tls !== undefined) };
+  };
   const threadsModule = start.threadLinks && (await import('./threads/gateway-threads.ts'));
   const threads =
     threadsModule &&
@@ -264,10 +283,9 @@ export async function openGateway(
     gateway,
     client,
     health,
-    allMetrics,
-    hasTls: tls !== undefined,
     threads,
     claimGatewayName: claim,
+    openMetricsPort,
   };
 }
 

@@ -11,7 +11,6 @@ import {
   joinCluster,
   type NatsLanes,
   restartForNewStore,
-  serveMetrics,
   type ServiceStart,
   stopOn,
   systemRandom,
@@ -26,7 +25,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   const name = config.gatewayName;
   const nodes = initialNodes(config);
   const { secret, lanes, metrics } = await joinCluster(start, { group: GROUP, role: ROLE, name });
-  const { gateway, client, health, claimGatewayName } = await openGateway(start, {
+  const { gateway, client, claimGatewayName, openMetricsPort } = await openGateway(start, {
     cluster: {
       gateway: name,
       cluster: config.cluster,
@@ -51,7 +50,7 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   shutdown.add('client', async () => client.stop());
   await gateway.listen();
   shutdown.add(ROLE, () => gateway.close());
-  await serveMetrics(metrics, config, shutdown, health);
+  await openMetricsPort();
   // Make sure that no other gateway uses this name.
   await claimGatewayName(lanes.control);
   client.start();

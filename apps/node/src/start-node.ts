@@ -12,17 +12,15 @@ import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
-import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
+import { MetricRegistry } from '@kvstore/metrics';
 import {
   type Addresses,
-  addressesOf,
   clusterSecrets,
   hasBackups,
   initialNodes,
   nodeIdOf,
   observeProcess,
   openMember,
-  serveMetrics,
   type ServiceStart,
 } from '@kvstore/process';
 import type { BackupDuties } from '@kvstore/service';
@@ -85,8 +83,9 @@ export async function startNode(
   // starts. The storage has its own, `context.incarnation`.
   const startedAtMs = Date.now();
   const hasPeers = config.peers !== undefined;
-  const { gateway, client, health, allMetrics, hasTls, threads, claimGatewayName } =
-    await openGateway(start, {
+  const { gateway, client, health, threads, claimGatewayName, openMetricsPort } = await openGateway(
+    start,
+    {
       cluster: {
         ...context,
         gateway: gatewayName,
@@ -120,7 +119,8 @@ export async function startNode(
           progress: consensus.applyProgress,
         }),
       ],
-    });
+    },
+  );
   const backupSender = { role: SenderRole.backup, name: node, incarnation: startedAtMs };
   const backups: NodeBackups = new NodeBackups({
     start,
@@ -145,13 +145,7 @@ export async function startNode(
   const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
   health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? whyNotMember());
   storage.monitor({ health });
-  const metricSource = {
-    families: async () => {
-      const others = await Promise.all([consensus.families(), backups.families()]);
-      return others.reduce(joinMetrics, await allMetrics.families());
-    },
-  };
-  const metricsPort = await serveMetrics(metricSource, config, shutdown, health);
+  const { addresses } = await openMetricsPort([consensus, backups]);
 
   // Wait until the consensus thread has joined the bus. The node need not be a member yet.
   await consensus.untilBusJoined();
@@ -177,7 +171,7 @@ export async function startNode(
     }).catch(context.onFatal);
   }
   log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
-  return addressesOf(config, gateway, metricsPort, hasTls);
+  return addresses;
 }
 
 interface RunningNode {

@@ -17,10 +17,9 @@ import { regionOf } from '@kvstore/features/regions/api';
 import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import { joinMetrics, MetricRegistry } from '@kvstore/metrics';
+import { MetricRegistry } from '@kvstore/metrics';
 import {
   type Addresses,
-  addressesOf,
   BackupThread,
   clusterSecret,
   hasBackups,
@@ -29,7 +28,6 @@ import {
   observeProcess,
   openMember,
   OtherStoreAlarm,
-  serveMetrics,
   type ServiceStart,
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
@@ -79,14 +77,7 @@ export async function startStandalone(
 
   // 1. Open and start the services. Consensus and storage are modules of the gateway's Nest
   //    application, so they are opened with it.
-  const {
-    gateway,
-    client,
-    health,
-    allMetrics,
-    hasTls,
-    threads: gatewayThreads,
-  } = await openGateway(start, {
+  const { gateway, client, health, threads, openMetricsPort } = await openGateway(start, {
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
       // A standalone node has no NATS connection.
@@ -104,7 +95,7 @@ export async function startStandalone(
   const storage = gateway.http.get(StorageService);
   const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
-  await gatewayThreads?.startClients();
+  await threads?.startClients();
   await consensus.establish(storage.replica.status().appliedIndex);
   // Start the client first, or it would miss the storage's first beacon (status broadcast), and
   // wait a second for the next one.
@@ -135,11 +126,7 @@ export async function startStandalone(
   await standalone.freeHttpPort?.();
   await gateway.listen();
   shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
-  const metricSource = {
-    families: async () =>
-      joinMetrics(await allMetrics.families(), (await backups?.families()) ?? []),
-  };
-  const metricsPort = await serveMetrics(metricSource, config, shutdown, health);
+  const { metricsPort, addresses } = await openMetricsPort(backups && [backups]);
   ports = {
     http: gateway.httpPort,
     grpc: gateway.grpcPort,
@@ -148,14 +135,14 @@ export async function startStandalone(
   };
 
   // 4. Wait until the node is ready, but for at most `READY_WAIT_MS`.
-  await Promise.race([untilReady(client, gatewayThreads), warnIfNotReady(client, log)]);
+  await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
   // nothing to roll back, and an encrypted store, which needs the new level at once.
   if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_LEVEL_TIMEOUT_MS);
   if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
-  return addressesOf(config, gateway, metricsPort, hasTls);
+  return addresses;
 }
 
 async function backupStatusOf(node: string, backups: BackupThread) {
