@@ -96,8 +96,7 @@ export async function serveConsensus(
   const { secret, metrics, subjects } = connection;
 
   // 1. Open the data directory and the links, and serve the control plane.
-  const member = await openMember({
-    config,
+  const member = await openMember(start, {
     group: GROUP,
     folder: name,
     part: ROLE,
@@ -105,9 +104,6 @@ export async function serveConsensus(
     secret: () => Promise.resolve(secret),
     localTag: connection.localTag,
     lanes,
-    keyring: start.keyring,
-    log,
-    shutdown,
   });
   // Imported lazily, so that the NATS client is not loaded without nats-servers.
   const archiveModule = nats && (await import('./archive.ts'));

@@ -62,8 +62,7 @@ export async function startNode(
   // The external lanes skip this thread's subscribers. They are used to detect another process that
   // runs under this node's name.
   const { lanes, externalLanes } = consensus;
-  const context = await openMember({
-    config,
+  const context = await openMember(start, {
     group: GROUP,
     folder: node,
     part: 'storage',
@@ -73,9 +72,6 @@ export async function startNode(
     secret: () => Promise.resolve(secret),
     localTag: consensus.localTag,
     lanes,
-    keyring: start.keyring,
-    log,
-    shutdown,
   });
   const metrics = new MetricRegistry();
   observeProcess(metrics, log, { node, gateway: gatewayName });

@@ -154,12 +154,12 @@ async function backupStatusOf(node: string, backups: BackupThread) {
 }
 
 /** Opens the node's data directory and, if it is new, creates a single-node cluster. */
-async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promise<NodeContext> {
+async function openNode(start: ServiceStart): Promise<NodeContext> {
+  const { config, shutdown } = start;
   const node = nodeIdOf(config);
   const bus = new MemoryBus();
   shutdown.add('bus', () => bus.close());
-  const context = await openMember({
-    config,
+  const context = await openMember(start, {
     group: GROUP,
     folder: STANDALONE_FOLDER,
     // No subfolder, because this process owns the whole folder.
@@ -168,9 +168,6 @@ async function openNode({ config, keyring, log, shutdown }: ServiceStart): Promi
     secret: (root) => clusterSecret(root, config.clusterSecret),
     localTag: newLocalTag(),
     lanes: { data: bus, control: bus },
-    keyring,
-    log,
-    shutdown,
   });
   const { directory } = context;
   const { disk, clusterId, founders } = directory.identity;

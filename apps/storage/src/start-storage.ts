@@ -26,17 +26,13 @@ export async function startStorage(start: ServiceStart): Promise<void> {
   const name = nodeIdOf(config);
   const connection = await joinCluster(start, { group: GROUP, role: ROLE, name });
   const { secret, lanes, metrics, subjects } = connection;
-  const context = await openMember({
-    config,
+  const context = await openMember(start, {
     group: GROUP,
     folder: name,
     part: ROLE,
     nodes,
     secret: () => Promise.resolve(secret),
     lanes,
-    keyring,
-    log,
-    shutdown,
   });
   const module = StorageModule.register(start, context, {
     metrics,

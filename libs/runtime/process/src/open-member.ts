@@ -8,8 +8,7 @@ import type { FrameSecret, Lanes } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import { acquireDirectoryLock, DirectoryInUseError } from '@kvstore/sqlite';
 import type { Disk, NodeId } from '@kvstore/std';
-import { type Config, unservedDataWarning } from '@kvstore/config';
-import type { KvLogger } from '@kvstore/lifecycle/logs';
+import { unservedDataWarning } from '@kvstore/config';
 import { nodeIdOf } from './node-names.ts';
 import { DataDirectory } from './files/data-directory.ts';
 import { DirectoryCheck } from './files/directory-check.ts';
@@ -19,11 +18,11 @@ import { unfinishedWorkIn } from './files/unfinished-work.ts';
 import { DiskProbe } from './monitoring/disk-probe.ts';
 import type { NodeContext } from './node-context.ts';
 import { type Shutdown, StartError, systemClock, systemTimers } from '@kvstore/lifecycle';
+import type { ServiceStart } from './run-service.ts';
 import { stopOn } from './stop-on.ts';
 import { systemRandom } from './system-random.ts';
 
 export interface MemberOptions {
-  readonly config: Config;
   readonly group: string;
   /** Folder of the node below `data_dir`. */
   readonly folder: string;
@@ -37,14 +36,14 @@ export interface MemberOptions {
   readonly secret: (root: Disk) => Promise<FrameSecret>;
   readonly localTag?: NodeContext['localTag'];
   readonly lanes: Lanes;
-  readonly keyring: NodeContext['keyring'];
-  readonly log: KvLogger;
-  readonly shutdown: Shutdown;
 }
 
 /** Throws `StartError`. Releasing the lock is registered with `shutdown`. */
-export async function openMember(options: MemberOptions): Promise<NodeContext> {
-  const { config, log, shutdown } = options;
+export async function openMember(
+  start: ServiceStart,
+  options: MemberOptions,
+): Promise<NodeContext> {
+  const { config, keyring, log, shutdown } = start;
   // Refuse to start on a directory with unfinished work, such as an interrupted recovery or
   // restore.
   const unfinishedWorkError = unfinishedWorkIn(resolve(config.dataDir));
@@ -79,7 +78,7 @@ export async function openMember(options: MemberOptions): Promise<NodeContext> {
     localTag: options.localTag,
     nodes: options.nodes,
     lanes: options.lanes,
-    keyring: options.keyring,
+    keyring,
     disk: guardedDisk(new NodeDisk(dataPath), () => probe.untilInPlace()),
     dataPath,
     probe,
