@@ -8,7 +8,6 @@ import { failure, isFailure } from '@kvstore/contract';
 import { type Handlers, refuseField, TimeLeft, validatedNamespace } from '@kvstore/service';
 import { type DefinitionId, type FoundDefinition, isKey, utf8Length } from '@kvstore/state-machine';
 import { encodeUtf8 } from '@kvstore/std';
-import { warningsOfDefinition } from '../../feed/api/index.ts';
 import {
   decodeFolderQuota,
   FOLDER_QUOTA_KIND,
@@ -66,7 +65,9 @@ export const folderQuotaHandlers: Pick<Handlers, Operation> = {
     if (typeof found === 'string') {
       return { quota: { namespace: id.namespace, prefix: id.name, ...limits, warning: found } };
     }
-    // Warn of standbys whose feature level is too low to copy this quota.
+    // Warn of standbys whose feature level is too low to copy this quota. The feed is imported
+    // lazily, so that a gateway does not load it at its start.
+    const { warningsOfDefinition } = await import('../../feed/api/index.ts');
     return { quota: documentOf(found, await warningsOfDefinition(context.gateway.client, found)) };
   },
 
