@@ -672,6 +672,18 @@ test('index watch prints the keys that enter and leave a query', async () => {
   ]);
 });
 
+test('both watches follow the last keys with --reverse and --limit', async () => {
+  await kv.addIndex('created', { prefix: 'last/', fields: ['create_revision'] });
+  await kv.put('last/a', 1);
+  const { revision } = await kv.put('last/b', 2);
+  await kv.delete('last/b');
+  const outputs = [`watch last/ --from`, `index watch created --from-revision`].map(
+    (command) => kvstore(`${command} ${revision} --reverse --limit 1 --count 2`).out,
+  );
+  await kv.call('IndexRemove', { name: 'created' });
+  for (const out of outputs) expect(out).toMatch(/delete\s+last\/b[^]*put\s+last\/a/);
+});
+
 longTest()('a watch goes on when the store was killed', async () => {
   const watch = started(['watch', 'w/', '-o', 'json']);
   await until(async () => {

@@ -135,7 +135,7 @@ test.each(commands)('%s refuses empty, repeated and unknown arguments', async (n
  * cover them.
  */
 const LATER =
-  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|latest|count)$/;
+  /^(watch|lock|import|member can-stop) --|--(progress|no-wait)$|^del --strict$|^backup list --ranges$|^mirror \w+ --(wait|from)$|^index watch --(current|from-revision|latest|count|limit|reverse)$/;
 /** Combinations in which the first option implies the second. */
 const IMPLIED = /^(put|del) --if-revision 7 --if-exists$/;
 
