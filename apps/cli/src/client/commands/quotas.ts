@@ -77,7 +77,7 @@ const list: ClientCommand = {
   name: 'quota list',
   usage: '',
   operations: ['QuotaList', 'FolderQuotaList'],
-  summary: 'Lists all quotas, and their usage',
+  summary: 'Lists the quotas of namespaces and their usage, or those for folders',
   options: { folders: { text: 'list the quotas that were set with --each instead' } },
   async run(session, given) {
     if (given.has('folders')) {

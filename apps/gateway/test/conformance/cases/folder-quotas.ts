@@ -22,6 +22,12 @@ export const folderQuotaSet: OperationCases = {
         reply: 'INVALID_ARGUMENT',
         says: /255 bytes/,
       },
+      { ask: { namespace, prefix: 'users/*/', keys: 1 }, reply: 'INVALID_ARGUMENT', says: /no \*/ },
+      {
+        ask: { namespace, prefix: 'u/${sub}/', keys: 1 },
+        reply: 'INVALID_ARGUMENT',
+        says: /no \*/,
+      },
       { ask: { namespace: 'No', prefix, keys: 1 }, reply: 'INVALID_ARGUMENT', says: /namespace/ },
     ],
     'a namespace has at most eight': [

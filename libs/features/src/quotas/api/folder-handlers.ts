@@ -56,6 +56,9 @@ export const folderQuotaHandlers: Pick<Handlers, Operation> = {
 
   FolderQuotaSet: async (request, context) => {
     const id = idOf(request);
+    // Permissions are written with these, and a quota for such a literal prefix would limit nobody.
+    if (/\*|\$\{/.test(id.name))
+      refuseField('prefix takes no * or ${claim}: to limit each users/NAME/, set it to users/');
     const limits = limitsOf(request);
     const time = new TimeLeft(context.timeoutMs);
     const body = encodeQuotaLimits(limits);

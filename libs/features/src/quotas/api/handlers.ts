@@ -20,7 +20,10 @@ export const quotaHandlers: Pick<Handlers, `Quota${'List' | 'Get' | 'Set' | 'Del
     const namespace = validatedNamespace(request);
     const found = await definitionsOf(context).get(quotaId(namespace), context.timeoutMs);
     if (found === undefined) {
-      return failure('KEY_NOT_FOUND', `The namespace ${namespace} has no quota.`);
+      return failure(
+        'KEY_NOT_FOUND',
+        `The namespace ${namespace} has no quota. \`kvstore quota list --folders\` shows those for folders.`,
+      );
     }
     return isFailure(found) ? found : { quota: quotaDocument(decodeQuota(found)) };
   },
