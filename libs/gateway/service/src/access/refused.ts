@@ -41,7 +41,7 @@ export function permissionDenied(user: KnownUser, need: Need): Failure {
 
 function hintForCreator(user: KnownUser, need: KeyNeed): string {
   if (need.verb !== 'write' || !allows(user, { ...need, verb: 'create' })) return '';
-  return ' kvstore:create allows only the put of a new key, without a time to live or a lease.';
+  return ' kvstore:create allows only the put of a new key, without a time to live or a lease. A transaction with comparisons must also require that key to be missing.';
 }
 
 function hintFor({ isGuest, warnings }: KnownUser): string {
