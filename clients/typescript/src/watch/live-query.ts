@@ -1,5 +1,5 @@
 /** The options that make a watch a live query: an index, a limit, or the reverse order. */
-import { checkBoolean, checkCount, checkName, invalid, type Rules } from '../checks.ts';
+import { checkBoolean, checkName, invalid, rule, type Rules } from '../checks.ts';
 import { checkValue, type FieldRange, matchRequestFields, checkedFieldTexts } from '../find.ts';
 
 export interface LiveQueryOptions extends FieldRange {
@@ -22,7 +22,10 @@ export const LIVE_QUERY_RULES: Rules = {
   eq: checkedFieldTexts,
   from: checkValue,
   to: checkValue,
-  limit: checkCount,
+  limit: rule(
+    'an integer from 1 to 1000',
+    (value) => Number.isInteger(value) && (value as number) > 0,
+  ),
   reverse: checkBoolean,
 };
 

@@ -52,6 +52,8 @@ interface Message {
   readonly events?: readonly JsonEvent[];
   readonly snapshot?: SnapshotPageFlags;
   readonly oldest?: number;
+  /** Set if a revision is missing because it is too large for a message. */
+  readonly limit?: number;
   readonly code?: string;
   readonly detail?: string;
   readonly store?: string;
@@ -226,6 +228,7 @@ export class WatchSocket {
     events = [],
     snapshot,
     oldest,
+    limit,
     store,
     code,
     detail,
@@ -253,7 +256,8 @@ export class WatchSocket {
       subscription.fromRevision = revision;
       subscription.onChange(revision, events, snapshot);
     } else if (op === 'compacted') {
-      const message = `changes are missing: history begins at revision ${oldest}`;
+      const cause = limit === undefined ? `history begins at revision ${oldest}` : detail;
+      const message = `changes are missing: ${cause}`;
       fail(new KvError('REVISION_COMPACTED', message, { problem: { oldest } }));
     } else if (op === 'error' && isTransient(code)) {
       this.#subscribeLater(id, subscription, TRANSIENT_PAUSE_MS);
