@@ -6,13 +6,14 @@ import { Window } from './window.ts';
 const windowOf = (key: string) => new Window({ limit: 1, reverse: false }, [{ key, row: key }]);
 const WINDOW_BYTES = windowOf('000').bytes;
 
+let serial = 0;
+
 /** Holds different windows until one is refused. */
 function fill(memory: WindowMemory, share: Share | undefined, isOpening: boolean) {
   const holds: WindowHold[] = [];
   for (;;) {
-    const window = windowOf(String(holds.length).padStart(3, '0'));
+    const window = windowOf(String(serial++).padStart(3, '0'));
     const held: WindowHold | Failure = memory.hold(window, {
-      queryName: undefined,
       share,
       isOpening,
     });

@@ -1,6 +1,6 @@
 /**
- * Counts the memory of the windows that the watches of one thread hold. A window counts once,
- * however many watches hold it.
+ * Counts the memory of the windows that the watches of one thread hold. Equal windows are
+ * kept and counted once, however many watches hold them.
  *
  * Invariants
  *   1. All windows together stay within the limit, and those of a guest or a person within its share.
@@ -8,12 +8,12 @@
  *      next window while others still hold the former one.
  */
 import { type Failure, failure } from '@kvstore/contract';
-import type { Share } from '@kvstore/std';
-import { rateLimitFailure } from '../../access/limits.ts';
+import { assert, type Share } from '@kvstore/std';
 import type { Window } from './window.ts';
 
 const OPENING_FRACTION = 3 / 4;
 const RETRY_AFTER_MS = 5_000;
+const REMEDY = 'Lower the limit, close some watches, or give the gateway more memory.';
 
 export interface WindowHold {
   readonly kind: 'hold';
@@ -23,8 +23,6 @@ export interface WindowHold {
 }
 
 interface Holder {
-  /** Equal for the watches of one query. Undefined for a window that is still being filled. */
-  readonly queryName: string | undefined;
   readonly share: Share | undefined;
   readonly isOpening: boolean;
 }
@@ -33,8 +31,6 @@ export class WindowMemory {
   readonly #bytesMax: number;
   readonly #all = new HeldWindows();
   readonly #byOwner = new Map<string, HeldWindows>();
-  /** The window of each query that was held last. */
-  readonly #latest = new Map<string, Window>();
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -44,32 +40,28 @@ export class WindowMemory {
     return this.#all.bytes;
   }
 
-  /** A watch that opens gets the window of an earlier one, if that is equal to `wanted`. */
-  hold(wanted: Window, { queryName, share, isOpening }: Holder): WindowHold | Failure {
-    const latest = isOpening && queryName !== undefined ? this.#latest.get(queryName) : undefined;
-    const window = latest?.equals(wanted) === true ? latest : wanted;
+  /** If an equal window is held already, the hold has that one in place of `wanted`. */
+  hold(wanted: Window, { share, isOpening }: Holder): WindowHold | Failure {
+    const window = this.#all.find(wanted) ?? wanted;
     const bytesMax = this.#bytesMax * (isOpening ? OPENING_FRACTION : 1);
     const own = share && (this.#byOwner.get(share.owner) ?? new HeldWindows());
     if (share !== undefined && own?.fits(window, bytesMax * share.fraction) === false) {
       const kibibytes = Math.floor((bytesMax * share.fraction) / 1024);
-      return rateLimitFailure(share.owner, `${kibibytes} KiB of keys in watches with a limit`);
+      const detail = `${share.owner} may have at most ${kibibytes} KiB of keys in watches with a limit at this gateway. ${REMEDY}`;
+      return failure('RATE_LIMITED', detail, { retryAfterMs: RETRY_AFTER_MS });
     }
     if (!this.#all.fits(window, bytesMax)) {
-      const detail =
-        'The keys of watches with a limit use all the memory that this gateway has for them. Lower the limit, close some, raise the memory limit, or add a gateway.';
+      const detail = `The keys of watches with a limit use all the memory that this gateway has for them. ${REMEDY}`;
       return failure('OVERLOADED', detail, { retryAfterMs: RETRY_AFTER_MS });
     }
-    const isNew = this.#all.add(window);
-    if (isNew && queryName !== undefined) this.#latest.set(queryName, window);
+    this.#all.add(window);
     own?.add(window);
     if (share !== undefined && own !== undefined) this.#byOwner.set(share.owner, own);
-    return { kind: 'hold', window, release: () => this.#release(window, queryName, share) };
+    return { kind: 'hold', window, release: () => this.#release(window, share) };
   }
 
-  #release(window: Window, queryName: string | undefined, share: Share | undefined): void {
-    const wasLast = this.#all.remove(window);
-    if (wasLast && queryName !== undefined && this.#latest.get(queryName) === window)
-      this.#latest.delete(queryName);
+  #release(window: Window, share: Share | undefined): void {
+    this.#all.remove(window);
     if (share === undefined) return;
     const own = this.#byOwner.get(share.owner);
     own?.remove(window);
@@ -79,28 +71,30 @@ export class WindowMemory {
 
 class HeldWindows {
   bytes = 0;
-  readonly #holders = new Map<Window, number>();
+  readonly #byDigest = new Map<string, { readonly window: Window; holders: number }>();
+
+  find({ digest }: Window): Window | undefined {
+    return this.#byDigest.get(digest)?.window;
+  }
 
   fits(window: Window, bytesMax: number): boolean {
-    return this.#holders.has(window) || this.bytes + window.bytes <= bytesMax;
+    return this.#byDigest.has(window.digest) || this.bytes + window.bytes <= bytesMax;
   }
 
-  /** Returns whether this is the first holder. */
-  add(window: Window): boolean {
-    const holders = this.#holders.get(window) ?? 0;
-    this.#holders.set(window, holders + 1);
-    if (holders === 0) this.bytes += window.bytes;
-    return holders === 0;
+  add(window: Window): void {
+    const held = this.#byDigest.get(window.digest);
+    if (held === undefined) {
+      this.#byDigest.set(window.digest, { window, holders: 1 });
+      this.bytes += window.bytes;
+    } else held.holders += 1;
   }
 
-  /** Returns whether this was the last holder. */
-  remove(window: Window): boolean {
-    const holders = (this.#holders.get(window) as number) - 1;
-    if (holders > 0) this.#holders.set(window, holders);
-    else {
-      this.#holders.delete(window);
-      this.bytes -= window.bytes;
-    }
-    return holders === 0;
+  remove(window: Window): void {
+    const held = this.#byDigest.get(window.digest);
+    assert(held !== undefined, 'a window was released twice');
+    held.holders -= 1;
+    if (held.holders > 0) return;
+    this.#byDigest.delete(window.digest);
+    this.bytes -= window.bytes;
   }
 }

@@ -16,7 +16,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Delivered,
   type KvCluster,
-  rangeName,
   type Watch,
   type WatchedRevision,
   type WatchRequest,
@@ -56,7 +55,6 @@ export class WindowWatch implements Watch {
   readonly #sink: WatchSink;
   readonly #source: WindowSource;
   readonly #shapeName: string;
-  readonly #queryName: string;
   #underlying: Watch;
   #held: WindowHold | undefined;
   #state: 'opening' | 'following' | 'closed' = 'opening';
@@ -73,7 +71,6 @@ export class WindowWatch implements Watch {
     this.#sink = sink;
     this.#source = { client: parts.client, range: request.range };
     this.#shapeName = `${shape.limit} ${shape.reverse}`;
-    this.#queryName = `${this.#shapeName} ${rangeName(request.range)}`;
     this.#underlying = this.#watch(request, (revision) => {
       this.#load(revision).catch(parts.onError);
     });
@@ -127,7 +124,9 @@ export class WindowWatch implements Watch {
       if (isFailure(page)) return this.#end(page);
       window = window.followedBy(page.members);
       resumeAt = window.freePlaces === 0 ? undefined : page.resumeAt;
-      if (!this.#hold(window, resumeAt === undefined ? this.#queryName : undefined)) return;
+      if (!this.#hold(window)) return;
+      // Continue with the shared copy, so that this one can be freed.
+      ({ window } = this.#held as WindowHold);
     } while (resumeAt !== undefined);
     this.#state = 'following';
     this.#sink.open(revision);
@@ -153,15 +152,11 @@ export class WindowWatch implements Watch {
   }
 
   /** Replaces the window. Ends the watch and returns false if there is no memory for it. */
-  #hold(window: Window, queryName: string | undefined): boolean {
+  #hold(window: Window): boolean {
     if (window === this.#held?.window) return true;
     const { memory, share } = this.#parts;
     this.#held?.release();
-    const held = memory.windows.hold(window, {
-      queryName,
-      share,
-      isOpening: this.#state === 'opening',
-    });
+    const held = memory.windows.hold(window, { share, isOpening: this.#state === 'opening' });
     this.#held = isFailure(held) ? undefined : held;
     if (isFailure(held)) this.#end(held, this.delivered);
     return !isFailure(held);
@@ -232,7 +227,7 @@ export class WindowWatch implements Watch {
     if (this.#isClosed) return false;
     if (outcome !== true) this.#isSinkFull = true;
     if (outcome === 'declined') return outcome;
-    return this.#hold(next, this.#queryName) && outcome;
+    return this.#hold(next) && outcome;
   }
 
   /** Reads the revision of a refill again, which the underlying watch counts as delivered. */

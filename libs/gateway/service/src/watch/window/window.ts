@@ -8,6 +8,7 @@
  * Invariant: a window with fewer keys than its limit has the whole result, unless it is still being
  * filled.
  */
+import { hash } from 'node:crypto';
 import { mapKeyOf, type WatchedChange, WatchedRevision } from '@kvstore/cluster-client';
 import { writtenAt } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
@@ -31,6 +32,7 @@ export class Window {
   /** In the order of the query. */
   readonly members: readonly Member[];
   readonly bytes: number;
+  #digest: string | undefined;
 
   constructor(shape: WindowShape, members: readonly Member[] = []) {
     this.shape = shape;
@@ -53,11 +55,10 @@ export class Window {
     return Buffer.from(this.shape.reverse ? last : `${last}\0`, 'latin1');
   }
 
-  equals({ members }: Window): boolean {
-    return (
-      members.length === this.members.length &&
-      members.every(({ row }, at) => row === this.members[at]?.row)
-    );
+  /** Equal for windows with the same shape and members. */
+  get digest(): string {
+    this.#digest ??= hash('sha256', JSON.stringify([this.shape, this.members]), 'base64');
+    return this.#digest;
   }
 
   followedBy(members: readonly Member[]): Window {
