@@ -106,6 +106,14 @@ test('a watch of a guest counts as a request, and waits for its turn', async () 
   expect(verdicts).toEqual(['RATE_LIMITED', 'OK']);
 });
 
+test('a live query of a guest counts once for the limit of its namespace', async () => {
+  await start({});
+  await store.admin.addIndex('created', { prefix: 'public/', fields: ['create_revision'] });
+  await store.admin.call('LimitSet', { namespace: 'default', requests_per_second: 1 });
+  expect((await watch({}, 'public/?index=created&limit=5&timeout=400ms')).status).toBe(200);
+  expect((await watch({}, 'public/?index=created&limit=5&timeout=400ms')).status).toBe(429);
+});
+
 test('each further page of a snapshot counts as a request, and waits for its turn', async () => {
   await start(LIMITS);
   for (const key of ['a', 'b', 'c']) await store.admin.put(`public/${key}`, 'v'.repeat(60_000));

@@ -90,6 +90,16 @@ test('equal watches share their window and its refill', async () => {
     [{ limit: 1 }, expect.anything(), expect.anything()],
   ]);
   expect(windowBytes()).toBe(bytesOfOne);
+  // These watches read the revision from history, each for itself.
+  for (const protocol of PROTOCOLS) await (await watch(protocol, { ...LAST_TWO, from: 4 })).take(1);
+  expect(windowBytes()).toBe(bytesOfOne);
+});
+
+test('a watch without memory for its window is refused before its snapshot', async () => {
+  const { windows } = gateway.gateway.service.watches.memory;
+  jest.spyOn(windows, 'hold').mockReturnValue(failure('RATE_LIMITED', 'The share is used up.'));
+  const watching = kv.watch('m/', { limit: 2, current: true });
+  await expect(watching.next()).rejects.toMatchObject({ code: 'RATE_LIMITED' });
 });
 
 test('a refill that fails is repeated, and later revisions wait for it', async () => {

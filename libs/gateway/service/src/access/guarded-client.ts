@@ -212,6 +212,11 @@ export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
     return this.#limits.chargeWatch(this.#authorizedUser, namespace);
   }
 
+  /** Whether `chargeWatch` counts anything. */
+  get paysForWatches(): boolean {
+    return this.#limits.isChargedInFull(this.#authorizedUser);
+  }
+
   get share(): Share | undefined {
     const user = this.#authorizedUser;
     return user && shareOf(user);

@@ -94,7 +94,7 @@ export class Limits {
 
   /** Charges the opening of a watch, or a further page of a snapshot, to both request rates. */
   chargeWatch(user: KnownUser | undefined, namespace: string): Failure | undefined {
-    if (!this.#isChargedInFull(user)) return undefined;
+    if (!this.isChargedInFull(user)) return undefined;
     const charges = [user, this.#access.rules.namespaceLimitOf(namespace)]
       .map((holder) => chargeOf(holder, 'requests_per_second', 1))
       .filter((charge) => charge !== undefined);
@@ -117,7 +117,7 @@ export class Limits {
     // An empty value counts as a byte in a batch, or it would admit the other values unchecked.
     const bytesMin = request.kind === 'put' && request.partOf !== undefined ? 1 : 0;
     const hasByteLimit = (user?.bytes_per_second ?? namespaceLimit?.bytes_per_second) !== undefined;
-    const bytesOf = hasByteLimit && this.#isChargedInFull(user) ? commandBytesOf : valueBytesOf;
+    const bytesOf = hasByteLimit && this.isChargedInFull(user) ? commandBytesOf : valueBytesOf;
     const bytes = Math.max(bytesOf(request), bytesMin);
     const requestLimit = requestLimitOf(namespaceLimit, allowanceOf(request));
     const charges = [
@@ -139,7 +139,7 @@ export class Limits {
     if (watches !== undefined) this.#userMeter(username).release(1);
   }
 
-  #isChargedInFull(user: KnownUser | undefined): boolean {
+  isChargedInFull(user: KnownUser | undefined): boolean {
     return this.#isStrict || (user !== undefined && isIsolated(user));
   }
 

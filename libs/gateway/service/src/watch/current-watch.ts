@@ -40,8 +40,8 @@ const RETRY_MS = 500;
 
 export interface SnapshotParts {
   readonly client: KvCluster;
-  /** Opens the watch that delivers the changes after a snapshot. */
-  readonly follow: (request: WatchRequest, sink: WatchSink) => Watch;
+  /** Opens an underlying watch. One with a limit may be refused, which then precedes the snapshot. */
+  readonly openWatch: (request: WatchRequest, sink: WatchSink) => Watch;
   /** A snapshot has at most this many keys. */
   readonly limit: number;
   readonly reverse: boolean;
@@ -148,9 +148,7 @@ export class CurrentWatch implements Watch {
     const waitsForStore = this.#hasReportedOpen || this.#request.waitsForStore === true;
     this.#isFollowing = after !== undefined;
     this.#underlyingWatch?.close();
-    const { client, follow } = this.#parts;
-    const request = { ...this.#request, after, waitsForStore };
-    this.#underlyingWatch = this.#isFollowing ? follow(request, sink) : client.watch(request, sink);
+    this.#underlyingWatch = this.#parts.openWatch({ ...this.#request, after, waitsForStore }, sink);
   }
 
   #reportOpen(): void {

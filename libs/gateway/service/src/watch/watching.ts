@@ -48,6 +48,8 @@ export interface WatchingParts {
   readonly refusal?: Failure | undefined;
   /** Charges the opening, or a page of a snapshot. Returns a failure if a rate limit is exceeded. */
   readonly charge?: () => Failure | undefined;
+  /** True if `charge` counts anything. It then also covers the lookup of an index. */
+  readonly isCharged?: boolean;
   readonly client: KvCluster;
   readonly share?: Share | undefined;
   readonly memory: WatchMemory;
@@ -230,12 +232,12 @@ export class Watching implements WatchSink {
    * one alive. Returns false if there is an outage and the watch should retry.
    */
   async #prepare(): Promise<boolean> {
-    const { client, timeoutMs, resolveLiveQuery, renewal } = this.#dependencies;
+    const { client, timeoutMs, resolveLiveQuery, renewal, isCharged = false } = this.#dependencies;
     const { liveQuery, waitsForStore = false } = this.#target;
     try {
       if (liveQuery !== undefined) {
         assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
-        this.#queue.range = await resolveLiveQuery(liveQuery, client, timeoutMs);
+        this.#queue.range = await resolveLiveQuery(liveQuery, client, { timeoutMs, isCharged });
       }
       await renewal?.start(timeoutMs, (error) => this.#endWithError(error));
       return true;
@@ -263,7 +265,7 @@ export class Watching implements WatchSink {
     if (this.#target.leaseOnly === true) return client.watch(request, this.#leaseOnlySink());
     const chargePage = () => this.#chargePage();
     const onError = (error: unknown): void => this.#endWithError(error);
-    const follow = (from: WatchRequest, sink: WatchSink): Watch =>
+    const openWatch = (from: WatchRequest, sink: WatchSink): Watch =>
       limit === undefined
         ? client.watch(from, sink)
         : new WindowWatch(
@@ -274,7 +276,7 @@ export class Watching implements WatchSink {
           );
     const snapshotOptions = {
       client,
-      follow,
+      openWatch,
       limit: limit ?? Infinity,
       reverse,
       readLimiter: memory.snapshotReads,
@@ -282,7 +284,9 @@ export class Watching implements WatchSink {
       onError,
     };
     const startWatch = (sink: WatchSink): Watch =>
-      startsWithSnapshot ? new CurrentWatch(snapshotOptions, request, sink) : follow(request, sink);
+      startsWithSnapshot
+        ? new CurrentWatch(snapshotOptions, request, sink)
+        : openWatch(request, sink);
     // With two regions, a key that expires here may still exist in the primary. `RegionWatch` holds
     // back expiry events until this region knows whether it may report them.
     return expiryLimit ? new RegionWatch(startWatch, this, expiryLimit) : startWatch(this);
