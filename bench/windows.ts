@@ -27,7 +27,8 @@ const COLUMNS = {
   addMs: 'CPU ms, new key',
   removeMs: 'CPU ms, removal',
   kibEach: 'KiB sent to each',
-  megabytes: 'MB of the node',
+  grownMegabytes: 'MB more',
+  megabytes: 'MB with the data',
 } as const;
 type Figures = Record<keyof typeof COLUMNS, number>;
 const FIGURES = Object.keys(COLUMNS) as readonly (keyof Figures)[];
@@ -93,6 +94,9 @@ async function measure(keys: number, subscribers: number, teardown: Teardown): P
     });
     return totalMs / CHANGES;
   };
+  const megabytesNow = (): number =>
+    sum(proportionalMemory(node.processes()).map((each) => each.megabytes));
+  const megabytesBefore = megabytesNow();
   let sockets: readonly Socket[] = [];
   const openMs = await cpuMsOf(async () => {
     sockets = await subscribeAll(subscribers, () => subscribeTo(NEWEST, url, () => delivered++));
@@ -106,8 +110,15 @@ async function measure(keys: number, subscribers: number, teardown: Teardown): P
   // Each removal takes the newest key, so an older one enters.
   const removeMs = await cpuMsOfEach(() => kv.delete(added.pop() as string));
   const kibEach = sum(sockets.map(({ bytesRead }) => bytesRead)) / subscribers / 1024;
-  const megabytes = sum(proportionalMemory(node.processes()).map((each) => each.megabytes));
+  const megabytes = megabytesNow();
   for (const socket of sockets) socket.resetAndDestroy();
   await node.stop();
-  return { openMs, addMs, removeMs, kibEach, megabytes };
+  return {
+    openMs,
+    addMs,
+    removeMs,
+    kibEach,
+    grownMegabytes: megabytes - megabytesBefore,
+    megabytes,
+  };
 }
