@@ -7,6 +7,7 @@ import type { BackupService } from '@kvstore/backup';
 import { PortBus } from '@kvstore/bus';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { MetricRegistry, observeThread } from '@kvstore/metrics';
+import { startModules } from '@kvstore/nest-kit';
 import {
   type BackupThreadData,
   type FromBackupThread,
@@ -17,7 +18,8 @@ import {
 } from '@kvstore/process';
 import { assert, crash } from '@kvstore/std';
 import { destinationTrouble } from './backup-report.ts';
-import { GROUP, serveBackup } from './start-backup.ts';
+import { BackupModule } from './backup.module.ts';
+import { BackupRunner, GROUP } from './backup-runner.ts';
 
 /**
  * Starts the service in three steps:
@@ -68,26 +70,21 @@ export async function serveInThread(): Promise<void> {
     return new FrameCodec({ cluster, group: GROUP, secret, localTag, sender });
   };
   const lanes = { data: new PortBus(ports.data), control: new PortBus(ports.control) };
-  await serveBackup(start, {
-    connection: {
-      secret,
-      localTag,
-      lanes,
-      metrics,
-      subjects: new Subjects(cluster, GROUP),
-      frames,
-    },
-    // This bus reaches only other processes. It is used to detect a process with the same name.
-    externalBus: new PortBus(ports.outside),
+  const externalBus = new PortBus(ports.outside);
+  const subjects = new Subjects(cluster, GROUP);
+  const module = await BackupModule.register(start, {
+    connection: { secret, localTag, lanes, metrics, subjects, frames },
     nodes,
     clusterId,
     clusterTag,
     dataPath,
-    onOpened: (openedService) => {
-      service = openedService;
-      post({ kind: 'opened' });
-      return beginSignal.promise;
-    },
   });
+  const app = await startModules([module], start.log, { bus: lanes.control, subjects });
+  start.shutdown.add('control', () => app.close());
+  const backup = app.get(BackupRunner);
+  service = backup.opened.service;
+  post({ kind: 'opened' });
+  await beginSignal.promise;
+  await backup.start(externalBus);
   post({ kind: 'serves' });
 }

@@ -2,10 +2,11 @@
 import { SenderRole } from '@kvstore/contract';
 import { controlServiceOf, type ServiceModule } from '@kvstore/nest-kit';
 import type { NodeContext, ServiceStart } from '@kvstore/process';
-import { type DynamicModule, Module } from '@nestjs/common';
+import { Module } from '@nestjs/common';
 import { ConsensusControl } from './consensus-control.ts';
 import { ConsensusController } from './consensus.controller.ts';
 import { Consensus, sequencerConfig } from './consensus.ts';
+import { type ConsensusOptions, MemberConsensus } from './member-consensus.ts';
 import { SoleConsensus } from './sole-consensus.ts';
 
 @Module({})
@@ -35,15 +36,17 @@ export class ConsensusModule {
     };
   }
 
-  /**
-   * For a member of a cluster. `serveConsensus` opens and starts the service, because the consensus
-   * thread of a node shares that code and loads no Nest.
-   */
-  static forMember(control: ConsensusControl): DynamicModule {
+  /** For a consensus process. The layout starts the service through `MemberConsensus`. */
+  static async forMember(start: ServiceStart, options: ConsensusOptions): Promise<ServiceModule> {
+    const member = await MemberConsensus.open(start, options);
     return {
       module: ConsensusModule,
+      services: member.services,
       controllers: [ConsensusController],
-      providers: [{ provide: ConsensusControl, useValue: control }],
+      providers: [
+        { provide: MemberConsensus, useValue: member },
+        { provide: ConsensusControl, useValue: member.control },
+      ],
     };
   }
 }

@@ -1,6 +1,6 @@
 /**
  * The life cycle of the consensus of a standalone node. It is the only voter, so it has no name to
- * claim and no member to ask, unlike a member of a cluster (`serve-consensus.ts`). The layout calls
+ * claim and no member to ask, unlike a member of a cluster (`member-consensus.ts`). The layout calls
  * the methods in the order in which they are declared.
  */
 import { SenderRole } from '@kvstore/contract';
@@ -65,7 +65,10 @@ export class SoleConsensus {
       'a standalone node must have founded its cluster before it starts',
     );
     await this.#sequencer.start(clusterId);
-    this.#start.shutdown.add(ROLE, () => this.#sequencer.stop());
+    this.#start.shutdown.add(ROLE, () => {
+      this.#consensus.close();
+      return this.#sequencer.stop();
+    });
   }
 
   /** Registers the metrics, and monitors refused frames. The storage monitors the shared disk. */
@@ -75,11 +78,6 @@ export class SoleConsensus {
     this.#consensus.registerMetrics(metrics);
     monitorFrames({ codecs: [this.#sequencer.frames], metrics, part: ROLE, labels, log, shutdown });
     this.#consensus.otherStoreAlarm = OtherStoreAlarm.forRegistry(metrics, log);
-  }
-
-  /** Stops the background work, once the control plane has closed. */
-  close(): void {
-    this.#consensus.close();
   }
 
   get #sequencer(): Sequencer {

@@ -1,6 +1,6 @@
 /** Starts the consensus service in a process of its own: a Nest microservice over NATS. */
 import { newLocalTag } from '@kvstore/contract';
-import { ControlTransport, ServiceApp } from '@kvstore/nest-kit';
+import { startModules } from '@kvstore/nest-kit';
 import {
   joinCluster,
   nodeIdOf,
@@ -9,7 +9,7 @@ import {
   signingLanes,
 } from '@kvstore/process';
 import { ConsensusModule } from './consensus.module.ts';
-import { serveConsensus } from './serve-consensus.ts';
+import { MemberConsensus } from './member-consensus.ts';
 
 export async function startConsensus(start: ServiceStart): Promise<void> {
   const { config, log, shutdown } = start;
@@ -24,12 +24,15 @@ export async function startConsensus(start: ServiceStart): Promise<void> {
   // frames that leave over NATS need a signature. So frames are built with a random placeholder,
   // the local tag, and `signingLanes` replaces it with a signature on the way to NATS.
   const localTag = config.linkPort === undefined ? undefined : newLocalTag();
-  await serveConsensus(start, {
+  const lanes = localTag === undefined ? connection.lanes : signingLanes(connection, localTag);
+  const module = await ConsensusModule.forMember(start, {
     connection: { ...connection, localTag },
     nats: connection.lanes,
-    lanes: localTag === undefined ? connection.lanes : signingLanes(connection, localTag),
-    serveControl: (control, options) =>
-      ServiceApp.start(ConsensusModule.forMember(control), new ControlTransport(options), log),
-    onOpened: () => serveMetrics(connection.metrics, config, shutdown),
+    lanes,
   });
+  const { metrics, subjects } = connection;
+  const app = await startModules([module], log, { bus: lanes.control, subjects });
+  shutdown.add('control', () => app.close());
+  await serveMetrics(metrics, config, shutdown);
+  await app.get(MemberConsensus).start();
 }

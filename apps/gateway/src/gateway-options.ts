@@ -2,15 +2,18 @@
 import type { FrameSecret } from '@kvstore/contract';
 import type { Leadership } from '@kvstore/features/etcd/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
-import type { ControlTransport, HttpLimits } from '@kvstore/nest-kit';
+import type { HttpLimits } from '@kvstore/nest-kit';
+import type { HealthRegistry } from '@kvstore/process';
 import type { ExchangeProtection, ServiceParts } from '@kvstore/service';
-import type { GatewayModuleOptions } from './gateway.module.ts';
+import type { GraphqlOptions } from './graphql/graphql-options.ts';
 import type { GrpcLimits } from './grpc/grpc-server.ts';
 import type { TrustedProxies } from './proxy/trusted-proxies.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
-export interface GatewayOptions
-  extends GatewayModuleOptions, Omit<ServiceParts, 'features' | 'requiresClientCertificate'> {
+export interface GatewayOptions extends Omit<
+  ServiceParts,
+  'features' | 'requiresClientCertificate'
+> {
   readonly host: string;
   /** The option `isolated_network`: the operator declares that only trusted clients can reach the gateway. */
   readonly isIsolated?: boolean;
@@ -21,11 +24,8 @@ export interface GatewayOptions
   /** Undefined if there is no etcd port. */
   readonly etcd?: EtcdOptions | undefined;
   readonly log: KvLogger;
-  /**
-   * Serves the control plane of the gateway and of the Nest modules that it imports. Absent if
-   * another thread serves it.
-   */
-  readonly control?: ControlTransport;
+  readonly health: HealthRegistry;
+  readonly graphql?: GraphqlOptions;
   /**
    * Tells the other gateways whether this one requires credentials, and learns whether they do.
    * Absent if the store has no other gateways.

@@ -1,48 +1,42 @@
-/** The HTTP routes and the control plane of a gateway, as a Nest module over the `Service`. */
-import { type DynamicModule, Module } from '@nestjs/common';
-import { HealthModule, Self } from '@kvstore/nest-kit';
-import type { HealthRegistry } from '@kvstore/process';
-import { Service } from '@kvstore/service';
+/**
+ * The gateway service: its cluster client, its protocols, its monitors and its control plane. A
+ * layout lists this module, and starts it through `GatewayService`. If a node has several gateway
+ * threads, each has the module.
+ */
+import { FrameCodec, SenderRole } from '@kvstore/contract';
+import type { FeatureConfig } from '@kvstore/features/options';
+import { Self, type ServiceModule } from '@kvstore/nest-kit';
+import type { ServiceStart } from '@kvstore/process';
+import { Module } from '@nestjs/common';
 import { GatewayController } from './gateway.controller.ts';
-import { GRAPHQL_OPTIONS, type GraphqlOptions } from './graphql/graphql-options.ts';
-import { GraphqlController } from './graphql/graphql.controller.ts';
-import { ProtoSetController } from './grpc/proto-set.controller.ts';
-import { operationRoutes } from './http/json/operation-routes.ts';
-import { KeyRoutes } from './http/keys/key-routes.ts';
-import { KeysController } from './http/keys/keys.controller.ts';
-import { OpenApiController } from './http/openapi/openapi.controller.ts';
-import { StartController } from './http/pages/start.controller.ts';
-import { WatchController } from './http/watch/watch.controller.ts';
-
-export interface GatewayModuleOptions {
-  /** Modules of the other services of the process. */
-  readonly imports?: readonly DynamicModule[];
-  readonly self: Self;
-  readonly health: HealthRegistry;
-  readonly graphql?: GraphqlOptions;
-}
+import { GatewayService } from './gateway-service.ts';
+import { type GatewayHost, openGateway } from './open-gateway.ts';
 
 @Module({})
 export class GatewayModule {
-  static register(service: Service, options: GatewayModuleOptions): DynamicModule {
+  /** Throws `StartError`. */
+  static async register(
+    start: ServiceStart<FeatureConfig>,
+    host: GatewayHost,
+  ): Promise<ServiceModule> {
+    const { cluster, group, gateway: name, incarnation, secret } = host.cluster;
+    const role = SenderRole.gateway;
+    const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });
+    const opened = await openGateway(start, host);
     return {
       module: GatewayModule,
-      imports: [...(options.imports ?? []), HealthModule.register(options.health)],
-      controllers: [
-        GatewayController,
-        GraphqlController,
-        KeysController,
-        OpenApiController,
-        ProtoSetController,
-        StartController,
-        WatchController,
-        operationRoutes(service.calls),
-      ],
+      services: { [role]: { name, frames } },
+      http: opened.gateway.http,
+      imports: [opened.gateway.routes],
+      controllers: [GatewayController],
       providers: [
-        { provide: Service, useValue: service },
-        { provide: KeyRoutes, useValue: new KeyRoutes(service.calls) },
-        { provide: GRAPHQL_OPTIONS, useValue: options.graphql ?? {} },
-        { provide: Self, useValue: options.self },
+        { provide: Self, useValue: new Self(role, name) },
+        {
+          provide: GatewayService,
+          inject: [Self],
+          useFactory: (self: Self) =>
+            new GatewayService(start, { ...host, ...opened, self, controlFrames: frames }),
+        },
       ],
     };
   }

@@ -1,6 +1,7 @@
 /**
  * Serves one `Service` over all protocols, each on its port. With TLS, the HTTP port serves gRPC
- * too. `open-gateway.ts` creates a `Gateway` from the configuration.
+ * too. `open-gateway.ts` creates a `Gateway` from the configuration. `http` has to be started with
+ * `routes` before the gateway serves.
  *
  * Normally `listen` binds the ports, and this thread serves them. A node with several gateway
  * threads (ADR 41) has a `Gateway` in each. The main thread's sets `threads` before `listen`. The
@@ -15,10 +16,10 @@ import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, closingResponse } from '@kvstore/nest-kit';
 import { clusterStatus, warnIfOpen, OpenGateways, Service } from '@kvstore/service';
 import { crash, crashIfInvariant } from '@kvstore/std';
+import type { DynamicModule } from '@nestjs/common';
 import type { EtcdServer } from './etcd/etcd-server.ts';
 import type { GatewayOptions } from './gateway-options.ts';
-import { GatewayModule } from './gateway.module.ts';
-import { GraphqlController } from './graphql/graphql.controller.ts';
+import { GraphqlLoader } from './graphql/graphql-loader.ts';
 import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
 import { peekTimeoutMs } from './http/parameters.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
@@ -36,24 +37,26 @@ import { refuseSocket } from './http/watch/refused-socket.ts';
 import { WatchSocket } from './http/watch/watch-socket.ts';
 import { identityOfSocket } from './http/websocket/socket-credentials.ts';
 import { type SocketHandlerFactory, WebSockets } from './http/websocket/web-sockets.ts';
+import { RoutesModule } from './routes.module.ts';
 import type { Acceptors, PortNumbers, ServingThreads } from './threads/ports.ts';
 import { identityOfRequest } from './tls/client-certificate.ts';
 import type { GatewayTls } from './tls/gateway-tls.ts';
 
 /** How long `/readyz?verbose` waits for the status of all members. */
 const STATUS_TIMEOUT_MS = 1_000;
-const CLOSE_GRACE_MS = 5_000;
 
 export class Gateway {
   /** Known after `listen`. */
   httpPort = 0;
   grpcPort = 0;
   etcdPort: number | undefined;
+  /** True once the gateway serves, and so has to be closed. */
+  hasStarted = false;
   /** Set before `listen` if other threads serve the connections. */
   threads: ServingThreads | undefined;
   readonly service: Service;
-  /** The HTTP application, which also holds the providers of the imported modules. */
   readonly http: HttpApp;
+  readonly routes: DynamicModule;
   readonly #options: GatewayOptions;
   readonly #grpc: GrpcServer;
   readonly #webSockets: WebSockets;
@@ -75,17 +78,16 @@ export class Gateway {
     this.http = http;
     this.#options = options;
     this.#openGateways = openGateways;
-    const graphql = http.get(GraphqlController);
+    const keyRoutes = new KeyRoutes(service.calls);
+    const graphql = new GraphqlLoader(service, options.graphql ?? {});
+    this.routes = RoutesModule.register({ service, health, keyRoutes, graphql });
     graphql.registerMetrics(options.metrics);
-    const restRoutes = withJsonRoutes(
-      hotKeyRoutes(http.get(KeyRoutes), service.calls),
-      service.calls,
-    );
+    const restRoutes = withJsonRoutes(hotKeyRoutes(keyRoutes, service.calls), service.calls);
     const hotRoutes = withGraphqlRoute(restRoutes, service, graphql);
     // Hot routes are answered on the fast path, without Nest. The store check refuses a request
     // whose `KV-Store-Id` header names another store.
     http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
-    this.#webSockets = serveWebSockets(http, service, log);
+    this.#webSockets = serveWebSockets(http, service, graphql, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.registerIfTrusted(socket));
     if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
@@ -93,9 +95,9 @@ export class Gateway {
     health.addAsyncNote('members', () => faultyMembers(service));
   }
 
-  /** Binds no port yet. Throws the `StartError` of an imported module. */
+  /** Binds no port yet. */
   static async create(options: GatewayOptions): Promise<Gateway> {
-    const { authenticator, log, control, bodiesBytesMax, corsOrigins = [] } = options;
+    const { authenticator, log, bodiesBytesMax, corsOrigins = [] } = options;
     const openGateways = monitorOpenGateways(options);
     // Besides the gateway's name, `identity` carries the checks that the cluster status reports.
     const identity = {
@@ -111,9 +113,8 @@ export class Gateway {
       identity,
       requiresClientCertificate: options.tls?.requiresClientCertificate,
     });
-    const http = await HttpApp.create(GatewayModule.register(service, options), {
+    const http = new HttpApp({
       log,
-      ...(control && { control }),
       corsOrigins,
       rawBodyMethods: ['PUT', 'DELETE'],
       bodyWaitMsMax: ({ url = '' }) => peekTimeoutMs(url),
@@ -198,6 +199,7 @@ export class Gateway {
   }
 
   #startBackgroundWork(): void {
+    this.hasStarted = true;
     this.#openGateways?.start();
     for (const worker of this.#options.workers ?? []) worker.start(this.service);
   }
@@ -215,7 +217,7 @@ export class Gateway {
    * Stops accepting, then waits up to `graceMs` for requests in flight. `drained` resolves when the
    * connections that came through `createAcceptors` have closed.
    */
-  async close(graceMs = CLOSE_GRACE_MS, drained?: Promise<void>): Promise<void> {
+  async close(graceMs: number, drained?: Promise<void>): Promise<void> {
     this.#openGateways?.stop();
     // Stop watches first: they never end by themselves, and would keep their connections open for
     // the whole grace period.
@@ -267,7 +269,12 @@ function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void 
   );
 }
 
-function serveWebSockets(http: HttpApp, service: Service, log: KvLogger): WebSockets {
+function serveWebSockets(
+  http: HttpApp,
+  service: Service,
+  graphql: GraphqlLoader,
+  log: KvLogger,
+): WebSockets {
   const onError = (error: unknown): void => {
     crashIfInvariant(error);
     log.event('error', 'a WebSocket failed', { err: error });
@@ -299,7 +306,7 @@ function serveWebSockets(http: HttpApp, service: Service, log: KvLogger): WebSoc
       return refuseSocket(socket, caller);
     };
   });
-  serve('/graphql', () => http.get(GraphqlController).handlerFactory());
+  serve('/graphql', async () => (await graphql.loadEdge()).handlerFactory);
   return sockets;
 }
 

@@ -1,21 +1,11 @@
 /**
- * The single place where a gateway is assembled from the configuration. The gateway process, a node
- * and the standalone node all call `openGateway`, start their other services, and then call
- * `listen`. Optional parts, such as audit, sinks and regions, are imported only if configured.
- *
- * If a node has several gateway threads, each of them calls `openGateway` too. Node-wide duties,
- * such as alarms and the control plane, run only on the main thread, which also starts the others.
+ * Opens the parts of a gateway from the configuration, one after another, because each may refuse
+ * the start or add a shutdown step. Optional parts, such as audit, sinks and regions, are imported
+ * only if configured.
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config, hasEncryption } from '@kvstore/config';
-import {
-  Limits,
-  type Bus,
-  FrameCodec,
-  type FrameSecret,
-  SenderRole,
-  Subjects,
-} from '@kvstore/contract';
+import { type Config } from '@kvstore/config';
+import { type FrameSecret, Limits } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
   etcdOptionConflict,
@@ -23,20 +13,10 @@ import {
   regionOptionConflict,
 } from '@kvstore/features/options';
 import { StartError } from '@kvstore/lifecycle';
-import { joinMetrics, type MetricRegistry, type MetricSource } from '@kvstore/metrics';
+import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
 import {
-  claimName,
-  ControlTransport,
-  monitorGatewayName,
-  Self,
-  type ServiceModule,
-} from '@kvstore/nest-kit';
-import {
-  type Addresses,
-  addressesOf,
   HealthRegistry,
   logPlainTraffic,
-  monitorFrames,
   NameMonitor,
   OtherStoreAlarm,
   plainGatewayTraffic,
@@ -45,7 +25,6 @@ import {
   plainBackupTraffic,
   type PlainTraffic,
   processWarnings,
-  serveMetrics,
   type ServiceStart,
   version,
 } from '@kvstore/process';
@@ -54,17 +33,13 @@ import {
   AnswerBudget,
   type GatewayIdentity,
   initialRules,
-  monitorMasterKeys,
-  observeClient,
   openAuthenticator,
   openRequestMonitor,
   openSharedState,
 } from '@kvstore/service';
 import type { GatewayOptions } from './gateway-options.ts';
 import { Gateway } from './gateway.ts';
-import type { GatewayThreads } from './threads/gateway-threads.ts';
 import { GatewayTls } from './tls/gateway-tls.ts';
-import { addWarningChecks } from './warning-checks.ts';
 
 export interface GatewayHost {
   /** How the gateway reaches the cluster. */
@@ -72,8 +47,6 @@ export interface GatewayHost {
   /** The parts of the identity that only the hosting process knows. */
   readonly identity: Pick<GatewayIdentity, 'nats' | 'addresses' | 'invite' | 'backups'>;
   readonly metrics: MetricRegistry;
-  /** Other services on this thread, which share the application and the control plane. */
-  readonly imports?: readonly ServiceModule[];
   /**
    * The shared memory behind `cluster.lease`, which holds the Raft leader's lease. Additional
    * gateway threads need it for their `lease` reads.
@@ -83,43 +56,23 @@ export interface GatewayHost {
 
 export interface OpenedGateway {
   readonly gateway: Gateway;
-  /** The caller has to start this client. */
   readonly client: ClusterClient;
   readonly health: HealthRegistry;
-  /**
-   * The additional gateway threads, or undefined if this thread serves the connections itself. Call
-   * `threads.startClients` when starting `client`.
-   */
-  readonly threads: GatewayThreads | undefined;
-  /**
-   * Checks that no other process on `bus` uses this gateway's name, and keeps monitoring for one.
-   * Throws `StartError`.
-   */
-  readonly claimGatewayName: (bus: Bus) => Promise<void>;
-  /**
-   * Opens the metrics port, with the metrics of all gateway threads and of `otherThreads`. Call it
-   * after `gateway.listen`.
-   */
-  readonly openMetricsPort: (otherThreads?: readonly MetricSource[]) => Promise<MetricsPort>;
+  readonly hasTls: boolean;
+  /** True on the main thread of a gateway whose cluster has other processes. */
+  readonly hasClusterDuties: boolean;
+  /** The metrics of all gateway threads. */
+  readonly allMetrics: MetricSource;
 }
 
-interface MetricsPort {
-  readonly metricsPort: number;
-  /** The addresses of all ports of the process. */
-  readonly addresses: Addresses;
-}
-
-/**
- * Throws `StartError`. The caller registers `gateway.close`, because only the caller knows the
- * shutdown order.
- */
+/** Throws `StartError`. */
 export async function openGateway(
   start: ServiceStart<FeatureConfig>,
   hostProcess: GatewayHost,
 ): Promise<OpenedGateway> {
   const { config, memory, log, shutdown, thread } = start;
-  const { metrics, imports = [] } = hostProcess;
-  const { cluster, group, gateway: name, incarnation, secret, lanes, timers } = hostProcess.cluster;
+  const { metrics } = hostProcess;
+  const { cluster, group, gateway: name, secret } = hostProcess.cluster;
   const optionConflict = regionOptionConflict(config) ?? etcdOptionConflict(config);
   if (optionConflict !== undefined)
     throw new StartError('CONFIGURATION', optionConflict.message, optionConflict.remedy);
@@ -128,10 +81,6 @@ export async function openGateway(
   // `thread` is set only if the node has several gateway threads.
   const isMainThread = (thread?.index ?? 0) === 0;
   const hasClusterDuties = isMainThread && !isAlone;
-  const role = SenderRole.gateway;
-  const frames = new FrameCodec({ cluster, group, secret, sender: { role, name, incarnation } });
-  const subjects = new Subjects(cluster, group);
-  const self = new Self(role, name);
   const health = new HealthRegistry();
   health.addNote('names', () => NameMonitor.of(log)?.problem);
   const access = new Access(log, initialRules(config), thread);
@@ -189,16 +138,12 @@ export async function openGateway(
     health,
     isProtected,
   });
-  const services = { [role]: { name, frames } };
-  for (const module of imports) Object.assign(services, module.services);
   const gateway = await Gateway.create({
     client,
     access,
     audit,
     workers: [region, sinks?.worker].filter((worker) => worker !== undefined),
     tls,
-    self,
-    imports,
     metrics,
     health,
     log,
@@ -229,64 +174,13 @@ export async function openGateway(
     },
     monitor: openRequestMonitor(start, metrics, name),
     authenticator,
-    ...(isMainThread && {
-      control: new ControlTransport({ bus: lanes.control, subjects, services, log }),
-    }),
     // With `exchangeProtection`, the gateways tell each other whether they require credentials.
     ...(hasClusterDuties && {
       exchangeProtection: client.admin.exchangeProtection.bind(client.admin),
     }),
   });
-  addWarningChecks(health, gateway.service, config, log);
-  observeClient(metrics, client, name);
-  const codecs = [client.frames, frames];
-  monitorFrames({ codecs, metrics, part: role, labels: { gateway: name }, log, shutdown });
-  if (hasClusterDuties && hasEncryption(config)) {
-    const stop = monitorMasterKeys(client, { gateway: name, log, metrics });
-    shutdown.add('key monitor', async () => stop());
-  }
-  // SIGUSR2 announces that the process will be stopped soon, which gives proxies time to send
-  // requests elsewhere.
-  if (hasClusterDuties) {
-    process.on('SIGUSR2', () => {
-      log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
-      gateway.reportNotReady();
-    });
-  }
-  const claim = async (bus: Bus): Promise<void> => {
-    await claimName(bus, frames, subjects, self);
-    const stopMonitor = monitorGatewayName({ bus, frames, subjects, self, timers, log });
-    shutdown.add('name monitor', async () => stopMonitor());
-  };
-  const gatewayMetrics = sharedState?.shareMetrics(metrics) ?? metrics;
-  const openMetricsPort: OpenedGateway['openMetricsPort'] = async (otherThreads = []) => {
-    const families = async () => {
-      const others = await Promise.all(otherThreads.map(async (each) => each.families()));
-      return others.reduce(joinMetrics, await gatewayMetrics.families());
-    };
-    const metricsPort = await serveMetrics({ families }, config, shutdown, health);
-    return { metricsPort, addresses: addressesOf(config, gateway, metricsPort, tls !== undefined) };
-  };
-  const threadsModule = start.threadLinks && (await import('./threads/gateway-threads.ts'));
-  const threads =
-    threadsModule &&
-    new threadsModule.GatewayThreads(start, {
-      cluster: hostProcess.cluster,
-      leases: hostProcess.leases,
-      client,
-      identity: gateway.service.identity,
-      health,
-      metrics,
-    });
-  gateway.threads = threads;
-  return {
-    gateway,
-    client,
-    health,
-    threads,
-    claimGatewayName: claim,
-    openMetricsPort,
-  };
+  const allMetrics = sharedState?.shareMetrics(metrics) ?? metrics;
+  return { gateway, client, health, hasTls: tls !== undefined, hasClusterDuties, allMetrics };
 }
 
 /** Logs the kinds of traffic that are unencrypted ("plain"), and returns them for the status. */

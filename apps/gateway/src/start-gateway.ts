@@ -6,6 +6,7 @@
 import { ANNOUNCEMENT_LISTEN_MS } from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
+import { startModules } from '@kvstore/nest-kit';
 import {
   initialNodes,
   joinCluster,
@@ -15,7 +16,8 @@ import {
   stopOn,
   systemRandom,
 } from '@kvstore/process';
-import { openGateway } from './open-gateway.ts';
+import { GatewayModule } from './gateway.module.ts';
+import { GatewayService } from './gateway-service.ts';
 
 const GROUP = 'g0';
 const ROLE = 'gateway';
@@ -24,8 +26,9 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
   const { config, log, shutdown } = start;
   const name = config.gatewayName;
   const nodes = initialNodes(config);
-  const { secret, lanes, metrics } = await joinCluster(start, { group: GROUP, role: ROLE, name });
-  const { gateway, client, claimGatewayName, openMetricsPort } = await openGateway(start, {
+  const connection = await joinCluster(start, { group: GROUP, role: ROLE, name });
+  const { secret, lanes, metrics, subjects } = connection;
+  const module = await GatewayModule.register(start, {
     cluster: {
       gateway: name,
       cluster: config.cluster,
@@ -46,15 +49,14 @@ export async function startGateway(start: ServiceStart<FeatureConfig>): Promise<
     identity: { nats: () => natsStatus(lanes) },
     metrics,
   });
-  // Shutdown steps run in reverse: the requests in progress finish before the client stops.
-  shutdown.add('client', async () => client.stop());
-  await gateway.listen();
-  shutdown.add(ROLE, () => gateway.close());
-  await openMetricsPort();
-  // Make sure that no other gateway uses this name.
-  await claimGatewayName(lanes.control);
-  client.start();
-  log.event('info', 'gateway serves', { gateway: name, http_port: gateway.httpPort });
+  const app = await startModules([module], log, { bus: lanes.control, subjects });
+  const gateway = app.get(GatewayService);
+  gateway.stopAtShutdown();
+  const { httpPort } = await gateway.server.listen();
+  await gateway.openMetricsPort();
+  await gateway.claimName(lanes.control);
+  await gateway.startClients();
+  log.event('info', 'gateway serves', { gateway: name, http_port: httpPort });
 }
 
 /**

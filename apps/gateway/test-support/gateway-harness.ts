@@ -3,13 +3,11 @@
  * to all responses.
  */
 import { connect } from 'node:net';
-import { MemoryBus } from '@kvstore/bus';
-import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { type RegionParts, RegionWorker } from '@kvstore/features/regions/api';
 import type { SinkWorker } from '@kvstore/features/feed/api';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
-import { ControlTransport, type HttpLimits, type Problem, Self } from '@kvstore/nest-kit';
+import { type HttpLimits, type Problem } from '@kvstore/nest-kit';
 import { HealthRegistry } from '@kvstore/process';
 import {
   Access,
@@ -21,10 +19,10 @@ import {
 } from '@kvstore/service';
 import { nodeId } from '@kvstore/std';
 import type { GatewayOptions } from '../src/gateway-options.ts';
-import { Gateway } from '../src/gateway.ts';
+import type { Gateway } from '../src/gateway.ts';
 import type { TrustedProxies } from '../src/proxy/trusted-proxies.ts';
 import type { GatewayTls } from '../src/tls/gateway-tls.ts';
-import { createWithThreads } from './harness-threads.ts';
+import { createGateway, createWithThreads } from './harness-threads.ts';
 import { MemoryKvCluster } from './memory-kv-cluster.ts';
 
 /** The edge that reads a request about a key. All other requests go to node:http. */
@@ -98,8 +96,6 @@ export class GatewayHarness {
       proxies: this.proxies,
       audit: this.audit,
       workers: [region, this.sinks].filter((worker) => worker !== undefined),
-      self: new Self('gateway', 'gateway-1'),
-      control: testControl(this.log),
       metrics: this.metrics,
       monitor: this.monitor,
       health: this.health,
@@ -112,7 +108,7 @@ export class GatewayHarness {
     const { gateway, access } =
       threads > 1
         ? await createWithThreads(options, threads)
-        : { gateway: await Gateway.create(options), access: this.access };
+        : { gateway: await createGateway(options), access: this.access };
     this.client.access = access;
     this.#gateway = await gateway.listen();
     return this;
@@ -146,20 +142,6 @@ export class GatewayHarness {
       'latin1',
     );
   }
-}
-
-/** A control plane for the gateway, on its own bus. */
-export function testControl(log: KvLogger): ControlTransport {
-  const role = SenderRole.gateway;
-  const sender = { role, name: 'gateway-1', incarnation: 1 };
-  const secret = new Uint8Array(32);
-  const frames = new FrameCodec({ cluster: 'dev', group: 'g0', secret, sender });
-  return new ControlTransport({
-    bus: new MemoryBus(),
-    subjects: new Subjects('dev', 'g0'),
-    services: { [role]: { name: 'gateway-1', frames } },
-    log,
-  });
 }
 
 export interface RequestOptions {

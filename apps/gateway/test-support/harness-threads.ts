@@ -19,12 +19,18 @@ import { ThreadConnections } from '../src/threads/thread-connections.ts';
 const ANSWER_BYTES = 1024 ** 3;
 const GRACE_MS = 1_000;
 
+/** A gateway with its routes, which does not listen yet. */
+export async function createGateway(options: GatewayOptions): Promise<Gateway> {
+  const gateway = await Gateway.create(options);
+  await gateway.http.start(gateway.routes);
+  return gateway;
+}
+
 /** Returns the gateway of the main thread, and the access rules of all threads as one view. */
 export async function createWithThreads(
   options: GatewayOptions,
   count: number,
 ): Promise<{ readonly gateway: Gateway; readonly access: AccessView }> {
-  const { control: _, ...common } = options;
   const { host, log, metrics } = options;
   const [main, ...others] = linkedThreads(count) as [GatewayThread, ...GatewayThread[]];
   const partsOf = async (thread: GatewayThread) => ({
@@ -32,7 +38,7 @@ export async function createWithThreads(
     shared: await openSharedState(thread),
     answers: sharedAnswers(options.answers?.bytesPerThread ?? ANSWER_BYTES, thread),
   });
-  const gateway = await Gateway.create({ ...options, ...(await partsOf(main)) });
+  const gateway = await createGateway({ ...options, ...(await partsOf(main)) });
   const portOf = (name: PortName): SharedPort =>
     new SharedPort(name, {
       thread: main,
@@ -51,7 +57,7 @@ export async function createWithThreads(
       metrics: new MetricRegistry(),
       ...(await partsOf(thread)),
     };
-    const gateway = await Gateway.create({ ...common, ...own });
+    const gateway = await createGateway({ ...options, ...own });
     const connections = new ThreadConnections(thread, await gateway.createAcceptors());
     return { gateway, connections, access: own.access };
   });

@@ -19,11 +19,11 @@
 import { flushCompileCache } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import { JoinedBus, MemoryBus, PortServer } from '@kvstore/bus';
-import { type ConsensusControl, serveConsensus } from '@kvstore/consensus';
+import { MemberConsensus } from '@kvstore/consensus';
 import { type Lanes, LeaseBoard } from '@kvstore/contract';
 import { runMain, sharedClock, systemTimers } from '@kvstore/lifecycle';
 import { observeThread } from '@kvstore/metrics';
-import { ControlServer, type ControlServerOptions } from '@kvstore/nest-kit';
+import { ControlServer } from '@kvstore/nest-kit';
 import {
   limitGarbage,
   monitorCertificates,
@@ -169,33 +169,29 @@ await runMain(async () => {
     remote: networkLanes.data,
     gateway: config.gatewayName,
   };
-  const options = {
+  const lanes = combineWithNetwork(inProcessBus);
+  const member = await MemberConsensus.open(start, {
     connection: { ...connection, localTag },
     nats,
-    lanes: combineWithNetwork(inProcessBus),
+    lanes,
     leaseBoard,
     storageLanes,
     slowEntry: () => watchdog.slowEntry,
-    serveControl,
-  };
+  });
+  // Serve the control plane without Nest, because this thread would otherwise load a second copy of
+  // Nest and RxJS for three handlers.
+  const { control, services } = member;
+  const server = new ControlServer({ bus: lanes.control, subjects, services, log });
+  for (const operation of ['hello', 'status', 'members'] as const) {
+    server.serve('consensus', operation, control[operation].bind(control));
+  }
+  shutdown.add('control', async () => server.close());
   // Start consensus, then keep the list of peers in sync with its membership.
-  followMembership(await serveConsensus(start, options));
+  followMembership(await member.start());
   // Each thread has its own compile cache. Flush it now, or a killed process would have to compile
   // this thread's code again.
   flushCompileCache();
 });
-
-/**
- * Serves the control plane without Nest, because this thread would otherwise load a second copy of
- * Nest and RxJS for three handlers.
- */
-async function serveControl(control: ConsensusControl, options: ControlServerOptions) {
-  const server = new ControlServer(options);
-  for (const operation of ['hello', 'status', 'members'] as const) {
-    server.serve('consensus', operation, control[operation].bind(control));
-  }
-  return server;
-}
 
 function natsState({ data }: NatsLanes) {
   const { version, jetstream, featuresOff } = data.server;

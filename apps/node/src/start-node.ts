@@ -11,8 +11,9 @@ import type { ClusterClient } from '@kvstore/cluster-client';
 import { FrameCodec, SenderRole, Subjects } from '@kvstore/contract';
 import { NodeDisk } from '@kvstore/disk';
 import type { FeatureConfig } from '@kvstore/features/options';
-import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
+import { GatewayModule, GatewayService, monitorJoinNodes } from '@kvstore/gateway';
 import { MetricRegistry } from '@kvstore/metrics';
+import { startModules } from '@kvstore/nest-kit';
 import {
   type Addresses,
   clusterSecrets,
@@ -50,7 +51,7 @@ export async function startNode(
   start: ServiceStart<FeatureConfig>,
   consensusEntryPoint: URL,
 ): Promise<Addresses> {
-  const { config, log, shutdown } = start;
+  const { config, log } = start;
   const { cluster, gatewayName } = config;
   const node = nodeIdOf(config);
   const subjects = new Subjects(cluster, GROUP);
@@ -79,44 +80,45 @@ export async function startNode(
   // starts. The storage has its own, `context.incarnation`.
   const startedAtMs = Date.now();
   const hasPeers = config.peers !== undefined;
-  const { gateway, client, health, threads, claimGatewayName, openMetricsPort } = await openGateway(
-    start,
-    {
-      cluster: {
-        ...context,
-        gateway: gatewayName,
-        incarnation: startedAtMs,
-        home: node,
-        diskTag: () => context.directory.clusterTag,
-        lease: () => consensus.leaseBoard.readLeasedIndex(),
-        isMesh: hasPeers,
-        isBackupStandby: hasPeers && hasBackups(config),
-      },
-      identity: {
-        nats: () => consensus.nats,
-        ...(hasPeers && {
-          addresses: async () =>
-            (await consensus.knownNodes())?.addresses ?? new Map<string, string>(),
-          // `backups` is created below, because it needs the client that `openGateway` returns.
-          backups: (): Promise<BackupDuties> => backups.duties(),
-        }),
-        // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
-        // (`isLaunchedByStart`) invite, because `kvstore cluster` names its nodes itself.
-        ...(isLaunchedByStart(process.env) && {
-          invite: createInviter(node, secret, () => consensus.knownNodes()),
-        }),
-      },
-      metrics,
-      leases: consensus.leaseBoard.memory,
-      imports: [
-        StorageModule.register(start, context, {
-          metrics,
-          openArchive: () => consensus.archive,
-          progress: consensus.applyProgress,
-        }),
-      ],
+  const gatewayModule = await GatewayModule.register(start, {
+    cluster: {
+      ...context,
+      gateway: gatewayName,
+      incarnation: startedAtMs,
+      home: node,
+      diskTag: () => context.directory.clusterTag,
+      lease: () => consensus.leaseBoard.readLeasedIndex(),
+      isMesh: hasPeers,
+      isBackupStandby: hasPeers && hasBackups(config),
     },
-  );
+    identity: {
+      nats: () => consensus.nats,
+      ...(hasPeers && {
+        addresses: async () =>
+          (await consensus.knownNodes())?.addresses ?? new Map<string, string>(),
+        // `backups` is created below, because it needs the gateway's client.
+        backups: (): Promise<BackupDuties> => backups.duties(),
+      }),
+      // An invitation assigns a name to a joining node. Only nodes launched by `kvstore start`
+      // (`isLaunchedByStart`) invite, because `kvstore cluster` names its nodes itself.
+      ...(isLaunchedByStart(process.env) && {
+        invite: createInviter(node, secret, () => consensus.knownNodes()),
+      }),
+    },
+    metrics,
+    leases: consensus.leaseBoard.memory,
+  });
+  const storageModule = StorageModule.register(start, context, {
+    metrics,
+    openArchive: () => consensus.archive,
+    progress: consensus.applyProgress,
+  });
+  const control = { bus: lanes.control, subjects };
+  const app = await startModules([storageModule, gatewayModule], log, control);
+  const storage = app.get(StorageService);
+  const gateway = app.get(GatewayService);
+  const { client, health } = gateway;
+  await gateway.startThreads();
   const backupSender = { role: SenderRole.backup, name: node, incarnation: startedAtMs };
   const backups: NodeBackups = new NodeBackups({
     start,
@@ -126,37 +128,33 @@ export async function startNode(
     externalBus: externalLanes.control,
     frames: new FrameCodec({ cluster, group: GROUP, secret, sender: backupSender }),
   });
-  const storage = gateway.http.get(StorageService);
   if (config.waitForInit === 'true') {
     // A store exists once the disk or the client knows a cluster id (`clusterTag`). The client may
     // know it first, because a gateway can serve from other nodes before its own node is a member.
     const hasNoStore = () => (context.directory.clusterTag ?? client.clusterTag) === undefined;
     health.addReadiness('store', () => (hasNoStore() ? NO_STORE : undefined));
   }
-  // The ports open now, but the gateway reports itself as not ready until `client.start()` below.
-  await gateway.listen();
+  // The ports open now, but the gateway reports itself as not ready until its clients start below.
+  const { httpPort } = await gateway.server.listen();
   const catchUp = new CatchUp(node, client.admin, context.clock);
   // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
   // only drops pods that are not ready.
   const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
   health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? whyNotMember());
   storage.monitor({ health });
-  const { addresses } = await openMetricsPort([consensus, backups]);
+  const { addresses } = await gateway.openMetricsPort([consensus, backups]);
 
   // Wait until the consensus thread has joined the bus. The node need not be a member yet.
   await consensus.untilBusJoined();
   // Fail the start if another process runs under the name of this storage or gateway.
   await Promise.all([
     storage.claimName(externalLanes.control),
-    claimGatewayName(externalLanes.control),
+    gateway.claimName(externalLanes.control),
   ]);
-  await threads?.startClients();
-  consensus.gatewayThreads = threads;
-  // Start the client first, or it would miss the storage's first beacon (status broadcast).
-  client.start();
+  await gateway.startClients();
+  consensus.gatewayThreads = gateway.threads;
   storage.start();
-  shutdown.add('client', async () => client.stop());
-  shutdown.add('gateway', () => gateway.close());
+  gateway.stopAtShutdown();
   startMembershipTasks(start, { node, client, consensus, hasPeers, onFatal: context.onFatal });
   if (hasPeers) {
     backups.start();
@@ -166,7 +164,7 @@ export async function startNode(
       onOtherStore: (detail) => consensus.reportOtherStore(detail),
     }).catch(context.onFatal);
   }
-  log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: gateway.httpPort });
+  log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: httpPort });
   return addresses;
 }
 

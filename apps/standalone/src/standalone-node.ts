@@ -11,13 +11,21 @@ import { MemoryBus } from '@kvstore/bus';
 import type { ClusterClient } from '@kvstore/cluster-client';
 import { type Config, STANDALONE_FOLDER } from '@kvstore/config';
 import { ConsensusModule, SoleConsensus } from '@kvstore/consensus';
-import { clusterIdOf, failure, type Failure, isUnusedStore, newLocalTag } from '@kvstore/contract';
+import {
+  clusterIdOf,
+  failure,
+  type Failure,
+  isUnusedStore,
+  newLocalTag,
+  Subjects,
+} from '@kvstore/contract';
 import type { FeatureConfig } from '@kvstore/features/options';
 import { regionOf } from '@kvstore/features/regions/api';
-import { monitorJoinNodes, openGateway } from '@kvstore/gateway';
+import { GatewayModule, GatewayService, monitorJoinNodes } from '@kvstore/gateway';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
+import { startModules } from '@kvstore/nest-kit';
 import {
   type Addresses,
   BackupThread,
@@ -75,9 +83,8 @@ export async function startStandalone(
   // the same ones.
   let ports: Ports | undefined;
 
-  // 1. Open and start the services. Consensus and storage are modules of the gateway's Nest
-  //    application, so they are opened with it.
-  const { gateway, client, health, threads, openMetricsPort } = await openGateway(start, {
+  // 1. Open and start the services.
+  const gatewayModule = await GatewayModule.register(start, {
     cluster: { ...context, gateway: GATEWAY, home: context.node, isAlone: true },
     identity: {
       // A standalone node has no NATS connection.
@@ -86,23 +93,25 @@ export async function startStandalone(
       ...(canRestart && { invite: createJoinHandler(config, shutdown, () => ports) }),
     },
     metrics,
-    imports: [
-      ConsensusModule.forSoleVoter(start, context),
-      StorageModule.register(start, context, { metrics }),
-    ],
   });
-  const consensus = gateway.http.get(SoleConsensus);
-  const storage = gateway.http.get(StorageService);
+  const modules = [
+    ConsensusModule.forSoleVoter(start, context),
+    StorageModule.register(start, context, { metrics }),
+    gatewayModule,
+  ];
+  const subjects = new Subjects(context.cluster, GROUP);
+  const app = await startModules(modules, log, { bus: context.lanes.control, subjects });
+  const consensus = app.get(SoleConsensus);
+  const storage = app.get(StorageService);
+  const gateway = app.get(GatewayService);
+  const { server, client, health } = gateway;
+  await gateway.startThreads();
   const sequencer = consensus.createSequencer();
   const isNew = sequencer.log.recovered.last.index === 0;
-  await threads?.startClients();
   await consensus.establish(storage.replica.status().appliedIndex);
-  // Start the client first, or it would miss the storage's first beacon (status broadcast), and
-  // wait a second for the next one.
-  client.start();
+  await gateway.startClients();
   storage.start();
   await consensus.start();
-  shutdown.add('client', async () => client.stop());
 
   // 2. Set up metrics and monitors.
   consensus.monitor(metrics);
@@ -116,26 +125,26 @@ export async function startStandalone(
   }).catch(crash);
 
   // 3. Open the ports, once that is safe.
+  gateway.stopAtShutdown();
   newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, storage.replica), otherStoreAlarm);
   await newStoreGuard?.untilSafeToServe();
   // Set up an edge mirror before the ports open, so that it never accepts a write.
   if (config.follow !== undefined) {
     await untilReady(client);
-    await regionOf(gateway.service).mirror?.follower.prepareEdge();
+    await regionOf(server.service).mirror?.follower.prepareEdge();
   }
   await standalone.freeHttpPort?.();
-  await gateway.listen();
-  shutdown.add('gateway', () => gateway.close().finally(() => consensus.close()));
-  const { metricsPort, addresses } = await openMetricsPort(backups && [backups]);
+  await server.listen();
+  const { metricsPort, addresses } = await gateway.openMetricsPort(backups && [backups]);
   ports = {
-    http: gateway.httpPort,
-    grpc: gateway.grpcPort,
-    etcd: gateway.etcdPort,
+    http: server.httpPort,
+    grpc: server.grpcPort,
+    etcd: server.etcdPort,
     metrics: metricsPort,
   };
 
   // 4. Wait until the node is ready, but for at most `READY_WAIT_MS`.
-  await Promise.race([untilReady(client, threads), warnIfNotReady(client, log)]);
+  await Promise.race([untilReady(client, gateway.threads), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
   // nothing to roll back, and an encrypted store, which needs the new level at once.

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { StreamArchive } from '@kvstore/event-log';
-import { ControlTransport, ServiceApp } from '@kvstore/nest-kit';
+import { startModules } from '@kvstore/nest-kit';
 import {
   initialNodes,
   joinCluster,
@@ -46,8 +46,7 @@ export async function startStorage(start: ServiceStart): Promise<void> {
       }),
   });
   const bus = lanes.control;
-  const transport = new ControlTransport({ bus, subjects, services: module.services, log });
-  const app = await ServiceApp.start(module, transport, log);
+  const app = await startModules([module], log, { bus, subjects });
   shutdown.add('control', () => app.close());
   const storage = app.get(StorageService);
   storage.monitor();

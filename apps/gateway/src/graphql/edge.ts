@@ -1,6 +1,6 @@
 /**
  * Answers requests to `/graphql`: decode, check, run, encode. This module is loaded on the first
- * request (`GraphqlController`), together with everything that GraphQL needs.
+ * request (`GraphqlLoader`), together with everything that GraphQL needs.
  *
  * A request that is refused before it runs has the HTTP status of its error. Once a document runs,
  * the status is 200, and `errors` lists the fields that failed. The status is also 200 for an event

@@ -6,5 +6,3 @@ export interface GraphqlOptions {
    */
   readonly hasStrictInputs?: boolean;
 }
-
-export const GRAPHQL_OPTIONS = Symbol('GraphQL options');

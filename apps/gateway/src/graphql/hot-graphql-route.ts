@@ -8,12 +8,12 @@ import type { Service } from '@kvstore/service';
 import { acceptsEventStream, prefersEventStream, prefersHtmlToJson } from '../http/accept.ts';
 import { HotExchange } from '../http/keys/key-exchange.ts';
 import { answerProblem } from '../http/keys/key-replies.ts';
-import type { GraphqlController } from './graphql.controller.ts';
+import type { GraphqlLoader } from './graphql-loader.ts';
 
 export function withGraphqlRoute(
   otherRoutes: HotRoutes,
   { calls, audit }: Service,
-  controller: GraphqlController,
+  graphql: GraphqlLoader,
 ): HotRoutes {
   /**
    * Authenticates before running the document, as `refusalBeforeRoute` does for Nest's routes.
@@ -27,7 +27,7 @@ export function withGraphqlRoute(
         answerProblem(exchange, caller);
         return;
       }
-      const edge = await controller.loadEdge();
+      const edge = await graphql.loadEdge();
       await edge.answer(exchange, exchange.readValue());
     } catch (error) {
       const failure = calls.handleException(error, exchange.requestId);

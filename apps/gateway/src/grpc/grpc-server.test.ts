@@ -3,12 +3,11 @@ import { connect as connectHttp2 } from 'node:http2';
 import { Metadata, status, type ServiceError } from '@grpc/grpc-js';
 import { failure } from '@kvstore/contract';
 import { KvLogger } from '@kvstore/lifecycle/logs';
-import { Self } from '@kvstore/nest-kit';
 import { NO_AUTHENTICATION } from '@kvstore/service';
 import { nodeId } from '@kvstore/std';
-import { GatewayHarness, testControl } from '../../test-support/gateway-harness.ts';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
-import { Gateway } from '../gateway.ts';
+import { createGateway } from '../../test-support/harness-threads.ts';
 
 const PUT = '/kvstore.v1.KVStore/Put';
 let gateway: GatewayHarness;
@@ -192,8 +191,6 @@ test('a port in use is a start error that names the option, and frees what was b
     authenticator: NO_AUTHENTICATION,
     access,
     client: kv,
-    self: new Self('gateway', 'gateway-1'),
-    control: testControl(log),
     identity,
     metrics,
     monitor: gateway.monitor,
@@ -201,7 +198,7 @@ test('a port in use is a start error that names the option, and frees what was b
     log,
   };
   await expect(
-    (await Gateway.create({ ...options, grpcPort: gateway.gateway.grpcPort })).listen(),
+    (await createGateway({ ...options, grpcPort: gateway.gateway.grpcPort })).listen(),
   ).rejects.toMatchObject({
     code: 'PORT_IN_USE',
     message: expect.stringContaining('grpc_port') as string,

@@ -33,7 +33,7 @@ import { SharedPort } from './shared-port.ts';
 interface MainGateway {
   readonly cluster: ClusterClientOptions;
   /** The memory of the node's `LeaseBoard`, which holds the Raft leader's lease for reads. */
-  readonly leases: SharedArrayBuffer | undefined;
+  readonly leases?: SharedArrayBuffer;
   readonly client: ClusterClient;
   readonly identity: GatewayIdentity;
   readonly health: HealthRegistry;

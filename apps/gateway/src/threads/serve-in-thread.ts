@@ -18,6 +18,7 @@ import {
 } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { MetricRegistry, observeThread } from '@kvstore/metrics';
+import { startModules } from '@kvstore/nest-kit';
 import {
   type CheckResult,
   type HealthQuery,
@@ -29,7 +30,8 @@ import {
 } from '@kvstore/process';
 import type { GatewayIdentity } from '@kvstore/service';
 import { assert, crash } from '@kvstore/std';
-import { openGateway } from '../open-gateway.ts';
+import { GatewayModule } from '../gateway.module.ts';
+import { GatewayService } from '../gateway-service.ts';
 import { ClusterBoard } from './cluster-board.ts';
 import {
   type GatewayThreadData,
@@ -61,7 +63,7 @@ await runMain(async () => {
   const metrics = new MetricRegistry();
   observeThread(metrics, { thread: `gateway-thread-${thread.index}` });
   let natsStatus: NatsAnswer | null = null;
-  const { gateway, client, health } = await openGateway(
+  const module = await GatewayModule.register(
     { ...start, thread },
     {
       cluster: clusterOptions(data, board, log),
@@ -69,25 +71,25 @@ await runMain(async () => {
       metrics,
     },
   );
+  const gateway = (await startModules([module], log)).get(GatewayService);
+  const { server, client, health } = gateway;
   shareClientState(client, thread, board);
   const healthChannel = thread.channel<HealthQuery, readonly CheckResult[]>(Topic.health);
   health.delegateTo((question) => healthChannel.ask(MAIN_THREAD_INDEX, question));
-  const connections = new ThreadConnections(thread, await gateway.createAcceptors());
-  shutdown.add('client', async () => client.stop());
-  // `undefined` selects the default grace period for requests in flight.
-  shutdown.add('gateway', () => gateway.close(undefined, connections.untilDrained()));
+  const connections = new ThreadConnections(thread, await server.createAcceptors());
+  gateway.stopAtShutdown(() => connections.untilDrained());
 
   // Register the handlers for the main thread's requests. The empty reply to a ping shows that this
   // thread is running.
   thread.channel(Topic.connect, () => client.start());
-  thread.channel(Topic.serve, () => gateway.startWithoutListening());
+  thread.channel(Topic.serve, () => server.startWithoutListening());
   thread.channel(Topic.ping, () => undefined);
   thread.start();
   // 'leave' announces a shutdown, while the thread keeps serving. 'stop' begins the shutdown.
   parentPort.on('message', (message: ToGatewayThread | { readonly kind: 'stop' }) => {
     if (message.kind === 'connection') connections.serve(message.port, message.socket);
     else if (message.kind === 'nats') natsStatus = message.nats;
-    else if (message.kind === 'leave') gateway.reportNotReady();
+    else if (message.kind === 'leave') server.reportNotReady();
     else shutdown.run('the node is stopping', 0).catch(crash);
   });
   flushCompileCache();

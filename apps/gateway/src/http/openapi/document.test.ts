@@ -6,7 +6,6 @@ import type { StorageStatus } from '@kvstore/contract';
 import type { NodeId } from '@kvstore/std';
 import { Documented } from '../../../test-support/documented.ts';
 import { GatewayHarness } from '../../../test-support/gateway-harness.ts';
-import { GatewayModule, type GatewayModuleOptions } from '../../gateway.module.ts';
 
 let gateway: GatewayHarness;
 let documented: Documented;
@@ -69,11 +68,7 @@ function servedRoutes(module: DynamicModule): readonly string[] {
 const textOf = (path: unknown): string => (typeof path === 'string' ? path : '');
 
 test('the served routes and the documented routes are the same', () => {
-  const { health } = gateway;
-  const module = GatewayModule.register(gateway.gateway.service, {
-    health,
-  } as GatewayModuleOptions);
-  const served = servedRoutes(module);
+  const served = servedRoutes(gateway.gateway.routes);
   expect(served).toContain('PATCH /api/v1/keys/{key}');
   // Every GET route also serves HEAD. The document lists HEAD only where it is useful.
   const routes = routesOf(documented).filter((route) => !route.startsWith('HEAD '));

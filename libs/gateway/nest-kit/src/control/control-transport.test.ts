@@ -1,6 +1,6 @@
 /** The control plane over a real bus: Nest's patterns, authentic frames only, one process per name. */
 import 'reflect-metadata';
-import { Controller, Module } from '@nestjs/common';
+import { Controller, type INestApplicationContext, Module } from '@nestjs/common';
 import { MessagePattern, Payload } from '@nestjs/microservices';
 import { MemoryBus } from '@kvstore/bus';
 import {
@@ -12,10 +12,10 @@ import {
 } from '@kvstore/contract';
 import { KvLogger } from '@kvstore/lifecycle/logs';
 import { eventually, ManualTimers } from '@kvstore/testing';
-import { ServiceApp } from '../service-app.ts';
+import { startModules } from '../start-modules.ts';
 import { claimName } from './claim-name.ts';
 import { monitorGatewayName } from './monitor-name.ts';
-import { controlPattern, ControlTransport } from './control-transport.ts';
+import { controlPattern } from './control-transport.ts';
 import { Self } from './self.ts';
 
 const subjects = new Subjects('dev', 'g0');
@@ -32,7 +32,7 @@ function codec(name = 'node-1', secretByte = 1): FrameCodec {
   });
 }
 
-async function start(bus: MemoryBus, self: Self, frames = codec()): Promise<ServiceApp> {
+async function start(bus: MemoryBus, self: Self, frames = codec()) {
   @Controller()
   class StorageControl {
     @MessagePattern(controlPattern('storage', 'hello'))
@@ -46,14 +46,14 @@ async function start(bus: MemoryBus, self: Self, frames = codec()): Promise<Serv
     }
   }
   @Module({ controllers: [StorageControl] })
-  class Root {}
+  class Storage {}
   const services = { storage: { name: self.name, frames } };
-  return ServiceApp.start(Root, new ControlTransport({ bus, subjects, services, log }), log);
+  return startModules([{ module: Storage, services }], log, { bus, subjects });
 }
 
 describe('the control plane', () => {
   let bus: MemoryBus;
-  const apps: ServiceApp[] = [];
+  const apps: INestApplicationContext[] = [];
 
   beforeEach(() => {
     bus = new MemoryBus();

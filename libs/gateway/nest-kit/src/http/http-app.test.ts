@@ -66,12 +66,13 @@ async function start(
   bodyWaitMsMax = () => 0,
 ): Promise<{ app: HttpApp; port: number; base: string }> {
   const log = new KvLogger('warn', { write: (line) => logged.push(line) });
-  const app = await HttpApp.create(RootModule, {
+  const app = new HttpApp({
     log,
     limits,
     bodyWaitMsMax,
     rawBodyMethods: ['PUT'],
   });
+  await app.start(RootModule);
   const port = await app.listen('127.0.0.1', 0);
   return { app, port, base: `http://127.0.0.1:${port}` };
 }
@@ -313,7 +314,8 @@ describe('health', () => {
 describe('life', () => {
   test('a port in use is a start error', async () => {
     const log = new KvLogger('fatal');
-    const second = await HttpApp.create(RootModule, { log });
+    const second = new HttpApp({ log });
+    await second.start(RootModule);
     await expect(second.listen('127.0.0.1', port)).rejects.toMatchObject({ code: 'PORT_IN_USE' });
     await second.close(100);
   });
@@ -345,7 +347,8 @@ describe('life', () => {
   test('closing waits for hot requests, and not for hot connections that idle', async () => {
     const waiting: Http1Request[] = [];
     const log = new KvLogger('fatal');
-    const hot = await HttpApp.create(RootModule, { log });
+    const hot = new HttpApp({ log });
+    await hot.start(RootModule);
     hot.serveHot({
       methods: { GET: { body: false } },
       prefix: '/hot/',
@@ -366,7 +369,8 @@ describe('life', () => {
 
   test('closing cuts hot requests after its grace period', async () => {
     const log = new KvLogger('fatal');
-    const hot = await HttpApp.create(RootModule, { log });
+    const hot = new HttpApp({ log });
+    await hot.start(RootModule);
     const methods = { GET: { body: false } };
     const arrived = Promise.withResolvers<void>();
     const handler = (): void => arrived.resolve();

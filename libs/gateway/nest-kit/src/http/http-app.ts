@@ -8,12 +8,13 @@
  * handler runs. Other bodies arrive as one Buffer.
  *
  * Two kinds of traffic share the port but bypass Nest and Fastify: the hot (busiest) routes, and
- * WebSockets. Setup calls go in this order: `create`; optionally `serveHot`, `onConnection` and
- * `setFrontListener`; then `listen`, or `createAcceptor` if connections are accepted elsewhere.
+ * WebSockets. Setup calls go in this order: optionally `serveHot`, `onConnection` and
+ * `setFrontListener`; `start`; then `listen`, or `createAcceptor` if connections are accepted elsewhere.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import type { INestApplicationContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
@@ -60,8 +61,6 @@ export interface HttpAppOptions {
   ) => Failure | undefined | Promise<Failure | undefined>;
   /** Extra response headers, by the route's declared path. */
   readonly routeFields?: ReadonlyMap<string, () => Readonly<Record<string, string>>>;
-  /** Serves the message patterns of the application's controllers. */
-  readonly control?: ControlTransport;
 }
 
 /** Receives connections before the server does, for example to terminate TLS. */
@@ -75,69 +74,59 @@ type RootModule = Parameters<typeof NestFactory.create>[0];
 
 export class HttpApp {
   readonly #log: KvLogger;
-  readonly #app: NestFastifyApplication;
+  readonly #adapter: FastifyAdapter;
+  readonly #filter: ProblemFilter;
   readonly #server: Server;
   readonly #limits: HttpLimits;
   readonly #crossOrigin: CorsPolicy;
   readonly #webSockets: WebSocketRoutes;
+  #app: NestFastifyApplication | undefined;
   #hotRouteServer: Http1Edge | undefined;
   #frontListener: FrontListener | undefined;
 
-  private constructor(
-    app: NestFastifyApplication,
-    limits: HttpLimits,
-    crossOrigin: CorsPolicy,
-    webSocketRoutes: WebSocketRoutes,
-    log: KvLogger,
-  ) {
-    this.#log = log;
-    this.#app = app;
-    this.#crossOrigin = crossOrigin;
-    this.#webSockets = webSocketRoutes;
-    this.#server = app.getHttpServer();
-    this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
-      webSocketRoutes.upgrade(request, socket, head),
-    );
-    this.#server.maxConnections = limits.connectionsMax;
-    this.#limits = limits;
-  }
-
-  static async create(root: RootModule, options: HttpAppOptions): Promise<HttpApp> {
+  constructor(options: HttpAppOptions) {
     const limits = { ...httpLimits, ...options.limits };
     const routes = new RouteTable();
-    const filter = new ProblemFilter(options.log, routes, limits.bodyBytesMax);
-    const crossOrigin = new CorsPolicy(options.corsOrigins ?? []);
-    const webSocketRoutes = new WebSocketRoutes(crossOrigin);
-    const adapter = fastifyAdapter(limits, filter, crossOrigin, webSocketRoutes);
+    this.#log = options.log;
+    this.#limits = limits;
+    this.#filter = new ProblemFilter(options.log, routes, limits.bodyBytesMax);
+    this.#crossOrigin = new CorsPolicy(options.corsOrigins ?? []);
+    this.#webSockets = new WebSocketRoutes(this.#crossOrigin);
+    const adapter = fastifyAdapter(limits, this.#filter, this.#crossOrigin, this.#webSockets);
     configureRequestHandling(adapter, routes, options);
-    addOriginHook(adapter, crossOrigin, webSocketRoutes);
+    addOriginHook(adapter, this.#crossOrigin, this.#webSockets);
     if (options.refusalOf !== undefined) addRefusalHook(adapter, options.refusalOf);
     addBodyMemoryHook(adapter, limits, options);
     if (options.routeFields !== undefined) addRouteHeadersHook(adapter, options.routeFields);
-    const app = await NestFactory.create<NestFastifyApplication>(root, adapter, {
-      logger: options.log,
-      bodyParser: false,
-      abortOnError: false,
-    });
-    app.useGlobalFilters(filter);
-    if (options.control !== undefined) app.connectMicroservice({ strategy: options.control });
-    await app.init();
-    await app.startAllMicroservices();
-    const server: Server = app.getHttpServer();
+    this.#adapter = adapter;
+    this.#server = adapter.getInstance().server;
+    this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
+      this.#webSockets.upgrade(request, socket, head),
+    );
+    this.#server.maxConnections = limits.connectionsMax;
     const limitMessage = `${limits.connectionsMax} HTTP connections are open: further ones are closed`;
-    server.on(
+    this.#server.on(
       'drop',
       rarely(() => {
         const remedy = 'make clients reuse connections, raise max_connections, or add a gateway';
         options.log.event('error', limitMessage, { remedy });
       }),
     );
-    return new HttpApp(app, limits, crossOrigin, webSocketRoutes, options.log);
   }
 
-  /** Returns a Nest provider of the application. */
-  get<T>(token: symbol | (new (...dependencies: never[]) => T)): T {
-    return this.#app.get<T>(token, { strict: false });
+  /** Creates the providers and routes of `root`. `control` serves its message patterns. */
+  async start(root: RootModule, control?: ControlTransport): Promise<INestApplicationContext> {
+    const app = await NestFactory.create<NestFastifyApplication>(root, this.#adapter, {
+      logger: this.#log,
+      bodyParser: false,
+      abortOnError: false,
+    });
+    app.useGlobalFilters(this.#filter);
+    if (control !== undefined) app.connectMicroservice({ strategy: control });
+    await app.init();
+    await app.startAllMicroservices();
+    this.#app = app;
+    return app;
   }
 
   /** Serves the hot (busiest) routes ahead of Nest and Fastify, on the same port. Call it before `listen`. */
@@ -183,6 +172,7 @@ export class HttpApp {
 
   /** Resolves with the bound port (`port` 0 takes a free one); throws `StartError`. */
   async listen(host: string, port: number): Promise<number> {
+    assert(this.#app !== undefined, 'the application must start before it listens');
     try {
       await this.#app.listen(port, host);
     } catch (error) {
@@ -193,7 +183,7 @@ export class HttpApp {
 
   /** In place of `listen`: returns the function that serves a connection which was accepted elsewhere. */
   async createAcceptor(): Promise<(socket: Socket) => void> {
-    await this.#app.getHttpAdapter().getInstance().ready();
+    await this.#adapter.getInstance().ready();
     // The server never listens itself, but Node starts enforcing timeouts and tracking idle
     // connections only on this event.
     this.#server.emit('listening');
@@ -217,7 +207,7 @@ export class HttpApp {
     }, graceMs);
     this.#hotRouteServer?.drain();
     try {
-      await this.#app.close();
+      await this.#app?.close();
       await drained;
     } finally {
       clearInterval(sweepTimer);
