@@ -8,7 +8,7 @@ import { SeededRandom } from '@kvstore/std';
 import { amount, runSeed } from '@kvstore/testing';
 import { storeForTests } from '../../support/store.ts';
 import { LossyFetch } from './lossy-fetch.ts';
-import { type Call, RandomCalls } from './random-calls.ts';
+import { type Call, RandomCalls, REFUSED_TAG } from './random-calls.ts';
 
 const CALLS = 400;
 const first = runSeed();
@@ -16,14 +16,18 @@ const seeds = Array.from({ length: amount(1, 8) }, (_, i) => first + i);
 const store = storeForTests('npm start');
 
 async function outcomeOf({ name, result, expected }: Call, at: number) {
-  const actual = await result.catch((error: KvError) => ({ code: error.code ?? String(error) }));
+  const actual = await result.catch((error: KvError) => ({
+    code: error.code ?? String(error),
+    ...(error.code === 'COMMIT_UNKNOWN' && { message: error.message }),
+  }));
   const call = `${at}: ${name}`;
   return { actual: { call, result: actual }, expected: { call, result: expected } };
 }
 
 test.each(seeds)('random calls give what a Map gives (SEED=%i)', async (seed) => {
   const random = new SeededRandom(seed);
-  const network = new LossyFetch(new SeededRandom(seed + 1));
+  // A refusal after a lost attempt has no single right result: see the next test.
+  const network = new LossyFetch(new SeededRandom(seed + 1), REFUSED_TAG);
   const kv = new KvClient(store.endpoints, { fetch: network.fetch, timeout: '1m' });
   const models: RandomCalls[] = [];
   // Two namespaces share the connection, and have the same keys.
@@ -55,6 +59,17 @@ test.each(seeds)('random calls give what a Map gives (SEED=%i)', async (seed) =>
     await kv.close();
     await network.drain();
   }
+});
+
+test('a refusal after a lost attempt leaves all writes of that request unknown', async () => {
+  let attempts = 0;
+  const kv = new KvClient(store.endpoints, {
+    fetch: (url, request) =>
+      attempts++ === 0 ? Promise.reject(new Error('the connection broke')) : fetch(url, request),
+  });
+  const unknown = { reason: { code: 'COMMIT_UNKNOWN', cause: { code: 'INVALID_ARGUMENT' } } };
+  const puts = [kv.put('valid', 1), kv.put('invalid', 1, { tags: { [REFUSED_TAG]: '' } })];
+  expect(await Promise.allSettled(puts)).toMatchObject([unknown, unknown]);
 });
 
 test('calls on one key that are not awaited take effect in their order', async () => {

@@ -6,17 +6,22 @@ import type { Random } from '@kvstore/std';
 export class LossyFetch {
   lost = 0;
   readonly #random: Random;
+  readonly #spared: string;
   readonly #late: Promise<unknown>[] = [];
 
-  constructor(random: Random) {
+  /** Requests whose URL or body contains `spared` are never lost. */
+  constructor(random: Random, spared: string) {
     this.#random = random;
+    this.#spared = spared;
   }
 
   readonly fetch: Fetch = async (url, request) => {
     const fate = this.#random.below(30);
     const delayMs = this.#random.below(20);
     const deliver = async () => (await fetch(url, request)).arrayBuffer();
-    if (fate > 2) {
+    const isSpared =
+      url.includes(this.#spared) || Buffer.from(request.body ?? '').includes(this.#spared);
+    if (fate > 2 || isSpared) {
       if (fate < 8) await sleep(delayMs);
       return fetch(url, request);
     }

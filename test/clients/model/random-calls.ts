@@ -3,13 +3,7 @@
  * one key take effect in that order, whenever they are awaited.
  */
 import { crc32 } from 'node:zlib';
-import {
-  type Entry,
-  type KvClient,
-  KvError,
-  type PutOptions,
-  type StandardSchema,
-} from '@kvstore/client';
+import { type Entry, type KvClient, type PutOptions, type StandardSchema } from '@kvstore/client';
 import type { Random } from '@kvstore/std';
 
 export interface Call {
@@ -27,6 +21,8 @@ interface Stored {
 }
 
 const KEYS = ['a', 'a/1', 'a/2', '0', '0/é', 'z\uff5e', 'z😀'];
+/** The client sends this name, and the store refuses it. It needs no escaping in a URL. */
+export const REFUSED_TAG = '*refused*';
 const INVALID = { code: 'INVALID_ARGUMENT' };
 const FAILED = { code: 'CONDITION_FAILED' };
 const LOSSY = [new Map([[1, 2]]), NaN, { set: new Set([1]) }, [Infinity], { id: 1n }];
@@ -198,7 +194,7 @@ export class RandomCalls {
       'increment by a BigInt': () => kv.increment(key, 1n as never),
       'put with a revision of NaN': () => kv.put(key, '', { ifRevision: NaN }),
       'put with a tag that the store refuses': () =>
-        kv.put(key, '', { tags: { 'A B': '' } }).catch(throwRefusalOfTag),
+        kv.put(key, '', { tags: { [REFUSED_TAG]: '' } }),
       'put that is aborted': () => kv.put(key, '', { signal: AbortSignal.abort(INVALID) }),
       'put of half a surrogate pair': () => kv.put(key, '\ud800'),
       'put of what JSON would lose': () => kv.put(key, lossy),
@@ -284,10 +280,4 @@ function shown(value: unknown): string {
   if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes ${crc32(value as Uint8Array)}`;
   const text = JSON.stringify(value) ?? 'undefined';
   return text.length < 40 ? text : `${text.length} characters ${crc32(text)}`;
-}
-
-/** After a lost attempt, the client reports the store's refusal within an unknown outcome. */
-function throwRefusalOfTag(error: unknown): never {
-  const isWrapped = KvError.is(error, 'COMMIT_UNKNOWN') && /at last: .*tag/.test(error.message);
-  throw isWrapped ? INVALID : error;
 }
