@@ -3,6 +3,7 @@ import { KvClient, KvError } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
+import { Loops } from '../support/workloads/loops.ts';
 
 const PASSWORD = 'correct horse battery';
 const directory = directoryForEachTest();
@@ -52,11 +53,8 @@ test.each(eachLayout({ inCi: 'nodes' }))(
     await watch.body?.cancel();
 
     const seen = new Set<string>();
-    let isOver = false;
-    const strangers = [one, two].map(async (address) => {
-      const kv = new KvClient(address, { retry: false, timeout: '2s' });
-      while (!isOver) seen.add(await codeOf(kv.get('a/1')));
-    });
+    const clients = [one, two].map((url) => new KvClient(url, { retry: false, timeout: '2s' }));
+    const strangers = new Loops(2, async (n) => seen.add(await codeOf(clients[n]!.get('a/1'))));
     const killed = cluster.file.processes.filter(({ app }) => app !== 'nats');
     for (const { name, pid } of killed) {
       process.kill(pid, 'SIGKILL');
@@ -74,8 +72,7 @@ test.each(eachLayout({ inCi: 'nodes' }))(
         expect(await codeOf(write)).toBe('PERMISSION_DENIED');
       }
     }
-    isOver = true;
-    await Promise.all(strangers);
+    await strangers.stop();
     expect(
       [...seen].filter((code) => code !== 'UNAVAILABLE' && code !== 'DEADLINE_EXCEEDED'),
     ).toEqual(['UNAUTHENTICATED']);

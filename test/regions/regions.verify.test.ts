@@ -8,6 +8,7 @@ import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/c
 import { killLeftovers } from '../support/node-process.ts';
 import { type Region, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { Loops } from '../support/workloads/loops.ts';
 
 let directory: ReturnType<typeof temporaryDirectory>;
 
@@ -24,13 +25,11 @@ interface Entry {
 }
 
 /** Each transaction adds 1 to both keys. So in a state of the primary both are equal, and equal to their versions. */
-function count(primary: Region): () => Promise<void> {
-  let isOn = true;
+function count(primary: Region): Loops {
   const operations = ['a', 'b'].map((key) => ({ type: 'add', key, by: 1 }));
-  const writing = (async () => {
-    while (isOn) await primary.call('POST', 'transaction', { operations }).catch(() => sleep(50));
-  })();
-  return () => ((isOn = false), writing);
+  return new Loops(1, () =>
+    primary.call('POST', 'transaction', { operations }).catch(() => sleep(50)),
+  );
 }
 
 /** Returns undefined if the region does not answer. */
@@ -58,7 +57,7 @@ test('each transaction arrives once and whole, while either side is killed and t
   await standby.mirror('follow');
   await standby.catchUp();
   primary.proxy.delay(80);
-  const stop = count(primary);
+  const writer = count(primary);
   const random = new SeededRandom(1);
   for (const region of [standby, primary, undefined, standby, primary]) {
     await copiesMore(standby);
@@ -68,7 +67,7 @@ test('each transaction arrives once and whole, while either side is killed and t
     await region?.start();
   }
   await copiesMore(standby);
-  await stop();
+  await writer.stop();
   expect(await standby.mirror('promote')).toMatchObject({ role: 'primary' });
   expect(await counted(standby)).toBe(await counted(primary));
   await primary.kill();
@@ -87,7 +86,7 @@ test('between clusters of both layouts, another gateway takes over from one that
     async () => (await standby.mirror('follow'))['role'] === 'standby',
   );
   await standby.catchUp();
-  const stop = count(primary);
+  const writer = count(primary);
   await copiesMore(standby);
   const cluster = standby.process as ClusterProcess;
   const { gateway } = await standby.mirror();
@@ -99,7 +98,7 @@ test('between clusters of both layouts, another gateway takes over from one that
     60_000,
   );
   await copiesMore(standby);
-  await stop();
+  await writer.stop();
   await standby.catchUp();
   expect(await counted(standby)).toBe(await counted(primary));
 }, 150_000);

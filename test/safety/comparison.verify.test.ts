@@ -9,6 +9,7 @@ import { changeStored } from '../support/stored/changed-value.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { Loops } from '../support/workloads/loops.ts';
 
 const FOUND_MS = 120_000;
 /** A failover takes 1.5 s; the rest is for a busy machine. */
@@ -49,23 +50,17 @@ async function spoil(name: string, to: string): Promise<void> {
 
 /** Reads through every gateway until `until` settles. */
 async function readDuring(until: Promise<unknown>): Promise<void> {
-  let isOver = false;
-  const settled = until.finally(() => {
-    isOver = true;
-  });
-  const read = async (gateway: number): Promise<void> => {
-    let answeredAt = performance.now();
-    while (!isOver) {
-      const response = await fetch(urlOf('other', gateway));
-      const text = await response.text();
-      if (response.ok) {
-        expect(text).toBe('another value');
-        answeredAt = performance.now();
-      }
-      expect(performance.now() - answeredAt).toBeLessThan(UNANSWERED_MS_MAX);
+  const answeredAt = cluster.http.map(() => performance.now());
+  const readers = new Loops(cluster.http.length, async (gateway) => {
+    const response = await fetch(urlOf('other', gateway));
+    const text = await response.text();
+    if (response.ok) {
+      expect(text).toBe('another value');
+      answeredAt[gateway] = performance.now();
     }
-  };
-  await Promise.all([settled, ...cluster.http.map((_, gateway) => read(gateway))]);
+    expect(performance.now() - answeredAt[gateway]!).toBeLessThan(UNANSWERED_MS_MAX);
+  });
+  await readers.during(until);
 }
 
 test('a changed value is found, and its storage rebuilt while the others serve', async () => {

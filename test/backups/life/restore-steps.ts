@@ -1,6 +1,7 @@
 /** The steps that restore. A restore gives an earlier state, or is refused and has changed nothing. */
 import { randomUUID } from 'node:crypto';
 import { eventually } from '@kvstore/testing';
+import { Loops } from '../../support/workloads/loops.ts';
 import {
   breachesOf,
   EMPTY,
@@ -86,11 +87,8 @@ export async function restoreBeforeSkips(life: Life): Promise<void> {
 
 /** The clients write keys that no point has, in a namespace that the model does not read. */
 async function whileClientsWrite(api: StoreApi, work: () => Promise<void>): Promise<void> {
-  const done = new AbortController();
-  const clients = Array.from({ length: 4 }, async () => {
-    while (!done.signal.aborted) await api.json('PUT', `keys/${randomUUID()}?namespace=busy`, '');
-  });
-  await Promise.all([work().finally(() => done.abort()), ...clients]);
+  const write = () => api.json('PUT', `keys/${randomUUID()}?namespace=busy`, '');
+  await new Loops(4, write).during(work());
 }
 
 /** Without `point`, restores everything that was acknowledged. */

@@ -18,6 +18,7 @@ import {
   MemoryReplicaStore,
 } from '@kvstore/testing';
 import { get, put } from '../../support/requests.ts';
+import { Loops } from '../../support/workloads/loops.ts';
 
 const [n1, n2, n3, n4, n5] = [1, 2, 3, 4, 5].map((i) => nodeId(`node-${i}`)) as [
   NodeId,
@@ -117,15 +118,10 @@ test('an added member is a learner and then a voter, and a removed member cannot
 
 test('a new member has everything that was written before and while it joined', async () => {
   let written = 0;
-  let stop = false;
-  const writing = (async () => {
-    while (!stop) {
-      expect(await client.write(put(`k${written}`, 'v'), WAIT_MS)).toMatchObject({
-        kind: 'decided',
-      });
-      written += 1;
-    }
-  })();
+  const writer = new Loops(1, async () => {
+    expect(await client.write(put(`k${written}`, 'v'), WAIT_MS)).toMatchObject({ kind: 'decided' });
+    written += 1;
+  });
   await cluster.start(n4);
   await cluster.start(n5);
   await members({ kind: 'add', node: n4 });
@@ -136,8 +132,7 @@ test('a new member has everything that was written before and while it joined', 
     await members({ kind: 'remove', node });
     await cluster.stop(node);
   }
-  stop = true;
-  await writing;
+  await writer.stop();
   expect(written).toBeGreaterThan(0);
   for (let i = 0; i < written; i += 7) {
     expect(await client.get(get(`k${i}`), WAIT_MS)).toMatchObject({ kind: 'found' });

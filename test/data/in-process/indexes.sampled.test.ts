@@ -6,6 +6,7 @@ import { decodeUtf8, type NodeId, revision } from '@kvstore/std';
 import { amount, Dice, eventually, LocalCluster, range } from '@kvstore/testing';
 import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 import { del, put } from '../../support/requests.ts';
+import { Loops } from '../../support/workloads/loops.ts';
 
 const TIMEOUT_MS = 60_000;
 const KEYS = amount(1_500, 6_000);
@@ -67,13 +68,10 @@ test('a build continues while clients write and the leader restarts, and no repl
   const value = () => `{"n":${100 + dice.below(900)}}`;
   const puts = Array.from({ length: KEYS }, (_, n) => put(`k${n}`, value()));
   await Promise.all(puts.map((each) => clients[0].write(each, TIMEOUT_MS)));
-  const stop = new AbortController();
-  const writers = clients.map(async (client) => {
-    while (!stop.signal.aborted) {
+  const writers = new Loops(clients.length, async (writer) => {
       const key = `k${dice.below(KEYS)}`;
       const brief = put(key, value(), { ttlMs: 50 });
-      await client.write(dice.pick([put(key, value()), brief, del(key)]), TIMEOUT_MS);
-    }
+      await clients[writer]!.write(dice.pick([put(key, value()), brief, del(key)]), TIMEOUT_MS);
   });
   await add('default', false);
   const first = cluster.leader as NodeId;
@@ -89,8 +87,7 @@ test('a build continues while clients write and the leader restarts, and no repl
     revision: revision(cluster.member(first).replica.status().revision),
     logTime: undefined,
   };
-  stop.abort();
-  await Promise.all(writers);
+  await writers.stop();
   const scanned = (await entries(clients[0], 'range', at)).toSorted();
   expect(scanned.length).toBeGreaterThan(100);
   for (const client of clients) expect(await entries(client, 'index', at)).toEqual(scanned);

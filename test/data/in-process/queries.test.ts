@@ -5,6 +5,7 @@ import type { Query, RangeQuery, RangeResult, ReadPoint, ResultOf } from '@kvsto
 import { eventually, history, LocalCluster, range } from '@kvstore/testing';
 import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 import { del, get, put } from '../../support/requests.ts';
+import { Loops } from '../../support/workloads/loops.ts';
 
 const KEYS = 200;
 const LINEARIZABLE = { consistency: { kind: 'linearizable' }, minRevision: undefined } as const;
@@ -43,23 +44,13 @@ async function listed(query: RangeQuery): Promise<{ at: ReadPoint; pages: RangeR
 }
 
 /** Changes, removes and adds keys, some of which expire soon, until it is stopped. */
-function churn(random: SeededRandom): { stop(): Promise<void> } {
-  let isStopped = false;
-  const change = async (): Promise<void> => {
-    while (!isStopped) {
+function churn(random: SeededRandom): Loops {
+  return new Loops(4, async () => {
       const key = `key-${random.below(KEYS)}`;
       const ttlMs = random.below(3) === 0 ? 1 + random.below(60) : undefined;
       const isRemoved = random.below(3) === 0;
       await client.write(isRemoved ? del(key) : put(key, 'changed', { ttlMs }), 5_000);
-    }
-  };
-  const writers = Array.from({ length: 4 }, change);
-  return {
-    stop: async () => {
-      isStopped = true;
-      await Promise.all(writers);
-    },
-  };
+  });
 }
 
 /** The keys that were live at the read point, read one by one. */
@@ -156,16 +147,12 @@ test('over a bus that drops and duplicates messages, a listing has all that was 
   }
   isLossy = true;
   const acknowledged = new Map<string, number>();
-  let isStopped = false;
-  const write = async (writer: number): Promise<void> => {
-    for (let i = 0; !isStopped; i++) {
+  const writers = new Loops(4, async (writer, i) => {
       const key = `${writer}-${String(i).padStart(4, '0')}`;
       const result = await gateways[writer % 2]!.write(put(key, 'v'), 20_000);
       if (result.kind !== 'decided' || result.outcome.kind !== 'put') throw new Error(key);
       acknowledged.set(key, result.outcome.revision);
-    }
-  };
-  const writers = Array.from({ length: 4 }, (_, writer) => write(writer));
+  });
   for (let round = 0; round < 8; round++) {
     const before = [...acknowledged];
     const pages: RangeResult[] = [];
@@ -182,8 +169,7 @@ test('over a bus that drops and duplicates messages, a listing has all that was 
       expect(modRevision).toBeLessThanOrEqual(pages[0]!.at.revision);
     }
   }
-  isStopped = true;
-  await Promise.all(writers);
+  await writers.stop();
   await faulty.stopAll();
   expect(faulty.failures).toEqual([]);
 });

@@ -12,6 +12,7 @@ import { decodeUtf8, type NodeId, revision } from '@kvstore/std';
 import { Dice, eventually, LocalCluster, range } from '@kvstore/testing';
 import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 import { del, put } from '../../support/requests.ts';
+import { Loops } from '../../support/workloads/loops.ts';
 
 const TIMEOUT_MS = 60_000;
 const ORIGIN = { namespace: 'default', principal: 'test', idempotencyKey: undefined } as const;
@@ -69,16 +70,13 @@ test('both clusters end with the same keys, and no replica is fenced', async () 
     await act(client, { kind: 'add', epoch: n + 1, ...settings });
   }
   const dice = new Dice(1);
-  const stop = new AbortController();
-  const repeat = async (work: () => Promise<unknown>): Promise<void> => {
-    while (!stop.signal.aborted) await work();
-  };
   const writeTo = (client: ClusterClient) => () => {
     const key = `k${dice.below(40)}`;
     const some = put(key, `${dice.below(999)}`);
     return client.write(dice.pick([some, some, del(key)]), TIMEOUT_MS);
   };
-  const work = [writeTo(a), writeTo(b), () => pull(a, b), () => pull(b, a)].map(repeat);
+  const steps = [writeTo(a), writeTo(b), () => pull(a, b), () => pull(b, a)];
+  const work = new Loops(steps.length, (loop) => steps[loop]!());
   const first = east.leader as NodeId;
   await east.stop(first);
   await east.start(first);
@@ -87,8 +85,7 @@ test('both clusters end with the same keys, and no replica is fenced', async () 
     const { passedAtMs } = compared();
     await eventually('the replicas are compared', () => compared().passedAtMs > passedAtMs);
   }
-  stop.abort();
-  await Promise.all(work);
+  await work.stop();
   await eventually(
     'the backlogs are freed',
     async () => (await pull(a, b)) + (await pull(b, a)) === 0,

@@ -6,15 +6,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import type { ClusterProcess } from '../cluster-process.ts';
+import { Loops } from './loops.ts';
 
 /** The pause between two writes of one writer, which leaves CPU for processes that are starting. */
 const PAUSE_MS = 5;
 
 export class NumberedWriters {
   readonly #written: number[];
-  readonly #running: Promise<void>[];
+  readonly #loops: Loops;
   readonly #programs: readonly KvClient[];
-  #isOver = false;
 
   constructor(
     cluster: Pick<ClusterProcess, 'http'>,
@@ -26,28 +26,21 @@ export class NumberedWriters {
     this.#programs = this.#written.map(
       () => new KvClient(cluster.http, { timeout: '30s', ...options }),
     );
-    this.#running = this.#programs.map((kv, program) => this.#run(kv, program, pauseMs));
-    // A failure is ignored here, because `stop` reports it.
-    for (const each of this.#running) each.catch(() => undefined);
+    this.#loops = new Loops(programs, async (program, turn) => {
+      const [kv, next] = [this.#programs[program]!, turn + 1];
+      expect(await kv.put(`writer-${program}`, String(next))).toMatchObject({ version: next });
+      this.#written[program] = next;
+      await sleep(pauseMs);
+    });
   }
 
   /** Resolves when all that was acknowledged has been read back; rejects if any writer saw an error. */
   async stop(): Promise<{ readonly writes: number }> {
-    this.#isOver = true;
-    await Promise.all(this.#running);
+    await this.#loops.stop();
     for (const [program, written] of this.#written.entries()) {
       const found = await this.#programs[program]?.get(`writer-${program}`);
       expect(found).toMatchObject({ value: String(written), version: written });
     }
     return { writes: this.#written.reduce((sum, each) => sum + each, 0) };
-  }
-
-  async #run(kv: KvClient, program: number, pauseMs: number): Promise<void> {
-    while (!this.#isOver) {
-      const next = (this.#written[program] ?? 0) + 1;
-      expect(await kv.put(`writer-${program}`, String(next))).toMatchObject({ version: next });
-      this.#written[program] = next;
-      await sleep(pauseMs);
-    }
   }
 }

@@ -1,6 +1,7 @@
 /** Writers at full speed, and the record of their acknowledged writes. Each overwrites keys of its own. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { eventually } from '@kvstore/testing';
+import { Loops } from './loops.ts';
 
 const WRITERS = 16;
 const KEYS_OF_EACH = 25;
@@ -16,12 +17,14 @@ export interface RecordedWrite {
 export class RecordedWriters {
   readonly acknowledged: RecordedWrite[] = [];
   readonly #rest: string;
-  readonly #running: Promise<unknown>;
-  readonly #stop = new AbortController();
+  readonly #loops: Loops;
+  #isStopped = false;
 
   constructor(rest: string) {
     this.#rest = rest;
-    this.#running = Promise.all(Array.from({ length: WRITERS }, (_, n) => this.#run(n)));
+    this.#loops = new Loops(WRITERS, (writer, turn) =>
+      this.#write(`${writer}/${turn % KEYS_OF_EACH}`, randomBytes(64).toString('hex')),
+    );
   }
 
   /** Resolves when `count` more writes, and all that are now in flight, are acknowledged. */
@@ -36,8 +39,8 @@ export class RecordedWriters {
 
   /** Writes that are still in flight are not recorded. */
   async stop(): Promise<void> {
-    this.#stop.abort();
-    await this.#running;
+    this.#isStopped = true;
+    await this.#loops.stop();
   }
 
   /** The keys as they were at a revision. */
@@ -46,16 +49,10 @@ export class RecordedWriters {
     return Object.fromEntries(before.map(({ key, value }) => [key, value]));
   }
 
-  async #run(writer: number): Promise<void> {
-    for (let n = 0; !this.#stop.signal.aborted; n++) {
-      await this.#write(`${writer}/${n % KEYS_OF_EACH}`, randomBytes(64).toString('hex'));
-    }
-  }
-
   /** Retries the write until it is acknowledged. */
   async #write(key: string, value: string): Promise<void> {
     const request = { method: 'PUT', body: value, headers: { 'idempotency-key': randomUUID() } };
-    while (!this.#stop.signal.aborted) {
+    while (!this.#isStopped) {
       const told = await fetch(`${this.#rest}/api/v1/keys/${key}`, request)
         .then(async (answer) => ({ ok: answer.ok, write: (await answer.json()) as RecordedWrite }))
         .catch(() => undefined);

@@ -10,6 +10,7 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess } from '../cluster-process.ts';
 import type { Receiver } from '../peers/sink-receiver.ts';
+import { Loops } from './loops.ts';
 
 interface CloudEvent {
   readonly id: string;
@@ -64,27 +65,23 @@ export async function expectEveryChangeDespiteKills(
 
 /** Returns the last revision. */
 async function whileWriting(kv: KvClient, work: () => Promise<void>): Promise<number> {
-  const over = new AbortController();
-  const writers = Array.from({ length: WRITERS }, async (_, writer) => {
-    for (let n = 0; !over.signal.aborted; n++) {
-      const [key, value] = [`k${(n * 7 + writer) % 40}`, `${writer} ${n}`];
-      const operations = [key, `${key}/2`].map((key) => ({
-        type: 'put' as const,
-        key,
-        value,
-        content_type: 'text/plain',
-      }));
-      const write =
-        n % 10 === 0
-          ? kv.delete(key)
-          : n % 10 === 1
-            ? kv.call('Transaction', { success: operations })
-            : kv.put(key, value);
-      await write.catch(() => undefined);
-    }
+  const writers = new Loops(WRITERS, async (writer, n) => {
+    const [key, value] = [`k${(n * 7 + writer) % 40}`, `${writer} ${n}`];
+    const operations = [key, `${key}/2`].map((key) => ({
+      type: 'put' as const,
+      key,
+      value,
+      content_type: 'text/plain',
+    }));
+    const write =
+      n % 10 === 0
+        ? kv.delete(key)
+        : n % 10 === 1
+          ? kv.call('Transaction', { success: operations })
+          : kv.put(key, value);
+    await write.catch(() => undefined);
   });
-  await work().finally(() => over.abort());
-  await Promise.all(writers);
+  await writers.during(work());
   return (await kv.put('last', 'x')).revision;
 }
 
