@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { crash } from '@kvstore/std';
 import { eventually } from '@kvstore/testing';
 import { targetOf } from '../faults/fault.ts';
-import { Site } from '../faults/site.ts';
+import { FaultSite } from '../faults/site.ts';
 import type { ClusterProcess } from '../support/cluster-process.ts';
 import { fileOf, Recorder, SCRAPE_SECONDS } from './recording.ts';
 import { type Scenario, scenarios } from './scenarios.ts';
@@ -20,7 +20,7 @@ const INJECT_AFTER_MS = 32_000;
 const START_MS = 5_000;
 
 async function record({ name, fault, flags, minutes }: Scenario): Promise<void> {
-  const site = await Site.launch({ flags, needs: fault.needs });
+  const site = await FaultSite.launch({ flags, needs: fault.needs });
   const { cluster } = site;
   let load: NodeJS.Timeout | undefined;
   try {

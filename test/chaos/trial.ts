@@ -11,13 +11,13 @@ import { checkLinearizability, describeCheck, eventually, type Operation } from 
 import type { ClusterFile, ClusterProcess } from '../support/cluster-process.ts';
 import { withThreadStarts } from '../support/gateway-threads.ts';
 import { type Target, targetOf, withFault } from '../faults/fault.ts';
-import type { Site } from '../faults/site.ts';
+import type { FaultSite } from '../faults/site.ts';
 import type { Scenario } from './scenarios.ts';
 import { type FaultFigures, figuresSince } from './workload/recorder.ts';
 import { Workload } from './workload/workload.ts';
 
 export interface TrialOptions {
-  readonly site: Site;
+  readonly site: FaultSite;
   readonly scenario: Scenario;
   readonly trial: number;
   readonly seed: number;

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { root } from '../support/node-process.ts';
 import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { Project } from './project.ts';
-import { Writer } from './writer.ts';
+import { ComposeWriter } from './writer.ts';
 
 const engine = usePrivateEngine('daemon');
 const control = (verb: string) =>
@@ -18,7 +18,7 @@ test(
   'the cluster comes back by itself, with every acknowledged write',
   async () => {
     const project = await Project.isolated(engine);
-    const writer = new Writer(engine, project);
+    const writer = new ComposeWriter(engine, project);
     try {
       await project.up();
       await writer.untilWritten();

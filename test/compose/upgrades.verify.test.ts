@@ -2,11 +2,11 @@
 import { createInterface } from 'node:readline';
 import { ENGINE_TEST_MS, until, usePrivateEngine } from './engine.ts';
 import { Project } from './project.ts';
-import { Writer } from './writer.ts';
+import { ComposeWriter } from './writer.ts';
 
 const engine = usePrivateEngine('default-names');
 let project: Project | undefined;
-let writer: Writer | undefined;
+let writer: ComposeWriter | undefined;
 
 afterEach(async () => {
   await writer?.stop();
@@ -18,12 +18,12 @@ async function startRelease(commit: string) {
   project = Project.withDefaultNames(engine, commit);
   await project.compose('up', '--build', '--detach');
   await project.untilReady();
-  writer = new Writer(engine, project);
+  writer = new ComposeWriter(engine, project);
   await writer.untilWritten();
   return { cluster: project, client: writer };
 }
 
-async function expectUpgraded(cluster: Project, client: Writer): Promise<void> {
+async function expectUpgraded(cluster: Project, client: ComposeWriter): Promise<void> {
   await client.untilWritten();
   expect(await client.lostKeys()).toEqual([]);
   const image = await engine.docker('image', 'inspect', '--format={{.Id}}', 'kvstore');

@@ -23,7 +23,7 @@ const PROGRAM = `
     console.log(key);
   }`;
 
-export class Writer {
+export class ComposeWriter {
   readonly #project: Project;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #closed: Promise<unknown>;

@@ -45,7 +45,7 @@ test.each(EACH_LAYOUT)(
     await using kv = new KvClient(cluster.http, { timeout: '60s' });
     await putMany(cluster.http[0] ?? '', 'u/3/', FILLERS, () => '{}');
     const stateOf = async (name: Name) => (await kv.call('IndexGet', { name })).index;
-    const writer = new Writer(kv, new Dice(seed));
+    const writer = new IndexedKeysWriter(kv, new Dice(seed));
     const storages = cluster.processesOf('storage');
     const killWhileWriting = async (name: string): Promise<void> => {
       await Promise.all([writer.write(WRITES_BETWEEN_KILLS), cluster.kill(name)]);
@@ -117,7 +117,7 @@ async function readBoth(kv: KvClient, name: Name, revision: number) {
   return { found: rowsOf(index), scanned: rowsOf(scan).toSorted() };
 }
 
-class Writer {
+class IndexedKeysWriter {
   readonly #kv: KvClient;
   readonly #dice: Dice;
   #lease = 0;

@@ -10,7 +10,7 @@
  */
 import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import type { ClusterProcess } from '../support/cluster-process.ts';
-import type { Need, Site } from './site.ts';
+import type { Need, FaultSite } from './site.ts';
 
 export interface Fault {
   readonly name: string;
@@ -36,7 +36,7 @@ export type Injector = (target: Target) => Promise<Repair | void>;
 export type Repair = () => Promise<unknown>;
 
 export interface Target {
-  readonly site: Site;
+  readonly site: FaultSite;
   readonly cluster: ClusterProcess;
   readonly victims: readonly string[];
   readonly seed: number;
@@ -122,7 +122,7 @@ export interface AlertRun {
 /** Chooses the victims. The target records no steps. */
 export async function targetOf(
   fault: Fault,
-  site: Site,
+  site: FaultSite,
   { turn = 0, seed = 0 } = {},
 ): Promise<Target> {
   const { cluster } = site;

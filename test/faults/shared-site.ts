@@ -1,14 +1,14 @@
 /** The site that faults share, one after the other, for as long as they have the same setup. */
 import { isDeepStrictEqual } from 'node:util';
-import { type Setup, Site } from './site.ts';
+import { type Setup, FaultSite } from './site.ts';
 
 export class SharedSite {
-  #running: { readonly setup: Setup; readonly site: Site } | undefined;
+  #running: { readonly setup: Setup; readonly site: FaultSite } | undefined;
 
   /** Returns the running site if it has this setup, and replaces it otherwise. Resolves when the cluster is ready. */
-  async with(setup: Setup): Promise<Site> {
+  async with(setup: Setup): Promise<FaultSite> {
     if (this.#running !== undefined && !isSameSetup(this.#running.setup, setup)) await this.stop();
-    this.#running ??= { setup, site: await Site.launch(setup) };
+    this.#running ??= { setup, site: await FaultSite.launch(setup) };
     await this.#running.site.cluster.untilReady();
     return this.#running.site;
   }

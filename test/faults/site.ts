@@ -5,7 +5,7 @@ import { type ClusterOptions, ClusterProcess } from '../support/cluster-process.
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { preloaded, type PreloadedModule } from './preloaded/preloaded.ts';
 
-/** Prepares something before the cluster starts. An injector gets the result from `Site.provided`. */
+/** Prepares something before the cluster starts. An injector gets the result from `FaultSite.provided`. */
 export type Need<Provided = unknown> = (preparation: Preparation) => Provided | Promise<Provided>;
 
 export interface Preparation {
@@ -33,7 +33,7 @@ export interface Setup {
   readonly main?: string;
 }
 
-export class Site {
+export class FaultSite {
   readonly #setup: Setup;
   readonly #provided = new Map<Need, unknown>();
   readonly #earlySteps: (() => unknown)[] = [];
@@ -51,8 +51,8 @@ export class Site {
   }
 
   /** Resolves when the cluster is spawned, which is before it serves. */
-  static async launch(setup: Setup): Promise<Site> {
-    const site = new Site(setup);
+  static async launch(setup: Setup): Promise<FaultSite> {
+    const site = new FaultSite(setup);
     try {
       await site.#launch();
       return site;

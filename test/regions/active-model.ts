@@ -7,8 +7,8 @@
  *      last write.
  */
 import { SeededRandom } from '@kvstore/std';
-import { Region, until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
-import { LARGE_BYTES, Site } from './site.ts';
+import { MemoryRegion, until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import { LARGE_BYTES, ModelSite } from './model-site.ts';
 import { type Model, pickStep } from './steps.ts';
 
 interface Written {
@@ -30,35 +30,35 @@ const TTL_MS = 2_000;
 export class ActiveModel implements Model {
   readonly trace: string[] = [];
   readonly #random: SeededRandom;
-  readonly #sites: readonly [Site, Site];
+  readonly #sites: readonly [ModelSite, ModelSite];
   /** The last write of each key since the regions were joined. */
   readonly #written = new Map<string, Written>();
   /**
    * The regions that write. Often only one does, because an older disk is harder to notice if it
    * lacks only its own writes.
    */
-  #writers: readonly Site[];
+  #writers: readonly ModelSite[];
   #hasLostData = false;
   #isLinked = true;
   #serial = 0;
   #nowMs = Date.now();
 
-  private constructor(seed: number, east: Region, west: Region) {
+  private constructor(seed: number, east: MemoryRegion, west: MemoryRegion) {
     this.#random = new SeededRandom(seed);
-    this.#sites = [new Site('east', east), new Site('west', west)];
+    this.#sites = [new ModelSite('east', east), new ModelSite('west', west)];
     this.#writers = [this.#sites[0]];
   }
 
   static async start(seed: number): Promise<ActiveModel> {
-    const east = await Region.start();
-    const model = new ActiveModel(seed, east, await Region.start(east));
+    const east = await MemoryRegion.start();
+    const model = new ActiveModel(seed, east, await MemoryRegion.start(east));
     await model.#add();
     return model;
   }
 
   async step(): Promise<void> {
     for (const site of this.#writers) await this.#write(site);
-    const site = this.#sites[this.#random.below(2)] as Site;
+    const site = this.#sites[this.#random.below(2)] as ModelSite;
     const [, name, take] = pickStep(this.#random, [
       this.#isLinked ? [2, 'cut', () => this.#link(false)] : [5, 'heal', () => this.#link(true)],
       [2, 'writes alone', () => (this.#writers = [site])],
@@ -79,7 +79,7 @@ export class ActiveModel implements Model {
   }
 
   close(): Promise<void> {
-    return Region.closeAll(this.#sites.map(({ region }) => region));
+    return MemoryRegion.closeAll(this.#sites.map(({ region }) => region));
   }
 
   #link(isLinked: boolean): void {
@@ -95,7 +95,7 @@ export class ActiveModel implements Model {
     for (const { region } of this.#sites) region.client.nowMs = this.#nowMs;
   }
 
-  async #write({ region }: Site): Promise<void> {
+  async #write({ region }: ModelSite): Promise<void> {
     this.#passTime();
     const [key, serial, kind] = [
       `k/${this.#random.below(12)}`,
@@ -122,7 +122,7 @@ export class ActiveModel implements Model {
     }
   }
 
-  async #useDiskCopy(site: Site): Promise<void> {
+  async #useDiskCopy(site: ModelSite): Promise<void> {
     const { region, putDiskBack } = site;
     site.putDiskBack = putDiskBack ? undefined : region.client.copyDisk();
     if (putDiskBack === undefined) return;
@@ -135,14 +135,14 @@ export class ActiveModel implements Model {
     this.#link(wasLinked);
   }
 
-  async #restore({ region }: Site): Promise<void> {
+  async #restore({ region }: ModelSite): Promise<void> {
     await region.restore();
     await region.call('DELETE', 'keys?prefix=k/');
     this.#hasLostData = true;
   }
 
   /** Joins the regions again as the manual describes. */
-  async #joinAgain(emptied: Site): Promise<void> {
+  async #joinAgain(emptied: ModelSite): Promise<void> {
     this.#link(true);
     for (const { region } of this.#sites) await region.call('DELETE', PATH);
     await emptied.region.call('DELETE', 'keys?prefix=k/');
@@ -199,6 +199,6 @@ export class ActiveModel implements Model {
   }
 }
 
-async function statusOf({ region }: Site): Promise<Status> {
+async function statusOf({ region }: ModelSite): Promise<Status> {
   return ((await region.call('GET', 'admin/active'))['namespaces'] as [Status])[0];
 }

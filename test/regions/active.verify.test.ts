@@ -9,7 +9,7 @@ import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts
 import { ConsolePage } from '../support/console-page.ts';
 import { killLeftovers, type NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf } from '../support/quick-start.ts';
-import { type Region, startRegions } from '../support/clusters/regions.ts';
+import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 type Fields = Record<string, unknown>;
@@ -18,7 +18,7 @@ const WAIT_MS = 60_000;
 const directory = temporaryDirectory();
 
 /** A region that the first test leaves for the second. */
-let stopped: Region;
+let stopped: ProcessRegion;
 
 afterAll(async () => {
   killLeftovers();
@@ -28,16 +28,16 @@ afterAll(async () => {
 
 const path = (key: string): string => `keys/${key}?namespace=carts`;
 
-async function shown(region: Region): Promise<Fields> {
+async function shown(region: ProcessRegion): Promise<Fields> {
   return ((await region.call('GET', 'admin/active'))['namespaces'] as Fields[])[0] ?? {};
 }
 
-async function value(region: Region, key: string): Promise<string | number> {
+async function value(region: ProcessRegion, key: string): Promise<string | number> {
   const answer = await fetch(`${region.url}/api/v1/${path(key)}`);
   return answer.ok ? answer.text() : answer.status;
 }
 
-async function restore(region: Region, request: object): Promise<void> {
+async function restore(region: ProcessRegion, request: object): Promise<void> {
   expect(await region.call('POST', 'admin/restore', request)).not.toHaveProperty('code');
   const state = async () => (await region.call('GET', 'admin/backups'))['restore'] as Fields | null;
   const hasEnded = async () => /done|failed/.test(String((await state())?.['phase']));

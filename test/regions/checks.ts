@@ -1,12 +1,12 @@
 /** The invariants of `StandbyModel` that concern one store. Nothing is written while they are checked. */
 import { until } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { REVISIONS_APART } from '@kvstore/features/regions/apply';
-import type { Site } from './site.ts';
+import type { ModelSite } from './model-site.ts';
 
 /** Requires that the regions can reach each other. */
 export async function checkMirror(
-  mirror: Site,
-  [east, west]: readonly [Site, Site],
+  mirror: ModelSite,
+  [east, west]: readonly [ModelSite, ModelSite],
 ): Promise<void> {
   const sinceMs = Date.now();
   const read = () => mirror.region.ask({ kind: 'mirror' });
@@ -24,7 +24,7 @@ export async function checkMirror(
 }
 
 /** A gateway reads its role twice a second, so the checks may lag that much. */
-export async function checkHealth({ region }: Site): Promise<void> {
+export async function checkHealth({ region }: ModelSite): Promise<void> {
   await until(async () => {
     const { role, copy, syncedAt } = await region.ask({ kind: 'mirror' });
     const [status, check] = await region.readiness();
@@ -46,7 +46,7 @@ export async function checkHealth({ region }: Site): Promise<void> {
   });
 }
 
-export async function checkExport(demoted: Site, other: Site): Promise<void> {
+export async function checkExport(demoted: ModelSite, other: ModelSite): Promise<void> {
   const { region } = demoted;
   const { changedRevision } = await region.ask({ kind: 'mirror' });
   expect(await demoted.changesAfter(changedRevision)).toEqual([]);
@@ -70,7 +70,7 @@ export async function checkExport(demoted: Site, other: Site): Promise<void> {
 }
 
 /** Requires that the regions can reach each other. */
-export async function checkNamedRules(demoted: Site, primary: Site): Promise<void> {
+export async function checkNamedRules(demoted: ModelSite, primary: ModelSite): Promise<void> {
   const theirs = await primary.rules();
   const lost = [...(await demoted.rules())].filter(([name, rule]) => theirs.get(name) !== rule);
   if (lost.length === 0) return;
@@ -84,14 +84,14 @@ export async function checkNamedRules(demoted: Site, primary: Site): Promise<voi
   expect(answer).toMatchObject({ plan: { would_lose: expect.arrayContaining(sentences) } });
 }
 
-export async function checkUnique(primary: Site): Promise<void> {
+export async function checkUnique(primary: ModelSite): Promise<void> {
   primary.isUnique ||= (await primary.indexState()) === 'ready';
   if (!primary.isUnique) return;
   expect(await primary.region.call('PUT', 'keys/u/twin', { mail: '99' })).toHaveProperty('code');
 }
 
 /** Requires that the region is serving. */
-export async function checkSchema({ region }: Site): Promise<void> {
+export async function checkSchema({ region }: ModelSite): Promise<void> {
   const { schemas } = await region.call('GET', 'admin/schemas');
   if ((schemas as object[]).length === 0) return;
   expect(await region.call('PUT', 'keys/s/a?timeout=60s', '-1')).toMatchObject({

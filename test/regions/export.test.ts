@@ -1,11 +1,11 @@
 /** Tests `mirror export` with keys that only the etcd port can write. */
-import { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
-import { Site } from './site.ts';
+import { MemoryRegion } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import { ModelSite } from './model-site.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 test('the export has every version of the large values of keys that are not UTF-8', async () => {
-  const region = await Region.start();
+  const region = await MemoryRegion.start();
   await region.call('PUT', 'keys/small', 'v');
   const put = (key: string, bytes: number) => ({
     request_put: { key: btoa(key), value: btoa('v'.repeat(bytes)) },
@@ -16,7 +16,7 @@ test('the export has every version of the large values of keys that are not UTF-
     expect(await answer.json()).toMatchObject({ succeeded: true });
   }
   await region.mirror('demote');
-  expect(await new Site('east', region).exported(1)).toEqual([
+  expect(await new ModelSite('east', region).exported(1)).toEqual([
     'v',
     '400001 bytes',
     '400002 bytes',

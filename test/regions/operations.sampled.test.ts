@@ -3,12 +3,12 @@
  * starting at that one.
  */
 import { amount } from '@kvstore/testing';
-import { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import { MemoryRegion } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { ActiveModel } from './active-model.ts';
 import { StandbyModel } from './standby-model.ts';
 import type { Model } from './steps.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 const { SEED, SEEDS } = process.env;
 const FIRST = Number(SEED ?? 1);

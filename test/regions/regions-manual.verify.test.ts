@@ -9,7 +9,7 @@ import { eventually, freePort, TcpProxy } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf, codeOf } from '../support/quick-start.ts';
-import { type Region, startRegions } from '../support/clusters/regions.ts';
+import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const PAGE = 'docs/operate/regions.md';
@@ -36,7 +36,7 @@ async function shell(code: string, variables: object = {}): Promise<string> {
 }
 
 /** A region polls its peer. Five polls before its user exists block that name for up to a minute. */
-async function follow(region: Region): Promise<object> {
+async function follow(region: ProcessRegion): Promise<object> {
   let answer: Readonly<Record<string, unknown>> = {};
   const isChecked = async (): Promise<boolean> => {
     answer = await region.mirror('follow');

@@ -6,7 +6,7 @@ import { SeededRandom } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
 import { killLeftovers } from '../support/node-process.ts';
-import { type Region, startRegions } from '../support/clusters/regions.ts';
+import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { Loops } from '../support/workloads/loops.ts';
 
@@ -25,7 +25,7 @@ interface Entry {
 }
 
 /** Each transaction adds 1 to both keys. So in a state of the primary both are equal, and equal to their versions. */
-function count(primary: Region): Loops {
+function count(primary: ProcessRegion): Loops {
   const operations = ['a', 'b'].map((key) => ({ type: 'add', key, by: 1 }));
   return new Loops(1, () =>
     primary.call('POST', 'transaction', { operations }).catch(() => sleep(50)),
@@ -33,7 +33,7 @@ function count(primary: Region): Loops {
 }
 
 /** Returns undefined if the region does not answer. */
-async function counted(region: Region): Promise<number | undefined> {
+async function counted(region: ProcessRegion): Promise<number | undefined> {
   const page = await region.call('GET', 'keys').catch(() => undefined);
   const entries = page?.['entries'] as readonly Entry[] | undefined;
   if (entries === undefined) return undefined;
@@ -43,7 +43,7 @@ async function counted(region: Region): Promise<number | undefined> {
   return n;
 }
 
-async function copiesMore(standby: Region): Promise<void> {
+async function copiesMore(standby: ProcessRegion): Promise<void> {
   const before = (await counted(standby)) ?? 0;
   await eventually(
     'the standby copies',
@@ -112,7 +112,7 @@ test('a standby refuses a restore, and does not copy a restore of its primary', 
     withBackups('a'),
     withBackups('b'),
   ]);
-  const restore = async (region: Region, request: object) => {
+  const restore = async (region: ProcessRegion, request: object) => {
     let state: { phase?: string } | undefined;
     const answer = await region.call('POST', 'admin/restore', request);
     // A restore that has to wait for a backup is refused later, in its state.

@@ -15,7 +15,7 @@
 import { SeededRandom } from '@kvstore/std';
 import {
   pair,
-  Region,
+  MemoryRegion,
   until,
   witnessedPair,
 } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
@@ -29,7 +29,7 @@ import {
   checkSchema,
   checkUnique,
 } from './checks.ts';
-import { LARGE_BYTES, Site } from './site.ts';
+import { LARGE_BYTES, ModelSite } from './model-site.ts';
 import { type Model, pickStep, type Step } from './steps.ts';
 
 /** An index over this many keys takes two steps to build. */
@@ -41,30 +41,36 @@ const TAKEOVER_LEAPS = 10;
 export class StandbyModel implements Model {
   readonly trace: string[] = [];
   readonly #random: SeededRandom;
-  readonly #sites: readonly [Site, Site];
-  readonly #edge: Site;
+  readonly #sites: readonly [ModelSite, ModelSite];
+  readonly #edge: ModelSite;
   readonly #witness: Witness | undefined;
   /** Only some seeds use schemas, because each gateway starts a thread to validate them. */
   readonly #hasSchemas: boolean;
-  readonly #rolledBack = new Set<Site>();
+  readonly #rolledBack = new Set<ModelSite>();
   #receiver = new Receiver();
   #isLinked = true;
   #serial = 0;
   #nowMs = Date.now();
 
-  private constructor(seed: number, east: Region, west: Region, edge: Region, witness?: Witness) {
+  private constructor(
+    seed: number,
+    east: MemoryRegion,
+    west: MemoryRegion,
+    edge: MemoryRegion,
+    witness?: Witness,
+  ) {
     this.#witness = witness;
     this.#hasSchemas = seed % 5 === 0;
     this.#random = new SeededRandom(seed);
-    this.#sites = [new Site('east', east), new Site('west', west)];
-    this.#edge = new Site('edge', edge);
+    this.#sites = [new ModelSite('east', east), new ModelSite('west', west)];
+    this.#edge = new ModelSite('edge', edge);
     this.#sites[0].feedsReceiver = true;
   }
 
   static async start(seed: number, hasWitness: boolean): Promise<StandbyModel> {
     const [east, west, witness] = hasWitness ? await witnessedPair() : await pair();
     const range = { namespace: 'default', prefix: 'k/' };
-    const edge = await Region.start(east, range);
+    const edge = await MemoryRegion.start(east, range);
     const operations = Array.from({ length: INDEXED_KEYS }, (_, n) => ({
       type: 'put',
       key: `u/${n}`,
@@ -87,7 +93,7 @@ export class StandbyModel implements Model {
     this.#nowMs += STEP_MS;
     for (const { region } of [...this.#sites, this.#edge]) region.client.nowMs = this.#nowMs;
     for (const site of this.#sites) await this.#write(site);
-    const site = this.#sites[this.#random.below(2)] as Site;
+    const site = this.#sites[this.#random.below(2)] as ModelSite;
     const [, name, take] = pickStep(this.#random, await this.#stepsOf(site));
     this.trace.push(`${site.name} (${await site.role()}): ${name}`);
     await take();
@@ -103,10 +109,10 @@ export class StandbyModel implements Model {
 
   close(): Promise<void> {
     const regions = [...this.#sites, this.#edge].map(({ region }) => region);
-    return Region.closeAll(this.#witness ? [...regions, this.#witness] : regions);
+    return MemoryRegion.closeAll(this.#witness ? [...regions, this.#witness] : regions);
   }
 
-  async #stepsOf(site: Site): Promise<readonly Step[]> {
+  async #stepsOf(site: ModelSite): Promise<readonly Step[]> {
     const { region } = site;
     const role = await site.role();
     const always: readonly Step[] = [
@@ -139,7 +145,7 @@ export class StandbyModel implements Model {
     ];
   }
 
-  #other(site: Site): Site {
+  #other(site: ModelSite): ModelSite {
     return this.#sites[site === this.#sites[0] ? 1 : 0];
   }
 
@@ -153,7 +159,7 @@ export class StandbyModel implements Model {
   }
 
   /** Isolates a region, which accepts writes for a while that are not copied. */
-  async #isolate(site: Site): Promise<void> {
+  async #isolate(site: ModelSite): Promise<void> {
     this.#link(false);
     this.#witness?.cutOff(site.region.harness);
     await site.region.call('PUT', 'keys/k/0', 'v'.repeat(LARGE_BYTES + ++this.#serial));
@@ -161,23 +167,23 @@ export class StandbyModel implements Model {
     await this.#passTime(TAKEOVER_LEAPS);
   }
 
-  async #setUser(site: Site): Promise<void> {
+  async #setUser(site: ModelSite): Promise<void> {
     const user = { roles: ['admin'], auth_method: 'certificate', watches: ++this.#serial };
     return this.#setRule(site, `users/user-${this.#random.below(2)}`, user);
   }
 
-  #setSchema(site: Site): Promise<void> {
+  #setSchema(site: ModelSite): Promise<void> {
     const schema = JSON.stringify({ minimum: 0, maximum: ++this.#serial });
     return this.#setRule(site, 'schema', { prefix: 's/', schema });
   }
 
-  async #setRule({ region }: Site, path: string, rule: object): Promise<void> {
+  async #setRule({ region }: ModelSite, path: string, rule: object): Promise<void> {
     if (!(await region.isServing())) return;
     const { detail } = await region.call('PUT', `admin/${path}?timeout=60s`, rule);
     expect(detail).toBeUndefined();
   }
 
-  async #write({ region }: Site): Promise<void> {
+  async #write({ region }: ModelSite): Promise<void> {
     const [path, serial] = [`keys/k/${this.#random.below(6)}`, ++this.#serial];
     const kind = this.#random.below(12);
     if (kind === 0) await region.call('PUT', path, 'v'.repeat(LARGE_BYTES + serial));
@@ -185,7 +191,7 @@ export class StandbyModel implements Model {
     else await region.call('PUT', kind < 7 ? `${path}?ttl=2s` : path, `${serial}`);
   }
 
-  async #addIndex(site: Site): Promise<void> {
+  async #addIndex(site: ModelSite): Promise<void> {
     const { region } = site;
     await region.call('PUT', 'admin/indexes/mail', {
       prefix: 'u/',
@@ -195,13 +201,13 @@ export class StandbyModel implements Model {
     if (this.#random.below(3) > 0) region.client.step();
   }
 
-  async #restore(site: Site): Promise<void> {
+  async #restore(site: ModelSite): Promise<void> {
     await site.region.restore();
     await site.region.call('DELETE', 'keys?prefix=k/');
     for (const each of this.#sites) each.knows = undefined;
   }
 
-  async #useDiskCopy(site: Site): Promise<void> {
+  async #useDiskCopy(site: ModelSite): Promise<void> {
     const { region, putDiskBack } = site;
     site.putDiskBack = putDiskBack ? undefined : region.client.copyDisk();
     if (putDiskBack === undefined) return;
@@ -224,7 +230,7 @@ export class StandbyModel implements Model {
     this.#link(wasLinked);
   }
 
-  async #follow(site: Site): Promise<void> {
+  async #follow(site: ModelSite): Promise<void> {
     await site.recordValues();
     if ('code' in (await site.region.mirror('follow', { discard: true }))) return;
     site.knows = undefined;
@@ -236,7 +242,7 @@ export class StandbyModel implements Model {
     this.#link(wasLinked);
   }
 
-  async #force(site: Site): Promise<void> {
+  async #force(site: ModelSite): Promise<void> {
     const wasStandby = (await site.role()) === 'standby';
     await site.recordValues();
     if ('code' in (await site.region.mirror('promote', { force: true }))) return;
@@ -244,14 +250,14 @@ export class StandbyModel implements Model {
     await this.#notePromotion(site, wasStandby);
   }
 
-  async #notePromotion(site: Site, wasStandby: boolean): Promise<void> {
+  async #notePromotion(site: ModelSite, wasStandby: boolean): Promise<void> {
     site.promotion = ++this.#serial;
     site.feedsReceiver = false;
     if (wasStandby) site.isUnique = (await site.indexState()) !== undefined;
   }
 
   /** Switches regions while a client writes. The receiver and the builds are stalled at first. */
-  async #switchTo(site: Site): Promise<void> {
+  async #switchTo(site: ModelSite): Promise<void> {
     const source = this.#other(site);
     await site.recordValues();
     if (!(await this.#promote(site, '4s'))) {
@@ -277,7 +283,11 @@ export class StandbyModel implements Model {
   }
 
   /** Returns whether the promotion has succeeded. */
-  async #promote(site: Site, timeout: string, meanwhile?: () => Promise<void>): Promise<boolean> {
+  async #promote(
+    site: ModelSite,
+    timeout: string,
+    meanwhile?: () => Promise<void>,
+  ): Promise<boolean> {
     let answer: object | undefined;
     const answered = site.region
       .call('POST', `admin/mirror/promote?timeout=${timeout}`, {})
@@ -290,7 +300,7 @@ export class StandbyModel implements Model {
     return !('code' in (await answered));
   }
 
-  async #receive(site: Site): Promise<void> {
+  async #receive(site: ModelSite): Promise<void> {
     if (this.#witness && !(await site.region.isServing())) return;
     if (!site.feedsReceiver)
       await site.region.call('POST', 'admin/sinks/out/resume', { resync: true });
@@ -307,7 +317,7 @@ export class StandbyModel implements Model {
   }
 
   /** The standby may prove an older disk at any later time, which pauses the sink. */
-  async #hasProvenRollback(site: Site): Promise<boolean> {
+  async #hasProvenRollback(site: ModelSite): Promise<boolean> {
     if (!this.#rolledBack.has(site)) return false;
     const { detail } = await site.region.call('GET', 'admin/sinks/out');
     return String(detail).includes('this store has lost');
@@ -374,7 +384,7 @@ export class StandbyModel implements Model {
     }
   }
 
-  async #checkSinkLag(site: Site): Promise<void> {
+  async #checkSinkLag(site: ModelSite): Promise<void> {
     if (!site.feedsReceiver) return;
     const { lag } = await site.region.call('GET', 'admin/sinks/out');
     if (await this.#hasProvenRollback(site)) return;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { killLeftovers, root } from '../support/node-process.ts';
-import { type Region, startRegions } from '../support/clusters/regions.ts';
+import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { type Release, releasedMain, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
@@ -22,7 +22,7 @@ function startMixed(release: Release, name: string, env = {}) {
   return startRegions(join(directory.path, `${release}-${name}`), [{ main, env }, { env }]);
 }
 
-async function kvstore({ url }: Region, command: string): Promise<string> {
+async function kvstore({ url }: ProcessRegion, command: string): Promise<string> {
   const options = ['--endpoints', url, '--timeout', '60s'];
   const words = [join(root, 'dist/cli/main.js'), ...command.split(' '), ...options];
   return (await promisify(execFile)(process.execPath, words)).stdout;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { backupFolder } from '../faults/catalogue/backups.ts';
 import { freezableDisk } from '../faults/inject/disks.ts';
-import { Site } from '../faults/site.ts';
+import { FaultSite } from '../faults/site.ts';
 import { releasedMain } from '../releases/fixtures.ts';
 import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
 import { type ClusterProcess, EACH_LAYOUT, LAYOUTS } from '../support/cluster-process.ts';
@@ -29,7 +29,7 @@ const exits = (code: number, text: string) => ({ code, output: expect.stringCont
 
 async function start(flags: readonly string[], main?: string) {
   const { supervisor } = await installedPackage();
-  const site = await Site.launch({ flags, needs: [diskOfNode3], main: main ?? supervisor });
+  const site = await FaultSite.launch({ flags, needs: [diskOfNode3], main: main ?? supervisor });
   cleanups.push(() => site.stop());
   const { cluster } = site;
   await cluster.untilReady();
@@ -109,7 +109,11 @@ test('the frozen disk of a member of 0.3.0 is found, by an old gateway and a new
 test('the node that makes backups hands them over when its data disk is frozen', async () => {
   const disks = [1, 2, 3].map((n) => freezableDisk(`node-${n}`));
   const { supervisor: main } = await installedPackage();
-  const site = await Site.launch({ flags: LAYOUTS.nodes, needs: [...disks, backupFolder], main });
+  const site = await FaultSite.launch({
+    flags: LAYOUTS.nodes,
+    needs: [...disks, backupFolder],
+    main,
+  });
   cleanups.push(() => site.stop());
   const { cluster } = site;
   await cluster.untilReady();

@@ -4,13 +4,13 @@ import { droppedName } from '../faults/catalogue/names.ts';
 import { type Target, targetOf, withFault } from '../faults/fault.ts';
 import { breakName, machine } from '../faults/inject/names.ts';
 import { keepDown, kill } from '../faults/inject/processes.ts';
-import { Site } from '../faults/site.ts';
+import { FaultSite } from '../faults/site.ts';
 import { sumOf } from '../faults/symptoms.ts';
 import { aimedAt } from '../faults/victims.ts';
 import { installedPackage } from '../support/installed-package.ts';
 
 const WAIT_MS = 60_000;
-let site: Site | undefined;
+let site: FaultSite | undefined;
 
 afterEach(() => site?.stop());
 
@@ -27,7 +27,11 @@ test.each([
   'in the layout %s, two members serve while names get no answer',
   async (_, flags) => {
     const { supervisor: main } = await installedPackage();
-    site = await Site.launch({ flags: [...flags, '--no-restart'], needs: droppedName.needs, main });
+    site = await FaultSite.launch({
+      flags: [...flags, '--no-restart'],
+      needs: droppedName.needs,
+      main,
+    });
     const { cluster } = site;
     await cluster.untilReady();
     await cluster.untilEqual();

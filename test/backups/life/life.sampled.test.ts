@@ -10,7 +10,7 @@ import { SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Life } from './life.ts';
-import { Site } from './site.ts';
+import { BackupSite } from './site.ts';
 import { STEPS } from './steps.ts';
 
 type Step = keyof typeof STEPS;
@@ -37,7 +37,7 @@ test(
   `seed ${SEED}: every restore gives a state that was acknowledged`,
   async () => {
     const random = new SeededRandom(SEED);
-    const site = new Site(directory.path);
+    const site = new BackupSite(directory.path);
     const life = new Life(site, random, await site.start(site.newFolder()));
     const done: Step[] = [];
     try {

@@ -22,7 +22,7 @@ import {
   withKey,
   withoutLease,
 } from './ledger.ts';
-import { metric, type Node, type Site } from './site.ts';
+import { metric, type Node, type BackupSite } from './site.ts';
 import { loginOf, NAMESPACES, type StoreApi } from './store-api.ts';
 
 export const PREFIXES = ['app/', 'secret/'] as const;
@@ -32,7 +32,7 @@ const TERMS = 6;
 const LARGE_BYTES = 400_000;
 
 export class Life {
-  readonly site: Site;
+  readonly site: BackupSite;
   readonly #random: SeededRandom;
   nodes: readonly Node[];
   /** Whether a node has ever joined this store. */
@@ -47,7 +47,7 @@ export class Life {
   readonly restoredRevisions: Set<number>;
   #writes = 0;
 
-  constructor(site: Site, random: SeededRandom, first: Node, restored = new Set<number>()) {
+  constructor(site: BackupSite, random: SeededRandom, first: Node, restored = new Set<number>()) {
     this.restoredRevisions = restored;
     this.site = site;
     this.#random = random;

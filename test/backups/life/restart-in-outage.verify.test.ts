@@ -7,7 +7,7 @@ import { directoryForEachTest } from '../../support/test-directory.ts';
 import { changeMasterKey, reseal } from './key-steps.ts';
 import { Life } from './life.ts';
 import { restoreElsewhere } from './restore-steps.ts';
-import { Site } from './site.ts';
+import { BackupSite } from './site.ts';
 
 /** A reseal gives up after two minutes. */
 const RESEAL_MS_MAX = 300_000;
@@ -29,7 +29,7 @@ function makeUnreachable(path: string): () => void {
 test(
   'the log stays until it is archived, and a point within the outage is restored',
   async () => {
-    const site = new Site(directory.path);
+    const site = new BackupSite(directory.path);
     site.masterKeys = [site.newKey()];
     const life = new Life(site, new SeededRandom(1), await site.start(site.newFolder()));
     await life.settle();

@@ -23,7 +23,7 @@ export interface Node {
 
 export type Destination = 'first' | 'copy';
 
-export class Site {
+export class BackupSite {
   /** The master key files. The first is the current key, and the others are `previous`. */
   masterKeys: readonly string[] = [];
   readonly #root: string;

@@ -34,7 +34,7 @@ afterEach(async () => {
   directory.remove();
 });
 
-class Writer {
+class ViewedKeysWriter {
   readonly kv: KvClient;
   readonly texts = new Map<string, string>();
   readonly changes: string[] = [];
@@ -126,7 +126,7 @@ test.each(EACH_LAYOUT)(
       args: ['--no-restart', ...flags],
       env: preloaded(directory.path, 'clock'),
     });
-    const writer = new Writer(cluster, dice.below(2 ** 30));
+    const writer = new ViewedKeysWriter(cluster, dice.below(2 ** 30));
     await writer.fill();
     let turn = dice.below(cluster.http.length);
     const start = (...transports: Transport[]) =>

@@ -13,12 +13,12 @@ import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
 import { killLeftoverClusters, LAYOUTS } from '../../support/cluster-process.ts';
 import { killLeftovers } from '../../support/node-process.ts';
-import type { Region } from '../../support/clusters/regions.ts';
+import type { ProcessRegion } from '../../support/clusters/regions.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 
 interface Ack {
-  readonly region: Region;
+  readonly region: ProcessRegion;
   /** Rises with each new primary. */
   readonly generation: number;
   readonly sentMs: number;
@@ -37,9 +37,9 @@ const codes = new Set<unknown>();
 const stop = new AbortController();
 let writers: Promise<unknown>;
 let sites: WitnessedRegions;
-let primary: Region;
+let primary: ProcessRegion;
 
-async function write(region: Region, turn: number): Promise<void> {
+async function write(region: ProcessRegion, turn: number): Promise<void> {
   const { urls } = region;
   const sentMs = performance.now();
   const { revision, code } = await region.call('PUT', 'keys/k', {}, urls[turn % urls.length]);
@@ -53,7 +53,7 @@ async function write(region: Region, turn: number): Promise<void> {
 }
 
 /** Requests do not wait for each other, so some are in the socket of a paused process when it resumes. */
-async function keepWriting(region: Region): Promise<void> {
+async function keepWriting(region: ProcessRegion): Promise<void> {
   const open = new Set<Promise<void>>();
   for (let turn = 0; !stop.signal.aborted; turn++) {
     if (open.size < 200) {
@@ -66,27 +66,27 @@ async function keepWriting(region: Region): Promise<void> {
   }
 }
 
-function acknowledges(region: Region | undefined, afterMs = 0): Promise<void> {
+function acknowledges(region: ProcessRegion | undefined, afterMs = 0): Promise<void> {
   const sinceMs = performance.now() + afterMs;
   const fits = (ack: Ack): boolean => ack.sentMs > sinceMs && (region ?? ack.region) === ack.region;
   return eventually('a write is acknowledged', () => acks.some(fits));
 }
 
-function refuses(region: Region): Promise<void> {
+function refuses(region: ProcessRegion): Promise<void> {
   return eventually('it refuses reads', () => isRefusing(region));
 }
 
-async function isRefusing(region: Region): Promise<boolean> {
+async function isRefusing(region: ProcessRegion): Promise<boolean> {
   const reads = region.urls.map((url) => region.call('GET', 'keys/k', undefined, url));
   return (await Promise.all(reads)).every(({ code }) => code === 'NOT_PRIMARY');
 }
 
-async function crash(region: Region): Promise<void> {
+async function crash(region: ProcessRegion): Promise<void> {
   region.signal('SIGKILL');
   await region.kill();
 }
 
-function setClock(region: Region, offsetMs: number): void {
+function setClock(region: ProcessRegion, offsetMs: number): void {
   writeSetting(region.dataDir + FAULTS, 'clock', offsetMs);
 }
 

@@ -11,7 +11,7 @@ import { errorDetails, GrpcTestClient } from '../../../apps/gateway/test-support
 import { Authority, withOpenssl } from '../../support/certificates.ts';
 import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
 import { codeOf } from '../../support/quick-start.ts';
-import { type Region, startRegions } from '../../support/clusters/regions.ts';
+import { type ProcessRegion, startRegions } from '../../support/clusters/regions.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { failoverOf } from '../../support/clusters/witnessed-regions.ts';
 
@@ -43,7 +43,7 @@ function secured(name: string, authority: Authority): Record<string, string> {
   };
 }
 
-async function createUsers(region: Region, { caFile }: Authority): Promise<void> {
+async function createUsers(region: ProcessRegion, { caFile }: Authority): Promise<void> {
   await region.call('PUT', 'admin/roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
   await region.call('PUT', 'admin/users/ann', { roles: ['admin'], password: PASSWORD });
   const kvstore = `kvstore() { '${process.execPath}' '${join(root, 'dist/cli/main.js')}' "$@"; }\n`;
@@ -77,11 +77,11 @@ async function startWitness(authority: Authority): Promise<Record<string, string
 }
 
 /** The source first hashes the password, which can exceed the default timeout on a busy machine. */
-function follow(region: Region, request: object = {}): Promise<Record<string, unknown>> {
+function follow(region: ProcessRegion, request: object = {}): Promise<Record<string, unknown>> {
   return region.call('POST', 'admin/mirror/follow?timeout=60s', request);
 }
 
-async function untilShown(region: Region, wanted: Record<string, unknown>): Promise<void> {
+async function untilShown(region: ProcessRegion, wanted: Record<string, unknown>): Promise<void> {
   let shown: Record<string, unknown> = {};
   await eventually(
     () => `${JSON.stringify(wanted)} in ${JSON.stringify(shown)}`,
@@ -94,7 +94,7 @@ async function untilShown(region: Region, wanted: Record<string, unknown>): Prom
 
 /** Returns OK, or the error code. */
 async function putByGrpc(
-  region: Region,
+  region: ProcessRegion,
   ca: Buffer,
   fields: Record<string, string>,
 ): Promise<string> {

@@ -8,7 +8,7 @@ import { type Fetch, KvClient } from '@kvstore/client';
 import { eventually, longTest, TcpProxy } from '@kvstore/testing';
 import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
 import { pythonWith } from '../../support/peers/python.ts';
-import type { Region } from '../../support/clusters/regions.ts';
+import type { ProcessRegion } from '../../support/clusters/regions.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 
@@ -16,8 +16,8 @@ import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-r
 const TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
 const directory = temporaryDirectory();
 let sites: WitnessedRegions;
-let primary: Region;
-let standby: Region;
+let primary: ProcessRegion;
+let standby: ProcessRegion;
 
 beforeAll(async () => {
   sites = await WitnessedRegions.start(directory.path, () => ({ env: TIMES }));

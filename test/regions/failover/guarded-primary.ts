@@ -1,4 +1,4 @@
-/** Gives the cluster of a `Site` a standby and a witness from the installed package, and writes to both regions. */
+/** Gives the cluster of a `FaultSite` a standby and a witness from the installed package, and writes to both regions. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,7 +6,7 @@ import { HttpClient, textAnswer } from '@kvstore/outbound';
 import { crash } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { portOf, type Proxied, proxied } from '../../faults/inject/dependencies.ts';
-import type { Need, Preparation, Site } from '../../faults/site.ts';
+import type { Need, Preparation, FaultSite } from '../../faults/site.ts';
 import { installedPackage } from '../../support/installed-package.ts';
 import { NodeProcess } from '../../support/node-process.ts';
 
@@ -57,13 +57,13 @@ export const otherSites: Need<OtherSites> = async (preparation) => {
 export class GuardedPrimary {
   /** The acknowledged writes, in the order of their answers. */
   readonly acks: Ack[] = [];
-  readonly site: Site;
+  readonly site: FaultSite;
   readonly standby: NodeProcess;
   readonly #client: HttpClient;
   readonly #headers: Variables;
   #isStopped = false;
 
-  private constructor(site: Site, standby: NodeProcess, env: Variables) {
+  private constructor(site: FaultSite, standby: NodeProcess, env: Variables) {
     const { KVSTORE_AUTH_TOKEN_FILE: tokenFile } = env;
     const [ca, cert, key] = ['CA', 'CERT', 'KEY']
       .map((kind) => env[`KVSTORE_MIRROR_${kind}_FILE`])
@@ -77,7 +77,7 @@ export class GuardedPrimary {
 
   /** Resolves when a failover is possible. The standby and the writers end with the site. */
   static async start(
-    site: Site,
+    site: FaultSite,
     writePauseMs: number,
     standbyVariables: Variables = {},
   ): Promise<GuardedPrimary> {
@@ -183,7 +183,7 @@ export class GuardedPrimary {
 }
 
 /** The standby uses the same TLS files as the site's other clients. */
-function mirrorTlsVariables({ folder, clientVariables }: Site): Variables {
+function mirrorTlsVariables({ folder, clientVariables }: FaultSite): Variables {
   const files = { KVSTORE_CA_FILE: join(folder, 'tls/ca.crt'), ...clientVariables };
   return Object.fromEntries(
     Object.entries(files).map(([name, file]) => [

@@ -10,7 +10,7 @@ import { DAY_MS } from '../../faults/inject/clocks.ts';
 import { portOf } from '../../faults/inject/dependencies.ts';
 import { libfaketime, wrongClock } from '../../faults/inject/faketime.ts';
 import { keepDown } from '../../faults/inject/processes.ts';
-import type { Need, Site } from '../../faults/site.ts';
+import type { Need, FaultSite } from '../../faults/site.ts';
 import { everyProcess } from '../../faults/victims.ts';
 import { fakeClock, setFakeClock } from '../../support/host/faketime.ts';
 import type { NodeProcess } from '../../support/node-process.ts';
@@ -42,17 +42,17 @@ const standby = follower('standby');
 const edge = follower('edge');
 
 /** The variables of a standby at which `siteFaults` can be injected. */
-export function standbyVariables(site: Site): Variables {
+export function standbyVariables(site: FaultSite): Variables {
   return followerVariables(site, standby, 'KVSTORE_MIRROR_PEER');
 }
 
 /** `standbyUrl` is called when a fault is injected. */
 export function siteFaults(standbyUrl: () => string): readonly Fault[] {
-  const toStandby = (site: Site): Route => ({
+  const toStandby = (site: FaultSite): Route => ({
     proxy: site.provided(otherSites).toStandby,
     port: portOf(standbyUrl()),
   });
-  const betweenRegions = (site: Site) => [toStandby(site), toPrimary(site, standby)];
+  const betweenRegions = (site: FaultSite) => [toStandby(site), toPrimary(site, standby)];
   const injectors: Readonly<Record<string, Injector>> = {
     'source-hangs': async ({ site }) => hang(toPrimary(site, standby)),
     'source-missing': async ({ site }) => refuse(toPrimary(site, standby)),
@@ -91,7 +91,11 @@ export function siteFaults(standbyUrl: () => string): readonly Fault[] {
   }));
 }
 
-function followerVariables(site: Site, need: Need<Follower>, sourceVariable: string): Variables {
+function followerVariables(
+  site: FaultSite,
+  need: Need<Follower>,
+  sourceVariable: string,
+): Variables {
   const { proxy, port } = toPrimary(site, need);
   proxy.redirect(port);
   return {
@@ -100,11 +104,11 @@ function followerVariables(site: Site, need: Need<Follower>, sourceVariable: str
   };
 }
 
-function toPrimary(site: Site, from: Need<Follower>): Route {
+function toPrimary(site: FaultSite, from: Need<Follower>): Route {
   return { proxy: site.provided(from).proxy, port: portOf(site.cluster.http[0]) };
 }
 
-function toWitness(site: Site): Route {
+function toWitness(site: FaultSite): Route {
   const { proxy, server } = site.provided(otherSites);
   return { proxy, port: server.port };
 }
@@ -138,7 +142,7 @@ function restore({ proxy, port }: Route): void {
 }
 
 /** The replacement is an empty store with the region's configuration. It must not take writes. */
-async function replaceRegion(site: Site, route: Route, peer: string): Promise<Repair> {
+async function replaceRegion(site: FaultSite, route: Route, peer: string): Promise<Repair> {
   const { variables } = site.provided(otherSites);
   const store = await startStore(site, { ...variables, KVSTORE_MIRROR_PEER: peer });
   const repair = replace(route, store);
@@ -171,7 +175,7 @@ function withEdge(inject: (target: Target) => Promise<Repair>): Injector {
   };
 }
 
-async function startStore(site: Site, variables: Variables): Promise<NodeProcess> {
+async function startStore(site: FaultSite, variables: Variables): Promise<NodeProcess> {
   const store = await startNode(mkdtempSync(join(site.folder, 'store-')), variables);
   site.provided(otherSites).beforeStop(() => store.kill());
   return store;

@@ -19,7 +19,7 @@ export interface RegionOptions {
   readonly cluster?: readonly string[];
 }
 
-export class Region {
+export class ProcessRegion {
   /** The proxy through which the peer reaches this region. */
   readonly proxy: TcpProxy;
   readonly dataDir: string;
@@ -121,12 +121,12 @@ export class Region {
 export async function startRegions(
   folder: string,
   [east, west]: readonly [RegionOptions, RegionOptions] = [{}, {}],
-): Promise<readonly [Region, Region]> {
+): Promise<readonly [ProcessRegion, ProcessRegion]> {
   const [toEast, toWest] = [await TcpProxy.start(0), await TcpProxy.start(0)];
   const regionOf = (name: string, own: TcpProxy, peer: TcpProxy, options: RegionOptions) => {
     const scheme = options.env?.['KVSTORE_TLS_CERT_FILE'] === undefined ? 'http' : 'https';
     const env = { KVSTORE_MIRROR_PEER: `${scheme}://127.0.0.1:${peer.port}`, ...options.env };
-    return new Region(join(folder, name), own, { ...options, env });
+    return new ProcessRegion(join(folder, name), own, { ...options, env });
   };
   const regions = [
     regionOf('east', toEast, toWest, east),

@@ -6,7 +6,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { NodeProcess } from '../node-process.ts';
-import { type Region, type RegionOptions, startRegions } from './regions.ts';
+import { type ProcessRegion, type RegionOptions, startRegions } from './regions.ts';
 
 type Pair<Item> = readonly [Item, Item];
 
@@ -14,12 +14,12 @@ const DELAY_MS = 80;
 const TOKEN_FILE = 'witness-token';
 
 export class WitnessedRegions {
-  readonly regions: Pair<Region>;
+  readonly regions: Pair<ProcessRegion>;
   witness!: NodeProcess;
   readonly #toWitness: Pair<TcpProxy>;
   readonly #folder: string;
 
-  private constructor(folder: string, regions: Pair<Region>, toWitness: Pair<TcpProxy>) {
+  private constructor(folder: string, regions: Pair<ProcessRegion>, toWitness: Pair<TcpProxy>) {
     this.regions = regions;
     this.#toWitness = toWitness;
     this.#folder = folder;
@@ -64,8 +64,8 @@ export class WitnessedRegions {
     for (const proxy of this.#toWitness) proxy.redirect(Number(new URL(this.witness.rest).port));
   }
 
-  other(region: Region): Region {
-    return this.regions[1 - this.regions.indexOf(region)] as Region;
+  other(region: ProcessRegion): ProcessRegion {
+    return this.regions[1 - this.regions.indexOf(region)] as ProcessRegion;
   }
 
   /** Cuts the regions off from each other. Data sent meanwhile arrives after `heal`. */
@@ -73,7 +73,7 @@ export class WitnessedRegions {
     for (const { proxy } of this.regions) proxy.blackHole();
   }
 
-  cutWitness(from: Region): void {
+  cutWitness(from: ProcessRegion): void {
     this.#toWitness[this.regions.indexOf(from)]?.blackHole();
   }
 
@@ -84,7 +84,7 @@ export class WitnessedRegions {
     }
   }
 
-  async follow(region: Region): Promise<void> {
+  async follow(region: ProcessRegion): Promise<void> {
     let shown = {};
     await eventually(
       () => `it follows: ${JSON.stringify(shown)}`,
@@ -93,7 +93,7 @@ export class WitnessedRegions {
   }
 
   /** Makes a demoted region the standby, and resolves with the primary when either could replace the other. */
-  async untilProtected(): Promise<Region> {
+  async untilProtected(): Promise<ProcessRegion> {
     let shown: Record<string, unknown>[] = [];
     const place = (): number => shown.findIndex(({ serving }) => serving === true);
     await eventually(
@@ -101,17 +101,18 @@ export class WitnessedRegions {
       async () => {
         shown = await Promise.all(this.regions.map(failoverOf));
         const standby = shown[1 - place()];
-        if (standby?.['role'] === 'demoted') await this.follow(this.regions[1 - place()] as Region);
+        if (standby?.['role'] === 'demoted')
+          await this.follow(this.regions[1 - place()] as ProcessRegion);
         const isWell = shown.every(({ peer, witness }) => peer === 'ok' && witness === 'ok');
         return isWell && standby?.['role'] === 'standby' && standby['phase'] === 'new';
       },
     );
-    return this.regions[place()] as Region;
+    return this.regions[place()] as ProcessRegion;
   }
 }
 
 /** Retries a timeout: the read has only a fraction of the failover lease, which is short in tests. */
-export async function failoverOf(region: Region): Promise<Record<string, unknown>> {
+export async function failoverOf(region: ProcessRegion): Promise<Record<string, unknown>> {
   let status: Record<string, unknown> = {};
   await eventually('the failover status is read in time', async () => {
     status = await region.call('GET', 'admin/failover');

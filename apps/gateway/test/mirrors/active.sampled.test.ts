@@ -1,9 +1,9 @@
 /** Active-active between two gateways. `libs/features/src/regions/apply/active` has the model of the protocol. */
 import { failure } from '@kvstore/contract';
 import { crash, SeededRandom } from '@kvstore/std';
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 const ADD = ['PUT', 'admin/active/default', {}] as const;
 const REMOVE = ['DELETE', 'admin/active/default'] as const;
@@ -13,16 +13,16 @@ function refused(text: string, code = 'CONDITION_FAILED') {
   return { code, detail: expect.stringContaining(text) };
 }
 
-async function shown(region: Region): Promise<Record<string, unknown>> {
+async function shown(region: MemoryRegion): Promise<Record<string, unknown>> {
   const { namespaces } = await region.call('GET', 'admin/active');
   return (namespaces as Record<string, unknown>[])[0] ?? {};
 }
 
-function reports(region: Region, text: string): Promise<void> {
+function reports(region: MemoryRegion, text: string): Promise<void> {
   return until(async () => String((await shown(region))['detail']).includes(text));
 }
 
-function settled(...regions: readonly Region[]): Promise<void> {
+function settled(...regions: readonly MemoryRegion[]): Promise<void> {
   return until(async () =>
     (await Promise.all(regions.map(shown))).every(
       ({ state, backlog }) => state === 'active' && backlog === 0,
@@ -30,12 +30,12 @@ function settled(...regions: readonly Region[]): Promise<void> {
   );
 }
 
-async function regions(): Promise<readonly [Region, Region]> {
-  const east = await Region.start();
-  return [east, await Region.start(east)];
+async function regions(): Promise<readonly [MemoryRegion, MemoryRegion]> {
+  const east = await MemoryRegion.start();
+  return [east, await MemoryRegion.start(east)];
 }
 
-async function joined(): Promise<readonly [Region, Region]> {
+async function joined(): Promise<readonly [MemoryRegion, MemoryRegion]> {
   const [east, west] = await regions();
   await east.call('PUT', 'keys/first', '1');
   for (const region of [east, west]) {
@@ -63,7 +63,7 @@ test(
       };
     }
     for (let round = 0; round < 80; round++) {
-      const region = both[random.below(2)] as Region;
+      const region = both[random.below(2)] as MemoryRegion;
       const key = `keys/${keys[random.below(keys.length)]}`;
       const operations = [
         { type: 'put', key: 'a', value: `${round}` },
@@ -140,7 +140,7 @@ test(
 test(
   'active-active is refused with the region itself, with its standby, at a standby, and if both regions have keys',
   async () => {
-    expect(await (await Region.start()).call(...ADD)).toMatchObject(refused('its own peer'));
+    expect(await (await MemoryRegion.start()).call(...ADD)).toMatchObject(refused('its own peer'));
     const [primary, standby] = await pair();
     expect(await primary.call(...ADD)).toMatchObject(refused('needs two primaries'));
     expect(await standby.call('PUT', 'admin/active/new', {})).toMatchObject({
@@ -174,7 +174,7 @@ test(
     await east.call(...REMOVE);
     expect(await east.call(...ADD)).toMatchObject(refused('from an earlier pairing'));
 
-    const fresh = await Region.start(west);
+    const fresh = await MemoryRegion.start(west);
     await reports(west, 'set up again');
     expect(await fresh.call(...ADD)).toMatchObject(refused('from an earlier pairing'));
     await west.call(...REMOVE);
@@ -189,7 +189,7 @@ test(
   'a standby of one region gets the writes of both',
   async () => {
     const [east, west] = await joined();
-    const standby = await Region.start(east);
+    const standby = await MemoryRegion.start(east);
     east.urls[0] = west.url;
     await standby.mirror('follow');
     await west.call('PUT', 'keys/large', 'w'.repeat(600_000));

@@ -1,12 +1,12 @@
 /** Neither the edges nor the etcd port of a demoted region present its data as current. */
 import { failure } from '@kvstore/contract';
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 test('an edge of a demoted region becomes stale, and switches over once it knows the new primary', async () => {
   const [east, west] = await pair();
-  const edge = await Region.start(east, { namespace: 'default', prefix: '' });
+  const edge = await MemoryRegion.start(east, { namespace: 'default', prefix: '' });
   await edge.catchUp(east);
   await west.mirror('promote');
   const switchedAt = Date.now();
@@ -18,7 +18,7 @@ test('an edge of a demoted region becomes stale, and switches over once it knows
 });
 
 test('the etcd port of a demoted region is unhealthy, refuses linearizable reads and ends watches', async () => {
-  const region = await Region.start();
+  const region = await MemoryRegion.start();
   await region.call('PUT', 'keys/a', 'v');
   const origin = `http://127.0.0.1:${region.harness.gateway.etcdPort}`;
   const post = (path: string, body: object) =>
@@ -43,9 +43,9 @@ test('the etcd port of a demoted region is unhealthy, refuses linearizable reads
 });
 
 test('/readyz stays 200, and its check names an incomplete copy and a demotion', async () => {
-  const east = await Region.start();
-  const west = await Region.start(east);
-  const says = (region: Region, pattern: RegExp) =>
+  const east = await MemoryRegion.start();
+  const west = await MemoryRegion.start(east);
+  const says = (region: MemoryRegion, pattern: RegExp) =>
     until(async () => pattern.test((await region.readiness()).join(' ')));
   const { write } = west;
   west.write = () => Promise.resolve(failure('UNAVAILABLE', 'stalled'));

@@ -2,13 +2,15 @@
  * A primary restarts after a key has expired. Its sinks and watches are notified of the expiry,
  * unless the primary was replaced.
  */
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 /** Resolves while the primary's first request to its standby is still pending. */
-async function restartAfter(meanwhile: (primary: Region, standby: Region) => Promise<unknown>) {
+async function restartAfter(
+  meanwhile: (primary: MemoryRegion, standby: MemoryRegion) => Promise<unknown>,
+) {
   const [east, west] = await pair();
   await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
   await east.call('PUT', 'keys/brief?ttl=1m', 'v');

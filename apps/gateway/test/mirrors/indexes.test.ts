@@ -1,7 +1,7 @@
 /** A standby builds the indexes that are ready at its source. */
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 test('indexes reach a standby, follow its keys, and are enforced after its promotion', async () => {
   const [primary, standby] = await pair();
@@ -44,7 +44,7 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
 });
 
 /** Writes more keys than the first step of a build indexes. Only `finishBuild` runs further steps. */
-async function beginBuild(region: Region): Promise<void> {
+async function beginBuild(region: MemoryRegion): Promise<void> {
   const operations = Array.from({ length: 300 }, (_, n) => ({
     type: 'put',
     key: `u/${n}`,
@@ -55,11 +55,11 @@ async function beginBuild(region: Region): Promise<void> {
   expect(await stateAt(region)).toBe('building');
 }
 
-async function stateAt(region: Region): Promise<unknown> {
+async function stateAt(region: MemoryRegion): Promise<unknown> {
   return (await region.call('GET', 'admin/indexes/mail'))['state'];
 }
 
-function finishBuild(region: Region): Promise<void> {
+function finishBuild(region: MemoryRegion): Promise<void> {
   return until(async () => {
     region.client.step();
     return (await stateAt(region)) === 'ready';
@@ -118,8 +118,8 @@ test('a planned switch waits for the builds of both regions, while the primary t
 });
 
 test('a standby that has the keys and no definitions yet is incomplete', async () => {
-  const primary = await Region.start();
-  const standby = await Region.start(primary);
+  const primary = await MemoryRegion.start();
+  const standby = await MemoryRegion.start(primary);
   const { write } = standby;
   standby.write = (request) => {
     if (request.kind === 'mirror-apply' && request.items.length > 0) primary.cutOff();
@@ -134,8 +134,8 @@ test('a standby that has the keys and no definitions yet is incomplete', async (
 });
 
 test('the primary warns of an index that stops an older standby, until the standby is upgraded', async () => {
-  const east = await Region.start();
-  const west = await Region.start(east);
+  const east = await MemoryRegion.start();
+  const west = await MemoryRegion.start(east);
   west.client.featureLevel = 17;
   await west.mirror('follow');
   await west.catchUp(east);

@@ -7,9 +7,9 @@
 import { failure } from '@kvstore/contract';
 import { crash, SeededRandom } from '@kvstore/std';
 import { amount } from '@kvstore/testing';
-import { pair, Region } from './pair.test-support.ts';
+import { pair, MemoryRegion } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 const LONG = 'k'.repeat(900);
 const SEEDS = process.env['SEED']

@@ -2,12 +2,12 @@
 import type { NestedOperation } from '@kvstore/state-machine';
 import { range } from '@kvstore/testing';
 import { nested, nestedPut } from '../../test-support/nested-writes.ts';
-import { pair, Region } from './pair.test-support.ts';
+import { pair, MemoryRegion } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 async function transact(
-  region: Region,
+  region: MemoryRegion,
   operations: readonly NestedOperation[],
   namespace = 'default',
 ): Promise<void> {
@@ -32,8 +32,8 @@ test('a revision with several large values and a delete of a range stays one rev
 });
 
 test('a full copy and a snapshot of the feed have the keys that begin with the byte 0xff', async () => {
-  const primary = await Region.start();
-  const standby = await Region.start(primary);
+  const primary = await MemoryRegion.start();
+  const standby = await MemoryRegion.start(primary);
   const puts = [1, 2, 3].map((n) => nestedPut(Uint8Array.of(0xff, n), 'v'.repeat(300_000)));
   for (const namespace of ['default', 'other']) await transact(primary, puts, namespace);
   await standby.mirror('follow');

@@ -18,9 +18,9 @@ const OWNER: Caller = { kind: 'caller', principal: 'anonymous', isOwner: true };
 const AS_OWNER = { ...NO_AUTHENTICATION, admit: () => OWNER };
 
 let clusters = 0;
-const open = new Set<Region | Witness>();
+const open = new Set<MemoryRegion | Witness>();
 
-export class Region {
+export class MemoryRegion {
   readonly harness = new GatewayHarness();
   readonly client = this.harness.client;
   /** The proxy in front of this store. */
@@ -56,8 +56,12 @@ export class Region {
   }
 
   /** Without `peer`, the region is its own peer until another region names it. */
-  static async start(peer?: Region, edge?: MirrorLink['edge'], witness?: Witness): Promise<Region> {
-    const region = new Region(edge, witness !== undefined);
+  static async start(
+    peer?: MemoryRegion,
+    edge?: MirrorLink['edge'],
+    witness?: Witness,
+  ): Promise<MemoryRegion> {
+    const region = new MemoryRegion(edge, witness !== undefined);
     open.add(region);
     region.proxy = await TcpProxy.start(0);
     region.proxy.refuse();
@@ -70,7 +74,7 @@ export class Region {
     return region;
   }
 
-  static async closeAll(stores: readonly (Region | Witness)[] = [...open]): Promise<void> {
+  static async closeAll(stores: readonly (MemoryRegion | Witness)[] = [...open]): Promise<void> {
     for (const store of stores) open.delete(store);
     await Promise.all(stores.map((store) => store.close()));
   }
@@ -184,7 +188,7 @@ export class Region {
    * Resolves when this region has reached the current revision of `source`. The timeout applies to
    * each step, since a backlog takes long on a busy machine.
    */
-  async catchUp(source: Region): Promise<void> {
+  async catchUp(source: MemoryRegion): Promise<void> {
     const [revision, sinceMs] = [await source.revision(), Date.now()];
     let [furthest, hasAll] = [0, false];
     const hasAdvanced = async (): Promise<boolean> => {
@@ -262,9 +266,9 @@ export async function until(holds: () => Promise<boolean>): Promise<void> {
 
 export async function pair(
   witness?: Witness,
-): Promise<readonly [primary: Region, standby: Region]> {
-  const primary = await Region.start(undefined, undefined, witness);
-  const standby = await Region.start(primary, undefined, witness);
+): Promise<readonly [primary: MemoryRegion, standby: MemoryRegion]> {
+  const primary = await MemoryRegion.start(undefined, undefined, witness);
+  const standby = await MemoryRegion.start(primary, undefined, witness);
   await primary.call('PUT', 'keys/first', '1');
   expect(await standby.mirror('follow')).toMatchObject({ role: 'standby', is_incomplete: true });
   await standby.catchUp(primary);
@@ -273,7 +277,7 @@ export async function pair(
 
 /** Resolves when the primary serves, and a failover is possible. */
 export async function witnessedPair(): Promise<
-  readonly [primary: Region, standby: Region, Witness]
+  readonly [primary: MemoryRegion, standby: MemoryRegion, Witness]
 > {
   const witness = new Witness();
   await witness.harness.start();

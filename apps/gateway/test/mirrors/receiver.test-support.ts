@@ -1,6 +1,6 @@
 /** The reader of the pull sink `out`, which keeps its copy by the rules of the manual. */
 import { type CloudEvent, SinkCopy } from '../../../../clients/typescript/examples/sink-copy.ts';
-import type { Region } from './pair.test-support.ts';
+import type { MemoryRegion } from './pair.test-support.ts';
 
 export type Shown = CloudEvent['data'] & { readonly id: string; readonly time?: string };
 
@@ -22,7 +22,7 @@ export class Receiver {
   }
 
   /** Reads and acknowledges all pending events of the region. Returns false if the sink refuses. */
-  async drain(region: Region): Promise<boolean> {
+  async drain(region: MemoryRegion): Promise<boolean> {
     for (let after = ''; ;) {
       const page = await region.call('GET', `changes?sink=out${after}`);
       if ('code' in page) return false;

@@ -2,9 +2,9 @@
 import { Definitions } from '@kvstore/cluster-client';
 import { revision } from '@kvstore/std';
 import { longTest } from '@kvstore/testing';
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 const WRITE = { namespace: 'default', principal: '', idempotencyKey: undefined } as const;
 const LARGE = 'large'.repeat(1_000_000);
@@ -12,11 +12,11 @@ const refused = (says: RegExp) => ({
   code: 'CONDITION_FAILED',
   detail: expect.stringMatching(says),
 });
-const fails = (mirror: Region, says: RegExp) =>
+const fails = (mirror: MemoryRegion, says: RegExp) =>
   until(async () => says.test(String((await mirror.mirror())['detail'])));
 
 test('a standby gets keys, settings and definitions, and takes over without loss', async () => {
-  const primary = await Region.start();
+  const primary = await MemoryRegion.start();
   const { lease } = await primary.call('POST', 'leases', { ttl_seconds: 600 });
   const { revision: fence } = await primary.call('POST', 'locks/lock', { lease });
   const { expires_at } = await primary.call('PUT', 'keys/brief?ttl=1h', 'v');
@@ -31,7 +31,7 @@ test('a standby gets keys, settings and definitions, and takes over without loss
   for (const kind of ['of-the-future', 'region-own']) {
     await definitions.set({ kind, namespace: '', name: 'a' }, Uint8Array.of(1), 0, 1_000);
   }
-  const standby = await Region.start(primary);
+  const standby = await MemoryRegion.start(primary);
   standby.client.nowMs += 5_000;
   await standby.mirror('follow');
   await standby.catchUp(primary);
@@ -118,9 +118,9 @@ longTest()(
 );
 
 test('a mirror of itself, a cycle and a target with keys are refused', async () => {
-  const one = await Region.start();
+  const one = await MemoryRegion.start();
   expect(await one.mirror('follow')).toMatchObject(refused(/cannot follow itself/));
-  const other = await Region.start(one);
+  const other = await MemoryRegion.start(one);
   await other.call('PUT', 'keys/own', 'v');
   expect(await other.mirror('follow', { discard: true })).toMatchObject(
     refused(/not empty.*demote/),
@@ -133,7 +133,7 @@ test('a mirror of itself, a cycle and a target with keys are refused', async () 
 });
 
 test('a store with definitions of its own follows only if they may be discarded', async () => {
-  const standby = await Region.start(await Region.start());
+  const standby = await MemoryRegion.start(await MemoryRegion.start());
   await standby.call('PUT', 'admin/indexes/own', { fields: ['/a'] });
   expect(await standby.mirror('follow')).toMatchObject(refused(/index own.*--discard/));
   expect(await standby.mirror('follow', { discard: true })).toMatchObject({ role: 'standby' });
@@ -164,14 +164,18 @@ test('two primaries of which neither has to yield are reported', async () => {
   }
 });
 
-const STARTS_OVER: readonly (readonly [string, RegExp, (source: Region) => Promise<unknown>])[] = [
+const STARTS_OVER: readonly (readonly [
+  string,
+  RegExp,
+  (source: MemoryRegion) => Promise<unknown>,
+])[] = [
   ['was restored', /was restored/, (source) => source.restore()],
   ['was set up again', /set up again/, async (source) => (source.client.clusterTag += 100)],
 ];
 for (const [what, says, startOver] of STARTS_OVER) {
   longTest()(`a source that ${what} is reported, and its mirrors keep their keys`, async () => {
     const [primary, standby] = await pair();
-    const edge = await Region.start(primary, { namespace: 'default', prefix: '' });
+    const edge = await MemoryRegion.start(primary, { namespace: 'default', prefix: '' });
     await edge.catchUp(primary);
     await startOver(primary);
     await primary.call('DELETE', 'keys/first');
@@ -194,7 +198,7 @@ longTest()('a source that has gone back to an earlier revision is reported', asy
 });
 
 test('a standby that is too old for a definition of its source is told to upgrade', async () => {
-  const primary = await Region.start();
+  const primary = await MemoryRegion.start();
   await primary.call('PUT', 'admin/sinks/search', { destination: 'pull' });
   await primary.call('PUT', 'keys/a', 'v');
   const asker = 'mirror/page?mirror=0123456789abc';
@@ -212,12 +216,12 @@ test('a standby that is too old for a definition of its source is told to upgrad
 longTest()(
   'an edge has its prefix, holds no history, and copies again after a compaction',
   async () => {
-    const source = await Region.start();
+    const source = await MemoryRegion.start();
     for (const key of ['app/kept', 'app/gone', 'app/leased', 'other'])
       await source.call('PUT', `keys/${key}`, '1');
     await source.call('PUT', 'keys/app/large', LARGE);
     await source.call('PUT', 'keys/app/elsewhere?namespace=shop', '1');
-    const edge = await Region.start(source, { namespace: 'default', prefix: 'app/' });
+    const edge = await MemoryRegion.start(source, { namespace: 'default', prefix: 'app/' });
     await until(async () => edge.harness.mirror!.follower.notReady === undefined);
     const { lease } = await source.call('POST', 'leases', { ttl_seconds: 6_000 });
     await source.call('PUT', `keys/app/leased?lease=${String(lease)}`, '2');

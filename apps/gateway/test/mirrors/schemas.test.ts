@@ -1,7 +1,7 @@
 /** Schemas reach a standby, which copies values without validating them, and enforces the schemas once it is promoted. */
-import { pair, Region } from './pair.test-support.ts';
+import { pair, MemoryRegion } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 test('a standby gets schemas and the values that do not match them', async () => {
   const [primary, standby] = await pair();

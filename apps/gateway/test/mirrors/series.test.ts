@@ -1,10 +1,10 @@
-import { pair, Region } from './pair.test-support.ts';
+import { pair, MemoryRegion } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 test('a standby follows the appends and corrections of a series, and counts the same usage', async () => {
   const [primary, standby] = await pair();
-  const append = (region: Region, value: number) =>
+  const append = (region: MemoryRegion, value: number) =>
     region.call('POST', 'series/s', { samples: [{ time_ms: 1, value }] });
   for (const value of [3, 1, 4, 2]) await append(primary, value);
   await standby.catchUp(primary);
@@ -17,8 +17,8 @@ test('a standby follows the appends and corrections of a series, and counts the 
 });
 
 test('corrections still win in a full copy, which writes the blocks in the order of their keys', async () => {
-  const primary = await Region.start();
-  const standby = await Region.start(primary);
+  const primary = await MemoryRegion.start();
+  const standby = await MemoryRegion.start(primary);
   const samples = [1, 2, 3, 4, 5, 6].map((time) => ({ time_ms: time, value: 4 }));
   for (const value of [1, 2, 3, 4]) {
     for (const sample of samples) {

@@ -1,8 +1,8 @@
 /** Tests the events that a sink's receiver gets around a planned switch. */
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 async function withSink() {
   const [east, west] = await pair();
@@ -79,8 +79,8 @@ test.each([{ skip_sinks: true }, { force: true }])(
 );
 
 test('the new primary reports the expiry of a key that was gone before it began to copy', async () => {
-  const east = await Region.start();
-  const west = await Region.start(east);
+  const east = await MemoryRegion.start();
+  const west = await MemoryRegion.start(east);
   const receiver = new Receiver();
   await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
   await east.call('PUT', 'keys/brief?ttl=1m', 'v');

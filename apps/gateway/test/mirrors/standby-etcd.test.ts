@@ -1,12 +1,12 @@
 /** The etcd port of a standby with a complete copy. */
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 test('until its promotion a standby is unhealthy, and serves only serializable reads and watches', async () => {
   const [east, west] = await pair();
   await until(async () => west.harness.mirror?.follower.unusableReason === undefined);
-  const originOf = (region: Region) => `http://127.0.0.1:${region.harness.gateway.etcdPort}`;
+  const originOf = (region: MemoryRegion) => `http://127.0.0.1:${region.harness.gateway.etcdPort}`;
   const post = (path: string, body: object, region = west) =>
     fetch(`${originOf(region)}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
   const health = async () => (await fetch(`${originOf(west)}/health`)).status;

@@ -1,16 +1,16 @@
 /** The status of the cluster agrees with the command that has just succeeded, and needs no quorum. */
 import { failure } from '@kvstore/contract';
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
-function statusOf(region: Region) {
+function statusOf(region: MemoryRegion) {
   return region.call('GET', 'admin/status');
 }
 
 test('the status shows a new role and a finished copy at once', async () => {
-  const east = await Region.start();
-  const west = await Region.start(east);
+  const east = await MemoryRegion.start();
+  const west = await MemoryRegion.start(east);
   await west.mirror('follow');
   expect(await statusOf(west)).toMatchObject({ mirror: { role: 'standby' } });
   await west.catchUp(east);
@@ -35,7 +35,7 @@ test('the cluster status names the same lost writes as the status of the mirror'
 });
 
 test('the status shows an added and a removed active-active namespace at once', async () => {
-  const region = await Region.start(await Region.start());
+  const region = await MemoryRegion.start(await MemoryRegion.start());
   await region.call('PUT', 'admin/active/carts', {});
   expect(await statusOf(region)).toMatchObject({ active: [{ namespace: 'carts' }] });
   await region.call('DELETE', 'admin/active/carts');
@@ -46,7 +46,7 @@ test.each([
   ['fail', () => Promise.resolve(failure('UNAVAILABLE', 'no quorum'))],
   ['hang', () => new Promise<never>(() => undefined)],
 ])('the status shows the last known role if reads %s', async (_how, read) => {
-  const region = await Region.start();
+  const region = await MemoryRegion.start();
   await region.mirror('demote');
   await until(async () => (await region.readiness()).join(' ').includes('was demoted'));
   let reads = 0;

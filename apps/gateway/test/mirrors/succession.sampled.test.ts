@@ -1,12 +1,15 @@
 /** Tests which of two primaries yields, and what the demoted one reports about its data. */
 import { longTest } from '@kvstore/testing';
-import { pair, Region, until } from './pair.test-support.ts';
+import { pair, MemoryRegion, until } from './pair.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 const FORCE = { force: true };
 
-async function whileCut(regions: readonly Region[], work: () => Promise<unknown>): Promise<void> {
+async function whileCut(
+  regions: readonly MemoryRegion[],
+  work: () => Promise<unknown>,
+): Promise<void> {
   for (const region of regions) region.cutOff();
   await work();
   for (const region of regions) region.proxy.heal();

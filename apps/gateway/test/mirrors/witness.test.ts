@@ -1,10 +1,10 @@
 /** Tests regions with a witness: manual operator actions, and what a fenced primary reports. */
 import { failure } from '@kvstore/contract';
-import { Region, until, witnessedPair } from './pair.test-support.ts';
+import { MemoryRegion, until, witnessedPair } from './pair.test-support.ts';
 import { Receiver } from './receiver.test-support.ts';
 import type { Witness } from './witness.test-support.ts';
 
-afterEach(() => Region.closeAll());
+afterEach(() => MemoryRegion.closeAll());
 
 function passTimeUntil(witness: Witness, holds: () => Promise<boolean>): Promise<void> {
   return until(() => witness.leap().then(holds));
@@ -46,7 +46,7 @@ test('a former primary that cannot demote itself is reported as fenced, not as d
 
 test('a fenced primary lets its edge become stale and reports no expiry, until it serves again', async () => {
   const [east, west, witness] = await witnessedPair();
-  const edge = await Region.start(east, { namespace: 'default', prefix: '' });
+  const edge = await MemoryRegion.start(east, { namespace: 'default', prefix: '' });
   await east.call('PUT', 'admin/sinks/out', { destination: 'pull' });
   await east.call('PUT', 'keys/brief?ttl=1m', 'v');
   await edge.catchUp(east);

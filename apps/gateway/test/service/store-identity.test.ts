@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { GatewayHarness } from '../../test-support/gateway-harness.ts';
 import { errorDetails, GrpcTestClient } from '../../test-support/grpc-client.ts';
 import { openWatches, WatchClient } from '../../test-support/watch-client.ts';
-import { pair, Region } from '../mirrors/pair.test-support.ts';
+import { pair, MemoryRegion } from '../mirrors/pair.test-support.ts';
 
 const [A, B] = ['000000000000a', '000000000000b'];
 
@@ -23,7 +23,7 @@ beforeEach(() => {
 });
 afterEach(async () => {
   Object.assign(console, { warn });
-  await Promise.all([Region.closeAll(), ...started.splice(0).map((each) => each.close())]);
+  await Promise.all([MemoryRegion.closeAll(), ...started.splice(0).map((each) => each.close())]);
 });
 
 async function gatewayOf(store: string): Promise<GatewayHarness> {

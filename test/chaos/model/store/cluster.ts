@@ -6,7 +6,7 @@ import type { Dice } from '@kvstore/testing';
 import { targetOf, withFault } from '../../../faults/fault.ts';
 import { settableClocks } from '../../../faults/inject/clocks.ts';
 import { relayedNetwork } from '../../../faults/inject/network.ts';
-import { type Need, Site } from '../../../faults/site.ts';
+import { type Need, FaultSite } from '../../../faults/site.ts';
 import type { Layout } from '../../../support/cluster-process.ts';
 import { type Scenario, scenariosOf, setupOf } from '../../scenarios.ts';
 import { stateViolations, untilWhole } from '../../trial.ts';
@@ -35,7 +35,7 @@ export async function startCluster(
         ? { ...preparation, dataDir: preparation.folder }
         : preparation,
     );
-  const site = await Site.launch({
+  const site = await FaultSite.launch({
     flags: layout === 'services' ? [...flags, '--gateways', String(circumstances.threads)] : flags,
     needs: [...needs, configured, ...(circumstances.age === 'compacted' ? [settableClocks] : [])],
     main: supervisorOf(build),

@@ -3,14 +3,14 @@ import { KvClient } from '@kvstore/client';
 import { QUOTA_KIND } from '@kvstore/features/quotas/apply';
 import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
 import { changesFrom } from '../../apps/cli/src/client/commands/mirror-export.ts';
-import type { Region } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
+import type { MemoryRegion } from '../../apps/gateway/test/mirrors/pair.test-support.ts';
 import { contentOf, type Shown } from '../../apps/gateway/test/mirrors/receiver.test-support.ts';
 
 export const LARGE_BYTES = 330_000;
 
-export class Site {
+export class ModelSite {
   readonly name: string;
-  readonly region: Region;
+  readonly region: MemoryRegion;
   /** Identifies this region's last promotion. */
   promotion = 0;
   /**
@@ -31,7 +31,7 @@ export class Site {
   readonly values = new Set<string>();
   putDiskBack: (() => void) | undefined;
 
-  constructor(name: string, region: Region) {
+  constructor(name: string, region: MemoryRegion) {
     this.name = name;
     this.region = region;
   }
