@@ -6,26 +6,14 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Authority } from '@kvstore/tls/authority';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import {
-  killLeftoverServices,
-  serviceEnvironment,
-  ServiceProcess,
-} from '../support/service-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { serviceEnvironment, ServiceProcess } from '../support/service-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
 const DAY_MS = 86_400_000;
 
-let folder: ReturnType<typeof temporaryDirectory>;
-beforeEach(() => {
-  folder = temporaryDirectory();
-});
-afterEach(async () => {
-  await killLeftoverServices();
-  await killLeftoverClusters();
-  folder.remove();
-});
+const folder = directoryForEachTest();
 
 /** Runs the `curl` command that the cluster suggests at startup, which puts a greeting. */
 async function tryAsPrinted(cluster: ClusterProcess): Promise<void> {

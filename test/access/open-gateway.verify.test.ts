@@ -4,15 +4,11 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const TOKEN = 'token-of-the-cluster';
-const directory = temporaryDirectory();
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
-});
+const directory = directoryForAllTests();
 
 test('status, readiness, log and a metric name the open gateway until it has its token again', async () => {
   const tokenFile = join(directory.path, 'token');

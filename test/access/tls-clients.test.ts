@@ -6,12 +6,12 @@ import { KvClient } from '@kvstore/client';
 import { build } from 'esbuild';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { Authority, withOpenssl } from '../support/certificates.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { pythonWith } from '../support/peers/python.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
-const folder = temporaryDirectory();
+const folder = directoryForAllTests();
 const PASSWORD = 'correct horse battery';
 const ANN = Buffer.from(`ann:${PASSWORD}`).toString('base64');
 let authority: Authority;
@@ -36,10 +36,6 @@ async function start(): Promise<void> {
 
 beforeAll(async () => {
   if (withOpenssl === test) await start();
-});
-afterAll(() => {
-  killLeftovers();
-  folder.remove();
 });
 
 const python = pythonWith('grpc') ?? '';

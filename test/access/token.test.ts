@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { pythonWith } from '../support/peers/python.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
 const ONE = 'first-token-0123456789';
 const TWO = 'other+token/0123456789';
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const file = join(directory.path, 'token');
 let node: NodeProcess;
 
@@ -22,10 +22,6 @@ beforeAll(async () => {
   const dataDir = join(directory.path, 'data');
   mkdirSync(dataDir);
   node = await NodeProcess.start({ dataDir, env: { KVSTORE_AUTH_TOKEN_FILE: file } });
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
 });
 
 /** Writes the file and waits until the store has read it. */

@@ -3,22 +3,16 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForEachTest();
 let folder: string;
 
 beforeEach(() => {
-  directory = temporaryDirectory();
   folder = join(directory.path, 'backups');
   mkdirSync(folder);
-});
-afterEach(async () => {
-  killLeftovers();
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 interface Listed {

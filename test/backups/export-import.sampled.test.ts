@@ -13,15 +13,15 @@ import { amount, longTest, runSeed } from '@kvstore/testing';
 import { runClientCommand } from '../../apps/cli/src/client/client-command.ts';
 import { clientCommandOf } from '../../apps/cli/src/client/client-commands.ts';
 import { CommandError } from '../../apps/cli/src/command-error.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const given = process.env['SEED'];
 const SEEDS = given
   ? [Number(given)]
   : Array.from({ length: amount(1, 6) }, (_, i) => runSeed() + i);
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 let node: NodeProcess;
 let kv: KvClient;
 let namespaces = 0;
@@ -29,10 +29,6 @@ let namespaces = 0;
 beforeAll(async () => {
   node = await NodeProcess.start({ dataDir: directory.path });
   kv = new KvClient(node.rest, { timeout: '60s' });
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
 });
 
 interface Stored {

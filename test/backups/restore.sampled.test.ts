@@ -4,25 +4,19 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
-import { ClusterProcess, eachLayout, killLeftoverClusters } from '../support/cluster-process.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEY = Buffer.alloc(32, 7).toString('base64');
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForEachTest();
 let folder: string;
 
 beforeEach(() => {
-  directory = temporaryDirectory();
   folder = join(directory.path, 'backups');
   mkdirSync(folder);
-});
-afterEach(async () => {
-  killLeftovers();
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 /** A node with a data directory of its own, and the shared target. */

@@ -7,9 +7,9 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { GO_GENERATORS, goStubs } from '../../scripts/api/go-stubs.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { codeOf } from '../support/quick-start.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const SOURCES = join(root, 'clients/go/kvstore');
 const PACKAGES = '/usr/share/gocode/src';
@@ -23,14 +23,10 @@ const hasGo =
 const withGo = hasGo ? test : test.skip;
 const hasGenerators = GO_GENERATORS.every(has);
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const TOKEN = 'first-token-0123456789';
 let node: NodeProcess;
 let locked: NodeProcess;
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
-});
 
 (hasGenerators ? test : test.skip)('the messages are those of the declaration', () => {
   for (const [path, generated] of Object.entries(goStubs())) {

@@ -7,20 +7,9 @@ import { eventually } from '@kvstore/testing';
 import { createCache } from 'cache-manager';
 import { Keyv as Keyv5 } from 'keyv';
 import { Keyv as Keyv6 } from 'keyv6';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { storeForTests } from '../support/store.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
-let node: NodeProcess;
-
-beforeAll(async () => {
-  directory = temporaryDirectory();
-  node = await NodeProcess.start({ dataDir: directory.path });
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
-});
+const node = storeForTests('npm start');
 
 /**
  * This test of keyv is skipped, because it gives one store object to two namespaces, which is

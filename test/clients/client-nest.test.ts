@@ -5,20 +5,9 @@ import { InjectKv, kvHealth, KvModule, kvToken } from '@kvstore/client/nest';
 import { Injectable, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { storeForTests } from '../support/store.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
-let node: NodeProcess;
-
-beforeAll(async () => {
-  directory = temporaryDirectory();
-  node = await NodeProcess.start({ dataDir: directory.path });
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
-});
+const node = storeForTests('npm start');
 
 @Injectable()
 class Carts {

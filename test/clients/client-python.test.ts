@@ -3,28 +3,23 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { codeOf } from '../support/quick-start.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
 const python = pythonWith('dataclasses', 'http.client') ?? '';
 const withPython = python === '' ? test.skip : test;
 const sources = join(root, 'clients/python');
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let node: NodeProcess;
 let unrelated: NodeProcess;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   const start = (name: string) =>
     NodeProcess.start({ dataDir: mkdtempSync(join(directory.path, name)) });
   [node, unrelated] = await Promise.all([start('node'), start('unrelated')]);
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
 });
 
 const environment = () => ({

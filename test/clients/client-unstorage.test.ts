@@ -3,24 +3,16 @@ import { KvClient } from '@kvstore/client';
 import kvstore from '@kvstore/client/unstorage';
 import { eventually } from '@kvstore/testing';
 import { createStorage, type Storage } from 'unstorage';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { storeForTests } from '../support/store.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
-let node: NodeProcess;
 let storage: Storage;
+afterAll(() => storage.dispose());
+const node = storeForTests('npm start');
 
-beforeAll(async () => {
-  directory = temporaryDirectory();
-  node = await NodeProcess.start({ dataDir: directory.path });
+beforeAll(() => {
   storage = createStorage({ driver: kvstore({ endpoints: node.rest, base: 'app' }) });
 });
 afterEach(() => storage.clear());
-afterAll(async () => {
-  await storage.dispose();
-  killLeftovers();
-  directory.remove();
-});
 
 test('an item exists from when it is set until it is removed', async () => {
   expect(await storage.hasItem('s1:a')).toBe(false);

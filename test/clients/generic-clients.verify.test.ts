@@ -3,21 +3,16 @@ import { execFile, spawnSync } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 import { codeOf } from '../support/quick-start.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const run = promisify(execFile);
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let node: NodeProcess;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   node = await NodeProcess.start({ dataDir: directory.path });
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
 });
 
 test('the program for openapi-fetch compiles under strict, and prints what the manual says', async () => {

@@ -2,8 +2,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { networkInterfaces } from 'node:os';
 import { eventually } from '@kvstore/testing';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 interface Problem {
   readonly code: string;
@@ -29,16 +29,11 @@ interface Status {
 }
 
 describe('one durable node', () => {
-  let directory: ReturnType<typeof temporaryDirectory>;
+  const directory = directoryForAllTests();
   let node: NodeProcess;
 
   beforeAll(async () => {
-    directory = temporaryDirectory();
     node = await NodeProcess.start({ dataDir: directory.path });
-  });
-  afterAll(() => {
-    killLeftovers();
-    directory.remove();
   });
 
   const status = async (): Promise<Status> =>

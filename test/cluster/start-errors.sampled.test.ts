@@ -5,20 +5,12 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { mountTmpfs } from '../support/host/tmpfs.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
 describe('a node that cannot start', () => {
-  let directory: ReturnType<typeof temporaryDirectory>;
-
-  beforeEach(() => {
-    directory = temporaryDirectory();
-  });
-  afterEach(() => {
-    killLeftovers();
-    directory.remove();
-  });
+  const directory = directoryForEachTest();
 
   const refusal = async (
     options: { readonly env?: Record<string, string>; readonly args?: readonly string[] } = {},

@@ -6,9 +6,9 @@
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient, type KvError } from '@kvstore/client';
-import { type Dice, eventually, forSeeds, TcpProxy } from '@kvstore/testing';
+import { type Dice, eventually, forSeeds } from '@kvstore/testing';
 import { kvstore } from '../support/stored/encrypted-data.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -17,11 +17,6 @@ type Name = (typeof NAMES)[number];
 type User = Readonly<Record<Name, readonly string[]>>;
 
 const directory = directoryForEachTest();
-
-afterEach(async () => {
-  killLeftovers();
-  await TcpProxy.closeAll();
-});
 
 class Model {
   users = new Map<string, User>();

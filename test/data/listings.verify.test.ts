@@ -5,9 +5,9 @@
  */
 import { eventually } from '@kvstore/testing';
 import { GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 import { ChangingKeys, type Listed, type ListedEntry } from '../support/workloads/changing-keys.ts';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 
 const KEYS = 100_000;
 const LIMIT = 1_000;
@@ -32,16 +32,11 @@ type Ask = (
   request: Request & { readonly limit: number; readonly cursor: string },
 ) => Promise<Page>;
 
-let directory: ReturnType<typeof temporaryDirectory>;
 const clients: GrpcTestClient[] = [];
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(async () => {
+afterEach(() => {
   for (const client of clients.splice(0)) client.close();
-  await killLeftoverClusters();
-  directory.remove();
 });
+const directory = directoryForEachTest();
 
 /** The ways to request a page: REST and gRPC at each gateway. */
 function waysOf(cluster: ClusterProcess): readonly Ask[] {

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, TcpProxy } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
@@ -21,7 +21,6 @@ const LEASE = '-9000000000000000001';
 const MANY = 1_280;
 
 const directory = directoryForEachTest();
-afterEach(() => TcpProxy.closeAll());
 
 function folder(name: string): string {
   mkdirSync(join(directory.path, name), { recursive: true });

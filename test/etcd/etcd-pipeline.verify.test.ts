@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { credentials } from '@grpc/grpc-js';
 import { KvClient } from '@kvstore/client';
-import { eventually, TcpProxy } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { EtcdClient } from '../../apps/gateway/test-support/etcd-client.ts';
 import { Authority, type Issued, withOpenssl } from '../support/certificates.ts';
 import { NodeProcess } from '../support/node-process.ts';
@@ -12,9 +12,8 @@ import { WitnessedRegions } from '../support/clusters/witnessed-regions.ts';
 
 const directory = directoryForEachTest();
 const clients: EtcdClient[] = [];
-afterEach(async () => {
+afterEach(() => {
   for (const client of clients.splice(0)) client.close();
-  await TcpProxy.closeAll();
 });
 
 const PORT = { KVSTORE_ETCD_PORT: '0' };

@@ -11,12 +11,12 @@ import {
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { freePort } from '@kvstore/testing';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 type Fault = (incoming: IncomingMessage, response: ServerResponse) => void;
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 let node: NodeProcess;
 let kv: KvClient;
 let proxy: Server;
@@ -27,10 +27,6 @@ let faults: Fault[];
 beforeAll(async () => {
   node = await NodeProcess.start({ dataDir: directory.path });
   kv = new KvClient(node.rest);
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
 });
 beforeEach(async () => {
   faults = [];

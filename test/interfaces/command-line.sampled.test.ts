@@ -7,25 +7,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
 import { freePort, longTest } from '@kvstore/testing';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { largeValue, MIB } from '../support/workloads/large-value.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess, root } from '../support/node-process.ts';
 
 const PROGRAM = join(root, 'dist/cli/main.js');
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let node: NodeProcess;
 let kv: KvClient;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   const env = { KVSTORE_HTTP_PORT: String(await freePort()) };
   node = await NodeProcess.start({ dataDir: directory.path, env });
   kv = new KvClient(node.rest);
-});
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
 });
 afterEach(() => kv.deleteRange({ start: ' ' }));
 

@@ -4,27 +4,21 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { eventually, TcpProxy } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
 import { ConsolePage } from '../support/console-page.ts';
-import { killLeftovers, type NodeProcess, root } from '../support/node-process.ts';
+import { type NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf } from '../support/quick-start.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 type Fields = Record<string, unknown>;
 
 const WAIT_MS = 60_000;
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 
 /** A region that the first test leaves for the second. */
 let stopped: ProcessRegion;
-
-afterAll(async () => {
-  killLeftovers();
-  await TcpProxy.closeAll();
-  directory.remove();
-});
 
 const path = (key: string): string => `keys/${key}?namespace=carts`;
 

@@ -3,21 +3,13 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '@kvstore/std';
-import { eventually, TcpProxy } from '@kvstore/testing';
-import { type ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { killLeftovers } from '../support/node-process.ts';
+import { eventually } from '@kvstore/testing';
+import { type ClusterProcess, LAYOUTS } from '../support/cluster-process.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 import { Loops } from '../support/workloads/loops.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
-
-beforeEach(() => (directory = temporaryDirectory()));
-afterEach(async () => {
-  killLeftovers();
-  await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
-  directory.remove();
-});
+const directory = directoryForEachTest();
 
 interface Entry {
   readonly value: string;

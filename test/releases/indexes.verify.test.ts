@@ -3,9 +3,9 @@
  * a plain one.
  */
 import { KvClient } from '@kvstore/client';
-import { eventually, TcpProxy } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { kvstore } from '../support/stored/encrypted-data.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { releasedMain, releasedNode } from './fixtures.ts';
@@ -13,11 +13,6 @@ import { releasedMain, releasedNode } from './fixtures.ts';
 const MAIL = { prefix: 'u/', fields: ['nocase:/mail'], unique: true };
 const directory = directoryForEachTest();
 const clientOf = (url: string): KvClient => new KvClient(url, { timeout: '60s' });
-
-afterEach(async () => {
-  killLeftovers();
-  await TcpProxy.closeAll();
-});
 
 test('a 0.2.0 gateway refuses options and counts, and its index answers counts after the upgrade', async () => {
   const dataDir = directory.path;

@@ -2,20 +2,14 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { eventually, TcpProxy } from '@kvstore/testing';
-import { killLeftovers, root } from '../support/node-process.ts';
+import { eventually } from '@kvstore/testing';
+import { root } from '../support/node-process.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 import { type Release, releasedMain, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 
-const directory = temporaryDirectory();
-
-afterEach(async () => {
-  killLeftovers();
-  await TcpProxy.closeAll();
-});
-afterAll(() => directory.remove());
+const directory = directoryForEachTest();
 
 function startMixed(release: Release, name: string, env = {}) {
   const main = releasedMain(release);

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { eventually, TcpProxy } from '@kvstore/testing';
+import { eventually } from '@kvstore/testing';
 import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -14,7 +14,6 @@ const ONLY_NEW = { type: 'integer', 'x-unit': 'days' };
 const VIOLATION = { code: 'SCHEMA_VIOLATION' };
 
 const directory = directoryForEachTest();
-afterEach(() => TcpProxy.closeAll());
 
 const released = () => ({ program: releasedNode('2176e1d4') });
 const clientOf = (url: string) => new KvClient(url, { retry: false, timeout: '60s' });

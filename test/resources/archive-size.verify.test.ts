@@ -5,9 +5,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { Overwriting } from '../support/workloads/overwriting.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const MB = 1024 ** 2;
 /**
@@ -16,12 +16,11 @@ const MB = 1024 ** 2;
  */
 const EVENT_LOG_BYTES = 48 * MB;
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 let key: Overwriting;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({
     dataDir: directory.path,
     args: ['--no-restart'],
@@ -33,10 +32,6 @@ beforeAll(async () => {
     },
   });
   key = new Overwriting(cluster);
-});
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 const snapshots = (name: string): Promise<number> =>

@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs';
 import { get, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { eventually, needsLinux } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { manyKey, putMany } from '../support/workloads/many-keys.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const KEYS = 1_000_000;
 /** The lines alone have 300 MB; the caches of a storage may take 192 MiB. */
@@ -20,7 +20,7 @@ const SHARE_AHEAD_MAX = 0.05;
 const LISTING_BYTES_MIN = 100 * KEYS;
 const SAMPLE_MS = 10;
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 
 beforeAll(async () => {
@@ -37,10 +37,6 @@ beforeAll(async () => {
     return (await fetch(`${cluster.http[0]}/api/v1/keys?limit=1`)).ok;
   });
 }, 1_200_000);
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
-});
 
 async function open(): Promise<IncomingMessage> {
   const headers = { accept: 'application/x-ndjson' };

@@ -10,20 +10,18 @@ import { logStreamName } from '@kvstore/contract';
 import { encodeUtf8, type NodeId } from '@kvstore/std';
 import { eventually, Stopwatch } from '@kvstore/testing';
 import { errorDetails, GrpcTestClient } from '../../apps/gateway/test-support/grpc-client.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { becomeAdmin } from '../support/bus/nats-admin.ts';
 import { RawGateway } from '../support/bus/raw-gateway.ts';
 import { put } from '../support/requests.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
 let cluster: ClusterProcess;
 let admin: NatsBus;
 let counter: Counter;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({
     dataDir: directory.path,
     args: ['--no-restart'],
@@ -33,11 +31,8 @@ beforeAll(async () => {
   counter = new Counter(cluster);
   await counter.advance();
 });
-afterAll(async () => {
-  await admin.close();
-  await killLeftoverClusters();
-  directory.remove();
-});
+afterAll(() => admin.close());
+const directory = directoryForAllTests();
 
 /** A response of JetStream's API. A missing stream has no `state`. */
 interface StreamAnswer {

@@ -6,31 +6,26 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { changeStored } from '../support/stored/changed-value.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { Counter } from '../support/workloads/counter.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { Loops } from '../support/workloads/loops.ts';
 
 const FOUND_MS = 120_000;
 /** A failover takes 1.5 s; the rest is for a busy machine. */
 const UNANSWERED_MS_MAX = 15_000;
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 let counter: Counter;
 let storages: readonly string[];
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({ dataDir: directory.path });
   counter = new Counter(cluster);
   storages = cluster.names('storage');
   await Promise.all([write('right', 'a right value'), write('other', 'another value')]);
   await cluster.untilEqual();
-});
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 const urlOf = (key: string, gateway = 0): string =>

@@ -10,17 +10,16 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
 const WRITES = 20;
 
 describe('a damaged log', () => {
-  let directory: ReturnType<typeof temporaryDirectory>;
+  const directory = directoryForEachTest();
   let segment: string;
 
   beforeEach(async () => {
-    directory = temporaryDirectory();
     const node = await NodeProcess.start({ dataDir: directory.path });
     for (let i = 0; i < WRITES; i++) {
       const answer = await fetch(node.url(`key-${i}`), { method: 'PUT', body: `value-${i}` });
@@ -38,10 +37,6 @@ describe('a damaged log', () => {
       .filter((name) => name.endsWith('.log'))
       .toSorted()[0];
     segment = join(logs, first as string);
-  });
-  afterEach(() => {
-    killLeftovers();
-    directory.remove();
   });
 
   const offsetOf = (text: string): number => readFileSync(segment).indexOf(text);

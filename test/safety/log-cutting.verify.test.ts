@@ -6,22 +6,21 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { logStreamName } from '@kvstore/contract';
 import { eventually } from '@kvstore/testing';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { BigValues } from '../support/workloads/big-values.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
 import { Counter } from '../support/workloads/counter.ts';
 import { becomeAdmin } from '../support/bus/nats-admin.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 /** Enough values to fill several files of each log. */
 const VALUES = 180;
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 let counter: Counter;
 let values: BigValues;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({
     dataDir: directory.path,
     args: ['--no-restart'],
@@ -36,10 +35,6 @@ beforeAll(async () => {
   });
   values = new BigValues(cluster, VALUES);
   await values.write();
-});
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 const firstIndex = (name: string): Promise<number> =>

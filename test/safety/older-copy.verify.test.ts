@@ -2,19 +2,14 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForEachTest();
 let cluster: ClusterProcess;
 
 beforeEach(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({ dataDir: directory.path, args: ['--no-restart'] });
-});
-afterEach(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 const processesOf = (node: number): readonly string[] => [`consensus-${node}`, `storage-${node}`];

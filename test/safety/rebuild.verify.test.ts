@@ -5,14 +5,14 @@
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
+import { directoryForAllTests } from '../support/test-directory.ts';
 import { BigValues } from '../support/workloads/big-values.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
 import { Counter } from '../support/workloads/counter.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const VALUES = 60;
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 let counter: Counter;
 let values: BigValues;
@@ -20,7 +20,6 @@ let sources: readonly string[];
 let target: string;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({
     dataDir: directory.path,
     args: ['--no-restart'],
@@ -37,10 +36,6 @@ beforeAll(async () => {
     );
     return flushed.every((bytes) => bytes > values.bytes * 0.9);
   });
-});
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 const metric = (process: string, name: string, label?: string): Promise<number> =>

@@ -4,9 +4,9 @@ import { globSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { releasedMain, releasedNode } from '../releases/fixtures.ts';
-import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess } from '../support/cluster-process.ts';
 import { installedPackage } from '../support/installed-package.ts';
-import { killLeftovers, type NodeProcess } from '../support/node-process.ts';
+import type { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { type Period, periodsOf, run, startNode, succeed, untilPrinted } from './backup-steps.ts';
 
@@ -15,8 +15,6 @@ type Store = Pick<NodeProcess, 'rest'> & { stop(): Promise<unknown> };
 
 const WITH_A_GAP = [{ state: 'restorable' }, { state: 'gap' }, { state: 'restorable' }];
 
-afterEach(killLeftoverClusters);
-afterEach(killLeftovers);
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 const withBackups = (): Variables => ({ KVSTORE_BACKUP_FOLDER: path('backups') });

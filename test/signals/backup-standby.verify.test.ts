@@ -6,11 +6,10 @@ import { join } from 'node:path';
 import { needs, needsRootOnLinux } from '@kvstore/testing';
 import { releasedNode } from '../releases/fixtures.ts';
 import { installedPackage } from '../support/installed-package.ts';
-import { killLeftovers, type NodeProcess } from '../support/node-process.ts';
+import type { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { periodsOf, run, startNode, succeed, untilPrinted } from './backup-steps.ts';
 
-afterEach(killLeftovers);
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 const env = () => ({ KVSTORE_BACKUP_FOLDER: path('backups') });

@@ -3,12 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { killLeftovers, type NodeProcess } from '../support/node-process.ts';
+import type { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { run, startNode, succeed } from './backup-steps.ts';
 
-afterEach(killLeftovers);
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 

@@ -2,23 +2,17 @@
 import { cpSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
-let folder: ReturnType<typeof temporaryDirectory>;
+const folder = directoryForEachTest();
 let dataDir: string;
 
 beforeEach(() => {
-  folder = temporaryDirectory();
   dataDir = join(folder.path, 'data');
   mkdirSync(dataDir);
-});
-afterEach(async () => {
-  killLeftovers();
-  await killLeftoverClusters();
-  folder.remove();
 });
 
 async function startNode(): Promise<NodeProcess> {

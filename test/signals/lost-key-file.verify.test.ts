@@ -4,18 +4,10 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
-
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(() => {
-  killLeftovers();
-  directory.remove();
-});
+const directory = directoryForEachTest();
 
 test.each([
   ['emptied', (path: string) => writeFileSync(path, '')],

@@ -3,17 +3,12 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { killLeftovers, NodeProcess } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const KEYS = ['large', 'small'];
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const env = { KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups') };
-
-afterAll(() => {
-  killLeftovers();
-  directory.remove();
-});
 
 async function start(name: string) {
   const dataDir = join(directory.path, name);

@@ -1,23 +1,37 @@
+/**
+ * Temporary directories that are cleaned up together with the nodes, clusters, services and proxies
+ * that the tests have left running. Hooks run in the order of their definition, so define a hook
+ * that must run before this cleanup above the call.
+ */
+import { TcpProxy } from '@kvstore/testing';
 import { killLeftoverClusters } from './cluster-process.ts';
 import { killLeftovers } from './node-process.ts';
+import { killLeftoverServices } from './service-process.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
-/**
- * An empty directory for each test of a file. After the test its nodes and clusters are stopped,
- * and the directory is removed.
- */
+/** An empty directory for each test of a file or a `describe` block. */
 export function directoryForEachTest(): { readonly path: string } {
-  let directory: ReturnType<typeof temporaryDirectory>;
-  beforeEach(() => {
-    directory = temporaryDirectory();
-  });
-  afterEach(async () => {
+  return directoryUntil(afterEach);
+}
+
+/** One directory for all tests of a file or a `describe` block. */
+export function directoryForAllTests(): { readonly path: string } {
+  return directoryUntil(afterAll);
+}
+
+/** The directory is created on first use, so skipped tests leave none behind. */
+function directoryUntil(after: jest.Lifecycle): { readonly path: string } {
+  let directory: ReturnType<typeof temporaryDirectory> | undefined;
+  after(async () => {
     killLeftovers();
-    await killLeftoverClusters();
-    directory.remove();
+    await killLeftoverServices();
+    await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
+    directory?.remove();
+    directory = undefined;
   });
   return {
     get path() {
+      directory ??= temporaryDirectory();
       return directory.path;
     },
   };

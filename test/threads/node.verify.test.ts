@@ -8,21 +8,16 @@ import { text } from 'node:stream/consumers';
 import { eventually, needs } from '@kvstore/testing';
 import { preloaded } from '../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../faults/preloaded/settings.ts';
-import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { killLeftovers, type NodeOptions, NodeProcess, root } from '../support/node-process.ts';
-import { temporaryDirectory } from '../support/temporary-directory.ts';
+import { ClusterProcess, LAYOUTS } from '../support/cluster-process.ts';
+import { type NodeOptions, NodeProcess, root } from '../support/node-process.ts';
+import { directoryForAllTests } from '../support/test-directory.ts';
 
 const THREADS = 4;
 const WITH_THREADS = { KVSTORE_GATEWAY_THREADS: String(THREADS) };
 const WAIT_MS = 60_000;
 
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 const newFolder = (): string => mkdtempSync(join(directory.path, 'node-'));
-afterAll(async () => {
-  killLeftovers();
-  await killLeftoverClusters();
-  directory.remove();
-});
 
 function optionsWith(more: Partial<NodeOptions> = {}): NodeOptions {
   const env = { ...WITH_THREADS, KVSTORE_ETCD_PORT: '0', ...more.env };

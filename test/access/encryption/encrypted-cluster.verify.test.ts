@@ -8,11 +8,7 @@ import { join } from 'node:path';
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { releasedPackage } from '../../releases/fixtures.ts';
-import {
-  ClusterProcess,
-  EACH_LAYOUT,
-  killLeftoverClusters,
-} from '../../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
 import {
   encryptionOf,
   expectMarkers,
@@ -23,27 +19,22 @@ import {
   reseal,
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const TEST_MS = 300_000;
 const STEP_MS = 90_000;
 /** Compression could hide plain text from the search. */
 const FLUSHES = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_COMPRESSION: 'none' };
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForEachTest();
 let dataDir: string;
 let key: string;
 
 beforeEach(() => {
-  directory = temporaryDirectory();
   dataDir = join(directory.path, 'data');
   key = newKeyFile(directory.path, 'master.key');
 });
-afterEach(async () => {
-  await killLeftoverClusters();
-  directory.remove();
-}, STEP_MS);
 
 const restOf = (cluster: ClusterProcess): string => cluster.http[0] as string;
 

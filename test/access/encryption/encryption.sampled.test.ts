@@ -13,21 +13,16 @@ import {
   reseal,
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
-import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { NodeProcess, root } from '../../support/node-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForEachTest();
 let data: string;
 let key: string;
 
 beforeEach(() => {
-  directory = temporaryDirectory();
   data = join(directory.path, 'data');
   key = newKeyFile(directory.path, 'master.key');
-});
-afterEach(() => {
-  killLeftovers();
-  directory.remove();
 });
 
 const start = (...args: readonly string[]): Promise<NodeProcess> =>

@@ -2,7 +2,6 @@
 import { renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { SeededRandom } from '@kvstore/std';
-import { killLeftovers } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { changeMasterKey, reseal } from './key-steps.ts';
 import { Life } from './life.ts';
@@ -12,7 +11,6 @@ import { BackupSite } from './site.ts';
 /** A reseal gives up after two minutes. */
 const RESEAL_MS_MAX = 300_000;
 
-afterEach(killLeftovers);
 const directory = directoryForEachTest();
 
 /** A symlink to itself fails every access, even for root. Returns a function that ends the outage. */

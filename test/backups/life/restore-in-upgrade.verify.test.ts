@@ -6,7 +6,6 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { RELEASED_LEVELS, releasedPackage } from '../../releases/fixtures.ts';
-import { killLeftoverServices } from '../../support/service-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { SETTLE_MS } from '../../cluster/founding/cluster-model.ts';
 import { Machine } from '../../cluster/founding/machine.ts';
@@ -16,7 +15,6 @@ import { StoreApi } from './store-api.ts';
 /** The new cluster has fewer entries than this, so it does not pass the ids of the lost leases by itself. */
 const LOST_LEASES = 300;
 
-afterEach(killLeftoverServices);
 const directory = directoryForEachTest();
 
 function until(what: string, condition: () => Promise<boolean>): Promise<void> {

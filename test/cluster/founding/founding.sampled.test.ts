@@ -6,7 +6,6 @@
  */
 import { SeededRandom } from '@kvstore/std';
 import { amount, longTest } from '@kvstore/testing';
-import { killLeftoverServices } from '../../support/service-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { ClusterModel, type Place } from './cluster-model.ts';
 import { Machine } from './machine.ts';
@@ -29,7 +28,6 @@ const DECK: readonly StepName[] = [
   ...Array.from({ length: 3 }, () => 'start' as const),
 ];
 
-afterEach(killLeftoverServices);
 const directory = directoryForEachTest();
 
 async function live(way: WayName, random: SeededRandom, choose: Chooser): Promise<void> {

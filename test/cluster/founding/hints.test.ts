@@ -1,11 +1,10 @@
 /** Tests the hints that a node gives its operator when it waits, or cannot do what an option asks. */
 import { eventually, NatsServer } from '@kvstore/testing';
-import { killLeftoverServices, ServiceProcess } from '../../support/service-process.ts';
+import { ServiceProcess } from '../../support/service-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Machine } from './machine.ts';
 import { WAYS } from './ways.ts';
 
-afterEach(killLeftoverServices);
 const directory = directoryForEachTest();
 
 test('/readyz of a waiting node names kvstore init, and passes after it', async () => {

@@ -6,20 +6,15 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { ClusterProcess } from '../../support/cluster-process.ts';
+import { directoryForAllTests } from '../../support/test-directory.ts';
 import { Counter } from '../../support/workloads/counter.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await ClusterProcess.start({ dataDir: directory.path });
-});
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 async function command(...words: readonly string[]): Promise<string> {

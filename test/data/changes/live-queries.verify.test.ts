@@ -7,23 +7,16 @@ import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { LiveQueryModel } from '../../../apps/gateway/test/watch/live-query-model.test-support.ts';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
-import { ClusterProcess, eachLayout, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { ClusterProcess, eachLayout } from '../../support/cluster-process.ts';
 import { kvstore } from '../../support/stored/encrypted-data.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const SEED = runSeed();
 const WAIT_MS = 120_000;
 
-let directory: ReturnType<typeof temporaryDirectory>;
 let model: LiveQueryModel | undefined;
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(async () => {
-  model?.close();
-  await killLeftoverClusters();
-  directory.remove();
-});
+afterEach(() => model?.close());
+const directory = directoryForEachTest();
 
 const portOf = (address = ''): number => Number(address.split(':').at(-1));
 

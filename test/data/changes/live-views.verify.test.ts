@@ -9,9 +9,9 @@ import { HISTORY_AGE_MS_MIN } from '@kvstore/state-machine';
 import { Dice, eventually, runSeed } from '@kvstore/testing';
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../../support/cluster-process.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 import { LiveViewer, PREFIX, type Transport } from '../../support/workloads/live-viewers.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 /** A snapshot has five pages of about 64 KiB. */
 const KEYS = 150;
@@ -23,16 +23,9 @@ const WRITE_PAUSE_MS = 20;
 const SEED = runSeed();
 const WAIT_MS = 120_000;
 
-let directory: ReturnType<typeof temporaryDirectory>;
 const viewers: LiveViewer[] = [];
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(async () => {
-  await Promise.all(viewers.splice(0).map((viewer) => viewer.close()));
-  await killLeftoverClusters();
-  directory.remove();
-});
+afterEach(() => Promise.all(viewers.splice(0).map((viewer) => viewer.close())));
+const directory = directoryForEachTest();
 
 class ViewedKeysWriter {
   readonly kv: KvClient;
@@ -141,8 +134,7 @@ test.each(EACH_LAYOUT)(
       WAIT_MS,
     );
 
-    for (const fault of dice.shuffled(
-      [killLeader, killLeader, restartAll, undefined, undefined])) {
+    for (const fault of dice.shuffled([killLeader, killLeader, restartAll, undefined, undefined])) {
       for (const { detour } of viewers) detour.cutAfterBytes = dice.below(2_000);
       await Promise.all([writer.write(), fault?.(cluster, dice)]);
       await writer.untilSeenBy(dice.oneIn(2) ? viewers : []);

@@ -1,22 +1,15 @@
 /** A thousand watchers of their own keys and ten of all, while the processes that serve them are killed in turn. */
 import { eventually } from '@kvstore/testing';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 import { BusyWriters } from '../../support/workloads/busy-writers.ts';
-import { ClusterProcess, EACH_LAYOUT, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
 import { closeLeftoverWatchers, Watchers } from '../../support/workloads/watchers.ts';
 
 const KILLS = 12;
 const WRITES_BETWEEN = 500;
 
-let directory: ReturnType<typeof temporaryDirectory>;
-beforeEach(() => {
-  directory = temporaryDirectory();
-});
-afterEach(async () => {
-  closeLeftoverWatchers();
-  await killLeftoverClusters();
-  directory.remove();
-});
+afterEach(closeLeftoverWatchers);
+const directory = directoryForEachTest();
 
 test.each(EACH_LAYOUT)(
   '%s: every watcher receives exactly the history, through a dozen kills',

@@ -2,23 +2,12 @@
 import { isFailure } from '@kvstore/contract';
 import type { PutOutcome, WriteRequest } from '@kvstore/state-machine';
 import { assert } from '@kvstore/std';
-import {
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-} from '@kvstore/testing';
+import { LocalCluster } from '@kvstore/testing';
 import { del, put } from '../../../libs/model/state-machine/src/machine.test-support.ts';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 
 const TIMEOUT_MS = 60_000;
-const cluster = new LocalCluster({
-  members: 1,
-  openStores: async () => ({
-    log: new MemoryLogStore(),
-    hardStates: new MemoryHardState(),
-    store: new MemoryReplicaStore(),
-  }),
-});
+const cluster = new LocalCluster({ members: 1, openStores: lastingStores() });
 afterAll(async () => {
   await cluster.stopAll();
   expect(cluster.failures).toEqual([]);

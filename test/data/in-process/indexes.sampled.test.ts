@@ -69,9 +69,9 @@ test('a build continues while clients write and the leader restarts, and no repl
   const puts = Array.from({ length: KEYS }, (_, n) => put(`k${n}`, value()));
   await Promise.all(puts.map((each) => clients[0].write(each, TIMEOUT_MS)));
   const writers = new Loops(clients.length, async (writer) => {
-      const key = `k${dice.below(KEYS)}`;
-      const brief = put(key, value(), { ttlMs: 50 });
-      await clients[writer]!.write(dice.pick([put(key, value()), brief, del(key)]), TIMEOUT_MS);
+    const key = `k${dice.below(KEYS)}`;
+    const brief = put(key, value(), { ttlMs: 50 });
+    await clients[writer]!.write(dice.pick([put(key, value()), brief, del(key)]), TIMEOUT_MS);
   });
   await add('default', false);
   const first = cluster.leader as NodeId;

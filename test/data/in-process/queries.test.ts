@@ -46,10 +46,10 @@ async function listed(query: RangeQuery): Promise<{ at: ReadPoint; pages: RangeR
 /** Changes, removes and adds keys, some of which expire soon, until it is stopped. */
 function churn(random: SeededRandom): Loops {
   return new Loops(4, async () => {
-      const key = `key-${random.below(KEYS)}`;
-      const ttlMs = random.below(3) === 0 ? 1 + random.below(60) : undefined;
-      const isRemoved = random.below(3) === 0;
-      await client.write(isRemoved ? del(key) : put(key, 'changed', { ttlMs }), 5_000);
+    const key = `key-${random.below(KEYS)}`;
+    const ttlMs = random.below(3) === 0 ? 1 + random.below(60) : undefined;
+    const isRemoved = random.below(3) === 0;
+    await client.write(isRemoved ? del(key) : put(key, 'changed', { ttlMs }), 5_000);
   });
 }
 
@@ -148,10 +148,10 @@ test('over a bus that drops and duplicates messages, a listing has all that was 
   isLossy = true;
   const acknowledged = new Map<string, number>();
   const writers = new Loops(4, async (writer, i) => {
-      const key = `${writer}-${String(i).padStart(4, '0')}`;
-      const result = await gateways[writer % 2]!.write(put(key, 'v'), 20_000);
-      if (result.kind !== 'decided' || result.outcome.kind !== 'put') throw new Error(key);
-      acknowledged.set(key, result.outcome.revision);
+    const key = `${writer}-${String(i).padStart(4, '0')}`;
+    const result = await gateways[writer % 2]!.write(put(key, 'v'), 20_000);
+    if (result.kind !== 'decided' || result.outcome.kind !== 'put') throw new Error(key);
+    acknowledged.set(key, result.outcome.revision);
   });
   for (let round = 0; round < 8; round++) {
     const before = [...acknowledged];

@@ -10,13 +10,8 @@ import {
   quotaId,
 } from '@kvstore/features/quotas/apply';
 import { KvApi } from '@kvstore/service';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-} from '@kvstore/testing';
+import { eventually, LocalCluster } from '@kvstore/testing';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 import { put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -26,14 +21,7 @@ let clients: readonly ClusterClient[];
 let definitions: Definitions;
 
 beforeAll(async () => {
-  cluster = new LocalCluster({
-    members: 3,
-    openStores: () => ({
-      log: new MemoryLogStore(),
-      hardStates: new MemoryHardState(),
-      store: new MemoryReplicaStore(),
-    }),
-  });
+  cluster = new LocalCluster({ members: 3, openStores: lastingStores() });
   await cluster.startAll();
   clients = cluster.nodes.slice(0, 2).map((node) => cluster.client(node));
   await eventually('the level has risen', () => clients.every((each) => each.featureLevel >= 9));

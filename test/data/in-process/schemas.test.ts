@@ -3,15 +3,10 @@ import { type ClusterClient, Definitions } from '@kvstore/cluster-client';
 import { Access, KvApi, Stores } from '@kvstore/service';
 import { SCHEMAS_LEVEL } from '@kvstore/state-machine';
 import { encodeUtf8 } from '@kvstore/std';
-import {
-  eventually,
-  LocalCluster,
-  MemoryHardState,
-  MemoryLogStore,
-  MemoryReplicaStore,
-} from '@kvstore/testing';
+import { eventually, LocalCluster } from '@kvstore/testing';
 import { SCHEMA_KIND } from '@kvstore/features/schemas/apply';
 import { SchemaGate } from '@kvstore/features/schemas/api';
+import { lastingStores } from '../../support/clusters/lasting-stores.ts';
 import { put } from '../../support/requests.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -22,14 +17,7 @@ let gates: readonly SchemaGate[];
 let gateways: readonly Stores[];
 
 beforeAll(async () => {
-  cluster = new LocalCluster({
-    members: 3,
-    openStores: () => ({
-      log: new MemoryLogStore(),
-      hardStates: new MemoryHardState(),
-      store: new MemoryReplicaStore(),
-    }),
-  });
+  cluster = new LocalCluster({ members: 3, openStores: lastingStores() });
   await cluster.startAll();
   clients = cluster.nodes.map((node) => cluster.client(node));
   await eventually('the level has risen', () =>

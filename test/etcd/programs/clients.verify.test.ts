@@ -1,22 +1,17 @@
 /** `etcdctl` and the `etcd3` package on a cluster of services. */
 import { once } from 'node:events';
 import { Etcd3 } from 'etcd3';
-import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import type { ClusterProcess } from '../../support/cluster-process.ts';
+import { directoryForAllTests } from '../../support/test-directory.ts';
 import { ETCDCTL, Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await startCluster(directory.path, 'services');
 });
 afterEach(stopPrograms);
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
-});
 
 describe('etcdctl (needs it beside ETCD_BIN, or in PATH)', () => {
   const test = testWith(ETCDCTL);

@@ -5,18 +5,17 @@ import { chmodSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { freePort, freeUdpPort } from '@kvstore/testing';
-import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import type { ClusterProcess } from '../../support/cluster-process.ts';
+import { directoryForAllTests } from '../../support/test-directory.ts';
 import { Program, startCluster, stopPrograms, testWith } from './programs.ts';
 
 const [POSTGRES_BIN = ''] = globSync('/usr/lib/postgresql/*/bin');
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForAllTests();
 let cluster: ClusterProcess;
 let etcd: Etcd3;
 
 beforeAll(async () => {
-  directory = temporaryDirectory();
   cluster = await startCluster(directory.path, 'nodes');
 });
 beforeEach(() => {
@@ -25,10 +24,6 @@ beforeEach(() => {
 afterEach(async () => {
   etcd.close();
   await stopPrograms();
-});
-afterAll(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;

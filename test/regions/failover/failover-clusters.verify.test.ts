@@ -1,27 +1,16 @@
 /** Failover between two clusters of three nodes. */
 import { KvClient } from '@kvstore/client';
-import { eventually, TcpProxy } from '@kvstore/testing';
-import {
-  type ClusterProcess,
-  killLeftoverClusters,
-  LAYOUTS,
-} from '../../support/cluster-process.ts';
-import { killLeftovers } from '../../support/node-process.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
+import { eventually } from '@kvstore/testing';
+import { type ClusterProcess, LAYOUTS } from '../../support/cluster-process.ts';
 import { WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
+import { directoryForAllTests } from '../../support/test-directory.ts';
 
 const LEASE_MS = 12_000;
 const WAIT_MS = 15_000;
 /** The time that the manual allows for a takeover, in addition to the lease and the wait. */
 const TAKEOVER_MS = 20_000;
 
-const directory = temporaryDirectory();
-
-afterAll(async () => {
-  killLeftovers();
-  await Promise.all([killLeftoverClusters(), TcpProxy.closeAll()]);
-  directory.remove();
-});
+const directory = directoryForAllTests();
 
 test('the standby of a killed primary serves after its wait, and says which writes may be lost', async () => {
   const sites = await WitnessedRegions.start(directory.path, () => ({

@@ -1,19 +1,12 @@
 /** Regions with a witness that do not serve until an operator steps in: what they say, and that the remedy works. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually, freePort, TcpProxy } from '@kvstore/testing';
-import { killLeftovers } from '../../support/node-process.ts';
+import { eventually, freePort } from '@kvstore/testing';
 import { startRegions } from '../../support/clusters/regions.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 
-const directory = temporaryDirectory();
-
-afterEach(async () => {
-  killLeftovers();
-  await TcpProxy.closeAll();
-});
-afterAll(() => directory.remove());
+const directory = directoryForEachTest();
 
 test('a witness and active-active namespaces exclude each other', async () => {
   const [east, west] = await startRegions(join(directory.path, 'active'));

@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
-import { eventually, longTest, TcpProxy } from '@kvstore/testing';
-import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
+import { eventually, longTest } from '@kvstore/testing';
+import { NodeProcess, root } from '../../support/node-process.ts';
 import { pythonWith } from '../../support/peers/python.ts';
 import type { ProcessRegion } from '../../support/clusters/regions.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
+import { directoryForAllTests } from '../../support/test-directory.ts';
 
 /** Long enough for a busy machine to cause no failover. */
 const TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
-const directory = temporaryDirectory();
+const directory = directoryForAllTests();
 let sites: WitnessedRegions;
 let primary: ProcessRegion;
 let standby: ProcessRegion;
@@ -27,12 +27,6 @@ beforeEach(async () => {
   primary = await sites.untilProtected();
   standby = sites.other(primary);
 }, 120_000);
-
-afterAll(async () => {
-  killLeftovers();
-  await TcpProxy.closeAll();
-  directory.remove();
-});
 
 async function switchOver(): Promise<void> {
   await standby.catchUp();

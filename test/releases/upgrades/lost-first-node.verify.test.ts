@@ -2,11 +2,9 @@
 import { eventually } from '@kvstore/testing';
 import { SETTLE_MS } from '../../cluster/founding/cluster-model.ts';
 import { type Command, Machine } from '../../cluster/founding/machine.ts';
-import { killLeftoverServices } from '../../support/service-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { releasedPackage } from '../fixtures.ts';
 
-afterEach(killLeftoverServices);
 const directory = directoryForEachTest();
 
 test('the first node serves no second store while another member runs, and advise names what is left', async () => {

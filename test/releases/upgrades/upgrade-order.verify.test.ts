@@ -4,10 +4,10 @@
  */
 import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
-import { type ClusterProcess, killLeftoverClusters } from '../../support/cluster-process.ts';
+import type { ClusterProcess } from '../../support/cluster-process.ts';
+import { directoryForEachTest } from '../../support/test-directory.ts';
 import { NumberedWriters } from '../../support/workloads/numbered-writers.ts';
 import { MixedCluster } from './mixed-cluster.ts';
-import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const SESSION_MS = 60_000;
 const CLIENTS = 6;
@@ -15,18 +15,13 @@ const CLIENTS = 6;
 const MEMBERS = [1, 2, 3].flatMap((number) => [`consensus-${number}`, `storage-${number}`]);
 const GATEWAYS = ['gateway-1', 'gateway-2'];
 
-let directory: ReturnType<typeof temporaryDirectory>;
+const directory = directoryForEachTest();
 let mixed: MixedCluster;
 let cluster: ClusterProcess;
 
 beforeEach(async () => {
-  directory = temporaryDirectory();
   mixed = await MixedCluster.start(directory.path);
   ({ cluster } = mixed);
-});
-afterEach(async () => {
-  await killLeftoverClusters();
-  directory.remove();
 });
 
 async function untilRaised(): Promise<void> {
