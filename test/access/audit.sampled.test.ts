@@ -7,7 +7,7 @@ import { eventually, longTest } from '@kvstore/testing';
 import { isAlive } from '../../apps/supervisor/src/cli/cluster-command.test-support.ts';
 import { linesIn } from '../../libs/gateway/audit/src/audit.test-support.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { kvstore } from '../support/stored/encrypted-data.ts';
+import { CLI_MAIN, kvstore } from '../support/command-line.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { hasRsyslog, startRsyslog } from '../support/peers/rsyslog.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -39,7 +39,7 @@ function configure(destinations: readonly object[], more: object = {}): string {
 
 /** Runs `kvstore audit verify` with the cluster secret as the key. */
 function verify(...words: readonly string[]): Promise<{ code: unknown; output: string }> {
-  const line = [join(root, 'dist/cli/main.js'), 'audit', 'verify', ...words];
+  const line = [CLI_MAIN, 'audit', 'verify', ...words];
   const env = { KVSTORE_AUDIT_KEY_FILE: 'data/cluster-secret' };
   return new Promise((resolve) => {
     execFile(process.execPath, line, { cwd: folder, env }, (error, out, notices) =>

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../support/certificates.ts';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
+import { runCli } from '../support/command-line.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -58,8 +59,7 @@ withOpenssl('with mutual TLS, curl and the command line present a certificate', 
     KVSTORE_ENDPOINTS: node.rest,
     KVSTORE_CA_FILE: authority.caFile,
   };
-  const kvstore = (...words: readonly string[]) =>
-    run(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env });
+  const kvstore = (...words: readonly string[]) => runCli(words, { env });
   const shown = ['--cert-file', client.certFile, '--key-file', client.keyFile];
   await kvstore('put', 'b', 'v', ...shown);
   expect((await kvstore('get', 'b', ...shown)).stdout.trim()).toBe('v');

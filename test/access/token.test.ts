@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
+import { runCli } from '../support/command-line.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
 import { pythonWith } from '../support/peers/python.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
@@ -75,9 +76,7 @@ test('a call throws the error of the token function', async () => {
 
 test('the command line reads the token from a file', async () => {
   const kvstore = (words: readonly string[], env: Readonly<Record<string, string>> = {}) =>
-    run(process.execPath, [join(root, 'dist/cli/main.js'), ...words], {
-      env: { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: node.rest, ...env },
-    });
+    runCli(words, { env: { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: node.rest, ...env } });
   const copy = join(directory.path, 'copy');
   await kvstore(['put', 'cli', 'v', '--token-file', file]);
   expect((await kvstore(['get', 'cli'], { KVSTORE_TOKEN_FILE: file })).stdout.trim()).toBe('v');

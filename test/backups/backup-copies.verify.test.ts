@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { kvstore } from '../support/stored/encrypted-data.ts';
+import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { hasSwift, startSwiftIn, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';

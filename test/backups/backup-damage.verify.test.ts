@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { kvstore } from '../support/stored/encrypted-data.ts';
+import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

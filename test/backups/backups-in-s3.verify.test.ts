@@ -1,16 +1,14 @@
 /** Backups in a real S3 server that dies and fills up, of a cluster that is written at full speed and then lost. */
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { openTarget } from '@kvstore/backup';
 import { SeededRandom } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { listed } from '../../libs/backup/src/target/target-conformance.test-support.ts';
 import { ClusterProcess, killLeftoverClusters, LAYOUTS } from '../support/cluster-process.ts';
-import { root } from '../support/node-process.ts';
+import { runCli } from '../support/command-line.ts';
 import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
 import { hasSwift, startSwiftIn, type Swift, SWIFT_ADMIN } from '../support/peers/swift-server.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -50,8 +48,7 @@ function startCluster(name: string, args: readonly string[]): Promise<ClusterPro
 /** Runs `kvstore backup …`. Rejects with its output if it fails. */
 async function backup(cluster: ClusterProcess, ...words: readonly string[]): Promise<unknown> {
   const options = ['--endpoints', cluster.http[0]!, '--timeout', '240s', '-o', 'json'];
-  const all = [join(root, 'dist/cli/main.js'), 'backup', ...words, ...options];
-  return JSON.parse((await promisify(execFile)(process.execPath, all)).stdout);
+  return JSON.parse((await runCli(['backup', ...words, ...options])).stdout);
 }
 
 async function contentOf(cluster: ClusterProcess): Promise<Record<string, string>> {

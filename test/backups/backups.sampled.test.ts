@@ -1,10 +1,10 @@
 /** Backups as an operator uses them: configured by an option, and made and verified by commands. */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { backupCommand } from '../support/command-line.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -22,21 +22,7 @@ interface Listed {
   readonly verified: string;
 }
 
-/** Runs `kvstore backup …`, and returns the rows that it prints. */
-function backup(http: string, ...words: readonly string[]) {
-  const all = [
-    join(root, 'dist/cli/main.js'),
-    'backup',
-    ...words,
-    '--endpoints',
-    http,
-    '-o',
-    'json',
-  ];
-  const { status, stdout, stderr } = spawnSync(process.execPath, all, { encoding: 'utf8' });
-  const rows = stdout.split('\n').filter(Boolean);
-  return { status, stderr, rows: rows.map((line) => JSON.parse(line) as Listed) };
-}
+const backup = backupCommand<Listed>;
 
 async function put(http: string, key: string, value: string | Buffer): Promise<void> {
   const answer = await fetch(`${http}/api/v1/keys/${key}`, { method: 'PUT', body: value });
@@ -52,10 +38,10 @@ test('one node backs itself up, encrypted, and continues after a restart', async
   let node = await NodeProcess.start({ dataDir: directory.path, env });
   await put(node.rest, 'small', 'secret text');
   await put(node.rest, 'large', Buffer.alloc(3 * 1024 * 1024, 'secret text'));
-  const made = backup(node.rest, 'now');
+  const made = backup(node, 'now');
   expect(made).toMatchObject({ status: 0, stderr: '', rows: [{ revision: 2, encrypted: true }] });
   const [{ id }] = made.rows as [Listed];
-  expect(backup(node.rest, 'verify', id)).toMatchObject({ status: 0, rows: [{ id }] });
+  expect(backup(node, 'verify', id)).toMatchObject({ status: 0, rows: [{ id }] });
   const isEqual = 'a backup was restored, and matches the cluster';
   await eventually('its log says so', () => node.output.includes(isEqual));
 
@@ -71,10 +57,10 @@ test('one node backs itself up, encrypted, and continues after a restart', async
   expect(await (await fetch(node.metrics)).text()).toMatch(
     /^nodejs_eventloop_utilization_ratio{thread="backup"} /m,
   );
-  const listed = backup(node.rest, 'list');
+  const listed = backup(node, 'list');
   expect(listed.rows.map((each) => each.id)).toContain(id);
   expect(listed.rows.find((each) => each.id === id)?.verified).not.toBe('');
-  expect(backup(node.rest, 'verify', '20260101T000000Z-1')).toMatchObject({
+  expect(backup(node, 'verify', '20260101T000000Z-1')).toMatchObject({
     status: 1,
     stderr: expect.stringContaining('20260101T000000Z-1') as string,
   });
@@ -87,14 +73,14 @@ longTest()('a missing destination is reported, and backups resume when it is bac
     env: { KVSTORE_BACKUP_FOLDER: folder },
   });
   await put(node.rest, 'a', '1');
-  expect(backup(node.rest, 'now').status).toBe(0);
+  expect(backup(node, 'now').status).toBe(0);
   renameSync(folder, `${folder}.away`);
-  const failed = backup(node.rest, 'now');
+  const failed = backup(node, 'now');
   expect(failed.status).toBe(1);
   expect(failed.stderr).toContain(folder);
   expect((await fetch(node.url('a'))).status).toBe(200);
   renameSync(`${folder}.away`, folder);
-  expect(backup(node.rest, 'now').status).toBe(0);
+  expect(backup(node, 'now').status).toBe(0);
 });
 
 longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layout, flags) => {
@@ -106,9 +92,12 @@ longTest().each(EACH_LAYOUT)('%s: a cluster runs a backup service', async (layou
   const [http] = cluster.http as readonly [string];
   for (let i = 0; i < 50; i++) await put(http, `key-${i}`, `${i}`);
   // A node starts the service once the cluster is ready, and the command waits for that.
-  const made = backup(http, 'now', '--timeout', '120s');
+  const made = backup({ rest: http }, 'now', '--timeout', '120s');
   expect(made).toMatchObject({ status: 0, rows: [{ revision: 50 }] });
-  expect(backup(http, 'verify', made.rows[0]!.id)).toMatchObject({ status: 0, stderr: '' });
+  expect(backup({ rest: http }, 'verify', made.rows[0]!.id)).toMatchObject({
+    status: 0,
+    stderr: '',
+  });
   expect(readdirSync(folder).filter((name) => !name.startsWith('.'))).toHaveLength(1);
   const others = layout === 'nodes' ? [] : ['nats-1', 'backup-1'];
   expect(cluster.names('nats', 'backup')).toEqual(others);
@@ -121,14 +110,14 @@ longTest()('a bucket that cannot be opened fails backups, and the node serves', 
   const node = await NodeProcess.start({ dataDir: directory.path, env });
   await put(node.rest, 'a', '1');
   const stderr = expect.stringContaining('is not a valid bucket name') as string;
-  expect(backup(node.rest, 'now')).toMatchObject({ status: 1, stderr });
+  expect(backup(node, 'now')).toMatchObject({ status: 1, stderr });
 });
 
 test('without a backup destination, a command says at once how to configure one', async () => {
   const node = await NodeProcess.start({ dataDir: directory.path });
   const beganMs = performance.now();
   // A command that retried its request would take the whole 60 s.
-  const { status, stderr } = backup(node.rest, 'list', '--timeout', '60s');
+  const { status, stderr } = backup(node, 'list', '--timeout', '60s');
   expect(performance.now() - beganMs).toBeLessThan(40_000);
   expect(status).toBe(4);
   expect(stderr).toContain('backup_folder');
@@ -172,7 +161,7 @@ test('the backup options can be set in the configuration file', async () => {
   );
   const node = await NodeProcess.start({ dataDir: directory.path });
   // Nothing is written meanwhile, and all three backups may be made within a second.
-  const made = [1, 2, 3].map(() => backup(node.rest, 'now'));
+  const made = [1, 2, 3].map(() => backup(node, 'now'));
   expect(made.map(({ status }) => status)).toEqual([0, 0, 0]);
   expect(new Set(made.map(({ rows }) => rows[0]?.id)).size).toBe(3);
 });

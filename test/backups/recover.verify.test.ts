@@ -4,7 +4,8 @@ import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const KEYS = 50;
@@ -18,7 +19,7 @@ const put = (origin: string, key: string): Promise<Response> =>
   });
 
 const recover = (...words: readonly string[]) =>
-  spawnSync(process.execPath, [join(root, 'dist/cli/main.js'), 'recover', ...words], {
+  spawnSync(process.execPath, [CLI_MAIN, 'recover', ...words], {
     encoding: 'utf8',
   });
 

@@ -7,14 +7,14 @@ import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { untilArchived } from '../releases/records/backups.ts';
 import { ClusterProcess } from '../support/cluster-process.ts';
+import { CLI_MAIN, kvstore } from '../support/command-line.ts';
 import {
   expectMarkers,
   filesWithMarker,
-  kvstore,
   newKeyFile,
   writeMarkers,
 } from '../support/stored/encrypted-data.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -157,10 +157,7 @@ test('a kill or a damaged file leaves nothing that serves, and the next restore 
 
   const data = path('new', 'data');
   for (const step of ['restore.new', 'restore.new/standalone/storage/g0/incoming']) {
-    const child = execFile(process.execPath, [
-      join(root, 'dist/cli/main.js'),
-      ...restoreWords('new'),
-    ]);
+    const child = execFile(process.execPath, [CLI_MAIN, ...restoreWords('new')]);
     const exited = once(child, 'exit');
     await eventually(step, () => existsSync(join(data, step)) || child.exitCode !== null);
     child.kill('SIGKILL');

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { kvstore } from '../support/stored/encrypted-data.ts';
+import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 

@@ -1,11 +1,11 @@
 /** Restores as an operator uses them: all data is lost, and a fresh node gets back what was acknowledged. */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
 import { ClusterProcess, eachLayout } from '../support/cluster-process.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { backupCommand } from '../support/command-line.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
@@ -41,14 +41,7 @@ interface Restored {
   readonly source: { readonly cluster_id: string; readonly revision: number };
 }
 
-/** Runs `kvstore backup …`, and returns the JSON lines that it prints. */
-function backup(node: Pick<NodeProcess, 'rest'>, ...words: readonly string[]) {
-  const main = join(root, 'dist/cli/main.js');
-  const all = [main, 'backup', ...words, '--endpoints', node.rest, '-o', 'json'];
-  const { status, stdout, stderr } = spawnSync(process.execPath, all, { encoding: 'utf8' });
-  const lines = stdout.split('\n').filter(Boolean);
-  return { status, stderr, rows: lines.map((line) => JSON.parse(line) as Restored) };
-}
+const backup = backupCommand<Restored>;
 
 interface Acknowledged {
   readonly revision: number;

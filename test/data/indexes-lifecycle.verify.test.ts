@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient, type KvError } from '@kvstore/client';
 import { type Dice, eventually, forSeeds } from '@kvstore/testing';
-import { kvstore } from '../support/stored/encrypted-data.ts';
+import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';

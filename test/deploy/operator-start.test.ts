@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../support/node-process.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const LINE =
@@ -22,7 +22,7 @@ test.each([
 ])('the operator uses only an explicitly named kubeconfig: %j', (flags, message) => {
   mkdirSync(join(home.path, '.kube'), { recursive: true });
   writeFileSync(join(home.path, '.kube/config'), KUBECONFIG);
-  const words = [join(root, 'dist/cli/main.js'), ...LINE.split(' '), ...flags];
+  const words = [CLI_MAIN, ...LINE.split(' '), ...flags];
   const { status, stderr } = spawnSync(process.execPath, words, {
     cwd: home.path,
     env: { HOME: home.path },

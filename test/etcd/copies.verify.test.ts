@@ -3,7 +3,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -29,11 +30,7 @@ function folder(name: string): string {
 
 function kvstore(node: NodeProcess | undefined, line: string, input?: string): Promise<string> {
   const words = [...line.split(' '), ...(node ? ['--endpoints', node.rest] : [])];
-  return new Program(directory.path, [
-    process.execPath,
-    join(root, 'dist/cli/main.js'),
-    ...words,
-  ]).result(input);
+  return new Program(directory.path, [process.execPath, CLI_MAIN, ...words]).result(input);
 }
 
 async function call({ etcd }: NodeProcess, route: string, request: object): Promise<Answer> {

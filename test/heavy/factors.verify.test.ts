@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { operationNames, operationOf } from '@kvstore/api';
 import { amount, eventually, forSeeds, IS_CI, TcpProxy } from '@kvstore/testing';
 import { rows } from '../../apps/gateway/test/access/operations.ts';
-import { root } from '../support/node-process.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { Clients, PROTOCOLS } from './clients.ts';
 import { CONTENTS, PREFIX, times } from './contents.ts';
@@ -18,7 +18,6 @@ import { addIndexes, Scene } from './scene.ts';
 import { Stage } from './stage.ts';
 import { entryOf, WORST } from './worst-requests.ts';
 
-const CLI = join(root, 'dist/cli/main.js');
 const LIMIT_MIB = 512;
 const SEEDS = amount(1, 3, 1);
 const TEST_MS = SEEDS * 900_000;
@@ -147,7 +146,7 @@ test(
     const { clients } = trial;
     const workLimit = async (...words: readonly string[]): Promise<unknown> => {
       const line = [
-        CLI,
+        CLI_MAIN,
         'work-limit',
         ...words,
         '-o',

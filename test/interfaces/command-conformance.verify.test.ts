@@ -5,7 +5,6 @@
 import 'reflect-metadata';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import type { ErrorCode } from '@kvstore/contract';
 import { GatewayHarness } from '../../apps/gateway/test-support/gateway-harness.ts';
 import type { Fields, OperationCases } from '../../apps/gateway/test/conformance/case.ts';
@@ -16,9 +15,7 @@ import {
   withoutDefaults,
 } from '../../apps/gateway/test/conformance/drivers.ts';
 import { play } from '../../apps/gateway/test/conformance/play.ts';
-import { root } from '../support/node-process.ts';
-
-const PROGRAM = join(root, 'dist/cli/main.js');
+import { CLI_MAIN } from '../support/command-line.ts';
 
 let gateway: GatewayHarness;
 beforeAll(async () => {
@@ -33,7 +30,7 @@ class CommandDriver implements Driver {
     // The request goes through stdin, because it can be too large for a command line, or contain
     // bytes that one cannot.
     const words = ['call', method, '-', '--endpoints', address, '-o', 'json'];
-    const program = spawn(process.execPath, [PROGRAM, ...words]);
+    const program = spawn(process.execPath, [CLI_MAIN, ...words]);
     let out = '';
     let notices = '';
     program.stdout.on('data', (chunk: Buffer) => (out += chunk.toString('latin1')));

@@ -8,10 +8,10 @@ import {
   type Server,
   type ServerResponse,
 } from 'node:http';
-import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
 import { freePort } from '@kvstore/testing';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 type Fault = (incoming: IncomingMessage, response: ServerResponse) => void;
@@ -61,7 +61,7 @@ function kvstore(
   line: string,
   input = '',
 ): Promise<{ code: number | null; out: string; notices: string }> {
-  const words = [join(root, 'dist/cli/main.js'), ...line.split(' ')];
+  const words = [CLI_MAIN, ...line.split(' ')];
   const env = { KVSTORE_ENDPOINTS: `127.0.0.1:${proxyPort}` };
   return new Promise((resolve) => {
     const child = execFile(

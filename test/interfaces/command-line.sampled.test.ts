@@ -7,11 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { KvClient } from '@kvstore/client';
 import { freePort, longTest } from '@kvstore/testing';
+import { CLI_MAIN } from '../support/command-line.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 import { largeValue, MIB } from '../support/workloads/large-value.ts';
 import { NodeProcess, root } from '../support/node-process.ts';
-
-const PROGRAM = join(root, 'dist/cli/main.js');
 
 const directory = directoryForAllTests();
 let node: NodeProcess;
@@ -30,7 +29,7 @@ const env = () => ({ PATH: process.env['PATH'], KVSTORE_ENDPOINTS: node.rest });
 /** If `words` is a string, it is split at spaces. */
 function kvstore(words: string | readonly string[], input: string | Uint8Array = '') {
   const line = typeof words === 'string' ? words.split(' ') : words;
-  const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...line], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [CLI_MAIN, ...line], {
     cwd: directory.path,
     env: env(),
     input,
@@ -46,13 +45,13 @@ function codeOf(words: string, input?: string | Uint8Array): string {
 
 /** Starts a command that keeps running in the background. */
 function started(words: readonly string[]) {
-  return running(process.execPath, [PROGRAM, ...words]);
+  return running(process.execPath, [CLI_MAIN, ...words]);
 }
 
 /** A command of `sh` on a real terminal, where `kvstore` is `"$@"`. What is written to `child.stdin` is typed. */
 function onTerminal(script: string) {
   const terminal = join(root, 'test/support/terminal.py');
-  return running('python3', [terminal, 'sh', '-c', script, 'sh', process.execPath, PROGRAM]);
+  return running('python3', [terminal, 'sh', '-c', script, 'sh', process.execPath, CLI_MAIN]);
 }
 
 function running(command: string, words: readonly string[]) {
@@ -238,7 +237,7 @@ test('bash completes commands, options and keys', async () => {
       (IFS=,; echo "\${COMPREPLY[*]}")
     done`;
   const { stdout } = spawnSync('bash', ['--norc', '-c', script], {
-    env: { ...env(), NODE: process.execPath, PROGRAM },
+    env: { ...env(), NODE: process.execPath, PROGRAM: CLI_MAIN },
   });
   expect(stdout.toString().split('\n')).toEqual([
     'member',
@@ -253,14 +252,14 @@ test('bash completes commands, options and keys', async () => {
 test('output that does not fit is an error of one line, also when a part of it fits', async () => {
   await kv.put('a', 'x'.repeat(5_000));
   const script = 'ulimit -f 1; exec "$@" export > cut.jsonl';
-  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, PROGRAM]);
+  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, CLI_MAIN]);
   expect(await ended).toBe(1);
   expect(seen.notices).toMatch(/^kvstore: cannot write to standard output: EFBIG.*\n$/);
 });
 
 test('a program does not inherit KV_SHELL, and a variable that is not UTF-8 is a warning', async () => {
   const script = `KV_SHELL= V=$(printf 'caf\\351') "$@" lock job -- sh -c 'echo \${KV_SHELL-unset}'`;
-  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, PROGRAM]);
+  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, CLI_MAIN]);
   expect([await ended, seen.out]).toEqual([0, 'unset\n']);
   expect(seen.notices.endsWith('not UTF-8 in V\n')).toBe(process.platform === 'linux');
 });
@@ -270,7 +269,7 @@ test('a closed output pipe is not an error', async () => {
   const pipe = `set -o pipefail; "$0" "$1" export | head -n 1`;
   const { status, stdout, stderr } = spawnSync(
     'bash',
-    ['--norc', '-c', pipe, process.execPath, PROGRAM],
+    ['--norc', '-c', pipe, process.execPath, CLI_MAIN],
     {
       env: env(),
     },
@@ -552,7 +551,7 @@ test.each([
 
 linuxTest('a word that is not UTF-8 is refused', async () => {
   const script = `"$@" put a "$(printf 'caf\\351')"`;
-  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, PROGRAM]);
+  const { seen, ended } = running('sh', ['-c', script, 'sh', process.execPath, CLI_MAIN]);
   expect([await ended, await kv.get('a')]).toEqual([2, undefined]);
   expect(seen.notices).toContain('is not UTF-8');
 });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
 import { Browser, browserPath } from '../../apps/gateway/test-support/browser.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
 import { ConsolePage } from '../support/console-page.ts';
 import { type NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf } from '../support/quick-start.ts';
@@ -58,7 +59,7 @@ test('two regions converge after a partition and a kill, and a restore of everyt
     );
   const values = (key: string) => Promise.all(both.map((region) => value(region, key)));
   const shell = async (code: string): Promise<string> => {
-    const cli = `'${process.execPath}' '${join(root, 'dist/cli/main.js')}' "$@" --endpoints`;
+    const cli = `'${process.execPath}' '${CLI_MAIN}' "$@" --endpoints`;
     const functions = `east() { ${cli} ${east.url}; }; west() { ${cli} ${west.url}; }`;
     return (await promisify(execFile)('bash', ['-ec', `${functions}\n${code}`])).stdout;
   };

@@ -7,20 +7,20 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { promisify } from 'node:util';
 import { eventually, freePort, TcpProxy } from '@kvstore/testing';
 import { Authority, withOpenssl } from '../support/certificates.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { blocksOf, codeOf } from '../support/quick-start.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const PAGE = 'docs/operate/regions.md';
-const CLI = join(root, 'dist/cli/main.js');
 const directory = temporaryDirectory();
 const cwd = directory.path;
 const trusted = getCACertificates('default');
 
 beforeAll(() => {
   mkdirSync(join(cwd, 'bin'));
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${CLI}' "$@"\n`;
+  const program = `#!/bin/sh\nexec '${process.execPath}' '${CLI_MAIN}' "$@"\n`;
   writeFileSync(join(cwd, 'bin/kvstore'), program, { mode: 0o755 });
 });
 afterEach(killLeftovers);
@@ -60,7 +60,7 @@ test('a standby, a switch, a lost primary, its return, and an edge', async () =>
   const start = (line = '') =>
     NodeProcess.start({
       dataDir: cwd,
-      program: [process.execPath, CLI],
+      program: [process.execPath, CLI_MAIN],
       args: line.trim().split(' ').slice(1),
     });
   const [eastLine, westLine] = starts.split('\n');

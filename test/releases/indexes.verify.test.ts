@@ -4,7 +4,7 @@
  */
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
-import { kvstore } from '../support/stored/encrypted-data.ts';
+import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';

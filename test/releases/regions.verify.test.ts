@@ -1,9 +1,7 @@
 /** A region of a release paired with one of this version, operated with the command line of this version. */
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
-import { root } from '../support/node-process.ts';
+import { runCli } from '../support/command-line.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -18,8 +16,7 @@ function startMixed(release: Release, name: string, env = {}) {
 
 async function kvstore({ url }: ProcessRegion, command: string): Promise<string> {
   const options = ['--endpoints', url, '--timeout', '60s'];
-  const words = [join(root, 'dist/cli/main.js'), ...command.split(' '), ...options];
-  return (await promisify(execFile)(process.execPath, words)).stdout;
+  return (await runCli([...command.split(' '), ...options])).stdout;
 }
 
 test.each(RELEASES_WITH_DEFINITIONS)(

@@ -7,7 +7,8 @@ import { keyringFor } from '../../apps/recover/src/keys.ts';
 import { decodeDefinition } from '../../libs/model/state-machine/src/definition-table.ts';
 import { definitionBounds } from '../../libs/model/state-machine/src/ordered-keys.ts';
 import { SystemState } from '../../libs/model/state-machine/src/system-state.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { CLI_MAIN } from '../support/command-line.ts';
+import { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { backUp, restore, untilArchived } from './records/backups.ts';
 import { readClaims, readWorkLimit, WORK_LIMIT_BYTES } from './records/claims-and-work.ts';
@@ -45,7 +46,6 @@ import {
 import { readRestoredStore } from './records/restored-store.ts';
 import { openStore } from './open-store.ts';
 
-const CLI = join(root, 'dist/cli/main.js');
 const directory = directoryForEachTest();
 
 /** The content of an answer without its revisions, which differ in a copy. */
@@ -69,7 +69,7 @@ function verifyAudit({ rest }: NodeProcess) {
   const options = { cwd: directory.path, encoding: 'utf8' } as const;
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
-    [CLI, ...words, ...login],
+    [CLI_MAIN, ...words, ...login],
     options,
   );
   return { status, output: stdout + stderr };
@@ -205,7 +205,7 @@ describe.each(STORES)('$release, $kind', (store) => {
     },
     'from its files': (): Promise<NodeProcess> => {
       const dataDir = join(directory.path, 'fresh/data');
-      const words = [CLI, 'restore', '--data-dir', dataDir];
+      const words = [CLI_MAIN, 'restore', '--data-dir', dataDir];
       const output = execFileSync(process.execPath, words, { env: settings(), stdio: 'pipe' });
       expect(String(output)).toContain(`Restored ${restoredKeys} keys`);
       return start('fresh');
@@ -248,7 +248,13 @@ describe.each(STORES)('$release, $kind', (store) => {
   if (store.kind === 'plain') {
     test('its export is imported', async () => {
       const node = await start('fresh');
-      const words = [CLI, 'import', join(directory.path, 'export.jsonl'), '--endpoints', node.rest];
+      const words = [
+        CLI_MAIN,
+        'import',
+        join(directory.path, 'export.jsonl'),
+        '--endpoints',
+        node.rest,
+      ];
       execFileSync(process.execPath, words, { env: oldClock, stdio: 'pipe' });
       const ofOneNamespace = durableKeys.filter((key) => !key.includes('namespace='));
       await expectCopies(node.rest, null, ofOneNamespace);

@@ -1,16 +1,15 @@
 /** A node with four gateway threads acts as one gateway, whichever thread gets a request. */
-import { execFile } from 'node:child_process';
 import { generateKeyPairSync, hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
-import { promisify } from 'node:util';
 import { eventually } from '@kvstore/testing';
 import { SignJWT } from 'jose';
 import { Authority, withOpenssl } from '../support/certificates.ts';
+import { runCli } from '../support/command-line.ts';
 import { HeldConnection } from '../support/held-connection.ts';
-import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
+import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { startReceiver } from '../support/peers/otlp-receiver.ts';
 import { hasSlapd, PEOPLE, startSlapd } from '../support/peers/slapd.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
@@ -321,8 +320,7 @@ test('the audit log is one chain that verifies, with every request up to the sto
   const records = lines.map((line) => JSON.parse(line) as { chain: string; keys?: string[] });
   expect(records.flatMap((record) => record.keys ?? []).toSorted()).toEqual(keys.toSorted());
   expect(new Set(records.map(({ chain }) => chain)).size).toBe(1);
-  const verify = [join(root, 'dist/cli/main.js'), 'audit', 'verify', path, '--offline'];
   const env = { KVSTORE_AUDIT_KEY_FILE: join(folder.path, 'data/cluster-secret') };
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, verify, { env });
+  const { stdout, stderr } = await runCli(['audit', 'verify', path, '--offline'], { env });
   expect(stdout + stderr).toContain('records are intact');
 });

@@ -9,12 +9,12 @@ import { FEATURE_LEVEL } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { releasedPackage } from '../../releases/fixtures.ts';
 import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
   expectMarkers,
   filesWithMarker,
   keysInUse,
-  kvstore,
   newKeyFile,
   reseal,
   writeMarkers,

@@ -3,17 +3,17 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, filesBelow, longTest } from '@kvstore/testing';
+import { CLI_MAIN, kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
   expectMarkers,
   filesWithMarker,
   keysInUse,
-  kvstore,
   newKeyFile,
   reseal,
   writeMarkers,
 } from '../../support/stored/encrypted-data.ts';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { NodeProcess } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const directory = directoryForEachTest();
@@ -134,7 +134,7 @@ longTest()(
     let node = await start('--encryption-key-file', key);
     await writeMarkers(node.rest, 'first');
     await node.kill();
-    const program = [process.execPath, join(root, 'dist/cli/main.js'), 'recover', '--yes'] as const;
+    const program = [process.execPath, CLI_MAIN, 'recover', '--yes'] as const;
     const recover = (...args: readonly string[]) =>
       NodeProcess.startFails({ dataDir: directory.path, program, args });
     expect(await recover()).toEqual({

@@ -12,12 +12,12 @@ import {
   EACH_LAYOUT,
   killLeftoverClusters,
 } from '../../support/cluster-process.ts';
+import { kvstore } from '../../support/command-line.ts';
 import {
   encryptionOf,
   expectMarkers,
   filesWithMarker,
   keysInUse,
-  kvstore,
   newKeyFile,
   reseal,
   writeMarkers,

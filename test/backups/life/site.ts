@@ -1,5 +1,4 @@
 /** The machines of a store's life: nodes with their data directories, copies of these, their keys, and the two destinations of backups. */
-import { execFile } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -10,9 +9,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runCli } from '../../support/command-line.ts';
 import { newKeyFile } from '../../support/stored/encrypted-data.ts';
-import { NodeProcess, root as checkout } from '../../support/node-process.ts';
+import { NodeProcess } from '../../support/node-process.ts';
 import { loginOf, StoreApi, TOKEN } from './store-api.ts';
 
 export interface Node {
@@ -92,10 +91,8 @@ export class BackupSite {
 
   /** Runs `kvstore` on the data of a folder whose node is stopped. Rejects if it fails. */
   async run(folder: string, ...words: readonly string[]): Promise<string> {
-    const line = [join(checkout, 'dist/cli/main.js'), ...words, '--data-dir', join(folder, 'data')];
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, line, {
-      env: this.#keyVariables,
-    });
+    const line = [...words, '--data-dir', join(folder, 'data')];
+    const { stdout, stderr } = await runCli(line, { env: this.#keyVariables });
     return stdout + stderr;
   }
 

@@ -1,12 +1,11 @@
 /** All disks are lost, the nodes run again and wait, and only then does the operator bring data. */
-import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { RESTORING_FOLDER, STANDALONE_FOLDER } from '@kvstore/config';
 import { eventually } from '@kvstore/testing';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { runCli } from '../../support/command-line.ts';
+import { NodeProcess } from '../../support/node-process.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { Machine } from './machine.ts';
 import { type Way, WAYS } from './ways.ts';
@@ -23,13 +22,9 @@ afterEach(async () => {
   await Promise.all(machines.map((machine) => machine.kill()));
 });
 
-function kvstore(...words: readonly string[]): Promise<unknown> {
-  return promisify(execFile)(process.execPath, [join(root, 'dist/cli/main.js'), ...words]);
-}
-
-const init = ({ url }: Machine) => kvstore('init', '--endpoints', url, '--timeout', '2m');
+const init = ({ url }: Machine) => runCli(['init', '--endpoints', url, '--timeout', '2m']);
 const restoreInto = ({ dataDir }: Machine) =>
-  kvstore('restore', '--data-dir', dataDir, '--backup-folder', backupFolder());
+  runCli(['restore', '--data-dir', dataDir, '--backup-folder', backupFolder()]);
 const refusal = (text: string) => ({ stderr: expect.stringContaining(text) as string });
 
 /** Leaves a backup and a data directory with the key `kept`, and returns that directory. */
@@ -38,7 +33,7 @@ async function formerStore(): Promise<string> {
   const env = { KVSTORE_BACKUP_FOLDER: backupFolder() };
   const node = await NodeProcess.start({ dataDir: directory.path, env });
   await fetch(node.url('kept'), { method: 'PUT', body: 'the value' });
-  await kvstore('backup', 'now', '--endpoints', node.rest, '--timeout', '2m');
+  await runCli(['backup', 'now', '--endpoints', node.rest, '--timeout', '2m']);
   await node.stop();
   return join(directory.path, 'data');
 }

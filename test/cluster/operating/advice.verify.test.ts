@@ -2,14 +2,12 @@
  * `kvstore advise` against real processes: its advice is followed, and every node of a cluster is
  * covered.
  */
-import { execFile } from 'node:child_process';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { KvClient } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../../support/cluster-process.ts';
+import { runCli } from '../../support/command-line.ts';
 import { manyKey, putMany } from '../../support/workloads/many-keys.ts';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { NodeProcess } from '../../support/node-process.ts';
 import { MixedCluster } from '../../releases/upgrades/mixed-cluster.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
@@ -18,8 +16,7 @@ const directory = directoryForEachTest();
 
 function kvstore(endpoint: string, ...words: readonly string[]) {
   const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: endpoint };
-  const line = [join(root, 'dist/cli/main.js'), ...words];
-  return promisify(execFile)(process.execPath, line, { env, cwd: directory.path });
+  return runCli(words, { env, cwd: directory.path });
 }
 
 /** Reads all keys out of order, and returns the share of the lookups that hit the cache. */

@@ -8,7 +8,7 @@ import { LiveQueryModel } from '../../../apps/gateway/test/watch/live-query-mode
 import { preloaded } from '../../faults/preloaded/preloaded.ts';
 import { writeSetting } from '../../faults/preloaded/settings.ts';
 import { ClusterProcess, eachLayout } from '../../support/cluster-process.ts';
-import { kvstore } from '../../support/stored/encrypted-data.ts';
+import { kvstore } from '../../support/command-line.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const SEED = runSeed();

@@ -9,7 +9,7 @@ import {
   SinkCopy,
 } from '../../../clients/typescript/examples/sink-copy.ts';
 import { backUp, restore } from '../../releases/records/backups.ts';
-import { kvstore } from '../../support/stored/encrypted-data.ts';
+import { kvstore } from '../../support/command-line.ts';
 import { NodeProcess } from '../../support/node-process.ts';
 import { type Receiver, webhookReceiver } from '../../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';

@@ -1,13 +1,13 @@
 /** A real etcd and a real node, which can be killed and started again at their addresses. */
 import { createHash } from 'node:crypto';
-import { join } from 'node:path';
 import { freePort } from '@kvstore/testing';
 import { type EtcdAnswer, EtcdClient } from '../../../apps/gateway/test-support/etcd-client.ts';
-import { NodeProcess, root } from '../../support/node-process.ts';
+import { CLI_MAIN } from '../../support/command-line.ts';
+import { NodeProcess } from '../../support/node-process.ts';
 import { ETCD, Program, stopPrograms } from '../programs/programs.ts';
 
 export const ALL = { key: btoa('\0'), range_end: btoa('\0') };
-export const CLI = [process.execPath, join(root, 'dist/cli/main.js')];
+export const CLI = [process.execPath, CLI_MAIN];
 
 const clients: EtcdClient[] = [];
 

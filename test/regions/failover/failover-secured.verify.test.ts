@@ -9,7 +9,8 @@ import { credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { errorDetails, GrpcTestClient } from '../../../apps/gateway/test-support/grpc-client.ts';
 import { Authority, withOpenssl } from '../../support/certificates.ts';
-import { killLeftovers, NodeProcess, root } from '../../support/node-process.ts';
+import { CLI_MAIN } from '../../support/command-line.ts';
+import { killLeftovers, NodeProcess } from '../../support/node-process.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import { type ProcessRegion, startRegions } from '../../support/clusters/regions.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
@@ -46,7 +47,7 @@ function secured(name: string, authority: Authority): Record<string, string> {
 async function createUsers(region: ProcessRegion, { caFile }: Authority): Promise<void> {
   await region.call('PUT', 'admin/roles/admin', { permissions: ['kvstore:*', 'cluster:*'] });
   await region.call('PUT', 'admin/users/ann', { roles: ['admin'], password: PASSWORD });
-  const kvstore = `kvstore() { '${process.execPath}' '${join(root, 'dist/cli/main.js')}' "$@"; }\n`;
+  const kvstore = `kvstore() { '${process.execPath}' '${CLI_MAIN}' "$@"; }\n`;
   const env = {
     PATH: process.env['PATH'],
     KVSTORE_ENDPOINTS: region.url,

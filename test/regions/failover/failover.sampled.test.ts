@@ -6,6 +6,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { type Fetch, KvClient } from '@kvstore/client';
 import { eventually, longTest } from '@kvstore/testing';
+import { runCli } from '../../support/command-line.ts';
 import { NodeProcess, root } from '../../support/node-process.ts';
 import { pythonWith } from '../../support/peers/python.ts';
 import type { ProcessRegion } from '../../support/clusters/regions.ts';
@@ -43,7 +44,7 @@ async function kvstore(...words: readonly string[]): Promise<string> {
 
 function run(...words: readonly string[]) {
   const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: `${primary.url},${standby.url}` };
-  return promisify(execFile)(process.execPath, [join(root, 'dist/cli/main.js'), ...words], { env });
+  return runCli(words, { env });
 }
 
 test('a client follows a switchover, and its watches and locks learn that history has changed', async () => {

@@ -8,6 +8,7 @@ import { mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, needsNatsServer } from '@kvstore/testing';
 import { planPorts } from '../../../apps/supervisor/src/cluster/port-plan.ts';
+import { CLI_MAIN } from '../command-line.ts';
 import { root } from '../node-process.ts';
 
 const PROGRAM = '/opt/kvstore/node_modules/.bin/kvstore';
@@ -58,11 +59,10 @@ export class Machines {
   }
 
   kvstore(...words: readonly string[]): string {
-    const { status, stdout, stderr } = spawnSync(
-      process.execPath,
-      [join(root, 'dist/cli/main.js'), ...words],
-      { cwd: this.#folder, encoding: 'utf8' },
-    );
+    const { status, stdout, stderr } = spawnSync(process.execPath, [CLI_MAIN, ...words], {
+      cwd: this.#folder,
+      encoding: 'utf8',
+    });
     expect([status, stderr]).toEqual([0, '']);
     return stdout;
   }
@@ -119,7 +119,7 @@ export class Machines {
       ? commandOf('kvstore-nats.service', '')
       : commandOf('kvstore@.service', app);
     expect(program).toBe(isNats ? 'nats-server' : PROGRAM);
-    const own = isNats ? [needsNatsServer()] : [process.execPath, join(root, 'dist/cli/main.js')];
+    const own = isNats ? [needsNatsServer()] : [process.execPath, CLI_MAIN];
     const child = spawn(own[0]!, [...own.slice(1), ...words], {
       cwd: isNats ? data : machine,
       env: {

@@ -2,12 +2,11 @@
  * Writes plain-text markers into everything that a client can store, and wraps the commands for
  * encryption at rest.
  */
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { ReplyOf } from '@kvstore/client';
-import { root } from '../node-process.ts';
+import { kvstore } from '../command-line.ts';
 
 const MARKER = 'zq7marker';
 /** Values of 1 KiB and more go to value files, those above 1 MiB are stored in chunks. */
@@ -71,21 +70,6 @@ function contentOf(path: string): Buffer | undefined {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
-}
-
-export function kvstore(
-  rest: string,
-  ...words: readonly string[]
-): Promise<{ readonly code: unknown; readonly output: string }> {
-  const env = { PATH: process.env['PATH'], KVSTORE_ENDPOINTS: rest };
-  return new Promise((resolve) => {
-    execFile(
-      process.execPath,
-      [join(root, 'dist/cli/main.js'), ...words],
-      { env },
-      (error, out, notices) => resolve({ code: error?.code ?? 0, output: out + notices }),
-    );
-  });
 }
 
 export async function encryptionOf(rest: string): Promise<Encryption> {
