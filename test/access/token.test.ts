@@ -1,6 +1,6 @@
 /** A store that asks for a token, with everything that talks to it. */
 import { execFile } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -21,7 +21,6 @@ let node: NodeProcess;
 beforeAll(async () => {
   writeFileSync(file, `${ONE}\n`);
   const dataDir = join(directory.path, 'data');
-  mkdirSync(dataDir);
   node = await NodeProcess.start({ dataDir, env: { KVSTORE_AUTH_TOKEN_FILE: file } });
 });
 
@@ -120,7 +119,6 @@ test('a node does not start with a token that cannot be used', async () => {
   const path = join(directory.path, 'short');
   writeFileSync(path, 'secret');
   const dataDir = join(directory.path, 'other');
-  mkdirSync(dataDir);
   const { output } = await NodeProcess.startFails({
     dataDir,
     env: { KVSTORE_AUTH_TOKEN_FILE: path },

@@ -22,7 +22,6 @@ beforeEach(() => {
 /** A node with a data directory of its own, and the shared target. */
 function start(name: string, env: Readonly<Record<string, string>> = {}): Promise<NodeProcess> {
   const dataDir = join(directory.path, name);
-  mkdirSync(dataDir, { recursive: true });
   const backups = { KVSTORE_BACKUP_FOLDER: folder, KVSTORE_BACKUP_KEY: KEY };
   return NodeProcess.start({ dataDir, env: { ...backups, ...env } });
 }

@@ -1,5 +1,4 @@
 /** A store whose processes each run in a memory cgroup, where the kernel kills one that needs more. */
-import { mkdirSync } from 'node:fs';
 import { needs } from '@kvstore/testing';
 import { MemoryCgroup } from '../support/host/memory-cgroup.ts';
 import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
@@ -51,7 +50,6 @@ export class CappedNode implements CappedStore {
 
   async start(): Promise<void> {
     const { dataDir, env, program } = this.#options;
-    mkdirSync(dataDir, { recursive: true });
     const node = await NodeProcess.start({
       dataDir,
       env: { KVSTORE_ETCD_PORT: '0', KVSTORE_ETCD_NAMESPACE: 'default', ...env },

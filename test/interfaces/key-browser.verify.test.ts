@@ -39,7 +39,6 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
 
   const startNode = async (name: string, env = {}): Promise<string> => {
     const dataDir = join(directory.path, name);
-    mkdirSync(dataDir);
     return (await NodeProcess.start({ dataDir, env })).rest;
   };
   const holds = (condition: string) =>

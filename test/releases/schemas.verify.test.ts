@@ -20,7 +20,6 @@ const clientOf = (url: string) => new KvClient(url, { retry: false, timeout: '60
 
 async function start(name: string, options: Partial<NodeOptions> = {}) {
   const dataDir = join(directory.path, name);
-  mkdirSync(dataDir, { recursive: true });
   const node = await NodeProcess.start({ dataDir, ...options });
   return { node, kv: clientOf(node.rest) };
 }

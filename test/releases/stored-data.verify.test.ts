@@ -1,6 +1,6 @@
 /** What a release has stored comes back whole: its data directory with definitions and audit files, its backup and its export. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { filesMatching, IS_CI } from '@kvstore/testing';
 import { keyringFor } from '../../apps/recover/src/keys.ts';
@@ -101,7 +101,6 @@ describe.each(STORES)('$release, $kind', (store) => {
   /** Without `folder`, the node starts on the release's data. */
   function start(folder = '', ...args: string[]): Promise<NodeProcess> {
     const dataDir = join(directory.path, folder);
-    mkdirSync(dataDir, { recursive: true });
     return NodeProcess.start({ dataDir, args, env: settings() });
   }
 

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { releasedMain, releasedNode } from '../releases/fixtures.ts';
 import { ClusterProcess } from '../support/cluster-process.ts';
-import { installedPackage } from '../support/installed-package.ts';
+import { installedPackage, startInstalled } from '../support/installed-package.ts';
 import type { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { type Period, periodsOf, run, startNode, succeed, untilPrinted } from './backup-steps.ts';
+import { type Period, periodsOf, run, succeed, untilPrinted } from './backup-steps.ts';
 
 type Variables = Readonly<Record<string, string>>;
 type Store = Pick<NodeProcess, 'rest'> & { stop(): Promise<unknown> };
@@ -18,7 +18,8 @@ const WITH_A_GAP = [{ state: 'restorable' }, { state: 'gap' }, { state: 'restora
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
 const withBackups = (): Variables => ({ KVSTORE_BACKUP_FOLDER: path('backups') });
-const start = (env: Variables): Promise<NodeProcess> => startNode({ dataDir: path('node'), env });
+const start = (env: Variables): Promise<NodeProcess> =>
+  startInstalled({ dataDir: path('node'), env });
 
 beforeEach(() => mkdirSync(path('backups')));
 
@@ -89,7 +90,7 @@ test('log that is compacted while backups are off is a gap', async () => {
 });
 
 async function startSingle(env: Variables, isOld = false): Promise<Store> {
-  return startNode({
+  return startInstalled({
     dataDir: path('node'),
     env,
     ...(isOld && { program: releasedNode('2176e1d4') }),

@@ -5,10 +5,10 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs, needsRootOnLinux } from '@kvstore/testing';
 import { releasedNode } from '../releases/fixtures.ts';
-import { installedPackage } from '../support/installed-package.ts';
+import { installedPackage, startInstalled } from '../support/installed-package.ts';
 import type { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { periodsOf, run, startNode, succeed, untilPrinted } from './backup-steps.ts';
+import { periodsOf, run, succeed, untilPrinted } from './backup-steps.ts';
 
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
@@ -21,7 +21,7 @@ async function joinWithoutMount(name: string, first: NodeProcess): Promise<NodeP
   mkdirSync(own);
   const script = 'mount --bind "$0" "$KVSTORE_BACKUP_FOLDER" && exec "$@"';
   const { kvstore } = await installedPackage();
-  const node = await startNode({
+  const node = await startInstalled({
     dataDir: path(name),
     env: env(),
     program: ['unshare', '-m', 'sh', '-c', script, own, kvstore, 'start'],
@@ -37,7 +37,7 @@ test.each(['this version', '0.3.0'])(
     mkdirSync(path('backups'));
     const isReleased = version === '0.3.0';
     const options = { dataDir: path('node-1'), env: env() };
-    const first = await startNode(
+    const first = await startInstalled(
       isReleased ? { ...options, program: releasedNode('f2b7a88e') } : options,
     );
     await succeed(first, 'backup now');
@@ -62,7 +62,7 @@ test.each(['this version', '0.3.0'])(
     expect(await run(second, 'backup now')).toMatchObject({ code: 1 });
 
     // Either the first node comes back upgraded, or the third one gets the mount.
-    if (isReleased) await startNode(options);
+    if (isReleased) await startInstalled(options);
     else execFileSync('nsenter', ['-m', '-t', String(third.pid), 'umount', path('backups')]);
     await untilPrinted(second, 'backup list', /backups: restorable up to/);
     await succeed(second, 'backup verify');
@@ -78,9 +78,9 @@ test.each(['this version', '0.3.0'])(
 test('a standby with another backup key is reported', async () => {
   mkdirSync(path('backups'));
   const withNewKey = () => ({ ...env(), KVSTORE_BACKUP_KEY: randomBytes(32).toString('base64') });
-  const first = await startNode({ dataDir: path('node-1'), env: withNewKey() });
+  const first = await startInstalled({ dataDir: path('node-1'), env: withNewKey() });
   await succeed(first, 'backup now');
-  const second = await startNode({
+  const second = await startInstalled({
     dataDir: path('node-2'),
     env: withNewKey(),
     args: ['--join', first.rest],

@@ -1,20 +1,14 @@
 /** Steps that the suites about backups share. All use the installed package. */
-import { mkdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandResult } from '../support/cluster-process.ts';
-import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
+import { runInstalled } from '../support/installed-package.ts';
+import type { NodeProcess } from '../support/node-process.ts';
 
 export type Period = Readonly<Record<'state' | 'from' | 'to', string>>;
 
 const WAIT_MS = 150_000;
 /** The pause between attempts is long, because each attempt starts a process. */
 const PAUSE_MS = 2_000;
-
-export async function startNode(options: NodeOptions): Promise<NodeProcess> {
-  mkdirSync(options.dataDir, { recursive: true });
-  return NodeProcess.start({ program: [(await installedPackage()).kvstore, 'start'], ...options });
-}
 
 export function run({ rest }: Pick<NodeProcess, 'rest'>, words: string): Promise<CommandResult> {
   return runInstalled(words.split(' '), { KVSTORE_ENDPOINTS: rest });

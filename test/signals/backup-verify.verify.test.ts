@@ -3,10 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
+import { startInstalled } from '../support/installed-package.ts';
 import type { NodeProcess } from '../support/node-process.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
-import { run, startNode, succeed } from './backup-steps.ts';
+import { run, succeed } from './backup-steps.ts';
 
 const directory = directoryForEachTest();
 const path = (...names: readonly string[]): string => join(directory.path, ...names);
@@ -36,7 +37,7 @@ test.each([
       KVSTORE_BACKUP_FOLDER: path('first'),
       KVSTORE_BACKUP_COPY_FOLDER: path('second'),
     };
-    const node = await startNode({ dataDir: path('node'), env });
+    const node = await startInstalled({ dataDir: path('node'), env });
     await succeed(node, 'backup verify');
     expect(node.output).not.toContain(line);
 
@@ -62,7 +63,7 @@ test.each([
 
 test('verification fails while there is no room for the trial restore', async () => {
   mkdirSync(path('first'));
-  const node = await startNode({
+  const node = await startInstalled({
     dataDir: path('node'),
     env: { KVSTORE_BACKUP_FOLDER: path('first') },
   });

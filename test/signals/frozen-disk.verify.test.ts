@@ -8,9 +8,9 @@ import { FaultSite } from '../faults/site.ts';
 import { releasedMain } from '../releases/fixtures.ts';
 import { askSupervisor } from '../../apps/supervisor/src/cluster/control-socket.ts';
 import { type ClusterProcess, EACH_LAYOUT, LAYOUTS } from '../support/cluster-process.ts';
-import { installedPackage, runInstalled } from '../support/installed-package.ts';
+import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { LoopDisk } from '../support/host/loop-disk.ts';
-import { NodeProcess, root } from '../support/node-process.ts';
+import { root } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 import { periodsOf, succeed, untilPrinted } from './backup-steps.ts';
 
@@ -143,8 +143,7 @@ test('one idle node reports its frozen disk, stays ready, and serves reads', asy
   const dataDir = join(folder.path, 'data');
   const disk = new LoopDisk(join(folder.path, 'image'), dataDir);
   cleanups.push(() => disk.unmount());
-  const program = [(await installedPackage()).kvstore, 'start'] as const;
-  const node = await NodeProcess.start({ dataDir, program });
+  const node = await startInstalled({ dataDir });
   cleanups.push(() => disk.thaw().then(() => node.stop()));
   const { origin } = new URL(node.rest);
   const kvstore = at(origin);

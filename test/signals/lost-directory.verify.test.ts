@@ -3,8 +3,7 @@ import { cpSync, globSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, EACH_LAYOUT } from '../support/cluster-process.ts';
-import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 
 const folder = directoryForEachTest();
@@ -14,10 +13,6 @@ beforeEach(() => {
   dataDir = join(folder.path, 'data');
   mkdirSync(dataDir);
 });
-
-async function startNode(): Promise<NodeProcess> {
-  return NodeProcess.start({ dataDir, program: [(await installedPackage()).kvstore, 'start'] });
-}
 
 function untilPut(gateway: string, key: string, outcome: 'accepted' | 'refused'): Promise<void> {
   let text = '';
@@ -41,10 +36,10 @@ async function expectExportOf(key: string, gateway: string): Promise<void> {
 test.each(['.', 'standalone/consensus/g0/log/*', 'standalone/storage/g0'])(
   'one node refuses writes after rm -rf %s, and exports what it had flushed',
   async (pattern) => {
-    const first = await startNode();
+    const first = await startInstalled({ dataDir });
     await untilPut(first.rest, 'flushed', 'accepted');
     await first.stop();
-    const { rest } = await startNode();
+    const { rest } = await startInstalled({ dataDir });
     const paths = globSync(join(dataDir, 'data', pattern));
     expect(paths).not.toEqual([]);
     for (const path of paths) rmSync(path, { recursive: true });
@@ -56,7 +51,7 @@ test.each(['.', 'standalone/consensus/g0/log/*', 'standalone/storage/g0'])(
 );
 
 test('one node goes on when its directory is back, and writes nothing into a copy at its place', async () => {
-  const node = await startNode();
+  const node = await startInstalled({ dataDir });
   const aside = join(folder.path, 'aside');
   renameSync(dataDir, aside);
   await untilPut(node.rest, 'a', 'refused');

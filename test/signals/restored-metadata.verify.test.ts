@@ -2,8 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';
-import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { runInstalled, startInstalled } from '../support/installed-package.ts';
 import { directoryForAllTests } from '../support/test-directory.ts';
 
 const KEYS = ['large', 'small'];
@@ -12,9 +11,7 @@ const env = { KVSTORE_BACKUP_FOLDER: join(directory.path, 'backups') };
 
 async function start(name: string) {
   const dataDir = join(directory.path, name);
-  mkdirSync(dataDir, { recursive: true });
-  const program = [(await installedPackage()).kvstore, 'start'] as const;
-  const node = await NodeProcess.start({ dataDir, program, env });
+  const node = await startInstalled({ dataDir, env });
   return { node, kv: new KvClient(node.rest, { timeout: '60s' }), at: ['--endpoints', node.rest] };
 }
 

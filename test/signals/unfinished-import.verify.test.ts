@@ -1,8 +1,8 @@
 /** An import from a real etcd into the installed package is killed, and then finished. */
 import { Side, stopSides } from '../etcd/migration/sides.ts';
 import { ETCD, Program, testWith } from '../etcd/programs/programs.ts';
-import { installedPackage, runInstalled } from '../support/installed-package.ts';
-import { NodeProcess } from '../support/node-process.ts';
+import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
+import type { NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const directory = temporaryDirectory();
@@ -20,11 +20,7 @@ testWith(ETCD)(
     const { kvstore } = await installedPackage();
     const etcd = await Side.etcd(directory.path);
     await etcd.put('greeting');
-    node = await NodeProcess.start({
-      dataDir: directory.path,
-      program: [kvstore, 'start'],
-      args: ['--etcd-port', '0'],
-    });
+    node = await startInstalled({ dataDir: directory.path, args: ['--etcd-port', '0'] });
     const { rest } = node;
     const warnings = async (): Promise<readonly boolean[]> => {
       const status = await runInstalled(['status', '--endpoints', rest]);

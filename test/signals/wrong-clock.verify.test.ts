@@ -12,7 +12,7 @@ import { aimedAt } from '../faults/victims.ts';
 import { releasedNode } from '../releases/fixtures.ts';
 import { EACH_LAYOUT } from '../support/cluster-process.ts';
 import { fakeClock, setFakeClock } from '../support/host/faketime.ts';
-import { installedPackage, runInstalled } from '../support/installed-package.ts';
+import { installedPackage, runInstalled, startInstalled } from '../support/installed-package.ts';
 import { killLeftovers, NodeProcess } from '../support/node-process.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
@@ -52,15 +52,14 @@ async function backUp(url: string) {
 }
 
 /** A single node, with a folder and a clock of its own. */
-async function machine(name: string, ...args: readonly string[]) {
+function machine(name: string, ...args: readonly string[]) {
   const dataDir = join(directory.path, name);
   mkdirSync(join(dataDir, 'backups'), { recursive: true });
   const clock = join(dataDir, 'clock');
   const env = fakeClock(clock);
-  const program = [(await installedPackage()).kvstore, 'start'] as const;
   return {
     env,
-    start: () => NodeProcess.start({ dataDir, program, env, args }),
+    start: () => startInstalled({ dataDir, env, args }),
     setClock: (aheadMs: number) => setFakeClock(clock, aheadMs),
   };
 }
@@ -98,7 +97,7 @@ test.each(EACH_LAYOUT)(
 );
 
 test('a single node keeps its backups when its clock jumps, also while it is down', async () => {
-  const { start, setClock } = await machine('single', '--backup-folder', 'backups');
+  const { start, setClock } = machine('single', '--backup-folder', 'backups');
   let node = await start();
   await backUp(node.rest);
   let before = await backUp(node.rest);
@@ -123,8 +122,8 @@ test('a single node keeps its backups when its clock jumps, also while it is dow
 });
 
 test('an edge that has lost its source ages, although its clock is set back', async () => {
-  const source = await (await machine('source')).start();
-  const { start, setClock } = await machine('edge', '--follow', source.rest);
+  const source = await machine('source').start();
+  const { start, setClock } = machine('edge', '--follow', source.rest);
   const edge = clientOf((await start()).rest);
   const ageMs = async () => (await edge.call('Status', {})).mirror?.age_ms ?? -1;
   await eventually('the edge is current', async () => (await ageMs()) >= 0, WAIT_MS);
@@ -136,10 +135,10 @@ test('an edge that has lost its source ages, although its clock is set back', as
 test.each([MONTH_MS, -MONTH_MS])(
   'a client whose clock is off by %d ms exports and imports true times to live',
   async (aheadMs) => {
-    const { rest } = await (await machine(`store${aheadMs}`)).start();
+    const { rest } = await machine(`store${aheadMs}`).start();
     const kv = clientOf(rest);
     await kv.put('session', 'live', { ttl: '1h' });
-    const { env, setClock } = await machine(`client${aheadMs}`);
+    const { env, setClock } = machine(`client${aheadMs}`);
     await setClock(aheadMs);
     const { output: exported } = await runInstalled(['export', '--endpoints', rest], env);
     const line = (key: string, inMs: number): string =>
@@ -157,10 +156,9 @@ test.each([MONTH_MS, -MONTH_MS])(
 
 test('an export from 0.3.0 by a clock that is ahead warns', async () => {
   const dataDir = join(directory.path, 'released');
-  mkdirSync(dataDir);
   const { rest } = await NodeProcess.start({ dataDir, program: releasedNode('f2b7a88e') });
   await clientOf(rest).put('session', 'live', { ttl: '1h' });
-  const { env, setClock } = await machine('client');
+  const { env, setClock } = machine('client');
   const exported = async () => (await runInstalled(['export', '--endpoints', rest], env)).output;
   expect(await exported()).not.toContain('clock');
   await setClock(MONTH_MS);

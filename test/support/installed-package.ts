@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { CommandResult } from './cluster-process.ts';
-import { root } from './node-process.ts';
+import { type NodeOptions, NodeProcess, root } from './node-process.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
 
 export interface InstalledPackage {
@@ -24,6 +24,11 @@ let installed: Promise<InstalledPackage> | undefined;
 export function installedPackage(): Promise<InstalledPackage> {
   installed ??= findOrInstall();
   return installed;
+}
+
+/** Runs `kvstore start` of the installed package, unless `options` names another program. */
+export async function startInstalled(options: NodeOptions): Promise<NodeProcess> {
+  return NodeProcess.start({ program: [(await installedPackage()).kvstore, 'start'], ...options });
 }
 
 /** Runs the installed `kvstore`. The output has both stdout and stderr. */

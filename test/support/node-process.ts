@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { threadVariables } from './gateway-threads.ts';
 import { OFFLINE_AWS } from './offline-aws.ts';
@@ -22,6 +23,7 @@ export function killLeftovers(): void {
 }
 
 export interface NodeOptions {
+  /** The node's working directory. It is created if it is missing. */
   readonly dataDir: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
@@ -117,6 +119,7 @@ export class NodeProcess {
 
 function launch({ dataDir, env, args, program = [process.execPath, MAIN] }: NodeOptions) {
   const [command, ...words] = program;
+  mkdirSync(dataDir, { recursive: true });
   const child = spawn(command, [...words, ...(args ?? [])], {
     cwd: dataDir,
     env: {

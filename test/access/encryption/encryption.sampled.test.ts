@@ -224,7 +224,6 @@ longTest()(
     const first = await start('--encryption-key-file', key);
     await writeMarkers(first.rest, 'first');
     const dataDir = join(directory.path, 'second');
-    mkdirSync(dataDir);
     const joining = (...args: readonly string[]) => ({
       dataDir,
       args: ['--join', first.rest, ...args],

@@ -9,8 +9,8 @@ import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from 'nats';
 import { eventually, freePort, NatsServer, needs } from '@kvstore/testing';
 import { hasNginx, Nginx } from '../../../apps/gateway/test-support/nginx.ts';
-import { installedPackage, runInstalled } from '../../support/installed-package.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { runInstalled, startInstalled } from '../../support/installed-package.ts';
+import type { NodeProcess } from '../../support/node-process.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const BACKLOG = 1_000;
@@ -27,7 +27,7 @@ afterEach(async () => {
 async function startNode(destinations: readonly object[], more = {}): Promise<void> {
   const { path: dataDir, remove } = temporaryDirectory();
   const env = { KVSTORE_SINK_DESTINATIONS: JSON.stringify(destinations), ...more };
-  node = await NodeProcess.start({ dataDir, env, program: [(await installedPackage()).kvstore, 'start'] });
+  node = await startInstalled({ dataDir, env });
   stopSteps.push(remove, () => node.kill());
 }
 
@@ -35,17 +35,25 @@ async function startNode(destinations: readonly object[], more = {}): Promise<vo
 async function startWebhook(headers: OutgoingHttpHeaders = {}) {
   const batches: { readonly path: string; readonly count: number; readonly isLate: boolean }[] = [];
   const server = createServer((request, response) => {
-    text(request).then(async (body) => {
-      const { length: count } = body.startsWith('[') ? (JSON.parse(body) as unknown[]) : body.trim().split('\n');
-      await Promise.race([sleep(count * EVENT_MS, undefined, { ref: false }), once(response, 'close')]);
-      batches.push({ path: request.url ?? '', count, isLate: response.destroyed });
-      response.writeHead(200, headers).end();
-    }).catch(() => response.destroy());
+    text(request)
+      .then(async (body) => {
+        const { length: count } = body.startsWith('[')
+          ? (JSON.parse(body) as unknown[])
+          : body.trim().split('\n');
+        await Promise.race([
+          sleep(count * EVENT_MS, undefined, { ref: false }),
+          once(response, 'close'),
+        ]);
+        batches.push({ path: request.url ?? '', count, isLate: response.destroyed });
+        response.writeHead(200, headers).end();
+      })
+      .catch(() => response.destroy());
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   stopSteps.push(() => server.close().closeAllConnections());
   const batchesOf = (path: string) => batches.filter((batch) => batch.path === path);
-  const countOf = (path: string): number => batchesOf(path).reduce((sum, { count, isLate }) => sum + (isLate ? 0 : count), 0);
+  const countOf = (path: string): number =>
+    batchesOf(path).reduce((sum, { count, isLate }) => sum + (isLate ? 0 : count), 0);
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, batchesOf, countOf };
 }
 
@@ -54,9 +62,12 @@ function sink(...words: readonly string[]) {
 }
 
 async function put(prefix: string, count: number): Promise<void> {
-  const putOne = async (n: number) => (await fetch(node.url(`${prefix}${n}`), { method: 'PUT', body: 'v' })).text();
+  const putOne = async (n: number) =>
+    (await fetch(node.url(`${prefix}${n}`), { method: 'PUT', body: 'v' })).text();
   for (let from = 0; from < count; from += 100) {
-    await Promise.all(Array.from({ length: Math.min(100, count - from) }, (_, n) => putOne(from + n)));
+    await Promise.all(
+      Array.from({ length: Math.min(100, count - from) }, (_, n) => putOne(from + n)),
+    );
   }
 }
 
@@ -64,7 +75,8 @@ function untilShown(name: string, pattern: RegExp): Promise<void> {
   let shown = '';
   return eventually(
     () => `${name} shows ${pattern}: ${shown}`,
-    async () => pattern.test((shown = await (await fetch(`${node.rest}/api/v1/admin/sinks/${name}`)).text())),
+    async () =>
+      pattern.test((shown = await (await fetch(`${node.rest}/api/v1/admin/sinks/${name}`)).text())),
   );
 }
 
@@ -73,12 +85,21 @@ test('sinks and the audit log deliver a backlog to a webhook that is slower than
   const { url, batchesOf, countOf } = await startWebhook();
   const [nginx, port] = [new Nginx(), await freePort()];
   stopSteps.push(() => nginx.stop());
-  await nginx.serve(port, `server { listen 127.0.0.1:${port}; location / { proxy_pass ${url}; proxy_read_timeout 3s; } }`);
+  await nginx.serve(
+    port,
+    `server { listen 127.0.0.1:${port}; location / { proxy_pass ${url}; proxy_read_timeout 3s; } }`,
+  );
   const free = (kind: string) => ({ type: 'webhook', url: `http://127.0.0.1:${port}/${kind}` });
   const bounded = (kind: string) => ({ ...free(`bounded-${kind}`), max_batch_events: 50 });
   await startNode(
-    [{ ...free('sink'), name: 'free', secret }, { ...bounded('sink'), name: 'bounded', secret }],
-    { KVSTORE_AUDIT_EVENTS: 'data_access', KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([free('audit'), bounded('audit')]) },
+    [
+      { ...free('sink'), name: 'free', secret },
+      { ...bounded('sink'), name: 'bounded', secret },
+    ],
+    {
+      KVSTORE_AUDIT_EVENTS: 'data_access',
+      KVSTORE_AUDIT_DESTINATIONS: JSON.stringify([free('audit'), bounded('audit')]),
+    },
   );
   await put('key', BACKLOG);
   for (const kind of ['audit', 'sink']) {
@@ -86,7 +107,11 @@ test('sinks and the audit log deliver a backlog to a webhook that is slower than
       expect(await sink('add', name, name, '--after', '0')).toMatchObject({ code: 0 });
     }
     const paths = [`/${kind}`, `/bounded-${kind}`];
-    await eventually(`all of the ${kind} arrives`, () => paths.every((path) => countOf(path) >= BACKLOG), 120_000);
+    await eventually(
+      `all of the ${kind} arrives`,
+      () => paths.every((path) => countOf(path) >= BACKLOG),
+      120_000,
+    );
     expect(batchesOf(`/${kind}`).some(({ isLate }) => isLate)).toBe(true);
     expect(Math.max(...batchesOf(`/bounded-${kind}`).map(({ count }) => count))).toBe(50);
   }
@@ -96,7 +121,9 @@ test('a nats-server on an empty disk is a gap, and a purged stream is none', asy
   const first = await NatsServer.start({ jetstream: true });
   const { url, port } = first;
   const rules = ['resync', 'stop'];
-  await startNode(rules.map((name) => ({ name, type: 'jetstream', url, stream: name, subject: name })));
+  await startNode(
+    rules.map((name) => ({ name, type: 'jetstream', url, stream: name, subject: name })),
+  );
   for (const rule of rules) await sink('add', rule, rule, '--on-gap', rule);
   await put('old', 20);
   for (const rule of rules) await untilShown(rule, /"lag":0/);

@@ -1,6 +1,5 @@
 /** Other regions, witnesses and receivers of sinks that do not answer, or do not agree. */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, freePort } from '@kvstore/testing';
@@ -28,7 +27,6 @@ const absentReceiver: Need = async ({ setVariables }) => {
 /** The cluster's peer: a single node, which has no peer of its own. */
 const otherRegion: Need<NodeProcess> = async ({ folder, setVariables, onStop }) => {
   const dataDir = join(folder, 'other-region');
-  mkdirSync(dataDir);
   const region = await NodeProcess.start({ dataDir });
   onStop(() => region.kill());
   setVariables({ KVSTORE_MIRROR_PEER: region.rest });

@@ -2,8 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
-import { installedPackage } from '../../support/installed-package.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { startInstalled } from '../../support/installed-package.ts';
 import type { Fault, Target } from '../fault.ts';
 import {
   clockFault,
@@ -24,8 +23,7 @@ interface OtherRegion extends Proxied {
 type Variables = Readonly<Record<string, string>>;
 
 async function startNode(dataDir: string, env: Variables = {}): Promise<Server> {
-  const program = [(await installedPackage()).kvstore, 'start'] as const;
-  const node = await NodeProcess.start({ dataDir, env, program });
+  const node = await startInstalled({ dataDir, env });
   return { port: portOf(node.rest), stop: () => node.kill() };
 }
 

@@ -1,7 +1,7 @@
 /** A failover with TLS on every link, the roles of docs/operate/regions.md, and encryption. It is set up in the order of that page. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { promisify } from 'node:util';
@@ -62,7 +62,6 @@ async function createUsers(region: ProcessRegion, { caFile }: Authority): Promis
 /** Starts the witness, and resolves with the options that the regions need to use it. */
 async function startWitness(authority: Authority): Promise<Record<string, string>> {
   const dataDir = join(cwd, 'witness');
-  mkdirSync(dataDir);
   const tokenFile = fileWith('witness-token', 'token-of-the-witness-0123456789\n');
   const env = { ...secured('witness', authority), KVSTORE_AUTH_TOKEN_FILE: tokenFile };
   const { rest } = await NodeProcess.start({ dataDir, env });

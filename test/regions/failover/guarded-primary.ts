@@ -1,5 +1,5 @@
 /** Gives the cluster of a `FaultSite` a standby and a witness from the installed package, and writes to both regions. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpClient, textAnswer } from '@kvstore/outbound';
@@ -7,8 +7,8 @@ import { crash } from '@kvstore/std';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { portOf, type Proxied, proxied } from '../../faults/inject/dependencies.ts';
 import type { Need, Preparation, FaultSite } from '../../faults/site.ts';
-import { installedPackage } from '../../support/installed-package.ts';
-import { NodeProcess } from '../../support/node-process.ts';
+import { startInstalled } from '../../support/installed-package.ts';
+import type { NodeProcess } from '../../support/node-process.ts';
 
 export type Variables = Readonly<Record<string, string>>;
 type Fields = Record<string, unknown>;
@@ -37,7 +37,7 @@ const ANSWER_BYTES_MAX = 1024 * 1024;
 export const otherSites: Need<OtherSites> = async (preparation) => {
   const { folder, setVariables, beforeStop, onStop } = preparation;
   const witness = await proxied(preparation, async (dataDir) => {
-    const node = await startNode(dataDir, {});
+    const node = await startInstalled({ dataDir });
     return { port: portOf(node.rest), stop: () => node.kill() };
   });
   const toStandby = await TcpProxy.start(0);
@@ -89,7 +89,7 @@ export class GuardedPrimary {
       ...(peer.startsWith('https:') && mirrorTlsVariables(site)),
       ...standbyVariables,
     };
-    const standby = await startNode(join(site.folder, 'standby'), env);
+    const standby = await startInstalled({ dataDir: join(site.folder, 'standby'), env });
     const regions = new GuardedPrimary(site, standby, env);
     beforeStop(() => regions.#stop());
     toStandby.redirect(portOf(standby.rest));
@@ -191,13 +191,4 @@ function mirrorTlsVariables({ folder, clientVariables }: FaultSite): Variables {
       file,
     ]),
   );
-}
-
-export async function startNode(dataDir: string, env: Variables): Promise<NodeProcess> {
-  mkdirSync(dataDir, { recursive: true });
-  return NodeProcess.start({
-    dataDir,
-    env,
-    program: [(await installedPackage()).kvstore, 'start'],
-  });
 }

@@ -13,8 +13,9 @@ import { keepDown } from '../../faults/inject/processes.ts';
 import type { Need, FaultSite } from '../../faults/site.ts';
 import { everyProcess } from '../../faults/victims.ts';
 import { fakeClock, setFakeClock } from '../../support/host/faketime.ts';
+import { startInstalled } from '../../support/installed-package.ts';
 import type { NodeProcess } from '../../support/node-process.ts';
-import { otherSites, startNode, type Variables } from './guarded-primary.ts';
+import { otherSites, type Variables } from './guarded-primary.ts';
 
 /** A proxy, and the port to which it leads when it is repaired. */
 interface Route {
@@ -176,7 +177,8 @@ function withEdge(inject: (target: Target) => Promise<Repair>): Injector {
 }
 
 async function startStore(site: FaultSite, variables: Variables): Promise<NodeProcess> {
-  const store = await startNode(mkdtempSync(join(site.folder, 'store-')), variables);
+  const dataDir = mkdtempSync(join(site.folder, 'store-'));
+  const store = await startInstalled({ dataDir, env: variables });
   site.provided(otherSites).beforeStop(() => store.kill());
   return store;
 }

@@ -1,5 +1,5 @@
 /** Nodes of the release 540eda48 that are joined without nats-servers are upgraded one by one: their links become encrypted. */
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { NodeProcess } from '../../support/node-process.ts';
@@ -15,7 +15,6 @@ const directory = directoryForEachTest();
 
 function start(name: string, isReleased: boolean, ...args: string[]): Promise<NodeProcess> {
   const dataDir = join(directory.path, name);
-  mkdirSync(dataDir, { recursive: true });
   const program = releasedNode('540eda48');
   return NodeProcess.start({ dataDir, args, ...(isReleased && { program }) });
 }

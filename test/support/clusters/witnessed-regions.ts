@@ -2,7 +2,7 @@
  * Two regions with a witness, as real processes. Each of the four routes between them has a
  * `TcpProxy` that adds latency.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { NodeProcess } from '../node-process.ts';
@@ -58,7 +58,6 @@ export class WitnessedRegions {
   async startEmptyWitness(): Promise<void> {
     const dataDir = join(this.#folder, 'witness');
     rmSync(dataDir, { recursive: true, force: true });
-    mkdirSync(dataDir);
     const env = { KVSTORE_AUTH_TOKEN_FILE: join(this.#folder, TOKEN_FILE) };
     this.witness = await NodeProcess.start({ dataDir, env });
     for (const proxy of this.#toWitness) proxy.redirect(Number(new URL(this.witness.rest).port));
