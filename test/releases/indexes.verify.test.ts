@@ -8,7 +8,7 @@ import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { releasedMain, releasedNode } from './fixtures.ts';
+import { releasedNode } from './fixtures.ts';
 
 const MAIL = { prefix: 'u/', fields: ['nocase:/mail'], unique: true };
 const directory = directoryForEachTest();
@@ -42,7 +42,7 @@ test('a 0.2.0 gateway refuses options and counts, and its index answers counts a
 test('a 0.2.0 standby asks for an upgrade and is not promoted, until the index is removed', async () => {
   const [primary, standby] = await startRegions(directory.path, [
     {},
-    { main: releasedMain('2176e1d4') },
+    { node: { program: releasedNode('2176e1d4') } },
   ]);
   const kv = clientOf(primary.url);
   await kv.put('u/1', { mail: 'Ann' });

@@ -5,13 +5,13 @@ import { runCli } from '../support/command-line.ts';
 import { type ProcessRegion, startRegions } from '../support/clusters/regions.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
-import { type Release, releasedMain, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
+import { type Release, releasedNode, RELEASES_WITH_DEFINITIONS } from './fixtures.ts';
 
 const directory = directoryForEachTest();
 
 function startMixed(release: Release, name: string, env = {}) {
-  const main = releasedMain(release);
-  return startRegions(join(directory.path, `${release}-${name}`), [{ main, env }, { env }]);
+  const node = { program: releasedNode(release) };
+  return startRegions(join(directory.path, `${release}-${name}`), [{ node, env }, { env }]);
 }
 
 async function kvstore({ url }: ProcessRegion, command: string): Promise<string> {

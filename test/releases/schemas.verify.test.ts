@@ -7,7 +7,7 @@ import { type NodeOptions, NodeProcess } from '../support/node-process.ts';
 import { startRegions } from '../support/clusters/regions.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { restore } from './records/backups.ts';
-import { releasedMain, releasedNode } from './fixtures.ts';
+import { releasedNode } from './fixtures.ts';
 
 const OF_BOTH = { type: 'integer' };
 const ONLY_NEW = { type: 'integer', 'x-unit': 'days' };
@@ -83,10 +83,7 @@ test('while a 0.2.0 node runs, only a schema that it can enforce is stored', asy
 });
 
 test('a 0.2.0 standby waits while there is a schema that it cannot enforce', async () => {
-  const [primary, standby] = await startRegions(directory.path, [
-    {},
-    { main: releasedMain('2176e1d4') },
-  ]);
+  const [primary, standby] = await startRegions(directory.path, [{}, { node: released() }]);
   const [kv, old] = [clientOf(primary.url), clientOf(standby.url)];
   await standby.mirror('follow');
   await standby.catchUp();

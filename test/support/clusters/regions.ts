@@ -6,15 +6,15 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, TcpProxy } from '@kvstore/testing';
 import { ClusterProcess } from '../cluster-process.ts';
-import { NodeProcess } from '../node-process.ts';
+import { type NodeOptions, NodeProcess } from '../node-process.ts';
 
 type Variables = Readonly<Record<string, string>>;
 type Fields = Record<string, unknown>;
 
 export interface RegionOptions {
   readonly env?: Variables;
-  /** The program of a single node, if it is not this version. */
-  readonly main?: string;
+  /** The command of a single node, if it is not that of the built files. */
+  readonly node?: Pick<NodeOptions, 'program' | 'args'>;
   /** Flags for `npm run cluster`. Without them the region is a single node. */
   readonly cluster?: readonly string[];
 }
@@ -53,12 +53,12 @@ export class ProcessRegion {
   /** Starts the region, or restarts it with the same data after `kill`. `more` applies to this start only. */
   async start(more: Variables = {}): Promise<void> {
     const { dataDir } = this;
-    const { cluster: args, main } = this.#options;
+    const { cluster: args, node } = this.#options;
     const env = { ...this.#options.env, ...more };
     mkdirSync(dataDir, { recursive: true });
     this.#process = await (args
       ? ClusterProcess.start({ dataDir, env, args })
-      : NodeProcess.start({ dataDir, env, ...(main && { program: [process.execPath, main] }) }));
+      : NodeProcess.start({ dataDir, env, ...node }));
     this.proxy.redirect(Number(new URL(this.url).port));
   }
 
