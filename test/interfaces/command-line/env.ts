@@ -1,0 +1,103 @@
+/** `env`, and the causes and signals that it handles as `lock` does. */
+import { writeFileSync } from 'node:fs';
+import { linuxTest, type Session, terminalTest, until } from './session.ts';
+
+export function testEnv(session: Session): void {
+  const { kv, kvstore, file, started, onTerminal } = session;
+
+  test('keys are the variables of a program, with its signals and its exit code', async () => {
+    await Promise.all([kv.put('app/db/url', 'postgres://x'), kv.put('app/level', 'debug')]);
+    const run = (script: string) => kvstore(['env', 'app/', '--', 'sh', '-c', script]);
+    expect(run('echo $DB_URL $LEVEL; exit 7')).toMatchObject({
+      code: 7,
+      out: 'postgres://x debug\n',
+    });
+    expect(run('kill -KILL $$').code).toBe(137);
+    expect(kvstore('env app/ -- no-such-program').code).toBe(127);
+    const script = 'trap "echo asked; exit 9" TERM; echo ready; while :; do sleep 0.05; done';
+    const program = started(['env', 'app/', '--', 'sh', '-c', script]);
+    await until(() => program.seen.out !== '');
+    program.child.kill();
+    expect([await program.ended, program.seen.out]).toEqual([9, 'ready\nasked\n']);
+    await kv.put('app/db-url', '');
+    expect(run('true')).toMatchObject({ code: 1, notices: expect.stringContaining('DB_URL') });
+  });
+
+  test('lock and env name the cause', async () => {
+    await Promise.all([
+      kv.put('job', 'data'),
+      kv.put('app/path', '/nowhere'),
+      kv.put('app2/secret', ''),
+    ]);
+    const waiting = kvstore('lock job --wait 100ms -- true');
+    expect(waiting.code).toBe(3);
+    expect(waiting.notices).toMatch(
+      /^kvstore: waiting, .*\nkvstore: job is an ordinary key, not a lock/,
+    );
+    const { code, notices } = kvstore('env app -- true');
+    expect(code).toBe(127);
+    expect(notices).toMatch(
+      /also matches app2\/secret.*\n.*PATH, which the key app\/path has replaced/,
+    );
+  });
+
+  linuxTest('variables that are too large are refused in one line', async () => {
+    await kv.put('one/big', 'x'.repeat(200_000));
+    expect(kvstore('env one/ -- true')).toMatchObject({
+      code: 1,
+      notices: expect.stringMatching(/^kvstore: one\/big has 200000 bytes, .*\n$/),
+    });
+    await Promise.all(
+      Array.from({ length: 64 }, (_, i) => kv.put(`all/v${i}`, 'x'.repeat(120_000))),
+    );
+    expect(kvstore('env all/ -- true')).toMatchObject({
+      code: 126,
+      notices: 'kvstore: cannot start true: its arguments and variables together are too large\n',
+    });
+  });
+
+  /** Prints the name of each signal that it gets. */
+  function writeSignalEcho(names: readonly string[]): void {
+    const traps = names.map((name) => `trap 'echo got ${name}' ${name}`).join('\n');
+    writeFileSync(
+      file('signals.sh'),
+      `${traps}\ntrap 'exit 9' TERM\necho "ready $PPID."\nwhile :; do sleep 0.05 & wait; done`,
+    );
+  }
+
+  test('every signal that can be forwarded is forwarded', async () => {
+    const names = 'USR1 USR2 HUP INT QUIT ALRM WINCH TSTP TTIN TTOU CONT URG ABRT'.split(' ');
+    writeSignalEcho(names);
+    await kv.put('app/a', '');
+    const { child, seen, ended } = started(['env', 'app/', '--', 'sh', 'signals.sh']);
+    await until(() => seen.out !== '');
+    for (const name of names) {
+      child.kill(`SIG${name}` as NodeJS.Signals);
+      await until(() => seen.out.includes(`got ${name}\n`));
+    }
+    child.kill();
+    expect([await ended, seen.notices]).toEqual([9, '']);
+  });
+
+  terminalTest.each(['sh', 'setsid sh'].slice(0, process.platform === 'linux' ? 2 : 1))(
+    'on a terminal, %s gets Ctrl-C once, and SIGINT of another process too',
+    async (shell) => {
+      writeSignalEcho(['INT', 'WINCH']);
+      const { child, seen, ended } = onTerminal(`exec "$@" lock job -- ${shell} signals.sh`);
+      await until(() => /ready \d+[.]/.test(seen.out));
+      const pid = Number(/ready (\d+)/.exec(seen.out)?.[1]);
+      const count = (name: string) => seen.out.split(`got ${name}`).length - 1;
+      const senders = [() => child.stdin.write('\x03'), () => process.kill(pid, 'SIGINT')];
+      for (const [i, send] of [...senders, ...senders].entries()) {
+        send();
+        await until(() => count('INT') > i);
+        // SIGWINCH acts as a barrier: a duplicate SIGINT would be forwarded before it.
+        process.kill(pid, 'SIGWINCH');
+        await until(() => count('WINCH') > i);
+        expect(count('INT')).toBe(i + 1);
+      }
+      process.kill(pid, 'SIGTERM');
+      expect(await ended).toBe(9);
+    },
+  );
+}
