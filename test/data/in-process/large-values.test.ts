@@ -75,7 +75,8 @@ const untilAll = (what: Partial<Staged>): Promise<void> =>
 
 test('the client reports when each write was sent and answered', async () => {
   const decided: unknown[] = [];
-  client.onWriteDecided = ({ kind }, sentMs, answeredMs) => decided.push([kind, answeredMs >= sentMs]);
+  client.onWriteDecided = ({ kind }, sentMs, answeredMs) =>
+    decided.push([kind, answeredMs >= sentMs]);
   await upload(1);
   await write(put('a', 'v'));
   expect(decided).toEqual(['upload-begin', 'upload-chunk', 'put'].map((kind) => [kind, true]));
