@@ -8,6 +8,7 @@ import { backupCommand } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { webhookReceiver } from '../support/peers/sink-receiver.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
+import { RecordedWriters } from '../support/workloads/recorded-writers.ts';
 
 const KEY = Buffer.alloc(32, 7).toString('base64');
 
@@ -218,6 +219,19 @@ longTest().each(eachLayout({ inCi: 'services' }))(
     cluster.expectAllRun();
   },
 );
+
+test('the backups of a node that stops under writes have all that it acknowledged', async () => {
+  const old = await start('old');
+  const writers = new RecordedWriters(old.rest);
+  await eventually('the log is archived', async () =>
+    /archived_index [1-9]/.test(await (await fetch(old.metrics)).text()),
+  );
+  expect(await old.stop()).toBe(0);
+  await writers.stop();
+  const [restored] = backup(await start('new'), 'restore').rows;
+  const newest = writers.acknowledged.reduce((max, { revision }) => Math.max(max, revision), 1);
+  expect(restored?.source.revision).toBeGreaterThanOrEqual(newest);
+});
 
 test('a protected store comes back protected, with its settings, and a lock stays', async () => {
   const month = { age_seconds: 30 * 86_400, revisions: 0 };

@@ -154,7 +154,6 @@ export async function startNode(
   await gateway.startClients();
   consensus.gatewayThreads = gateway.threads;
   storage.start();
-  gateway.stopAtShutdown();
   startMembershipTasks(start, { node, client, consensus, hasPeers, onFatal: context.onFatal });
   if (hasPeers) {
     backups.start();
@@ -164,6 +163,8 @@ export async function startNode(
       onOtherStore: (detail) => consensus.reportOtherStore(detail),
     }).catch(context.onFatal);
   }
+  // The gateway stops first, so that the backup service archives the last acknowledged write.
+  gateway.stopAtShutdown();
   log.event('info', 'the node serves', { node, gateway: gatewayName, http_port: httpPort });
   return addresses;
 }

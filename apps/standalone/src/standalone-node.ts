@@ -125,6 +125,8 @@ export async function startStandalone(
   }).catch(crash);
 
   // 3. Open the ports, once that is safe.
+  // The backup service stops after the gateway, so that it archives the last acknowledged write.
+  if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   gateway.stopAtShutdown();
   newStoreGuard?.watchForCalls(() => storeUseOf(sequencer, storage.replica), otherStoreAlarm);
   await newStoreGuard?.untilSafeToServe();
@@ -149,7 +151,6 @@ export async function startStandalone(
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
   // nothing to roll back, and an encrypted store, which needs the new level at once.
   if (isNew || start.keyring !== undefined) await client.raiseLevel(RAISE_LEVEL_TIMEOUT_MS);
-  if (backups !== undefined) shutdown.add('backup', () => backups.stop());
   await backups?.begin();
   return addresses;
 }

@@ -45,6 +45,7 @@ const PAUSE_MS = 100;
 const GAP_ROUNDS = 3;
 /** The maximum number of pulls after `stop`. More would delay the shutdown. */
 const PULLS_AFTER_STOP_MAX = 8;
+const ALL_ENTRIES = logIndex(Number.MAX_SAFE_INTEGER);
 
 export class LogTail {
   readonly #options: LogTailOptions;
@@ -71,25 +72,30 @@ export class LogTail {
     this.#stopIndex ??= this.#options.latestAnnouncement()?.commitIndex ?? logIndex(0);
   }
 
+  /** Like `stop`, but also reads entries that have been committed since the last announcement. */
+  drain(): void {
+    this.#stopIndex ??= ALL_ENTRIES;
+  }
+
   /**
    * Yields the committed entries in batches. Each round asks the members for the next entry, and
    * falls back to the archive if they have compacted it away ('gone'). A round that finds nothing
    * pauses, and then yields an empty list.
    *
-   * After `stop`, only the members are asked, and the first round without entries ends the stream.
+   * After `stop`, only the members are asked, and the stream ends when they answer without entries.
    * Throws `LogGapError` or `LogChainError`.
    */
   async *read(): AsyncGenerator<readonly LogEntry[]> {
     while (!this.#hasFinished()) {
       const from = logIndex(this.#position.index + 1);
       const announcement = this.#options.latestAnnouncement();
-      const isCommitted = announcement !== undefined && announcement.commitIndex >= from;
-      const pulled = isCommitted ? await this.#pullFromMembers(from) : [];
       const isStopping = this.#stopIndex !== undefined;
+      const mayBeCommitted = isStopping || (announcement?.commitIndex ?? 0) >= from;
+      const pulled = mayBeCommitted ? await this.#pullFromMembers(from) : [];
       if (isStopping) this.#pullsAfterStop += 1;
 
-      if (pulled !== 'gone' && pulled.length > 0) yield this.#verifyAndAdvance(pulled);
-      else if (isStopping) return;
+      if (typeof pulled !== 'string' && pulled.length > 0) yield this.#verifyAndAdvance(pulled);
+      else if (isStopping && pulled !== 'unanswered') return;
       else if (pulled === 'gone')
         yield await this.#fallBackToArchive(announcement?.epoch ?? 0, from);
       else yield await this.#pause();
@@ -112,19 +118,22 @@ export class LogTail {
 
   /**
    * Pulls entries from the first member that has entry `from`. Returns 'gone' if no member supplies
-   * that entry and at least one has compacted it away. Returns an empty list after any other
-   * failure to get it.
+   * that entry and at least one has compacted it away. Otherwise returns an empty list, or
+   * 'unanswered' if no member has answered.
    */
-  async #pullFromMembers(from: LogIndex): Promise<readonly LogEntry[] | 'gone'> {
+  async #pullFromMembers(from: LogIndex): Promise<readonly LogEntry[] | 'gone' | 'unanswered'> {
     const { pulls } = this.#options;
     let isGone = false;
+    let isAnswered = false;
     for (const node of pulls.nodes) {
       const reply = await pulls.pull(node, from, PULL_BYTES);
       if (reply === undefined) continue;
       const { entries, firstIndex } = reply;
       if (entries[0]?.index === from) return entries;
+      isAnswered = true;
       isGone ||= firstIndex > from;
     }
+    if (!isAnswered) return 'unanswered';
     return isGone ? 'gone' : [];
   }
 

@@ -102,6 +102,16 @@ test('a stop archives what was committed just before', async () => {
   expect(service.state).toMatchObject({ archived: 3, lag: { entries: 0 } });
 });
 
+test('a stop archives entries whose commit has not been announced yet', async () => {
+  const announcement = { commitIndex: logIndex(1), epoch: 0 } as CommitAnnouncement;
+  append();
+  begin({ latestAnnouncement: () => announcement });
+  await eventually('the log is archived', () => service.state.archived === 1);
+  append();
+  await service.stop();
+  expect(service.state.archived).toBe(2);
+});
+
 test('a backup that is dated in the future does not delay the next one', async () => {
   await store(repository, { ...recordOf('2999-01-01T00:00:00.000Z', 0), position: LOG_START });
   begin();

@@ -93,7 +93,7 @@ export class ContinuousArchive {
     this.#hold.stop();
     this.#slowStartTimer?.cancel();
     this.#checkTimer?.cancel();
-    this.#tail?.stop();
+    this.#tail?.drain();
     this.#endPause();
   }
 
