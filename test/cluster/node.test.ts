@@ -84,6 +84,15 @@ describe('one durable node', () => {
     expect(await (await fetch(node.url('a'))).text()).toBe('one');
   });
 
+  test('is not ready after SIGUSR2, and still serves', async () => {
+    process.kill(node.pid, 'SIGUSR2');
+    const isLeaving = async () => (await fetch(`${node.rest}/readyz`)).status === 503;
+    await eventually('the node is not ready', isLeaving);
+    expect((await fetch(node.url('a'), { method: 'PUT', body: 'one' })).ok).toBe(true);
+    expect(await node.stop()).toBe(0);
+    node = await NodeProcess.start({ dataDir: directory.path });
+  });
+
   test('a deleted and re-created key is never overwritten under its old ETag, also after a kill', async () => {
     const first = await fetch(node.url('a'), { method: 'PUT', body: 'one' });
     const old = first.headers.get('etag') as string;

@@ -115,13 +115,12 @@ export class GatewayService {
     observeClient(metrics, client, self.name);
     const codecs = [client.frames, controlFrames];
     monitorFrames({ codecs, metrics, part: ROLE, labels, log, shutdown });
-    if (!hasClusterDuties) return;
-    if (hasEncryption(config)) {
+    if (hasClusterDuties && hasEncryption(config)) {
       const stop = monitorMasterKeys(client, { gateway: self.name, log, metrics });
       shutdown.add('key monitor', async () => stop());
     }
     // SIGUSR2 announces that the process will be stopped soon, which gives proxies time to send
-    // requests elsewhere.
+    // requests elsewhere. Only the main thread receives signals.
     process.on('SIGUSR2', () => {
       log.event('info', 'about to stop: /readyz answers 503, and requests are still served', {});
       this.server.reportNotReady();
