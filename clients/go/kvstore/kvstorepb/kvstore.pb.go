@@ -13441,13 +13441,16 @@ type StatusResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	ClusterId   string           `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Cluster     string           `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Revision    *uint64          `protobuf:"varint,3,opt,name=revision,proto3,oneof" json:"revision,omitempty"`
-	Groups      []*GroupStatus   `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
-	Gateways    []*GatewayStatus `protobuf:"bytes,5,rep,name=gateways,proto3" json:"gateways,omitempty"`
-	FeaturesOff []string         `protobuf:"bytes,6,rep,name=features_off,json=featuresOff,proto3" json:"features_off,omitempty"`
-	Version     string           `protobuf:"bytes,7,opt,name=version,proto3" json:"version,omitempty"`
+	ClusterId string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Cluster   string `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	// The highest revision that a storage has reported.
+	Revision *uint64        `protobuf:"varint,3,opt,name=revision,proto3,oneof" json:"revision,omitempty"`
+	Groups   []*GroupStatus `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	// The gateway that answers.
+	Gateways []*GatewayStatus `protobuf:"bytes,5,rep,name=gateways,proto3" json:"gateways,omitempty"`
+	// The features for which the NATS server is too old, or `nats` if the cluster runs without one.
+	FeaturesOff []string `protobuf:"bytes,6,rep,name=features_off,json=featuresOff,proto3" json:"features_off,omitempty"`
+	Version     string   `protobuf:"bytes,7,opt,name=version,proto3" json:"version,omitempty"`
 	// The status of the NATS server, or unset if the cluster runs without one.
 	Nats *NatsStatus `protobuf:"bytes,8,opt,name=nats,proto3" json:"nats,omitempty"`
 	// The feature level, which determines the data formats that the cluster may use. It rises automatically once every
@@ -14185,13 +14188,17 @@ type MemberStatus struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	Node       string         `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Role       string         `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
-	RaftState  *string        `protobuf:"bytes,3,opt,name=raft_state,json=raftState,proto3,oneof" json:"raft_state,omitempty"`
-	MatchIndex *uint64        `protobuf:"varint,4,opt,name=match_index,json=matchIndex,proto3,oneof" json:"match_index,omitempty"`
-	Healthy    bool           `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
-	Log        *LogStatus     `protobuf:"bytes,6,opt,name=log,proto3" json:"log,omitempty"`
-	Storage    *StorageStatus `protobuf:"bytes,7,opt,name=storage,proto3" json:"storage,omitempty"`
+	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// `voter`, or `learner` if the member does not vote yet.
+	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
+	// The member's state in Raft, such as `leader` or `follower`. Unset if its consensus service does not answer.
+	RaftState *string `protobuf:"bytes,3,opt,name=raft_state,json=raftState,proto3,oneof" json:"raft_state,omitempty"`
+	// The last log entry that the leader knows this member to have.
+	MatchIndex *uint64 `protobuf:"varint,4,opt,name=match_index,json=matchIndex,proto3,oneof" json:"match_index,omitempty"`
+	// Whether the member's consensus service answers and has no fault. `storage` has its own field.
+	Healthy bool           `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	Log     *LogStatus     `protobuf:"bytes,6,opt,name=log,proto3" json:"log,omitempty"`
+	Storage *StorageStatus `protobuf:"bytes,7,opt,name=storage,proto3" json:"storage,omitempty"`
 	// The host:port at which the member accepts links from other nodes. Unset with NATS servers, and for a single node.
 	// The responding node's own host may be 0.0.0.0 or [::] until another node has reached it.
 	Address *string `protobuf:"bytes,8,opt,name=address,proto3,oneof" json:"address,omitempty"`
@@ -14956,11 +14963,12 @@ type RequestFigures struct {
 
 	Count uint64 `protobuf:"varint,1,opt,name=count,proto3" json:"count,omitempty"`
 	// The number of requests that failed because of a server fault or overload.
-	Errors uint64  `protobuf:"varint,2,opt,name=errors,proto3" json:"errors,omitempty"`
-	P50Us  *uint64 `protobuf:"varint,3,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
-	P95Us  *uint64 `protobuf:"varint,4,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
-	P99Us  *uint64 `protobuf:"varint,5,opt,name=p99_us,json=p99Us,proto3,oneof" json:"p99_us,omitempty"`
-	MaxUs  *uint64 `protobuf:"varint,6,opt,name=max_us,json=maxUs,proto3,oneof" json:"max_us,omitempty"`
+	Errors uint64 `protobuf:"varint,2,opt,name=errors,proto3" json:"errors,omitempty"`
+	// The median duration in microseconds. The next fields are two higher percentiles and the maximum.
+	P50Us *uint64 `protobuf:"varint,3,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
+	P95Us *uint64 `protobuf:"varint,4,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
+	P99Us *uint64 `protobuf:"varint,5,opt,name=p99_us,json=p99Us,proto3,oneof" json:"p99_us,omitempty"`
+	MaxUs *uint64 `protobuf:"varint,6,opt,name=max_us,json=maxUs,proto3,oneof" json:"max_us,omitempty"`
 }
 
 func (x *RequestFigures) Reset() {
@@ -15044,13 +15052,15 @@ type OperationFigures struct {
 	unknownFields protoimpl.UnknownFields
 
 	// The name of the operation, as in the label `op` of the metric kvstore_request_duration_seconds.
-	Op     string  `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
-	Count  uint64  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	Errors uint64  `protobuf:"varint,3,opt,name=errors,proto3" json:"errors,omitempty"`
-	P50Us  *uint64 `protobuf:"varint,4,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
-	P95Us  *uint64 `protobuf:"varint,5,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
-	P99Us  *uint64 `protobuf:"varint,6,opt,name=p99_us,json=p99Us,proto3,oneof" json:"p99_us,omitempty"`
-	MaxUs  *uint64 `protobuf:"varint,7,opt,name=max_us,json=maxUs,proto3,oneof" json:"max_us,omitempty"`
+	Op    string `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
+	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// The number of requests that failed because of a server fault or overload.
+	Errors uint64 `protobuf:"varint,3,opt,name=errors,proto3" json:"errors,omitempty"`
+	// The median duration in microseconds. The next fields are two higher percentiles and the maximum.
+	P50Us *uint64 `protobuf:"varint,4,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
+	P95Us *uint64 `protobuf:"varint,5,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
+	P99Us *uint64 `protobuf:"varint,6,opt,name=p99_us,json=p99Us,proto3,oneof" json:"p99_us,omitempty"`
+	MaxUs *uint64 `protobuf:"varint,7,opt,name=max_us,json=maxUs,proto3,oneof" json:"max_us,omitempty"`
 }
 
 func (x *OperationFigures) Reset() {
@@ -15141,13 +15151,15 @@ type SecondFigures struct {
 	unknownFields protoimpl.UnknownFields
 
 	// The start of the second.
-	At     *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=at,proto3" json:"at,omitempty"`
-	Count  uint64                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	Errors uint64                 `protobuf:"varint,3,opt,name=errors,proto3" json:"errors,omitempty"`
-	P50Us  *uint64                `protobuf:"varint,4,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
-	P95Us  *uint64                `protobuf:"varint,5,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
-	P99Us  *uint64                `protobuf:"varint,6,opt,name=p99_us,json=p99Us,proto3,oneof" json:"p99_us,omitempty"`
-	MaxUs  *uint64                `protobuf:"varint,7,opt,name=max_us,json=maxUs,proto3,oneof" json:"max_us,omitempty"`
+	At    *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=at,proto3" json:"at,omitempty"`
+	Count uint64                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// The number of requests that failed because of a server fault or overload.
+	Errors uint64 `protobuf:"varint,3,opt,name=errors,proto3" json:"errors,omitempty"`
+	// The median duration in microseconds. The next fields are two higher percentiles and the maximum.
+	P50Us *uint64 `protobuf:"varint,4,opt,name=p50_us,json=p50Us,proto3,oneof" json:"p50_us,omitempty"`
+	P95Us *uint64 `protobuf:"varint,5,opt,name=p95_us,json=p95Us,proto3,oneof" json:"p95_us,omitempty"`
+	P99Us *uint64 `protobuf:"varint,6,opt,name=p99_us,json=p99Us,proto3,oneof" json:"p99_us,omitempty"`
+	MaxUs *uint64 `protobuf:"varint,7,opt,name=max_us,json=maxUs,proto3,oneof" json:"max_us,omitempty"`
 }
 
 func (x *SecondFigures) Reset() {
@@ -15255,7 +15267,8 @@ type NodeFigures struct {
 	Reads *uint64 `protobuf:"varint,8,opt,name=reads,proto3,oneof" json:"reads,omitempty"`
 	// The hit rate of the block cache, in percent.
 	CacheHitPercent *uint32 `protobuf:"varint,9,opt,name=cache_hit_percent,json=cacheHitPercent,proto3,oneof" json:"cache_hit_percent,omitempty"`
-	Compactions     *uint64 `protobuf:"varint,10,opt,name=compactions,proto3,oneof" json:"compactions,omitempty"`
+	// The number of compactions in the last minute.
+	Compactions *uint64 `protobuf:"varint,10,opt,name=compactions,proto3,oneof" json:"compactions,omitempty"`
 	// The CPU usage of the node's consensus and storage services, in percent of one core.
 	CpuPercent *uint32 `protobuf:"varint,11,opt,name=cpu_percent,json=cpuPercent,proto3,oneof" json:"cpu_percent,omitempty"`
 	// The current memory usage of the node's consensus and storage processes, in bytes.
@@ -15469,10 +15482,13 @@ type Member struct {
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// The pending membership change: "joining" (a learner that will become a voter) or "leaving" (a voter until its
 	// removal is committed).
-	Change     *string `protobuf:"bytes,3,opt,name=change,proto3,oneof" json:"change,omitempty"`
-	Priority   uint32  `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
-	MatchIndex uint64  `protobuf:"varint,5,opt,name=match_index,json=matchIndex,proto3" json:"match_index,omitempty"`
-	Healthy    bool    `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	Change *string `protobuf:"bytes,3,opt,name=change,proto3,oneof" json:"change,omitempty"`
+	// The voter with the highest priority becomes the leader. The default is 0.
+	Priority uint32 `protobuf:"varint,4,opt,name=priority,proto3" json:"priority,omitempty"`
+	// The last log entry that the leader knows this member to have.
+	MatchIndex uint64 `protobuf:"varint,5,opt,name=match_index,json=matchIndex,proto3" json:"match_index,omitempty"`
+	// Whether the member answers the leader, and can write its log.
+	Healthy bool `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	// The seconds until leadership moves to this member, provided that it keeps up. Set only if its priority is higher
 	// than the leader's.
 	LeadsInSeconds *uint32 `protobuf:"varint,7,opt,name=leads_in_seconds,json=leadsInSeconds,proto3,oneof" json:"leads_in_seconds,omitempty"`

@@ -1933,9 +1933,13 @@ export interface StorageStatus {
 
 export interface MemberStatus {
   readonly node?: string;
+  /** `voter`, or `learner` if the member does not vote yet. */
   readonly role?: string;
+  /** The member's state in Raft, such as `leader` or `follower`. Unset if its consensus service does not answer. */
   readonly raft_state?: string;
+  /** The last log entry that the leader knows this member to have. */
   readonly match_index?: number;
+  /** Whether the member's consensus service answers and has no fault. `storage` has its own field. */
   readonly healthy?: boolean;
   readonly log?: LogStatus;
   readonly storage?: StorageStatus;
@@ -2048,9 +2052,12 @@ export interface Tuning {
 export interface StatusResponse {
   readonly cluster_id?: string;
   readonly cluster?: string;
+  /** The highest revision that a storage has reported. */
   readonly revision?: number;
   readonly groups?: readonly GroupStatus[];
+  /** The gateway that answers. */
   readonly gateways?: readonly GatewayStatus[];
+  /** The features for which the NATS server is too old, or `nats` if the cluster runs without one. */
   readonly features_off?: readonly string[];
   readonly version?: string;
   /** The status of the NATS server, or unset if the cluster runs without one. */
@@ -2126,6 +2133,7 @@ export interface RequestFigures {
   readonly count?: number;
   /** The number of requests that failed because of a server fault or overload. */
   readonly errors?: number;
+  /** The median duration in microseconds. The next fields are two higher percentiles and the maximum. */
   readonly p50_us?: number;
   readonly p95_us?: number;
   readonly p99_us?: number;
@@ -2137,7 +2145,9 @@ export interface OperationFigures {
   /** The name of the operation, as in the label `op` of the metric kvstore_request_duration_seconds. */
   readonly op?: string;
   readonly count?: number;
+  /** The number of requests that failed because of a server fault or overload. */
   readonly errors?: number;
+  /** The median duration in microseconds. The next fields are two higher percentiles and the maximum. */
   readonly p50_us?: number;
   readonly p95_us?: number;
   readonly p99_us?: number;
@@ -2149,7 +2159,9 @@ export interface SecondFigures {
   /** The start of the second. */
   readonly at?: string;
   readonly count?: number;
+  /** The number of requests that failed because of a server fault or overload. */
   readonly errors?: number;
+  /** The median duration in microseconds. The next fields are two higher percentiles and the maximum. */
   readonly p50_us?: number;
   readonly p95_us?: number;
   readonly p99_us?: number;
@@ -2178,6 +2190,7 @@ export interface NodeFigures {
   readonly reads?: number;
   /** The hit rate of the block cache, in percent. */
   readonly cache_hit_percent?: number;
+  /** The number of compactions in the last minute. */
   readonly compactions?: number;
   /** The CPU usage of the node's consensus and storage services, in percent of one core. */
   readonly cpu_percent?: number;
@@ -2233,8 +2246,11 @@ export interface Member {
    * removal is committed).
    */
   readonly change?: string;
+  /** The voter with the highest priority becomes the leader. The default is 0. */
   readonly priority?: number;
+  /** The last log entry that the leader knows this member to have. */
   readonly match_index?: number;
+  /** Whether the member answers the leader, and can write its log. */
   readonly healthy?: boolean;
   /**
    * The seconds until leadership moves to this member, provided that it keeps up. Set only if its priority is higher

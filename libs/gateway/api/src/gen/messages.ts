@@ -2010,9 +2010,13 @@ export interface StorageStatus {
 
 export interface MemberStatus {
   readonly node: string;
+  /** `voter`, or `learner` if the member does not vote yet. */
   readonly role: string;
+  /** The member's state in Raft, such as `leader` or `follower`. Unset if its consensus service does not answer. */
   readonly raft_state: string | undefined;
+  /** The last log entry that the leader knows this member to have. */
   readonly match_index: number | undefined;
+  /** Whether the member's consensus service answers and has no fault. `storage` has its own field. */
   readonly healthy: boolean;
   readonly log: LogStatus | undefined;
   readonly storage: StorageStatus | undefined;
@@ -2125,9 +2129,12 @@ export interface Tuning {
 export interface StatusResponse {
   readonly cluster_id: string;
   readonly cluster: string;
+  /** The highest revision that a storage has reported. */
   readonly revision: number | undefined;
   readonly groups: readonly GroupStatus[];
+  /** The gateway that answers. */
   readonly gateways: readonly GatewayStatus[];
+  /** The features for which the NATS server is too old, or `nats` if the cluster runs without one. */
   readonly features_off: readonly string[];
   readonly version: string;
   /** The status of the NATS server, or unset if the cluster runs without one. */
@@ -2203,6 +2210,7 @@ export interface RequestFigures {
   readonly count: number;
   /** The number of requests that failed because of a server fault or overload. */
   readonly errors: number;
+  /** The median duration in microseconds. The next fields are two higher percentiles and the maximum. */
   readonly p50_us: number | undefined;
   readonly p95_us: number | undefined;
   readonly p99_us: number | undefined;
@@ -2214,7 +2222,9 @@ export interface OperationFigures {
   /** The name of the operation, as in the label `op` of the metric kvstore_request_duration_seconds. */
   readonly op: string;
   readonly count: number;
+  /** The number of requests that failed because of a server fault or overload. */
   readonly errors: number;
+  /** The median duration in microseconds. The next fields are two higher percentiles and the maximum. */
   readonly p50_us: number | undefined;
   readonly p95_us: number | undefined;
   readonly p99_us: number | undefined;
@@ -2226,7 +2236,9 @@ export interface SecondFigures {
   /** The start of the second. */
   readonly at: number | undefined;
   readonly count: number;
+  /** The number of requests that failed because of a server fault or overload. */
   readonly errors: number;
+  /** The median duration in microseconds. The next fields are two higher percentiles and the maximum. */
   readonly p50_us: number | undefined;
   readonly p95_us: number | undefined;
   readonly p99_us: number | undefined;
@@ -2255,6 +2267,7 @@ export interface NodeFigures {
   readonly reads: number | undefined;
   /** The hit rate of the block cache, in percent. */
   readonly cache_hit_percent: number | undefined;
+  /** The number of compactions in the last minute. */
   readonly compactions: number | undefined;
   /** The CPU usage of the node's consensus and storage services, in percent of one core. */
   readonly cpu_percent: number | undefined;
@@ -2310,8 +2323,11 @@ export interface Member {
    * removal is committed).
    */
   readonly change: string | undefined;
+  /** The voter with the highest priority becomes the leader. The default is 0. */
   readonly priority: number;
+  /** The last log entry that the leader knows this member to have. */
   readonly match_index: number;
+  /** Whether the member answers the leader, and can write its log. */
   readonly healthy: boolean;
   /**
    * The seconds until leadership moves to this member, provided that it keeps up. Set only if its priority is higher
