@@ -67,16 +67,24 @@ export class GreedyCaller {
     for (let n = 0; n < count; n++) {
       this.#send(`GET /api/v1/keys/${this.#folder}large?`).pause();
       this.#send(`GET /api/v1/keys?prefix=${this.#folder}medium/`).pause();
-      this.#send(`PUT /api/v1/keys/${this.#folder}up/${n}?`, 4 * MIB);
+      this.stallUpload();
       this.#send('POST /graphql?', MIB / 2);
       await sleep(TRANSFERS_MS / count);
     }
   }
 
-  /** Until `stop`, sends requests as fast as the rate limit admits them. */
-  repeat(resource: string, request: (n: number) => readonly [string, string, string]): void {
+  stallUpload(): void {
+    this.#send(`PUT /api/v1/keys/${this.#folder}up/${this.#sockets.length}?`, 4 * MIB);
+  }
+
+  /** Until `stop` or `signal`, sends requests as fast as the rate limit admits them. */
+  repeat(
+    resource: string,
+    request: (n: number) => readonly [string, string, string],
+    signal?: AbortSignal,
+  ): void {
     const loop = async (): Promise<void> => {
-      for (let n = 0; !this.#isStopped; n++) {
+      for (let n = 0; !this.#isStopped && signal?.aborted !== true; n++) {
         const [method, path, body] = request(n);
         const headers = { ...this.#headers, 'content-type': 'application/json' };
         const answer = await fetch(new URL(path, this.#origin), { method, headers, body });

@@ -76,17 +76,21 @@ test('the node lives, and another person can read, write and subscribe', async (
     guest.repeatDocuments();
     guest.repeat('transactions', () => ['POST', '/api/v1/transaction', transaction]);
     ann.repeat('leases', () => ['POST', '/api/v1/leases', lease]);
-    ann.repeat('writes', (n) => [
-      'PUT',
-      `/api/v1/keys/users/ann/${n % 10}?namespace=board`,
-      transaction,
-    ]);
+    const writing = new AbortController();
+    const keyOf = (n: number) => `/api/v1/keys/users/ann/${n % 10}?namespace=board`;
+    ann.repeat('writes', (n) => ['PUT', keyOf(n), transaction], writing.signal);
     await eventually(
       () => `the cache of documents has turned over: ${JSON.stringify(guest.taken)}`,
       () => (guest.taken['documents'] ?? 0) >= 400 || node.deaths.length > 0,
       300_000,
     );
-    // The node cuts off stalled transfers after a minute, so they come last.
+    // The node cuts off stalled transfers after a minute, so they come last. The writes would
+    // leave none of her bytes a second for an upload.
+    writing.abort();
+    await eventually('an upload has begun', async () => {
+      ann.stallUpload();
+      return (await metricOf(metrics, 'kvstore_gateway_uploads')) > 0;
+    });
     await Promise.all([guest.stallTransfers(140), ann.stallTransfers(40)]);
     for (const resource of ['windows', 'subscriptions', 'watches']) {
       for (const { taken } of [guest, ann]) expect(taken[resource]).toBeGreaterThan(0);
