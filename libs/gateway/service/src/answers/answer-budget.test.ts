@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { forSeeds, VirtualTime } from '@kvstore/testing';
 import { AnswerBudget } from './answer-budget.ts';
 import { AnswerMemory } from './answer-memory.ts';
@@ -119,7 +120,7 @@ test('a caller that reads nothing holds only its share, and leaves the priority 
   });
   expect(budget.heldBytes).toBe(4 * MIB);
   const waiting = openFor('(guest)', 1 / 2).reserve(7 * MIB, 1_000);
-  const other = openFor('ann');
+  const other = open();
   expect(other.tryReserve(8 * MIB)).toBe(true);
   other.close();
   expect(budget.waiterCount).toBe(1);
@@ -133,4 +134,38 @@ test('one answer of a caller may exceed its share, also beside a streamed value'
   streamed.finishGrowing();
   expect([large.tryReserve(2 * MIB), further.tryReserve(MIB / 2)]).toEqual([true, false]);
   expect(openFor('bob').tryReserve(MIB / 2)).toBe(true);
+});
+
+test('two callers that read nothing leave an eighth to a third one', () => {
+  const takeAndStall = (memory: AnswerMemory): void => {
+    for (let parts = 0; parts < 16 && memory.tryReserve(MIB / 2); parts++);
+    memory.finishGrowing();
+  };
+  for (let n = 0; n < 12; n++) {
+    takeAndStall(openFor('(guest)', 1 / 2));
+    takeAndStall(openFor('ann'));
+  }
+  expect(openFor('bob').tryReserve(1.5 * MIB)).toBe(true);
+});
+
+test('an answer that would need that eighth delays others for at most a second', async () => {
+  const stalled = openFor('(guest)', 1 / 2);
+  expect(stalled.tryReserve(6 * MIB)).toBe(true);
+  stalled.finishGrowing();
+  // Each of ann's answers gets its first part, and is held back at its second.
+  const refusals = Array.from({ length: 5 }, async () => {
+    const memory = openFor('ann');
+    const refusal =
+      (await memory.reserve(2 * MIB, 60_000)) ?? (await memory.reserve(5 * MIB, 60_000));
+    memory.close();
+    return refusal?.code;
+  });
+  const bob = openFor('bob');
+  const granted = bob.reserve(MIB, 1_500).finally(() => bob.close());
+  for (let ms = 0; ms <= 7_000; ms += 100) {
+    await nextTurn();
+    time.goTo(ms);
+  }
+  expect(await granted).toBeUndefined();
+  expect(await Promise.all(refusals)).toEqual(Array.from(refusals, () => 'OVERLOADED'));
 });

@@ -16,6 +16,7 @@
  * small, and no answer gets priority.
  *
  * The answers of a guest or a person also keep to that caller's part of the budget (`AnswerShare`).
+ * Answers that such callers leave unread must not use up the rest, so an eighth is a reserve.
  *
  * Invariants
  *   1. No grant raises `heldBytes`, summed over the threads, above the size of the budget. Only
@@ -23,6 +24,8 @@
  *   2. The answer with priority waits only for answers that have stopped growing.
  *   3. A small answer never waits.
  *   4. Every wait ends: with a grant, at its deadline, or when its client disconnects.
+ *   5. An answer that the reserve holds back keeps its bytes and its priority for at most
+ *      `HELD_BACK_MS_MAX`.
  */
 import { type Failure, failure } from '@kvstore/contract';
 import { systemClock, systemTimers } from '@kvstore/lifecycle';
@@ -57,6 +60,8 @@ interface Waiter {
   readonly bytes: number;
   readonly deadlineMs: number;
   readonly resolve: (refusal: Failure | undefined) => void;
+  /** Since when the reserve has held back this answer, if it holds memory. */
+  heldBackSinceMs?: number | undefined;
 }
 
 const MIB = 1024 ** 2;
@@ -68,6 +73,8 @@ const SMALL_BYTES_MAX = 64 * 1024;
  * request wait would save no memory.
  */
 const TINY_BYTES_MAX = 2 * 1024;
+const RESERVE_FRACTION = 1 / 8;
+const HELD_BACK_MS_MAX = 1_000;
 const WAITERS_MAX = 16_384;
 /**
  * The interval of the sweep, which drops expired or disconnected waiters and grants memory that
@@ -98,6 +105,8 @@ export class AnswerBudget {
   /** In order of arrival. */
   readonly #waiters = new Set<Waiter>();
   readonly #sharesByOwner = new Map<string, AnswerShare>();
+  /** The bytes of all answers with a share that have stopped growing. */
+  readonly #unread = { bytes: 0 };
   #heldBytes = 0;
   #priorityAccount: Account | undefined;
   #isSweepScheduled = false;
@@ -160,7 +169,7 @@ export class AnswerBudget {
     const callersShare = this.#shareOf(account);
     callersShare?.update(account, /* isGrowing */ true);
     if (callersShare?.hasRoom(addedBytes) === false && !this.#mayLead(account)) return false;
-    if (!this.#fitsNodeBudget(heldBytes)) return false;
+    if (!this.#fitsNodeBudget(heldBytes) || this.#wouldTakeReserve(account, bytes)) return false;
     if (!this.#fitsSharedThird(account, heldBytes)) {
       const hasPriority = this.#claimPriority(account);
       if (!hasPriority) return false;
@@ -233,7 +242,8 @@ export class AnswerBudget {
     const { share } = account;
     if (share === undefined) return undefined;
     const found =
-      this.#sharesByOwner.get(share.owner) ?? new AnswerShare(share, this.bytesPerThread);
+      this.#sharesByOwner.get(share.owner) ??
+      new AnswerShare(share, this.bytesPerThread, this.#unread);
     this.#sharesByOwner.set(share.owner, found);
     return found;
   }
@@ -251,6 +261,21 @@ export class AnswerBudget {
   #mayLead(account: Account): boolean {
     if (account.share === undefined || this.#priorityAccount === account) return true;
     return this.#sharesByOwner.get(account.share.owner)?.isLeading(account) === true;
+  }
+
+  /**
+   * Whether the caller would hold more than the size of the reserve, and together with the unread
+   * answers of others would reach into it. The growing answers of others do not count, because they
+   * may be waiting for this one.
+   */
+  #wouldTakeReserve(account: Account, bytes: number): boolean {
+    const callersShare = account.share && this.#sharesByOwner.get(account.share.owner);
+    if (callersShare === undefined) return false;
+    const addedBytes = account.isCounted ? bytes : account.bytes + bytes;
+    const reserveBytes = this.bytesPerThread * RESERVE_FRACTION;
+    if (callersShare.bytes + addedBytes <= reserveBytes) return false;
+    const heldBytes = this.#unread.bytes + callersShare.growingBytes + addedBytes;
+    return !this.#fitsNodeBudget(heldBytes + reserveBytes);
   }
 
   #fitsNodeBudget(heldBytes: number): boolean {
@@ -302,6 +327,9 @@ export class AnswerBudget {
       if (this.tryGrant(waiter.account, waiter.bytes)) {
         this.#waiters.delete(waiter);
         waiter.resolve(undefined);
+      } else if (this.#wouldTakeReserve(waiter.account, waiter.bytes)) {
+        const { account } = waiter;
+        if (this.#priorityAccount === account && !holdsMemory(account)) this.#dropPriority();
       } else if (!waiter.account.isClosed) {
         // Claim priority for the waiter, even though it gets no bytes yet. Otherwise smaller
         // answers could starve a large one.
@@ -327,6 +355,7 @@ export class AnswerBudget {
       this.#waiters.delete(waiter);
       waiter.resolve(this.#refuse(account, bytes));
     }
+    this.#refuseHeldBack(nowMs);
     this.#isQueuedForPriority = false;
     this.#grantToWaiters();
     this.#ledger?.setWaiterCount(this.#waiters.size);
@@ -334,6 +363,27 @@ export class AnswerBudget {
     // waiters has just asked for it again.
     if (!this.#isQueuedForPriority) this.#ledger?.leaveQueue();
     if (this.#waiters.size > 0) this.#scheduleSweep();
+  }
+
+  /** Also moves the callers' other answers to the end of the queue, where they delay nobody. */
+  #refuseHeldBack(nowMs: number): void {
+    const owners = new Set<string | undefined>();
+    for (const waiter of this.#waiters) {
+      const { account, bytes } = waiter;
+      const isHeldBack = holdsMemory(account) && this.#wouldTakeReserve(account, bytes);
+      waiter.heldBackSinceMs = isHeldBack ? (waiter.heldBackSinceMs ?? nowMs) : undefined;
+      if (nowMs - (waiter.heldBackSinceMs ?? nowMs) < HELD_BACK_MS_MAX) continue;
+      owners.add(account.share?.owner);
+      this.#waiters.delete(waiter);
+      waiter.resolve(this.#refuse(account, bytes));
+    }
+    if (owners.size === 0) return;
+    for (const waiter of [...this.#waiters].filter((each) =>
+      owners.has(each.account.share?.owner),
+    )) {
+      this.#waiters.delete(waiter);
+      this.#waiters.add(waiter);
+    }
   }
 
   #refuse(account: Account, bytes: number): Failure {
@@ -354,6 +404,10 @@ export class AnswerBudget {
 function isSmall(account: Account, bytes: number): boolean {
   if (account.isCounted || account.recipient === undefined) return false;
   return bytes <= TINY_BYTES_MAX || (bytes <= SMALL_BYTES_MAX && !isBackedUp(account));
+}
+
+function holdsMemory({ isCounted, bytes }: Account): boolean {
+  return isCounted && bytes > 0;
 }
 
 function isBackedUp({ recipient }: Account): boolean {

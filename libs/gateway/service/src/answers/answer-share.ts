@@ -22,11 +22,22 @@ export class AnswerShare {
   readonly #bytesByAnswer = new Map<Answer, number>();
   /** Oldest first. */
   readonly #growing = new Set<Answer>();
+  readonly #unread: { bytes: number };
   #bytes = 0;
   #growingBytes = 0;
 
-  constructor(share: Share, budgetBytes: number) {
+  /** `unread` is common to all callers, and sums their answers that have stopped growing. */
+  constructor(share: Share, budgetBytes: number, unread: { bytes: number }) {
+    this.#unread = unread;
     this.#bytesMax = budgetBytes * share.fraction;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get growingBytes(): number {
+    return this.#growingBytes;
   }
 
   get isEmpty(): boolean {
@@ -51,7 +62,10 @@ export class AnswerShare {
     if (isGrowing) {
       this.#growing.add(answer);
       this.#growingBytes += bytes;
-    } else this.#growing.delete(answer);
+    } else {
+      this.#growing.delete(answer);
+      this.#unread.bytes += bytes;
+    }
   }
 
   remove(answer: Answer): void {
@@ -64,5 +78,6 @@ export class AnswerShare {
     const bytes = this.#bytesByAnswer.get(answer) ?? 0;
     this.#bytes -= bytes;
     if (this.#growing.has(answer)) this.#growingBytes -= bytes;
+    else this.#unread.bytes -= bytes;
   }
 }
