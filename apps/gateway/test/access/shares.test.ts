@@ -2,6 +2,7 @@
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { AnswerBudget } from '@kvstore/service';
 import { eventually } from '@kvstore/testing';
 import { WebSocket } from 'ws';
 import { type Login, loginOf, PeopleHarness } from '../../test-support/people-harness.ts';
@@ -13,8 +14,12 @@ let store: PeopleHarness;
 const sockets: Socket[] = [];
 const webSockets: WebSocket[] = [];
 
-async function start(limits: PeopleHarness['gateway']['limits']): Promise<void> {
+async function start(
+  limits: PeopleHarness['gateway']['limits'],
+  answerBytes?: number,
+): Promise<void> {
   store = new PeopleHarness();
+  store.gateway.answers = new AnswerBudget(answerBytes);
   store.gateway.limits = limits;
   await store.start();
 }
@@ -104,4 +109,17 @@ test('stalled bodies of a person leave memory and the queue to others', async ()
   // One body gets memory, and eight wait for it.
   await stallUploads(await loginOf('ann'), 'users/ann/a', 12, 3);
   await store.as(await loginOf('bob')).put('users/bob/a', new Uint8Array(MIB));
+});
+
+test("a person's page of a listing keeps to its share of the memory for answers", async () => {
+  await start({}, 12 * MIB);
+  const login = await loginOf('ann');
+  const ann = store.as(login);
+  for (let n = 0; n < 30; n++) await ann.put(`users/ann/${n}`, new Uint8Array(100_000));
+  const { text } = await store.gateway.request('/api/v1/keys?prefix=users/ann/', {
+    headers: login,
+  });
+  const page = JSON.parse(text) as { readonly entries: readonly unknown[] };
+  expect(page.entries.length * 100_000).toBeLessThan(1.5 * MIB);
+  expect(await Array.fromAsync(ann.list('users/ann/'))).toHaveLength(30);
 });

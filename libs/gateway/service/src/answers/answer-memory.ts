@@ -45,6 +45,11 @@ export class AnswerMemory {
     return this.#account.isCounted;
   }
 
+  /** How much all answers of the caller may hold. Infinite for a caller without a share. */
+  get shareBytes(): number {
+    return this.budget.bytesPerThread * (this.#account.holder?.share?.fraction ?? Infinity);
+  }
+
   /** Counts the answer toward the share of its caller, if that has one. */
   assignTo(holder: Account['holder']): void {
     this.#account.holder = holder;

@@ -119,6 +119,8 @@ async function pageOf(
     ({ at, resumeAt } = part);
     const hasRangeEnded = resumeAt === undefined;
     if (hasRangeEnded || part.count >= limit) break;
+    // A page that exceeds its caller's share of the memory might have to wait for other callers.
+    if (memory.bytes > Math.max(memory.shareBytes - PART_BYTES_MAX, PART_BYTES_MAX / 2)) break;
     const items = new RangeItemCursor(part.items);
     while (items.next()) room.countEntry(items.key, items.record);
     // Skipping many deleted keys can take long. Near the deadline, return a short page instead of
