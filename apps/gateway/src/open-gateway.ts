@@ -4,7 +4,7 @@
  * only if configured.
  */
 import { ClusterClient, type ClusterClientOptions } from '@kvstore/cluster-client';
-import { type Config } from '@kvstore/config';
+import type { Config } from '@kvstore/config';
 import { type FrameSecret, Limits } from '@kvstore/contract';
 import { DEFINITION_KINDS } from '@kvstore/features/apply';
 import {

@@ -378,9 +378,8 @@ export class AnswerBudget {
       waiter.resolve(this.#refuse(account, bytes));
     }
     if (owners.size === 0) return;
-    for (const waiter of [...this.#waiters].filter((each) =>
-      owners.has(each.account.share?.owner),
-    )) {
+    const moved = [...this.#waiters].filter(({ account }) => owners.has(account.share?.owner));
+    for (const waiter of moved) {
       this.#waiters.delete(waiter);
       this.#waiters.add(waiter);
     }
