@@ -86,6 +86,8 @@ export class EngineDirectory implements EngineFiles {
       label,
       keys: this.#dataKeys,
       hasSegments: (await segments.listFiles()).length > 0,
+      // SQLite bypasses `disk`, whose calls wait for a missing data directory.
+      untilInPlace: () => disk.list(directory),
     });
     try {
       const recovered = manifest.state;

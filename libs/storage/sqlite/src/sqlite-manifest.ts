@@ -62,6 +62,11 @@ export interface ManifestOptions {
   readonly hasSegments: boolean;
   /** The encryption keys. Without them, a manifest with encrypted segments is refused. */
   readonly keys?: DataKeys;
+  /**
+   * Waits while the data directory is missing. A commit that fails for that reason must not stop
+   * the process, whose memory may hold the last copy of the data.
+   */
+  readonly untilInPlace?: () => Promise<unknown>;
 }
 
 type Options = Required<ManifestOptions>;
@@ -85,7 +90,7 @@ export class SqliteManifest implements Manifest {
    * accessed, or with `KeyUnavailableError`.
    */
   static async open(given: ManifestOptions): Promise<SqliteManifest> {
-    const options = { keys: new DataKeys(), ...given };
+    const options = { keys: new DataKeys(), untilInPlace: () => Promise.resolve(), ...given };
     const { source: dataSource, state } = await openChecked(options);
     return new SqliteManifest(options, dataSource, state);
   }
@@ -147,6 +152,7 @@ export class SqliteManifest implements Manifest {
       await dataSource.destroy().catch(() => undefined);
       const failure = manifestFailure(error, this.#options.path);
       if (failure instanceof DiskError && failure.retryable) throw failure;
+      await this.#options.untilInPlace().catch(() => undefined);
       throw new ManifestError('COMMIT_FAILED', MANIFEST_FILE, 'a commit failed', error);
     }
   }
