@@ -179,7 +179,7 @@ longTest()(
     const logs = join(folder, 'logs');
     mkdirSync(logs);
     ends.push(mountTmpfs(logs, 'size=1m').unmount);
-    fillDisk(join(logs, 'ballast'));
+    await fillDisk(join(logs, 'ballast'));
     configure([{ type: 'file', path: join(logs, 'audit.log'), queue_size: '64KB' }]);
     const node = await NodeProcess.start({ dataDir: folder });
     const kv = new KvClient(node.rest, { retry: false, timeout: '60s' });

@@ -122,7 +122,7 @@ withSwift('with a real S3 server (KV_PEERS: folder of .ci/install-peers)', () =>
 
     // The disk is filled repeatedly, because a request in flight may free space.
     const isRefused = async (): Promise<boolean> => {
-      fillDisk(pathOf('swift/ballast'));
+      await fillDisk(pathOf('swift/ballast'));
       const said = await backup(old, 'now').then(() => '', String);
       return said.includes('out of space');
     };

@@ -1,12 +1,12 @@
 /** Full disks in a cluster: leadership goes where there is room, and stays where it is when there is none anywhere. */
-import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { ClusterProcess, killLeftoverClusters } from '../support/cluster-process.ts';
 import { MixedCluster } from '../releases/upgrades/mixed-cluster.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { mountTmpfs } from '../support/host/tmpfs.ts';
+import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 
 const VALUE = Buffer.alloc(100_000, 1);
 
@@ -33,15 +33,6 @@ function giveSmallDisks(...nodes: readonly string[]): void {
 
 const ballastOf = (node: string): string => join(directory.path, node, 'ballast');
 
-/** Fills the rest of the disk with an unrelated file. */
-function fill(node: string): void {
-  try {
-    for (;;) appendFileSync(ballastOf(node), Buffer.alloc(64 * 1024, 1));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-  }
-}
-
 async function put(cluster: ClusterProcess, key: string): Promise<number> {
   const url = `${cluster.http[0]}/api/v1/keys/${key}`;
   return (await fetch(url, { method: 'PUT', body: VALUE })).status;
@@ -52,7 +43,7 @@ test('a leader with a full disk hands over before a write fails, also with a pro
   const current = ['gateway-1', 'consensus-1', 'consensus-2', 'storage-1', 'storage-2'];
   const { cluster } = await MixedCluster.start(directory.path, { gateways: 1, current });
   expect(await cluster.command('transfer', 'node-1')).toMatchObject({ code: 0 });
-  fill('node-1');
+  await fillDisk(ballastOf('node-1'));
   const answers = new Set<number>();
   for (let i = 0; i < 400; i++) answers.add(await put(cluster, `key-${i}`));
   expect([...answers]).toEqual([201]);
@@ -67,7 +58,7 @@ test('when all disks are full, the leader does not change, and writes resume whe
   const nodes = ['node-1', 'node-2', 'node-3'];
   giveSmallDisks(...nodes);
   const cluster = await ClusterProcess.start({ dataDir: directory.path });
-  nodes.forEach(fill);
+  for (const node of nodes) await fillDisk(ballastOf(node));
   await eventually('writes are refused', async () => (await put(cluster, 'key')) === 503);
   const term = async () => (await cluster.status()).groups[0]?.term;
   // The disks fill up one after the other, within a second or two.

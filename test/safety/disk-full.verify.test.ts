@@ -20,7 +20,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     const node = await NodeProcess.start({ dataDir: directory.path });
     // An unrelated file fills the rest of the disk.
     const ballast = join(data, 'ballast');
-    fillDisk(ballast);
+    await fillDisk(ballast);
 
     const acknowledged: number[] = [];
     let refusal: Response | undefined;
@@ -104,7 +104,7 @@ test('a storage that runs out of space before the log does keeps serving reads, 
       fetch(`${node.url(key)}?timeout=60s`, { method: 'PUT', body: Buffer.alloc(bytes, 1) });
     const read = async () => (await fetch(`${node.url('key-0')}?timeout=60s`)).status;
     const ballast = join(data, 'ballast');
-    fillDisk(ballast);
+    await fillDisk(ballast);
     for (let i = 0; i < 8; i++)
       expect([201, 503]).toContain((await put(`key-${i}`, VALUE_BYTES)).status);
     await eventually('writes are refused', async () =>

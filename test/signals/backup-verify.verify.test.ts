@@ -47,7 +47,7 @@ test.each([
     await succeed(node, 'backup verify');
     expect(node.output).toContain(line);
 
-    fillDisk(path(name, 'ballast'));
+    await fillDisk(path(name, 'ballast'));
     await expectFailure(node, 'TARGET_FULL');
     rmSync(path(name, 'ballast'));
     await succeed(node, 'put last 1');
@@ -71,7 +71,7 @@ test('verification fails while there is no room for the trial restore', async ()
   const scratch = path('node/data/standalone/backup');
   const disk = mountTmpfs(scratch, 'size=64k');
   try {
-    fillDisk(join(scratch, 'ballast'));
+    await fillDisk(join(scratch, 'ballast'));
     await expectFailure(node, 'SCRATCH_FAILED');
   } finally {
     disk.unmount();

@@ -88,7 +88,7 @@ export const resources: readonly Fault[] = [
       if (victims.includes(await cluster.leader())) {
         await transfer(aimedAt(target, ...(await follower(cluster, 0))));
       }
-      const repair = fill(site.provided(diskOfNode3));
+      const repair = await fill(site.provided(diskOfNode3));
       const complains = (name: string): boolean => cluster.log(name).includes('takes no more data');
       await writeUntil(target, () => victims.some(complains));
       return repair;
@@ -109,9 +109,9 @@ export const resources: readonly Fault[] = [
     needs: [diskOfNode1],
     async inject(target) {
       const disk = target.site.provided(diskOfNode1);
-      fill(disk, 0.18);
+      await fill(disk, 0.18);
       await sleep(NEARLY_FULL_MS);
-      const repair = fill(disk);
+      const repair = await fill(disk);
       await writeUntil(target, (wasAccepted) => !wasAccepted);
       return repair;
     },

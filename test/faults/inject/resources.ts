@@ -23,10 +23,10 @@ export function smallDisk(path: string, megabytes: number): Need<string> {
 }
 
 /** Fills the disk with an unrelated file, leaving `freeShare` of it free. The repair removes the file. */
-export function fill(disk: string, freeShare = 0): Repair {
+export async function fill(disk: string, freeShare = 0): Promise<Repair> {
   const ballast = join(disk, 'ballast');
   const { blocks, bfree, bsize } = statfsSync(disk);
-  if (freeShare === 0) fillDisk(ballast);
+  if (freeShare === 0) await fillDisk(ballast);
   else writeFileSync(ballast, Buffer.alloc((bfree - Math.floor(freeShare * blocks)) * bsize));
   return async () => rmSync(ballast);
 }

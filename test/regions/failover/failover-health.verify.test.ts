@@ -29,7 +29,7 @@ async function start(...needs: readonly Need[]): Promise<void> {
 }
 
 async function fillPrimary() {
-  const free = fill(target.site.provided(primaryDisk));
+  const free = await fill(target.site.provided(primaryDisk));
   // A write may also fail for another reason, before the allocated space is used up.
   await eventually('the primary is full', async () => {
     await writeUntil(target, (wasAccepted) => !wasAccepted);
@@ -107,7 +107,7 @@ test('a primary with a frozen disk is replaced without loss', async () => {
 test('nothing moves if both regions are full, and the status says why', async () => {
   const standbyDisk = smallDisk('standby', 200);
   await start(primaryDisk, standbyDisk);
-  fill(target.site.provided(standbyDisk));
+  await fill(target.site.provided(standbyDisk));
   const free = await fillPrimary();
   await untilShown('standby', 'writes', 'is full');
   await sleep(2 * LEASE_MS);

@@ -1,7 +1,8 @@
 /** A file system of its own for a test: small, or read-only. The test is skipped unless it runs as root on Linux. */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync } from 'node:fs';
-import { needs, needsRootOnLinux } from '@kvstore/testing';
+import { appendFileSync, globSync, statfsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { eventually, needs, needsRootOnLinux } from '@kvstore/testing';
 
 /** Mounts a tmpfs at `path`; the caller calls `unmount`. `options` as `mount -o` takes them. */
 export function mountTmpfs(path: string, options: string): { unmount(): void } {
@@ -15,8 +16,23 @@ export function mountTmpfs(path: string, options: string): { unmount(): void } {
   return { unmount: () => void spawnSync('umount', ['-l', path]) };
 }
 
-/** Appends until the disk is full. */
-export function fillDisk(path: string): void {
+/**
+ * Fills the disk with the file `ballast`, which must be in the disk's top directory.
+ *
+ * A node on that disk may be writing its spare log segment, as it does just after a start. If it
+ * runs out of space, it deletes the unfinished file, and the disk has up to 16 MiB free again.
+ */
+export async function fillDisk(ballast: string): Promise<void> {
+  const disk = dirname(ballast);
+  const hasUnfinishedSpare = (): boolean => globSync('**/spare.tmp', { cwd: disk }).length > 0;
+  await eventually('the disk stays full', () => {
+    if (hasUnfinishedSpare()) return false;
+    appendUntilFull(ballast);
+    return !hasUnfinishedSpare() && statfsSync(disk).bavail === 0;
+  });
+}
+
+function appendUntilFull(path: string): void {
   const chunk = Buffer.alloc(64 * 1024, 1);
   try {
     for (;;) appendFileSync(path, chunk);
