@@ -14,6 +14,7 @@ import { benchLinks } from './links.ts';
 import { benchLog } from './log.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
+import { benchPrograms } from './programs.ts';
 import { benchPublished } from './published.ts';
 import { benchReadCapacity } from './read-capacity.ts';
 import { benchSeries } from './series.ts';
@@ -28,6 +29,7 @@ import { benchUploads } from './uploads.ts';
 const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<unknown>>> = {
   published: benchPublished,
   peers: benchPeers,
+  programs: benchPrograms,
   links: benchLinks,
   compare: benchCompare,
   'read-capacity': benchReadCapacity,

@@ -2,6 +2,7 @@
  * TLS and a user for a system under load: a generated certificate, and the credentials that each
  * request sends.
  */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { Authority, type CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
@@ -20,10 +21,16 @@ export const USER = { username: 'root', password: 'password of the benchmark' };
 export function makeCertificate(directory: string): CertificateFiles {
   const authority = Authority.open(join(directory, 'authority'), 'benchmark');
   setDefaultCACertificates([...getCACertificates('default'), authority.cert]);
+  writeFileSync(authorityFile(directory), authority.cert);
   return authority.ensureCertificate('server', {
     name: 'localhost',
     hosts: ['localhost', '127.0.0.1'],
   });
+}
+
+/** The file that `makeCertificate` writes for other processes to trust. */
+export function authorityFile(directory: string): string {
+  return join(directory, 'authority.pem');
 }
 
 /** Converts headers to command-line options for the load generators. */
