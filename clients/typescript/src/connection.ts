@@ -2,9 +2,27 @@
  * The state that the clients of several namespaces and tokens share: gateways, the order of calls, batches in
  * progress, the leases to release on close, and the sockets of the watches.
  */
-import { Batches } from './batches.ts';
-import type { Borrower } from './borrower.ts';
-import { CallOrder } from './call-order.ts';
+import { Batches } from './calls/batches.ts';
+import { CallOrder } from './calls/call-order.ts';
+import { LargeValues } from './calls/large-values.ts';
+import { MergedWrites } from './calls/merged-writes.ts';
+import {
+  type GetItem,
+  GET_BATCH_KIND,
+  type WriteItem,
+  WRITE_BATCH_KIND,
+} from './calls/single-keys.ts';
+import type { Borrower } from './coordination/locks/borrower.ts';
+import { ClientLocks } from './coordination/locks/client-locks.ts';
+import type { Lease } from './coordination/locks/lease.ts';
+import { Credentials } from './http/credentials.ts';
+import type { Fetch } from './http/fetch.ts';
+import { checkedToken, type Token, type User, userToken } from './http/token.ts';
+import { NO_TRACING, type Tracing } from './http/tracing.ts';
+import { Transport } from './http/transport.ts';
+import { SocketPool } from './live/watch/socket-pool.ts';
+import { Subscriber } from './live/watch/subscriber.ts';
+import type { WebSocketClass } from './live/watch/web-socket.ts';
 import {
   checkBoolean,
   checkedElsewhere,
@@ -14,24 +32,11 @@ import {
   rule,
   type Rules,
   describeValue,
-} from './checks.ts';
-import { ClientLocks } from './client-locks.ts';
-import { checkTimeout, type Duration, millisecondsOf } from './duration.ts';
-import { KvError } from './errors.ts';
-import { Credentials } from './http/credentials.ts';
-import type { Fetch } from './http/fetch.ts';
-import { checkedToken, type Token, type User, userToken } from './http/token.ts';
-import { Transport } from './http/transport.ts';
-import { LargeValues } from './large-values.ts';
-import type { Lease } from './lease.ts';
-import { MergedWrites } from './merged-writes.ts';
-import { PendingCalls } from './pending-calls.ts';
-import { type GetItem, GET_BATCH_KIND, type WriteItem, WRITE_BATCH_KIND } from './single-keys.ts';
-import { Slots } from './slots.ts';
-import { NO_TRACING, type Tracing } from './tracing.ts';
-import { SocketPool } from './watch/socket-pool.ts';
-import { Subscriber } from './watch/subscriber.ts';
-import type { WebSocketClass } from './watch/web-socket.ts';
+} from './model/checks.ts';
+import { checkTimeout, type Duration, millisecondsOf } from './model/duration.ts';
+import { KvError } from './model/errors.ts';
+import { PendingCalls } from './runtime/pending-calls.ts';
+import { Slots } from './runtime/slots.ts';
 
 const LARGE_CONCURRENCY_MAX = 4;
 /** A header name must be an HTTP token. */

@@ -1,10 +1,16 @@
 /** The client of KVStore for Node.js and browsers. */
-export type { IndexOptions, ReadyIndex } from './add-index.ts';
-export type { Aggregate, AggregateOptions, Figures, Usage, UsageOptions } from './analytics.ts';
-export { Atomic } from './atomic.ts';
-export type { Check, Committed, OperationResult } from './atomic.ts';
-export { Collection } from './collection.ts';
-export type { InputOf, OutputOf, StandardSchema } from './value-schema.ts';
+export type { IndexOptions, ReadyIndex } from './queries/add-index.ts';
+export type {
+  Aggregate,
+  AggregateOptions,
+  Figures,
+  Usage,
+  UsageOptions,
+} from './queries/analytics.ts';
+export { Atomic } from './keys/atomic.ts';
+export type { Check, Committed, OperationResult } from './keys/atomic.ts';
+export { Collection } from './collections/collection.ts';
+export type { InputOf, OutputOf, StandardSchema } from './collections/value-schema.ts';
 export type { Complete } from './coordination/completion.ts';
 export { Election } from './coordination/election.ts';
 export type { Leader, Leadership, LeadOptions } from './coordination/leadership.ts';
@@ -17,24 +23,30 @@ export type { Job } from './coordination/queue/job.ts';
 export type { WorkOptions } from './coordination/queue/work-options.ts';
 export type { QueueWorker } from './coordination/queue/worker.ts';
 export type { Transaction } from './coordination/transaction.ts';
-export { Counter } from './counter.ts';
-export { millisecondsOf } from './duration.ts';
-export type { Duration } from './duration.ts';
-export { Entry } from './entry.ts';
-export { KvError } from './errors.ts';
-export type { KvErrorCode, Problem } from './errors.ts';
-export type { CountMatchesOptions, FieldRange, FieldValue, FindOptions, Match } from './find.ts';
-export type { GraphNode, Traversal, TraverseOptions } from './traverse.ts';
+export { Counter } from './keys/counter.ts';
+export { millisecondsOf } from './model/duration.ts';
+export type { Duration } from './model/duration.ts';
+export { Entry } from './model/entry.ts';
+export { KvError } from './model/errors.ts';
+export type { KvErrorCode, Problem } from './model/errors.ts';
+export type {
+  CountMatchesOptions,
+  FieldRange,
+  FieldValue,
+  FindOptions,
+  Match,
+} from './queries/find.ts';
+export type { GraphNode, Traversal, TraverseOptions } from './queries/traverse.ts';
 export type { Consistency, Operations } from './gen/operations.ts';
 export type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 export type { Fetch, FetchAnswer, FetchRequest } from './http/fetch.ts';
 export type { CallOptions } from './http/transport.ts';
 export { KvClient } from './kv-client.ts';
 export type { KvClientOptions } from './kv-client.ts';
-export { Lease } from './lease.ts';
-export type { GrantOptions, LeaseOptions } from './lease.ts';
-export { Lock } from './lock.ts';
-export type { Held, LockOptions } from './lock.ts';
+export { Lease } from './coordination/locks/lease.ts';
+export type { GrantOptions, LeaseOptions } from './coordination/locks/lease.ts';
+export { Lock } from './coordination/locks/lock.ts';
+export type { Held, LockOptions } from './coordination/locks/lock.ts';
 export type {
   DeleteOptions,
   IncrementOptions,
@@ -43,18 +55,24 @@ export type {
   ReadOptions,
   SetOptions,
   WriteConditions,
-} from './options.ts';
-export type { Page, PageOptions } from './page.ts';
-export type { ByteSource } from './parts.ts';
-export type { MergePatch, PatchOptions } from './patch.ts';
-export type { KeyRange, Range } from './range.ts';
-export { Series } from './series.ts';
-export type { AppendOptions, NewSample, Sample, SeriesReadOptions, TimeRange } from './series.ts';
-export type { Tracing } from './tracing.ts';
-export type { WatchedKeys } from './watch/watched-keys.ts';
-export type { View, ViewSnapshot } from './view/view.ts';
-export type { ViewOptions } from './view/watch-view.ts';
-export type { PutEvent, RemovalEvent, WatchBatch, WatchEvent } from './watch/events.ts';
-export { Watch } from './watch/watch.ts';
-export type { WatchOptions } from './watch/watch.ts';
-export type { Written } from './written.ts';
+} from './model/options.ts';
+export type { Page, PageOptions } from './model/page.ts';
+export type { ByteSource } from './model/parts.ts';
+export type { MergePatch, PatchOptions } from './keys/patch.ts';
+export type { KeyRange, Range } from './model/range.ts';
+export { Series } from './queries/series.ts';
+export type {
+  AppendOptions,
+  NewSample,
+  Sample,
+  SeriesReadOptions,
+  TimeRange,
+} from './queries/series.ts';
+export type { Tracing } from './http/tracing.ts';
+export type { WatchedKeys } from './live/watch/watched-keys.ts';
+export type { View, ViewSnapshot } from './live/view/view.ts';
+export type { ViewOptions } from './live/view/watch-view.ts';
+export type { PutEvent, RemovalEvent, WatchBatch, WatchEvent } from './live/watch/events.ts';
+export { Watch } from './live/watch/watch.ts';
+export type { WatchOptions } from './live/watch/watch.ts';
+export type { Written } from './model/written.ts';

@@ -9,43 +9,31 @@
  * unless `omitLarge` is set.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
-import { addIndex, type IndexOptions, type ReadyIndex } from './add-index.ts';
+import { attributeToCall } from './calls/call-errors.ts';
+import type { Claim } from './calls/call-order.ts';
+import { claimOf } from './calls/claims.ts';
+import { type MergeableWrite, type Merging, REPLACEABLE } from './calls/merged-writes.ts';
 import {
-  type Aggregate,
-  aggregateOf,
-  type AggregateOptions,
-  type Usage,
-  usageOf,
-  type UsageOptions,
-} from './analytics.ts';
-import { SampleClock } from './sample-clock.ts';
-import { Series, seriesNames } from './series.ts';
-import { Atomic, checkNoArgument } from './atomic.ts';
-import { Borrower } from './borrower.ts';
-import { attributeToCall } from './call-errors.ts';
-import type { Claim } from './call-order.ts';
-import {
-  checkArray,
-  checkFunction,
-  checkName,
-  checkObject,
-  checkOptions,
-  invalid,
-  rule,
-  type Rules,
-} from './checks.ts';
-import { claimOf } from './claims.ts';
-import { Collection } from './collection.ts';
+  buildIncrementItem,
+  buildDeleteItem,
+  undefinedIfNotFound,
+  buildPutItem,
+  buildGetItem,
+  type NamespacedKey,
+  type WriteItem,
+} from './calls/single-keys.ts';
+import { Collection } from './collections/collection.ts';
+import type { StandardSchema } from './collections/value-schema.ts';
 import { Connection, CONNECTION_RULES, type ConnectionOptions } from './connection.ts';
 import { Election } from './coordination/election.ts';
 import type { Host } from './coordination/host.ts';
 import { load } from './coordination/load.ts';
+import { Borrower } from './coordination/locks/borrower.ts';
+import { Lease, type GrantOptions } from './coordination/locks/lease.ts';
+import type { Lock, LockOptions } from './coordination/locks/lock.ts';
 import type { OnceOptions, OnceRun } from './coordination/once.ts';
 import { Queue, type QueueOptions } from './coordination/queue/queue.ts';
 import type { Transaction } from './coordination/transaction.ts';
-import { Counter } from './counter.ts';
-import { type Duration, wholeSeconds } from './duration.ts';
-import { Entry, type JsonEntry } from './entry.ts';
 import { Credentials } from './http/credentials.ts';
 import {
   buildHttpCall,
@@ -55,23 +43,29 @@ import {
   type RequestOf,
 } from './http/operation-call.ts';
 import { checkedToken, type Token } from './http/token.ts';
+import { IN_BACKGROUND, inBackground } from './http/tracing.ts';
 import type { CallOptions } from './http/transport.ts';
-import { mergeableIncrement } from './increments.ts';
-import { Lease, type GrantOptions } from './lease.ts';
+import { Atomic, checkNoArgument } from './keys/atomic.ts';
+import { Counter } from './keys/counter.ts';
+import { mergeableIncrement } from './keys/increments.ts';
+import { Patch, type PatchOptions } from './keys/patch.ts';
+import { update, type Updated } from './keys/update.ts';
+import type { View } from './live/view/view.ts';
+import { type ViewOptions, type ViewScope, watchView } from './live/view/watch-view.ts';
+import { Watch, type WatchOptions } from './live/watch/watch.ts';
+import { selectorOf, type WatchedKeys } from './live/watch/watched-keys.ts';
 import {
-  checkSelective,
-  countMatches,
-  type CountMatchesOptions,
-  type FieldValue,
-  type FindOptions,
-  indexQueryPages,
-  type Match,
-} from './find.ts';
-import { IN_BACKGROUND, inBackground } from './tracing.ts';
-import { type Traversal, traverse, type TraverseOptions } from './traverse.ts';
-import { pagesOf } from './listing.ts';
-import type { Lock, LockOptions } from './lock.ts';
-import { type MergeableWrite, type Merging, REPLACEABLE } from './merged-writes.ts';
+  checkArray,
+  checkFunction,
+  checkName,
+  checkObject,
+  checkOptions,
+  invalid,
+  rule,
+  type Rules,
+} from './model/checks.ts';
+import { type Duration, wholeSeconds } from './model/duration.ts';
+import { Entry, type JsonEntry } from './model/entry.ts';
 import {
   CALL_RULES,
   callOptionsOf,
@@ -86,27 +80,33 @@ import {
   readRequestFields,
   type ReadOptions,
   type WriteConditions,
-} from './options.ts';
-import { type Page, type PageOptions, readPage } from './page.ts';
-import { type ByteSource, readAllBytes, isByteSource } from './parts.ts';
-import { Patch, type PatchOptions } from './patch.ts';
-import { type KeyRange, rangeOf } from './range.ts';
+} from './model/options.ts';
+import { type Page, type PageOptions, readPage } from './model/page.ts';
+import { type ByteSource, readAllBytes, isByteSource } from './model/parts.ts';
+import { type KeyRange, rangeOf } from './model/range.ts';
+import type { Written } from './model/written.ts';
+import { addIndex, type IndexOptions, type ReadyIndex } from './queries/add-index.ts';
 import {
-  buildIncrementItem,
-  buildDeleteItem,
-  undefinedIfNotFound,
-  buildPutItem,
-  buildGetItem,
-  type NamespacedKey,
-  type WriteItem,
-} from './single-keys.ts';
-import { update, type Updated } from './update.ts';
-import type { StandardSchema } from './value-schema.ts';
-import type { View } from './view/view.ts';
-import { type ViewOptions, type ViewScope, watchView } from './view/watch-view.ts';
-import { Watch, type WatchOptions } from './watch/watch.ts';
-import { selectorOf, type WatchedKeys } from './watch/watched-keys.ts';
-import type { Written } from './written.ts';
+  type Aggregate,
+  aggregateOf,
+  type AggregateOptions,
+  type Usage,
+  usageOf,
+  type UsageOptions,
+} from './queries/analytics.ts';
+import {
+  checkSelective,
+  countMatches,
+  type CountMatchesOptions,
+  type FieldValue,
+  type FindOptions,
+  indexQueryPages,
+  type Match,
+} from './queries/find.ts';
+import { pagesOf } from './queries/listing.ts';
+import { SampleClock } from './queries/sample-clock.ts';
+import { Series, seriesNames } from './queries/series.ts';
+import { type Traversal, traverse, type TraverseOptions } from './queries/traverse.ts';
 
 export interface KvClientOptions extends ConnectionOptions {
   /** The namespace of the client's keys. Default: `default`. */

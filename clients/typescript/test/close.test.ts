@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { KvClient, type KvClientOptions } from '@kvstore/client';
 import { z } from 'zod';
-import { rethrow } from '../src/rethrow.ts';
+import { rethrow } from '../src/runtime/rethrow.ts';
 
 const ANSWER = { key: 'k', lease: 1, revision: 1, succeeded: true, results: [{}] };
 

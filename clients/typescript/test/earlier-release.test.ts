@@ -1,5 +1,5 @@
-import { lacksField } from '../src/earlier-release.ts';
-import { errorFromProblem, KvError } from '../src/errors.ts';
+import { lacksField } from '../src/model/earlier-release.ts';
+import { errorFromProblem, KvError } from '../src/model/errors.ts';
 
 test.each([
   ['Unknown query parameter "prefix"; it takes limit.', 'prefix', true],

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { fromJson } from '../src/json.ts';
+import { fromJson } from '../src/model/json.ts';
 
 test('a name with an escape is not confused with a name from an earlier text', () => {
   const earlier = fromJson('{"a":1,"por\\\\":1}');

@@ -1,5 +1,5 @@
 import { Layout } from '../src/coordination/queue/layout.ts';
-import { Entry } from '../src/entry.ts';
+import { Entry } from '../src/model/entry.ts';
 
 /** Workers of 0.5.0 compare `error` with these. */
 const WORKER_DIED = 'its worker died, or lost contact with the store';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { rethrow } from '../src/rethrow.ts';
+import { rethrow } from '../src/runtime/rethrow.ts';
 
 export interface Asked {
   readonly method: string;

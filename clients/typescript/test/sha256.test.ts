@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { sha256 } from '../src/sha256.ts';
+import { sha256 } from '../src/adapters/common/sha256.ts';
 
 test('the digest is that of Node.js, for every length of the padding', () => {
   for (let length = 0; length < 300; length++) {

@@ -1,6 +1,6 @@
 /** A shared view over a GraphQL client that the test scripts. */
 import { resuming, sharedView } from '@kvstore/client/graphql';
-import type { Sink } from '../src/graphql/resuming-subscription.ts';
+import type { Sink } from '../src/live/graphql/resuming-subscription.ts';
 
 const query = 'subscription ($from: BigInt) { watch(fromRevision: $from) { revision } }';
 const watch = {

@@ -12,8 +12,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { checkMembers, checkName } from '../src/checks.ts';
-import { KvError } from '../src/errors.ts';
+import { checkMembers, checkName } from '../src/model/checks.ts';
+import { KvError } from '../src/model/errors.ts';
 import { KvClient } from '../src/kv-client.ts';
 import { FallbackWebSocket } from './bundled/web-socket.ts';
 

@@ -2,9 +2,9 @@
  * Live data over GraphQL, for Apollo Client, urql, graphql-ws and graphql-sse. This module imports
  * none of them.
  */
-export { type KeyEvent, LiveView, type WatchChange } from '../graphql/live-view.ts';
-export { resuming } from '../graphql/resuming.ts';
-export type { ResumingHooks, SubscriptionClient } from '../graphql/resuming-subscription.ts';
-export { codegenScalars } from '../graphql/scalars.ts';
-export { sharedView } from '../graphql/shared-view.ts';
-export type { View, ViewSnapshot } from '../view/view.ts';
+export { type KeyEvent, LiveView, type WatchChange } from '../live/graphql/live-view.ts';
+export { resuming } from '../live/graphql/resuming.ts';
+export type { ResumingHooks, SubscriptionClient } from '../live/graphql/resuming-subscription.ts';
+export { codegenScalars } from '../live/graphql/scalars.ts';
+export { sharedView } from '../live/graphql/shared-view.ts';
+export type { View, ViewSnapshot } from '../live/view/view.ts';

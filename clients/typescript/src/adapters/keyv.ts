@@ -8,13 +8,13 @@
  * There are two kinds of namespace. All keys go into one KVStore namespace. Within it, keyv's own
  * namespace becomes a key prefix, such as `app:`.
  */
-import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
-import { cacheKeyOf } from '../cache-key.ts';
-import { checkOptions, checkText, invalid, describeValue } from '../checks.ts';
-import type { Entry } from '../entry.ts';
 import { KvClient } from '../kv-client.ts';
-import { callOptionsOf } from '../options.ts';
-import { writeAll } from '../partial-writes.ts';
+import { checkOptions, checkText, invalid, describeValue } from '../model/checks.ts';
+import type { Entry } from '../model/entry.ts';
+import { callOptionsOf } from '../model/options.ts';
+import { writeAll } from '../model/partial-writes.ts';
+import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from './common/adapter-client.ts';
+import { cacheKeyOf } from './common/cache-key.ts';
 
 export interface KeyvKvStoreOptions extends AdapterCallOptions {
   /**

@@ -9,11 +9,11 @@
  *      succeeded.
  */
 import { type CustomTransportStrategy, Server } from '@nestjs/microservices';
-import { Backoff } from '../backoff.ts';
-import { checkName, checkOptions } from '../checks.ts';
 import type { Change } from '../gen/operations.ts';
-import { sleep } from '../http/timer.ts';
 import type { KvClient } from '../kv-client.ts';
+import { checkName, checkOptions } from '../model/checks.ts';
+import { Backoff } from '../runtime/backoff.ts';
+import { sleep } from '../runtime/timer.ts';
 
 export type { Change } from '../gen/operations.ts';
 

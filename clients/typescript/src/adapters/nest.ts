@@ -10,6 +10,7 @@ import {
   type ModuleMetadata,
   type OnApplicationShutdown,
 } from '@nestjs/common';
+import { KvClient, type KvClientOptions } from '../kv-client.ts';
 import {
   checkArray,
   checkBoolean,
@@ -18,8 +19,7 @@ import {
   checkObject,
   checkOptions,
   type Rules,
-} from '../checks.ts';
-import { KvClient, type KvClientOptions } from '../kv-client.ts';
+} from '../model/checks.ts';
 
 export { KvThrottlerStorage } from './nest/throttler-storage.ts';
 export type { KvThrottlerOptions } from './nest/throttler-storage.ts';

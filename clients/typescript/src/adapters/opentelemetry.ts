@@ -15,10 +15,10 @@ import {
   trace,
   type TracerProvider,
 } from '@opentelemetry/api';
-import { isPage } from '../async-context.ts';
-import { checkBoolean, checkObject, checkOptions } from '../checks.ts';
-import { KvError } from '../errors.ts';
-import type { Tracing } from '../tracing.ts';
+import type { Tracing } from '../http/tracing.ts';
+import { checkBoolean, checkObject, checkOptions } from '../model/checks.ts';
+import { KvError } from '../model/errors.ts';
+import { isPage } from '../runtime/async-context.ts';
 
 export interface OpenTelemetryOptions {
   /** Records keys, and error messages, which may contain them. Default: false. */

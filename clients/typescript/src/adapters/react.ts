@@ -1,6 +1,6 @@
 /** Live data for React 18 and later. No other module of the client imports React. */
 import { useMemo, useSyncExternalStore } from 'react';
-import { LOADING, type View, type ViewSnapshot } from '../view/view.ts';
+import { LOADING, type View, type ViewSnapshot } from '../live/view/view.ts';
 
 const loading = (): ViewSnapshot<never> => LOADING;
 const NO_VIEW = { subscribe: () => () => undefined, getSnapshot: loading };

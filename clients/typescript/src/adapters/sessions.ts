@@ -7,8 +7,10 @@
  * flight cannot recreate the session. A session is therefore normally saved in a transaction that
  * checks the tombstone. Extending a session changes only its time to live.
  */
-import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from '../adapter-client.ts';
-import { putOperation } from '../atomic.ts';
+import { type Merging, REPLACEABLE } from '../calls/merged-writes.ts';
+import { undefinedIfNotFound } from '../calls/single-keys.ts';
+import { putOperation } from '../keys/atomic.ts';
+import { KvClient } from '../kv-client.ts';
 import {
   checkBoolean,
   checkFunction,
@@ -16,18 +18,16 @@ import {
   checkObject,
   checkOptions,
   invalid,
-} from '../checks.ts';
-import { setTimeout } from '../clock.ts';
-import { ConflictBackoff, isLostRace } from '../conflicts.ts';
-import { checkDuration, type Duration, millisecondsOf } from '../duration.ts';
-import type { Entry } from '../entry.ts';
-import { sleep } from '../http/timer.ts';
-import { toJson } from '../json.ts';
-import { KvClient } from '../kv-client.ts';
-import { type Merging, REPLACEABLE } from '../merged-writes.ts';
-import { callOptionsOf } from '../options.ts';
-import { partlyDoneError } from '../partial-writes.ts';
-import { undefinedIfNotFound } from '../single-keys.ts';
+} from '../model/checks.ts';
+import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
+import { checkDuration, type Duration, millisecondsOf } from '../model/duration.ts';
+import type { Entry } from '../model/entry.ts';
+import { toJson } from '../model/json.ts';
+import { callOptionsOf } from '../model/options.ts';
+import { partlyDoneError } from '../model/partial-writes.ts';
+import { setTimeout } from '../runtime/clock.ts';
+import { sleep } from '../runtime/timer.ts';
+import { ADAPTER_RULES, type AdapterCallOptions, adapterClient } from './common/adapter-client.ts';
 
 export interface SessionStoreOptions<Store> extends AdapterCallOptions {
   /**

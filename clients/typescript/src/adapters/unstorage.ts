@@ -2,9 +2,8 @@
  * A driver for unstorage, and so for the storage of Nitro and Nuxt: `createStorage({ driver:
  * kvstore({ endpoints }) })`.
  */
-import { adapterClient } from '../adapter-client.ts';
-import { Backoff } from '../backoff.ts';
-import { cacheKeyOf } from '../cache-key.ts';
+import { CLIENT_RULES, KvClient, type KvClientOptions } from '../kv-client.ts';
+import type { Watch } from '../live/watch/watch.ts';
 import {
   checkedElsewhere,
   checkFunction,
@@ -13,14 +12,15 @@ import {
   invalid,
   rule,
   type Rules,
-} from '../checks.ts';
-import { checkDuration } from '../duration.ts';
-import { KvError } from '../errors.ts';
-import { sleep } from '../http/timer.ts';
-import { CLIENT_RULES, KvClient, type KvClientOptions } from '../kv-client.ts';
-import { writeAll } from '../partial-writes.ts';
-import type { Watch } from '../watch/watch.ts';
-import { rethrow } from '../rethrow.ts';
+} from '../model/checks.ts';
+import { checkDuration } from '../model/duration.ts';
+import { KvError } from '../model/errors.ts';
+import { writeAll } from '../model/partial-writes.ts';
+import { Backoff } from '../runtime/backoff.ts';
+import { rethrow } from '../runtime/rethrow.ts';
+import { sleep } from '../runtime/timer.ts';
+import { adapterClient } from './common/adapter-client.ts';
+import { cacheKeyOf } from './common/cache-key.ts';
 
 export interface KvDriverOptions extends KvClientOptions {
   /** The addresses of one or more gateways. */

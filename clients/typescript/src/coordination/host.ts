@@ -1,14 +1,14 @@
 /** What transactions, elections, scheduled jobs and queues need of their client. */
-import type { Atomic } from '../atomic.ts';
-import type { UnfinishedWrites } from '../call-order.ts';
-import type { Entry } from '../entry.ts';
-import type { Call } from '../lease.ts';
-import type { Lock, LockOptions } from '../lock.ts';
-import type { ListOptions, PutOptions, ReadOptions } from '../options.ts';
-import type { Page, PageOptions } from '../page.ts';
-import type { KeyRange } from '../range.ts';
-import type { Tracing } from '../tracing.ts';
-import type { Watch, WatchOptions } from '../watch/watch.ts';
+import type { UnfinishedWrites } from '../calls/call-order.ts';
+import type { Tracing } from '../http/tracing.ts';
+import type { Atomic } from '../keys/atomic.ts';
+import type { Watch, WatchOptions } from '../live/watch/watch.ts';
+import type { Entry } from '../model/entry.ts';
+import type { ListOptions, PutOptions, ReadOptions } from '../model/options.ts';
+import type { Page, PageOptions } from '../model/page.ts';
+import type { KeyRange } from '../model/range.ts';
+import type { Call } from './locks/lease.ts';
+import type { Lock, LockOptions } from './locks/lock.ts';
 
 export interface HostClient {
   readonly namespaceName: string;

@@ -1,19 +1,19 @@
 /** The methods of `Election`. */
+import type { CallOptions } from '../http/transport.ts';
 import {
   checkedElsewhere,
   checkFunction,
   checkOptions,
   describeValue,
   type Rules,
-} from '../checks.ts';
-import { checkDuration } from '../duration.ts';
-import type { Entry } from '../entry.ts';
-import type { CallOptions } from '../http/transport.ts';
-import type { Held, Lock, LockOptions } from '../lock.ts';
-import { checkSignal } from '../options.ts';
-import { encodeValue, JSON_TYPE, tryParseJson } from '../value.ts';
-import type { Host } from './host.ts';
+} from '../model/checks.ts';
+import { checkDuration } from '../model/duration.ts';
+import type { Entry } from '../model/entry.ts';
+import { checkSignal } from '../model/options.ts';
+import { encodeValue, JSON_TYPE, tryParseJson } from '../model/value.ts';
 import { errorListener } from './error-listener.ts';
+import type { Host } from './host.ts';
+import type { Held, Lock, LockOptions } from './locks/lock.ts';
 import { isFencedOff, isOutage, type JobFailure, OutageBackoff } from './outages.ts';
 
 export interface Leader<Value = unknown> {

@@ -1,5 +1,5 @@
 /** The folder in which a queue or a scheduled job keeps its keys. */
-import { checkName, describeValue, invalid } from '../checks.ts';
+import { checkName, describeValue, invalid } from '../model/checks.ts';
 
 export function folderOf(prefix: string, name: string): string {
   checkFolderName(name);

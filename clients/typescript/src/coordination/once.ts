@@ -2,14 +2,21 @@
  * `kv.once`: one of several callers runs a scheduled job. `running/TICK` is its lock, and `done/TICK`
  * is written only while that lock is held.
  */
-import { checkFunction, checkOptions, checkText, invalid, rule, type Rules } from '../checks.ts';
-import { checkDuration, type Duration, wholeSeconds } from '../duration.ts';
-import { KvError } from '../errors.ts';
-import type { Lock } from '../lock.ts';
-import { checkSignal } from '../options.ts';
+import {
+  checkFunction,
+  checkOptions,
+  checkText,
+  invalid,
+  rule,
+  type Rules,
+} from '../model/checks.ts';
+import { checkDuration, type Duration, wholeSeconds } from '../model/duration.ts';
+import { KvError } from '../model/errors.ts';
+import { checkSignal } from '../model/options.ts';
 import { type Complete, Completion } from './completion.ts';
 import type { Host } from './host.ts';
 import { JobSignal } from './job-signal.ts';
+import type { Lock } from './locks/lock.ts';
 import { folderOf } from './names.ts';
 import { isFencedOff, isOutage, type JobFailure, OutageBackoff } from './outages.ts';
 import { transact } from './transact.ts';

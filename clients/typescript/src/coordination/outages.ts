@@ -1,9 +1,9 @@
 /** How long-running work waits for a store that is down. */
-import { Backoff, withJitter } from '../backoff.ts';
-import { KvError } from '../errors.ts';
-import { sleep } from '../http/timer.ts';
-import type { Lock } from '../lock.ts';
+import { KvError } from '../model/errors.ts';
+import { Backoff, withJitter } from '../runtime/backoff.ts';
+import { sleep } from '../runtime/timer.ts';
 import type { HostClient } from './host.ts';
+import type { Lock } from './locks/lock.ts';
 
 /**
  * Only for the errors of a lock or a completion. An error that the application's function throws is

@@ -4,16 +4,16 @@
  * A state is a revision and a log time. A read at a revision also finds keys that had expired but
  * were not yet removed, so their expiry is compared with the log time here.
  */
-import type { Check } from '../atomic.ts';
-import type { UnfinishedWrites } from '../call-order.ts';
-import { describeValue } from '../checks.ts';
-import { lacksField } from '../earlier-release.ts';
-import { Entry } from '../entry.ts';
-import { KvError } from '../errors.ts';
+import type { UnfinishedWrites } from '../calls/call-order.ts';
+import { entryOrError, type JsonResult } from '../calls/single-keys.ts';
 import type { ReplyOf } from '../http/operation-call.ts';
 import type { CallOptions } from '../http/transport.ts';
+import type { Check } from '../keys/atomic.ts';
+import { describeValue } from '../model/checks.ts';
+import { lacksField } from '../model/earlier-release.ts';
+import { Entry } from '../model/entry.ts';
+import { KvError } from '../model/errors.ts';
 import type { HostClient } from './host.ts';
-import { entryOrError, type JsonResult } from '../single-keys.ts';
 
 interface CurrentRead {
   readonly key: string;

@@ -4,15 +4,15 @@
  * Invariant: the function runs again only if the store has said that nothing was changed, or if no
  * commit was sent.
  */
-import type { UnfinishedWrites } from '../call-order.ts';
-import { checkFunction, checkOptions } from '../checks.ts';
-import { nowMs } from '../clock.ts';
-import { ConflictBackoff } from '../conflicts.ts';
-import { millisecondsOf } from '../duration.ts';
-import { KvError } from '../errors.ts';
-import { sleep } from '../http/timer.ts';
+import type { UnfinishedWrites } from '../calls/call-order.ts';
 import type { CallOptions } from '../http/transport.ts';
-import { callOptionsOf, PLAIN_WRITE_RULES } from '../options.ts';
+import { checkFunction, checkOptions } from '../model/checks.ts';
+import { ConflictBackoff } from '../model/conflicts.ts';
+import { millisecondsOf } from '../model/duration.ts';
+import { KvError } from '../model/errors.ts';
+import { callOptionsOf, PLAIN_WRITE_RULES } from '../model/options.ts';
+import { nowMs } from '../runtime/clock.ts';
+import { sleep } from '../runtime/timer.ts';
 import type { Host } from './host.ts';
 import { Snapshot } from './snapshot.ts';
 import { BufferedTransaction } from './transaction.ts';

@@ -1,6 +1,6 @@
 /** Converts the failure of one HTTP request to a `KvError`. */
-import { errorFromProblem, KvError, type Problem } from '../errors.ts';
-import { tryParseJson } from '../value.ts';
+import { errorFromProblem, KvError, type Problem } from '../model/errors.ts';
+import { tryParseJson } from '../model/value.ts';
 import type { Endpoint } from './endpoints.ts';
 import type { Answer } from './fetch.ts';
 

@@ -2,9 +2,9 @@
  * The source of a client's token. A token function may return another token for each caller, so
  * work that leaves its caller's async context takes `ofCaller()` with it.
  */
-import { inCurrentContext, isPage } from '../async-context.ts';
-import { clearTimeout, setTimeout } from '../clock.ts';
-import { KvError } from '../errors.ts';
+import { KvError } from '../model/errors.ts';
+import { inCurrentContext, isPage } from '../runtime/async-context.ts';
+import { clearTimeout, setTimeout } from '../runtime/clock.ts';
 import { currentToken, type Token } from './token.ts';
 
 type TokenOrPromise = string | undefined | Promise<string | undefined>;

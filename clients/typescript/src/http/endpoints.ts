@@ -7,10 +7,10 @@
  *   - A gateway that has timed out is "avoided": it is used only while the others fail, because
  *     each attempt there may stall a call.
  */
-import { Backoff } from '../backoff.ts';
-import { checkText } from '../checks.ts';
-import { nowMs } from '../clock.ts';
-import { KvError } from '../errors.ts';
+import { checkText } from '../model/checks.ts';
+import { KvError } from '../model/errors.ts';
+import { Backoff } from '../runtime/backoff.ts';
+import { nowMs } from '../runtime/clock.ts';
 
 const HALF_LIFE_MS = 5_000;
 /** The weight of a new sample in the moving average of latency. */

@@ -11,9 +11,9 @@
  * client expects a list of ids. Older gateways report nothing and serve every request. The clients
  * for Go and Python follow the same rules (`docs/build/client.md`).
  */
-import { KvError } from '../errors.ts';
+import { KvError } from '../model/errors.ts';
+import { Timer } from '../runtime/timer.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
-import { Timer } from './timer.ts';
 import type { Fetch } from './fetch.ts';
 
 export const STORE_ID_HEADER = 'kv-store-id';

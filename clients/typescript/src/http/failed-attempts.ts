@@ -5,7 +5,7 @@
  * later error covers all attempts. Most errors, such as a missing permission or a proxy's refusal,
  * describe only the attempt that got them.
  */
-import { KvError, type KvErrorCode, type Problem } from '../errors.ts';
+import { KvError, type KvErrorCode, type Problem } from '../model/errors.ts';
 
 /** The errors that an idempotency key remembers, so that every attempt gets the same one. */
 export const REMEMBERED_CODES: readonly KvErrorCode[] = [

@@ -3,7 +3,7 @@
  * counter. Each key says how long the store must remember it, because remembered keys take up
  * space.
  */
-import { randomId } from '../random-id.ts';
+import { randomId } from '../runtime/random-id.ts';
 
 const LIFE_MINUTES_MIN = 10;
 const LIFE_MINUTES_MAX = 24 * 60;

@@ -2,7 +2,7 @@
  * Decides whether a new token is just a refresh of the previous one, or belongs to a different
  * login. Tokens are not verified here, so an equal login proves nothing about a stranger's token.
  */
-import { isPage } from '../async-context.ts';
+import { isPage } from '../runtime/async-context.ts';
 
 const RENEWED_CLAIMS = new Set([
   'exp',

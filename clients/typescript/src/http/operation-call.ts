@@ -1,4 +1,5 @@
 /** Builds the HTTP request for any declared operation, and parses its reply. */
+import { type Operations, routes } from '../gen/operations.ts';
 import {
   checkArray,
   checkBoolean,
@@ -11,13 +12,12 @@ import {
   rule,
   type Rules,
   describeValue,
-} from '../checks.ts';
-import { checkDuration } from '../duration.ts';
-import type { KvErrorCode } from '../errors.ts';
-import { type Operations, routes } from '../gen/operations.ts';
-import { toJson } from '../json.ts';
-import { checkTags } from '../options.ts';
-import { fromJsonBytes } from '../value.ts';
+} from '../model/checks.ts';
+import { checkDuration } from '../model/duration.ts';
+import type { KvErrorCode } from '../model/errors.ts';
+import { toJson } from '../model/json.ts';
+import { checkTags } from '../model/options.ts';
+import { fromJsonBytes } from '../model/value.ts';
 import { REMEMBERED_CODES, withUnknownItems } from './failed-attempts.ts';
 import type { Answer } from './fetch.ts';
 import type { HttpCall } from './transport.ts';

@@ -1,6 +1,6 @@
 /** The two forms of credentials that a request can carry: a token, or a user name and password. */
-import { invalid, isThenable } from '../checks.ts';
-import { KvError } from '../errors.ts';
+import { invalid, isThenable } from '../model/checks.ts';
+import { KvError } from '../model/errors.ts';
 
 export interface User {
   readonly username: string;

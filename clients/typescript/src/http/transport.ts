@@ -17,11 +17,11 @@
  *    endpoint at once, even if retries are off.
  * 3. `#sendRequest` sends one HTTP request.
  */
-import { Backoff, withJitter } from '../backoff.ts';
-import { clearTimeout, nowMs, setTimeout } from '../clock.ts';
-import { type Duration, millisecondsOf } from '../duration.ts';
-import { KvError, type KvErrorCode } from '../errors.ts';
-import type { Tracing } from '../tracing.ts';
+import { type Duration, millisecondsOf } from '../model/duration.ts';
+import { KvError, type KvErrorCode } from '../model/errors.ts';
+import { Backoff, withJitter } from '../runtime/backoff.ts';
+import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
+import { sleep, Timer } from '../runtime/timer.ts';
 import { describeForeignAnswer, errorFromAnswer, networkError } from './attempt-errors.ts';
 import type { Credentials } from './credentials.ts';
 import { type Endpoint, Endpoints } from './endpoints.ts';
@@ -30,8 +30,8 @@ import { FailedAttempts } from './failed-attempts.ts';
 import type { Answer, Fetch, FetchRequest } from './fetch.ts';
 import { idempotencyKey } from './idempotency-key.ts';
 import { loginOf } from './login.ts';
-import { sleep, Timer } from './timer.ts';
 import { withAuthorization } from './token.ts';
+import type { Tracing } from './tracing.ts';
 
 /** Options that every call accepts. */
 export interface CallOptions {

@@ -108,7 +108,9 @@ export const MUTANTS: readonly ProductMutant[] = [
     id: 'last-sum',
     title: 'merged increments all return the last sum',
     breaks: ['once'],
-    edits: [{ file: `${CLIENT}/increments.ts`, find: '(sum += amount)', replace: 'sum + total' }],
+    edits: [
+      { file: `${CLIENT}/keys/increments.ts`, find: '(sum += amount)', replace: 'sum + total' },
+    ],
   },
   {
     id: 'create-in-transaction',

@@ -1,16 +1,16 @@
 /** Runs the workers and scheduled jobs of one application, and ends them at its shutdown. */
 import { Logger } from '@nestjs/common';
-import { describeValue } from '../../checks.ts';
 import type { Complete } from '../../coordination/completion.ts';
 import type { OnceOptions, OnceRun } from '../../coordination/once.ts';
-import type { Queue } from '../../coordination/queue/queue.ts';
 import type { Job } from '../../coordination/queue/job.ts';
+import type { Queue } from '../../coordination/queue/queue.ts';
 import type { WorkOptions } from '../../coordination/queue/work-options.ts';
 import type { QueueWorker } from '../../coordination/queue/worker.ts';
-import { KvError } from '../../errors.ts';
 import type { KvClient } from '../../kv-client.ts';
-import { PendingCalls } from '../../pending-calls.ts';
-import { rethrow } from '../../rethrow.ts';
+import { describeValue } from '../../model/checks.ts';
+import { KvError } from '../../model/errors.ts';
+import { PendingCalls } from '../../runtime/pending-calls.ts';
+import { rethrow } from '../../runtime/rethrow.ts';
 
 /** The time in which an aborted job can clean up, while its providers still work. */
 const CLEANUP_MS = 1_000;

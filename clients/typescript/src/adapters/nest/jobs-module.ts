@@ -7,7 +7,8 @@ import {
   type OnModuleDestroy,
 } from '@nestjs/common';
 import { ModuleRef, ModulesContainer } from '@nestjs/core';
-import { kvToken } from '../nest.ts';
+import type { Queue, QueueOptions } from '../../coordination/queue/queue.ts';
+import type { KvClient } from '../../kv-client.ts';
 import {
   checkArray,
   checkName,
@@ -16,10 +17,9 @@ import {
   describeValue,
   invalid,
   type Rules,
-} from '../../checks.ts';
-import type { Queue, QueueOptions } from '../../coordination/queue/queue.ts';
-import { checkTimeout, type Duration, millisecondsOf } from '../../duration.ts';
-import type { KvClient } from '../../kv-client.ts';
+} from '../../model/checks.ts';
+import { checkTimeout, type Duration, millisecondsOf } from '../../model/duration.ts';
+import { kvToken } from '../nest.ts';
 import { JobRunner } from './job-runner.ts';
 import { checkOnceNames } from './once-decorator.ts';
 import { findProcessors, queueToken } from './queue-decorators.ts';

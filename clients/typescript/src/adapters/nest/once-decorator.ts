@@ -6,7 +6,9 @@
  */
 import { Inject } from '@nestjs/common';
 import type { ModulesContainer } from '@nestjs/core';
-import { kvToken } from '../nest.ts';
+import { checkFolderName } from '../../coordination/names.ts';
+import { ONCE_PREFIX, type OnceOptions, type OnceRun } from '../../coordination/once.ts';
+import type { KvClient } from '../../kv-client.ts';
 import {
   checkName,
   checkOptions,
@@ -14,11 +16,9 @@ import {
   describeValue,
   invalid,
   type Rules,
-} from '../../checks.ts';
-import { checkFolderName } from '../../coordination/names.ts';
-import { ONCE_PREFIX, type OnceOptions, type OnceRun } from '../../coordination/once.ts';
-import { checkDuration, type Duration, millisecondsOf } from '../../duration.ts';
-import type { KvClient } from '../../kv-client.ts';
+} from '../../model/checks.ts';
+import { checkDuration, type Duration, millisecondsOf } from '../../model/duration.ts';
+import { kvToken } from '../nest.ts';
 import { JobRunner } from './job-runner.ts';
 
 export interface ScheduledOptions extends Pick<OnceOptions, 'ttl' | 'prefix'> {

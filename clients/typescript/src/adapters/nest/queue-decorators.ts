@@ -1,9 +1,9 @@
 /** `@InjectQueue` and `@Processor`, and the search for the processors of an application. */
 import { Inject, type Type } from '@nestjs/common';
 import type { ModulesContainer } from '@nestjs/core';
-import { checkFunction, checkName, checkObject, invalid } from '../../checks.ts';
 import type { Job } from '../../coordination/queue/job.ts';
 import type { WorkOptions } from '../../coordination/queue/work-options.ts';
+import { checkFunction, checkName, checkObject, invalid } from '../../model/checks.ts';
 
 export interface JobProcessor<Data = unknown> {
   /** The job is done when this returns, and is retried if it throws. */

@@ -2,12 +2,12 @@
  * A storage for `@nestjs/throttler` 6. A window is one counter, which expires with it. The hit that
  * exceeds the limit moves that expiry to the end of the block. Only the store's clock is used.
  */
-import type { AdapterCallOptions } from '../../adapter-client.ts';
-import { putOperation } from '../../atomic.ts';
-import { checkBoolean, checkOptions, checkText, rule, type Rules } from '../../checks.ts';
-import { checkTimeout } from '../../duration.ts';
-import type { Entry } from '../../entry.ts';
+import { putOperation } from '../../keys/atomic.ts';
 import type { KvClient } from '../../kv-client.ts';
+import { checkBoolean, checkOptions, checkText, rule, type Rules } from '../../model/checks.ts';
+import { checkTimeout } from '../../model/duration.ts';
+import type { Entry } from '../../model/entry.ts';
+import type { AdapterCallOptions } from '../common/adapter-client.ts';
 
 export interface KvThrottlerOptions extends AdapterCallOptions {
   /** The keys begin with this. Default: `throttler/`. */

@@ -1,6 +1,6 @@
 /** Wakes one waiting loop. A ring while nobody waits ends the next wait. */
-import { clearTimeout, setImmediate, setTimeout } from '../../clock.ts';
-import { deferred } from '../../deferred.ts';
+import { clearTimeout, setImmediate, setTimeout } from '../../runtime/clock.ts';
+import { deferred } from '../../runtime/deferred.ts';
 
 export class Alarm {
   #rung = deferred<void>();

@@ -4,10 +4,10 @@
  * While many jobs are due, it reads page after page. Otherwise a watch keeps it current, so an idle
  * worker does not ask for jobs, and a busy one gets no events. `Share` picks this worker's jobs.
  */
-import { nowMs } from '../../clock.ts';
+import type { Watch } from '../../live/watch/watch.ts';
+import { intervalOf, isWithin, type KeyRange } from '../../model/range.ts';
+import { nowMs } from '../../runtime/clock.ts';
 import type { HostClient } from '../host.ts';
-import { intervalOf, isWithin, type KeyRange } from '../../range.ts';
-import type { Watch } from '../../watch/watch.ts';
 import type { Layout, StoredJob } from './layout.ts';
 import type { Share } from './share.ts';
 

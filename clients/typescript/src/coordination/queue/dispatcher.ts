@@ -2,10 +2,10 @@
  * Claims jobs and stores their outcomes while a worker holds its lock. One transaction does both, for
  * all jobs that are ready, and only one is in flight.
  */
-import { putOperation } from '../../atomic.ts';
-import { nowMs } from '../../clock.ts';
-import { KvError } from '../../errors.ts';
-import type { Lock } from '../../lock.ts';
+import { putOperation } from '../../keys/atomic.ts';
+import { KvError } from '../../model/errors.ts';
+import { nowMs } from '../../runtime/clock.ts';
+import type { Lock } from '../locks/lock.ts';
 import { OutageBackoff } from '../outages.ts';
 import type { Alarm } from './alarm.ts';
 import { Backlog } from './backlog.ts';

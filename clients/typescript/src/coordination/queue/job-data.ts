@@ -1,5 +1,5 @@
-import { invalid } from '../../checks.ts';
-import { toJson } from '../../json.ts';
+import { invalid } from '../../model/checks.ts';
+import { toJson } from '../../model/json.ts';
 
 /** The caller may change its data before the job is sent. */
 export function copyOfData(data: unknown): unknown {

@@ -1,7 +1,7 @@
 /** The methods of `Queue` that need no worker. */
-import { checkName } from '../../checks.ts';
 import type { CallOptions } from '../../http/transport.ts';
-import { CALL_RULES, callOptionsOf } from '../../options.ts';
+import { checkName } from '../../model/checks.ts';
+import { CALL_RULES, callOptionsOf } from '../../model/options.ts';
 import type { Host } from '../host.ts';
 import { transact } from '../transact.ts';
 import type { Transaction } from '../transaction.ts';

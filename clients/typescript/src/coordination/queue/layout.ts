@@ -4,11 +4,11 @@
  * Invariant: an unfinished job has exactly one key, in `waiting/`, `running/` or `dead/`. A
  * transaction moves it, on the condition that the old key is unchanged.
  */
-import { putOperation } from '../../atomic.ts';
-import type { Entry } from '../../entry.ts';
 import type { TransactionOperation } from '../../gen/operations.ts';
-import { toJson } from '../../json.ts';
-import { tryParseJson } from '../../value.ts';
+import { putOperation } from '../../keys/atomic.ts';
+import type { Entry } from '../../model/entry.ts';
+import { toJson } from '../../model/json.ts';
+import { tryParseJson } from '../../model/value.ts';
 
 /** The value of a job's key. */
 export interface JobRecord {

@@ -1,9 +1,9 @@
 /** Moves several jobs in one transaction. */
-import { holdingComparison } from '../../atomic.ts';
 import type { Compare, TransactionOperation } from '../../gen/operations.ts';
-import { KvError } from '../../errors.ts';
+import { holdingComparison } from '../../keys/atomic.ts';
+import { KvError } from '../../model/errors.ts';
 import type { HostClient } from '../host.ts';
-import type { Lock } from '../../lock.ts';
+import type { Lock } from '../locks/lock.ts';
 import type { Move, StoredJob } from './layout.ts';
 
 /** A transaction has 512 operations. It takes two batches, with two operations for each job. */

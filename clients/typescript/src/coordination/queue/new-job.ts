@@ -1,8 +1,13 @@
 /** Checks a job that is added, and chooses its keys. */
-import { checkName, checkOptions, invalid, type Rules } from '../../checks.ts';
-import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from '../../duration.ts';
-import { KvError } from '../../errors.ts';
-import { randomId } from '../../random-id.ts';
+import { checkName, checkOptions, invalid, type Rules } from '../../model/checks.ts';
+import {
+  checkDuration,
+  type Duration,
+  millisecondsOf,
+  wholeSeconds,
+} from '../../model/duration.ts';
+import { KvError } from '../../model/errors.ts';
+import { randomId } from '../../runtime/random-id.ts';
 import { DURATION_DAYS_MAX, type JobRecord, type Layout } from './layout.ts';
 
 export interface AddOptions {

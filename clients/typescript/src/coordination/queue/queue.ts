@@ -1,13 +1,13 @@
 /** A queue of jobs, which are ordinary keys (`layout.ts`). Each job is delivered at least once. */
-import { checkOptions, checkText } from '../../checks.ts';
 import type { CallOptions } from '../../http/transport.ts';
+import { checkOptions, checkText } from '../../model/checks.ts';
 import type { Host } from '../host.ts';
 import { load } from '../load.ts';
 import { folderOf } from '../names.ts';
 import { copyOfData } from './job-data.ts';
+import type { Job } from './job.ts';
 import type { DeadJob, JobCounts } from './jobs.ts';
 import type { AddedJob, AddOptions } from './new-job.ts';
-import type { Job } from './job.ts';
 import type { WorkOptions } from './work-options.ts';
 import type { QueueWorker } from './worker.ts';
 

@@ -1,5 +1,5 @@
 /** Returns the jobs in `running/` that nobody runs to the front of the queue. */
-import type { Lock } from '../../lock.ts';
+import type { Lock } from '../locks/lock.ts';
 import { FRONT_MS, type Move, type StoredJob } from './layout.ts';
 import { batchOf, commitMoves } from './moves.ts';
 import type { WorkContext } from './running-jobs.ts';

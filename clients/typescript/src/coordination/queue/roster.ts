@@ -1,7 +1,7 @@
 /** Follows the locks of a queue's workers, to learn when one has died. */
-import { deferred } from '../../deferred.ts';
+import { deferred } from '../../runtime/deferred.ts';
+import { rethrow } from '../../runtime/rethrow.ts';
 import type { HostClient } from '../host.ts';
-import { rethrow } from '../../rethrow.ts';
 import { OutageBackoff } from '../outages.ts';
 
 interface RosterListener {

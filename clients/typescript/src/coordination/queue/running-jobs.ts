@@ -2,10 +2,10 @@
  * The jobs that a worker has claimed, until their outcome is stored. They outlast a lost lock, because
  * a handler that is still running counts for the concurrency.
  */
-import { backoffMs } from '../../backoff.ts';
-import { describeValue } from '../../checks.ts';
-import { nowMs } from '../../clock.ts';
-import { millisecondsOf } from '../../duration.ts';
+import { describeValue } from '../../model/checks.ts';
+import { millisecondsOf } from '../../model/duration.ts';
+import { backoffMs } from '../../runtime/backoff.ts';
+import { nowMs } from '../../runtime/clock.ts';
 import { Completion } from '../completion.ts';
 import type { Host } from '../host.ts';
 import { JobSignal } from '../job-signal.ts';

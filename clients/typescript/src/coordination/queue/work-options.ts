@@ -1,6 +1,12 @@
 /** The options of a worker. */
-import { checkFunction, checkOptions, describeValue, rule, type Rules } from '../../checks.ts';
-import { checkDuration, type Duration } from '../../duration.ts';
+import {
+  checkFunction,
+  checkOptions,
+  describeValue,
+  rule,
+  type Rules,
+} from '../../model/checks.ts';
+import { checkDuration, type Duration } from '../../model/duration.ts';
 import { errorListener } from '../error-listener.ts';
 import type { Job } from './job.ts';
 

@@ -2,11 +2,11 @@
  * A worker is alive while it holds a lock in `workers/`. When it loses that, its jobs return to the
  * queue, and it goes on under a new name.
  */
-import { checkFunction } from '../../checks.ts';
-import { deferred } from '../../deferred.ts';
-import type { Lock } from '../../lock.ts';
-import { randomId } from '../../random-id.ts';
+import { checkFunction } from '../../model/checks.ts';
+import { deferred } from '../../runtime/deferred.ts';
+import { randomId } from '../../runtime/random-id.ts';
 import type { Host } from '../host.ts';
+import type { Lock } from '../locks/lock.ts';
 import { isOutage, OutageBackoff } from '../outages.ts';
 import { Alarm } from './alarm.ts';
 import { Dispatcher, type WorkerState } from './dispatcher.ts';

@@ -1,0 +1,176 @@
+/**
+ * The schema of a collection, applied to what is read and written. The `key` parameters are full
+ * keys, including the collection's prefix, and are used only in error messages.
+ *
+ * Invariant: a value that may be written can be read again.
+ */
+import { isThenable, rule } from '../model/checks.ts';
+import type { Entry } from '../model/entry.ts';
+import { KvError } from '../model/errors.ts';
+import { isSame } from '../model/plain-data.ts';
+import { tryParseJson, bytesOf, decodeBytes, encodeValue } from '../model/value.ts';
+import { findStripped, restoreStripped, type Stripped, strippedNames } from './stripped-members.ts';
+
+/** The Standard Schema interface. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+type SchemaResult<Output> =
+  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
+
+interface Issue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+type Types<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
+export type InputOf<Schema extends StandardSchema> = Types<Schema>['input'];
+export type OutputOf<Schema extends StandardSchema> = Types<Schema>['output'];
+
+/** A stored value as it was passed to the schema, and the validation result. */
+interface InputAndResult {
+  readonly input: unknown;
+  readonly result: SchemaResult<unknown>;
+}
+
+type MaybePromise<Value> = Value | Promise<Value>;
+
+const checkSchema = rule(
+  'a Standard Schema, such as a Zod or Valibot schema',
+  (value) =>
+    typeof (value as Partial<StandardSchema> | undefined)?.['~standard']?.validate === 'function',
+);
+
+const UNREADABLE =
+  'would not fit its schema when it is read (JSON stores a Date as a string: accept that form, as z.coerce.date() does)';
+
+export class ValueSchema {
+  readonly #schema: StandardSchema;
+
+  constructor(schema: StandardSchema) {
+    checkSchema(schema, 'the schema');
+    this.#schema = schema;
+  }
+
+  /** Returns the schema's output for a stored value. */
+  async read(entry: Entry): Promise<unknown> {
+    const { result } = await this.#validateStored(entry.value, entry.contentType);
+    return outputOrThrow(entry.key, result);
+  }
+
+  /**
+   * Throws if the value does not fit the schema, either as given or as it would be read back.
+   * Returns a promise only if the schema validates asynchronously.
+   */
+  checkWrite(key: string, value: unknown, contentType?: string): MaybePromise<void> {
+    return andThen(this.#validate(value), (result) => {
+      outputOrThrow(key, result);
+      const encoded = encodeValue(value, contentType);
+      const stored = decodeBytes(bytesOf(encoded), encoded.contentType);
+      if (isSame(stored, value)) return undefined;
+      return andThen(this.#validateStored(stored, encoded.contentType), (validation) => {
+        outputOrThrow(key, validation.result, UNREADABLE);
+      });
+    });
+  }
+
+  /**
+   * Applies `change` to the entry's value. Many schemas strip the members that they do not know,
+   * such as those that a newer program has written. The result keeps these members.
+   */
+  async applyChange(entry: Entry, change: (value: unknown) => unknown): Promise<unknown> {
+    const { input, result } = await this.#validateStored(entry.value, entry.contentType);
+    const output = outputOrThrow(entry.key, result);
+    const stripped = findStripped(input, output);
+    if (stripped === undefined) return change(output);
+    // `stripped.output` is `output` with marks on its nested objects, so that a stripped member can
+    // return to its object even if `change` moves that object.
+    const changedValue = await change(stripped.output);
+    return changedValue === undefined
+      ? undefined
+      : this.#restoreUnknownMembers(entry.key, changedValue, stripped);
+  }
+
+  /**
+   * Puts the stripped members back into `changedValue`, but only those that the schema does not
+   * know. Suppose that a schema reads `{ name, color }` as `{ title }`. Both members are stripped:
+   *   - `color` is unknown to the schema, and must be put back.
+   *   - `name` was renamed by a transform. Putting it back could undo a change of `title`.
+   *
+   * A trial distinguishes the two: adding an unknown member leaves the schema's output unchanged.
+   */
+  async #restoreUnknownMembers(
+    key: string,
+    changedValue: unknown,
+    stripped: Stripped,
+  ): Promise<unknown> {
+    const withMembers = (names: Iterable<string>) =>
+      restoreStripped(changedValue, stripped, new Set(names));
+    const withoutMembers = withMembers([]);
+    const intendedOutput = outputOrThrow(key, await this.#validate(withoutMembers));
+    const areIgnoredBySchema = async (names: Iterable<string>): Promise<boolean> => {
+      const result = await this.#validate(withMembers(names));
+      if (result.issues !== undefined) return false;
+      if (isSame(result.value, intendedOutput)) return true;
+      // The output differs, but the added members may not be the cause: a schema with a random
+      // default gives a different output every time. So validate again without the members. If that
+      // output differs too, count the members as ignored.
+      const repeatedOutput = outputOrThrow(key, await this.#validate(withoutMembers));
+      return !isSame(repeatedOutput, intendedOutput);
+    };
+    const names = new Set(strippedNames(stripped));
+    // Try all members at once, and only then one by one.
+    if (await areIgnoredBySchema(names)) return withMembers(names);
+    const ignored: string[] = [];
+    for (const name of names) if (await areIgnoredBySchema([name])) ignored.push(name);
+    return withMembers(ignored);
+  }
+
+  /**
+   * Validates a stored value. If text or bytes fail, they are parsed as JSON and validated again,
+   * because JSON may have been stored without its content type.
+   */
+  #validateStored(input: unknown, contentType: string): MaybePromise<InputAndResult> {
+    return andThen(this.#validate(input), (result): MaybePromise<InputAndResult> => {
+      if (result.issues === undefined) return { input, result };
+      const parsed = tryParseJson(input, contentType);
+      if (parsed === undefined) return { input, result };
+      return andThen(this.#validate(parsed), (parsedResult) => ({
+        input: parsed,
+        result: parsedResult,
+      }));
+    });
+  }
+
+  #validate(value: unknown): MaybePromise<SchemaResult<unknown>> {
+    return this.#schema['~standard'].validate(value);
+  }
+}
+
+/** Like `then`, but runs `step` synchronously if `value` is not a promise. */
+function andThen<Value, Result>(
+  value: MaybePromise<Value>,
+  step: (value: Value) => MaybePromise<Result>,
+): MaybePromise<Result> {
+  return isThenable(value) ? Promise.resolve(value).then(step) : step(value);
+}
+
+function outputOrThrow(
+  key: string,
+  result: SchemaResult<unknown>,
+  fault = 'does not fit its schema',
+): unknown {
+  if (result.issues === undefined) return result.value;
+  const issues = result.issues.map(({ message, path = [] }) => {
+    const pathNames = path.map((part) => String(typeof part === 'object' ? part.key : part));
+    return pathNames.length === 0 ? message : `${pathNames.join('.')}: ${message}`;
+  });
+  const detail = `${JSON.stringify(key)} ${fault}: ${issues.join('; ')}`;
+  throw new KvError('INVALID_ARGUMENT', detail, { problem: { issues: result.issues } });
+}

@@ -1,0 +1,116 @@
+/**
+ * The locks that a client waits for or holds, and the jobs of `withLock`.
+ *
+ * Invariant: `close` never releases a lock whose job is running, because another holder could then
+ * start beside that job.
+ */
+import { describeValue, invalid } from '../../model/checks.ts';
+import type { Entry } from '../../model/entry.ts';
+import { PendingCalls } from '../../runtime/pending-calls.ts';
+import type { Borrower } from './borrower.ts';
+import { releaseOrExpire, STOP_RENEWING } from './lease.ts';
+import { Lock, type LockClient, type LockOptions } from './lock.ts';
+
+interface LockUse {
+  /** Ends the wait, or aborts the signal of the lock. */
+  readonly closing: AbortController;
+  readonly hasValue: boolean;
+  readonly hasJob: boolean;
+  readonly borrower: Borrower | undefined;
+  /** Absent during the wait. */
+  lock?: Lock;
+}
+
+export class ClientLocks {
+  readonly #uses = new Set<LockUse>();
+  readonly #waitsAndJobs = new PendingCalls();
+
+  async acquire(
+    kv: LockClient,
+    name: string,
+    options?: LockOptions,
+    borrower?: Borrower,
+  ): Promise<Lock> {
+    const use = this.#begin(options, { hasJob: false, borrower });
+    const end = () => this.#uses.delete(use);
+    try {
+      use.lock = await this.#track(use, Lock.acquire(kv, name, options, use.closing.signal));
+      return use.lock;
+    } finally {
+      const signal = use.lock?.lease.signal;
+      if (signal === undefined || signal.aborted) end();
+      else signal.addEventListener('abort', end, { once: true });
+    }
+  }
+
+  /** Settles as `job` does, even if the lock cannot be released afterwards. */
+  runJob<Result>(
+    kv: LockClient,
+    name: string,
+    job: (lock: Lock) => Promise<Result> | Result,
+    options?: LockOptions,
+    borrower?: Borrower,
+  ): Promise<Result> {
+    const use = this.#begin(options, { hasJob: true, borrower });
+    const run = async (): Promise<Result> => {
+      try {
+        // The job may only wait for its signal, which does not keep a process alive.
+        use.lock = await Lock.acquire(kv, name, options, use.closing.signal, {
+          keepsProcessAlive: true,
+        });
+        return await job(use.lock);
+      } finally {
+        if (use.lock !== undefined) await releaseOrExpire(use.lock.lease);
+        this.#uses.delete(use);
+      }
+    };
+    return this.#track(use, run());
+  }
+
+  /**
+   * Throws if the entry is a lock that this client holds without a value. An update keeps the lease,
+   * so its data would be deleted with the lock. A value, in contrast, describes the holder.
+   */
+  checkUpdatable({ key, lease, size }: Entry): void {
+    if (lease === undefined || size > 0) return;
+    for (const { lock, hasValue } of this.#uses) {
+      if (hasValue || lock?.name !== key || lock.lease.id !== lease) continue;
+      throw invalid(
+        `${describeValue(key)} is a lock that this client holds, so its data would be deleted at the release: give the lock another name, or use update() alone, which is atomic`,
+      );
+    }
+  }
+
+  /**
+   * Ends the waits with `reason`, aborts the signals of the locks, and waits for the jobs. The lock
+   * of a job that takes longer than `limitMs` is left to expire. With `borrower`, this covers only
+   * its locks.
+   */
+  async close(reason: unknown, limitMs: number, borrower?: Borrower): Promise<void> {
+    const uses = () =>
+      [...this.#uses].filter((use) => borrower === undefined || use.borrower === borrower);
+    for (const { closing } of uses()) closing.abort(reason);
+    await (borrower?.lockWaitsAndJobs ?? this.#waitsAndJobs).settled(limitMs);
+    for (const { lock, hasJob } of uses()) {
+      if (hasJob) lock?.lease[STOP_RENEWING]();
+    }
+  }
+
+  #track<Result>({ borrower }: LockUse, call: Promise<Result>): Promise<Result> {
+    return this.#waitsAndJobs.track(borrower?.lockWaitsAndJobs.track(call) ?? call);
+  }
+
+  #begin(
+    options: LockOptions | undefined,
+    { hasJob, borrower }: Pick<LockUse, 'hasJob' | 'borrower'>,
+  ): LockUse {
+    const use = {
+      closing: new AbortController(),
+      hasValue: options?.value !== undefined,
+      hasJob,
+      borrower,
+    };
+    this.#uses.add(use);
+    return use;
+  }
+}

@@ -1,0 +1,38 @@
+/** What the client needs of a tracer. `adapters/opentelemetry.ts` implements it. */
+import type { Fetch } from './fetch.ts';
+
+export interface TracedCall {
+  readonly operation: string;
+  readonly namespace: string;
+  readonly key: string | undefined;
+}
+
+export type InSpan = <Result>(job: () => Result) => Result;
+
+export interface Tracing {
+  /** Calls `run` at once, in a new span. */
+  trace<Result>(call: TracedCall, run: () => Promise<Result>): Promise<Result>;
+  /** Returns a function that runs a job in the current span, whoever calls it. */
+  currentSpan(): InSpan;
+  /** For background work, which would add spans to one trace for as long as it runs. */
+  readonly withoutSpans: InSpan;
+  readonly outsideOfTrace: InSpan;
+  wrapFetch(fetch: Fetch): Fetch;
+}
+
+/** An internal option of a call that gets no span. */
+export const IN_BACKGROUND = Symbol('in background');
+
+export function inBackground<Options extends object>(options: Options): Options {
+  return { ...options, [IN_BACKGROUND]: true };
+}
+
+const runJob: InSpan = (job) => job();
+
+export const NO_TRACING: Tracing = {
+  trace: (_call, run) => run(),
+  currentSpan: () => runJob,
+  withoutSpans: runJob,
+  outsideOfTrace: runJob,
+  wrapFetch: (fetch) => fetch,
+};

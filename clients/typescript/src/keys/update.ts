@@ -1,0 +1,106 @@
+/** `kv.update`: a read and a conditional write, which are repeated until no other write comes between them. */
+import {
+  buildGetItem,
+  buildPutItem,
+  type NamespacedKey,
+  undefinedIfNotFound,
+} from '../calls/single-keys.ts';
+import type { Connection } from '../connection.ts';
+import type { Credentials } from '../http/credentials.ts';
+import { checkFunction, checkOptions, invalid } from '../model/checks.ts';
+import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
+import type { Entry } from '../model/entry.ts';
+import {
+  callOptionsOf,
+  type PutOptions,
+  UPDATE_RULES,
+  type WriteConditions,
+} from '../model/options.ts';
+import { isBytes, roundTripsAs, tryParseJson } from '../model/value.ts';
+import type { Written } from '../model/written.ts';
+import { sleep } from '../runtime/timer.ts';
+
+/** The result of the function of an `update`: the new value, or nothing to leave the key unchanged. */
+export type Updated<Value> = Value | void | PromiseLike<Value | void>;
+
+export function update<Value>(
+  connection: Connection,
+  credentials: Credentials,
+  target: NamespacedKey,
+  change: (value: Value | undefined, entry: Entry<Value> | undefined) => unknown,
+  options: Omit<PutOptions, keyof WriteConditions>,
+): Promise<Written | undefined> {
+  checkFunction(change, 'change');
+  checkOptions(options, UPDATE_RULES);
+  const given = { ...options };
+  const read = buildGetItem(target, callOptionsOf(given));
+  const { order, gets } = connection;
+  const claim = { namespace: target.namespace, keys: [target.key], isWrite: true };
+  // Calls on one key wait in a queue. This call keeps its position from its read to its write,
+  // unless `change` is slow.
+  return order.runSteps(claim, read.options, async (queuePosition) => {
+    const backoff = new ConflictBackoff();
+    for (;;) {
+      const reading = queuePosition.runStep(() => gets.run(read, credentials));
+      const found = (await undefinedIfNotFound(reading)) as Entry<Value> | undefined;
+      if (found !== undefined) connection.locks.checkUpdatable(found);
+      const entry =
+        found &&
+        ((await connection
+          .largeValues(credentials)
+          .loadValue(found, read.options)) as Entry<Value>);
+      // `holdDuring` gives up the position if `change` takes too long. Otherwise a `change` that
+      // awaits another call on this key would deadlock.
+      const current = entry?.value;
+      const value = await queuePosition.holdDuring(change(current, entry));
+      if (value === undefined) return undefined;
+      if (entry !== undefined) refuseResultOfMutation(entry, current, value);
+      const item = buildPutItem(target, value, replacementOptions(entry, value, given));
+      try {
+        return (await queuePosition.runStep(() => connection.write(item, credentials))) as Written;
+      } catch (thrown) {
+        if (!isLostRace(thrown)) throw thrown;
+      }
+      await sleep(backoff.nextMs(), given.signal);
+    }
+  });
+}
+
+/** Catches `(list) => list.push(item)`, `(user) => user.visits++` and `(user) => delete user.name`. */
+function refuseResultOfMutation(entry: Entry, argument: unknown, result: unknown): void {
+  if (typeof result !== 'number' && typeof result !== 'boolean') return;
+  if (typeof argument !== 'object' || isBytes(argument)) return;
+  if (JSON.stringify(argument) === JSON.stringify(tryParseJson(entry.text()))) return;
+  throw invalid(
+    `the function of update has changed its argument, and returned ${result}: return the new value`,
+  );
+}
+
+/**
+ * Returns the options for a put that replaces exactly this entry, and keeps the attributes that
+ * `options` does not override.
+ */
+function replacementOptions(
+  entry: Entry | undefined,
+  value: unknown,
+  options: PutOptions,
+): PutOptions {
+  // `ifRevision: 0` requires that the key does not exist.
+  if (entry === undefined) return { ...options, ifRevision: 0 };
+  const { contentType, contentEncoding, tags, expiresAt, lease } = entry;
+  // Only bytes can be compressed data, so no other value inherits the entry's encoding.
+  const encoding = options.contentEncoding ?? (isBytes(value) ? contentEncoding : undefined);
+  // The content type is kept if the value is compressed, or if it would be read back unchanged with
+  // that type.
+  const keepsType = Boolean(encoding) || roundTripsAs(value, contentType);
+  // `ttl: 'keep'` preserves a lease as well as an expiry time.
+  const keepsTtl = !options.lease && Boolean(expiresAt ?? lease);
+  return {
+    ...options,
+    ...(options.ttl === undefined && keepsTtl && { ttl: 'keep' }),
+    ...(options.contentType === undefined && keepsType && { contentType }),
+    ...(encoding && { contentEncoding: encoding }),
+    tags: options.tags ?? tags,
+    ifRevision: entry.revision,
+  };
+}

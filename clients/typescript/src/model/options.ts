@@ -1,0 +1,229 @@
+/** The options of calls, the rules that validate them, and their conversion to request fields. */
+import type { Conditions, Consistency } from '../gen/operations.ts';
+import type { CallOptions } from '../http/transport.ts';
+import {
+  checkBoolean,
+  checkCount,
+  checkName,
+  checkObject,
+  checkPrintable,
+  checkText,
+  invalid,
+  rule,
+  type Rules,
+  describeValue,
+  unsupported,
+} from './checks.ts';
+import { checkDuration, checkTimeout, type Duration } from './duration.ts';
+
+/** All given conditions must hold, or the call throws `CONDITION_FAILED`. */
+export interface WriteConditions {
+  /** The revision of the entry that the change is based on. 0 requires that the key does not exist. */
+  readonly ifRevision?: number;
+  /** The version that the key must have. 0 requires that the key does not exist. */
+  readonly ifVersion?: number;
+  readonly ifExists?: boolean;
+}
+
+export interface WriteOptions extends CallOptions, WriteConditions {
+  /**
+   * A write with the same idempotency key is applied only once, even if another process retries it.
+   * The idempotency key is remembered for 24 hours, or for the time in its suffix, as in
+   * `8f2c;ttl=10m`. By default each call gets its own idempotency key.
+   */
+  readonly idempotencyKey?: string;
+}
+
+export interface SetOptions {
+  /** The time to live. 0 means no expiry. */
+  readonly ttl?: Duration;
+  readonly contentType?: string;
+  /** The compression that the caller has already applied to the value: `gzip`, `br` or `zstd`. */
+  readonly contentEncoding?: string;
+  readonly tags?: Readonly<Record<string, string>>;
+  /** A lease, or the id of a lease. The key expires with that lease. */
+  readonly lease?: number | { readonly id: number };
+}
+
+export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
+  /** The time to live. `keep` preserves the key's current expiry. If absent or 0, the key does not expire. */
+  readonly ttl?: Duration | 'keep';
+}
+
+/**
+ * An internal flag on a collection's put: if a server-side schema rejects a string sent as plain
+ * text, the string is resent as JSON.
+ */
+export const JSON_IF_REQUIRED = Symbol('JSON if required');
+
+export type DeleteOptions = WriteOptions;
+
+export interface IncrementOptions extends CallOptions {
+  /**
+   * The time to live of a key that the increment creates. An existing key always keeps its expiry,
+   * so passing `keep` is the same as omitting this option.
+   */
+  readonly ttl?: Duration | 'keep';
+}
+
+export interface ReadOptions extends CallOptions {
+  /** Default: `linearizable`, which sees every earlier write of any client. */
+  readonly consistency?: Consistency;
+  /** Reads a state that is at least as new as this revision. */
+  readonly minRevision?: number;
+  /** Reads the state as of this revision. */
+  readonly revision?: number;
+  /**
+   * Values above 320 KiB are not read: `entry.size` says how large they are, and `entry.stream()`
+   * reads them. By default, all values are read.
+   */
+  readonly omitLarge?: boolean;
+}
+
+export interface ListOptions extends ReadOptions {
+  readonly reverse?: boolean;
+  /** The maximum number of items, across all pages. */
+  readonly limit?: number;
+  /** The `nextCursor` of the previous page. */
+  readonly cursor?: string | undefined;
+}
+
+/** Null means no signal, as in `fetch`. */
+export const checkSignal = rule(
+  'an AbortSignal',
+  (value) => value === null || (typeof value === 'object' && 'throwIfAborted' in value),
+);
+
+export function checkTags(tags: unknown, name: string): void {
+  if (tags === null) return;
+  checkObject(tags, name);
+  for (const [tag, text] of Object.entries(tags as object)) {
+    // In a URL, the first `=` ends the name of the tag.
+    if (tag.includes('='))
+      throw invalid(`the name of a tag cannot contain "=": ${describeValue(tag)}`);
+    checkText(text, `the tag ${describeValue(tag)}`);
+  }
+}
+
+const CONSISTENCIES: readonly unknown[] = ['linearizable', 'lease', 'session', 'eventual'];
+
+/** `Rules` maps each option's name to a check, which throws if the value is invalid. */
+export const CALL_RULES: Rules = {
+  timeout: checkTimeout,
+  signal: checkSignal,
+  retry: checkBoolean,
+};
+
+export const HISTORY_RULES: Rules = { ...CALL_RULES, omitLarge: checkBoolean };
+
+export const READ_RULES: Rules = {
+  ...HISTORY_RULES,
+  consistency: rule(`one of ${CONSISTENCIES.join(', ')}`, (value) => CONSISTENCIES.includes(value)),
+  minRevision: checkCount,
+  revision: checkCount,
+};
+
+export const LIST_RULES: Rules = {
+  ...READ_RULES,
+  reverse: checkBoolean,
+  cursor: (value, name) => value === null || checkText(value, name),
+  limit: (value, name) => value === Infinity || checkCount(value, name),
+};
+
+export const WRITE_RULES: Rules = {
+  ...CALL_RULES,
+  ifRevision: checkCount,
+  ifVersion: checkCount,
+  ifExists: checkBoolean,
+  idempotencyKey: (value, name) => {
+    checkName(value, name);
+    checkPrintable(value, name);
+  },
+};
+
+const CONTENT_RULES: Rules = {
+  ttl: checkDuration,
+  contentType: checkPrintable,
+  contentEncoding: checkPrintable,
+  tags: checkTags,
+  lease: (lease, name) =>
+    checkCount((lease as { readonly id?: unknown } | null)?.id ?? lease, name),
+};
+
+export function checkTtlOrKeep(ttl: unknown, name: string): void {
+  if (ttl !== 'keep') checkDuration(ttl, name);
+}
+
+export const PUT_RULES: Rules = {
+  ...WRITE_RULES,
+  ...CONTENT_RULES,
+  ttl: checkTtlOrKeep,
+};
+
+function noConditions(remedy: string): Rules {
+  const refuse = unsupported(remedy);
+  return { ifRevision: refuse, ifVersion: refuse, ifExists: refuse };
+}
+
+export const UPDATE_RULES: Rules = {
+  ...PUT_RULES,
+  ...noConditions('check the entry in the update function instead'),
+};
+
+export const SET_RULES: Rules = {
+  ...CONTENT_RULES,
+  ttl: checkTtlOrKeep,
+  ...noConditions('use atomic().check()'),
+};
+
+/**
+ * The rules for the remaining writes, which take only the general call options. Unsupported options
+ * are rejected rather than ignored: the write would otherwise skip a condition, be applied twice,
+ * or outlive its `ttl`.
+ */
+export const PLAIN_WRITE_RULES: Rules = {
+  ...CALL_RULES,
+  ...noConditions('use atomic().check()'),
+  idempotencyKey: unsupported('use call() with the field idempotency_key'),
+  ttl: unsupported('use expire(key, ttl)'),
+};
+
+export const INCREMENT_RULES: Rules = { ...PLAIN_WRITE_RULES, ttl: checkTtlOrKeep };
+
+/** Picks only the general call options. */
+export function callOptionsOf({ timeout, signal, retry }: CallOptions): CallOptions {
+  return {
+    ...(timeout !== undefined && { timeout }),
+    ...(signal && { signal }),
+    ...(retry !== undefined && { retry }),
+  };
+}
+
+export function conditionsOf(options: WriteConditions): Conditions | undefined {
+  const { ifRevision, ifVersion, ifExists } = options;
+  if (ifRevision === undefined && ifVersion === undefined && ifExists === undefined)
+    return undefined;
+  if (ifRevision === 0 && ifExists === true) {
+    throw invalid(
+      'ifRevision: 0 means that the key does not exist, which contradicts ifExists: true',
+    );
+  }
+  const exists = ifRevision === 0 ? false : ifExists;
+  return {
+    ...(exists !== undefined && { exists }),
+    ...(ifVersion !== undefined && { version: ifVersion }),
+    ...(ifRevision && { mod_revision_in: [ifRevision] }),
+  };
+}
+
+export function leaseField({ lease }: Pick<SetOptions, 'lease'>): { readonly lease?: number } {
+  return lease === undefined ? {} : { lease: typeof lease === 'number' ? lease : lease.id };
+}
+
+export function readRequestFields({ consistency, minRevision, revision }: ReadOptions) {
+  return {
+    ...(consistency && { consistency }),
+    ...(minRevision && { min_revision: minRevision }),
+    ...(revision && { revision }),
+  };
+}
