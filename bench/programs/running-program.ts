@@ -71,7 +71,7 @@ export class RunningProgram {
   }
 
   async #nextMessage(): Promise<unknown> {
-    const [message] = await once(this.#child, 'message', { signal: this.#ended.signal });
-    return message;
+    const values: unknown[] = await once(this.#child, 'message', { signal: this.#ended.signal });
+    return values[0];
   }
 }

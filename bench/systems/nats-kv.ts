@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { getCACertificates } from 'node:tls';
 import { Kvm } from '@nats-io/kv';
 import { connect } from 'nats';
-import semver from 'semver';
 import { anyFreePorts } from '../../apps/supervisor/src/cluster/port-plan.ts';
 import { findNatsServer } from '../../apps/supervisor/src/nats/nats-binary.ts';
 import type { CertificateFiles } from '../../libs/platform/tls/src/authority/index.ts';
@@ -41,8 +40,9 @@ export async function startNatsKv(
   const cache = join(THIS_CHECKOUT, 'dist/cache');
   const binary = findNatsServer({ environment: process.env, cache, notice: progress });
   if (binary.kind !== 'found') return undefined;
-  const version = semver.coerce(execFileSync(binary.path, ['--version'], { encoding: 'utf8' }));
-  if (version === null || semver.lt(version, NATS_KV_VERSION_MIN)) return undefined;
+  const output = execFileSync(binary.path, ['--version'], { encoding: 'utf8' });
+  const version = /[\d.]+/.exec(output)?.[0] ?? '';
+  if (version.localeCompare(NATS_KV_VERSION_MIN, 'en', { numeric: true }) < 0) return undefined;
   const ports = await anyFreePorts(2 * SERVERS);
   const servers = Array.from({ length: SERVERS }, (_, at) => ({
     name: `nats-kv-${at + 1}`,
@@ -58,7 +58,7 @@ export async function startNatsKv(
   // Until the servers have elected their leaders, each step can fail.
   const findLeader = () => createBucket(bucket, servers, isSecured).catch(() => undefined);
   const leader = await first?.until('leading a bucket', findLeader, { everyMs: 200 });
-  return { title: `NATS KV ${version.version}`, address: `localhost:${leader?.port}` };
+  return { title: `NATS KV ${version}`, address: `localhost:${leader?.port}` };
 }
 
 function configOf(
