@@ -50,6 +50,28 @@ const noUpwardGroup = groups.map((group, place) => ({
   to: { path: '^libs/', pathNot: `^libs/(${groups.slice(0, place + 1).join('|')})/` },
 }));
 
+/** The folders of the TypeScript client, from the bottom up (`clients/typescript/DESIGN.md`). */
+const clientLayers = [
+  ['gen', 'runtime'],
+  ['model'],
+  ['http'],
+  ['calls'],
+  ['keys', 'queries'],
+  ['live'],
+  ['collections', 'coordination'],
+];
+const clientFolders = (folders) => `^clients/typescript/src/(${folders.join('|')})/`;
+
+const noUpwardClientFolder = clientLayers.flatMap((folders, layer) =>
+  folders.map((folder) => ({
+    name: `no-upward-client-${folder}`,
+    comment: `${folder} may import only the folders below it`,
+    severity: 'error',
+    from: { path: clientFolders([folder]) },
+    to: { pathNot: clientFolders([folder, ...clientLayers.slice(0, layer).flat()]) },
+  })),
+);
+
 /** The parts of the features that import only the lowest layers (`libs/features/DESIGN.md`), with their lists. */
 const APPLY = '^libs/features/src/(apply[.]ts$|[^/]+/apply/)';
 const OPTIONS = '^libs/features/src/(options|[^/]+/options)[.]ts$';
@@ -150,6 +172,7 @@ module.exports = {
       to: { couldNotResolve: true, pathNot: '^kubernetes-types/' },
     },
     ...noUpwardGroup,
+    ...noUpwardClientFolder,
     ...noUpwardLayer,
     ...featureRules,
     ...betweenFeatures,

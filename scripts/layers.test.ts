@@ -39,6 +39,10 @@ const SEEDS = {
     'clients/typescript/src/seeded-violation-11.ts',
     "import { Limits } from '@kvstore/contract';\nexport const seeded = Limits;",
   ],
+  'no-upward-client-model': [
+    'clients/typescript/src/model/seeded-violation-30.ts',
+    "import '../http/transport.ts';",
+  ],
   'only-sqlite-touches-the-driver': [
     'libs/gateway/nest-kit/src/seeded-violation-7.ts',
     "import Database from 'better-sqlite3';\nexport const seeded = Database;",

@@ -2,19 +2,12 @@
  * The state that the clients of several namespaces and tokens share: gateways, the order of calls, batches in
  * progress, the leases to release on close, and the sockets of the watches.
  */
-import { Batches } from './calls/batches.ts';
-import { CallOrder } from './calls/call-order.ts';
-import { LargeValues } from './calls/large-values.ts';
-import { MergedWrites } from './calls/merged-writes.ts';
-import {
-  type GetItem,
-  GET_BATCH_KIND,
-  type WriteItem,
-  WRITE_BATCH_KIND,
-} from './calls/single-keys.ts';
+import type { CallContext } from './calls/call-context.ts';
+import { Pipeline } from './calls/pipeline.ts';
+import type { Host, HostClient } from './coordination/host.ts';
 import type { Borrower } from './coordination/locks/borrower.ts';
 import { ClientLocks } from './coordination/locks/client-locks.ts';
-import type { Lease } from './coordination/locks/lease.ts';
+import { type GrantOptions, Lease } from './coordination/locks/lease.ts';
 import { Credentials } from './http/credentials.ts';
 import type { Fetch } from './http/fetch.ts';
 import { checkedToken, type Token, type User, userToken } from './http/token.ts';
@@ -28,17 +21,14 @@ import {
   checkedElsewhere,
   checkFunction,
   checkObject,
+  describeValue,
   invalid,
   rule,
   type Rules,
-  describeValue,
 } from './model/checks.ts';
 import { checkTimeout, type Duration, millisecondsOf } from './model/duration.ts';
 import { KvError } from './model/errors.ts';
-import { PendingCalls } from './runtime/pending-calls.ts';
-import { Slots } from './runtime/slots.ts';
 
-const LARGE_CONCURRENCY_MAX = 4;
 /** A header name must be an HTTP token. */
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 
@@ -107,19 +97,10 @@ function checkHeaders(headers: unknown, name: string): void {
 }
 
 export class Connection {
-  readonly transport: Transport;
-  /** Makes calls on the same key take effect in the order in which they were made. */
-  readonly order: CallOrder;
-  readonly mergedWrites: MergedWrites;
-  /** The pending calls that `order` does not track. */
-  readonly unorderedCalls = new PendingCalls();
+  readonly pipeline: Pipeline;
   readonly locks = new ClientLocks();
-  readonly gets: Batches<GetItem>;
   /** The credentials from the options. */
   readonly credentials: Credentials;
-  /** Transfers of large values queue here instead of in the store, which has limited room for them. */
-  readonly #slots = new Slots(LARGE_CONCURRENCY_MAX);
-  readonly #writes: Batches<WriteItem>;
   readonly #leases = new Map<Lease, Borrower | undefined>();
   readonly #closing = new AbortController();
   readonly #socketClass: WebSocketClass | undefined;
@@ -132,7 +113,7 @@ export class Connection {
     if (user !== undefined && options.token) throw invalid('set either user or token, not both');
     const token = user === undefined ? options.token : userToken(user);
     this.credentials = Credentials.of(token);
-    this.transport = new Transport(endpoints, {
+    const transport = new Transport(endpoints, {
       timeoutMs: millisecondsOf(timeout),
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
       retry,
@@ -140,30 +121,8 @@ export class Connection {
       fetch: tracing.wrapFetch(options.fetch ?? fetch.bind(globalThis)),
       tracing,
     });
-    this.order = new CallOrder(this.transport);
-    this.mergedWrites = new MergedWrites(this.transport, this.order);
+    this.pipeline = new Pipeline(transport);
     this.#socketClass = options.WebSocket;
-    this.#writes = new Batches(this.transport, WRITE_BATCH_KIND, this.#slots);
-    this.gets = new Batches(this.transport, GET_BATCH_KIND, this.#slots);
-  }
-
-  /** Returns the reader of large values for the current caller. */
-  largeValues(credentials: Credentials): LargeValues {
-    return new LargeValues(this.transport, this.#slots, credentials.ofCaller());
-  }
-
-  /**
-   * Sends a write, which the caller must already have queued through `order`. A write that has a
-   * JSON form (`jsonFallback`) is retried in that form if a schema in the store rejects its value.
-   */
-  write(item: WriteItem, credentials: Credentials): Promise<unknown> {
-    const { jsonFallback } = item;
-    const written = this.#writes.run(item, credentials);
-    if (jsonFallback === undefined) return written;
-    return written.catch((thrown: unknown) => {
-      if (!KvError.is(thrown, 'SCHEMA_VIOLATION')) throw thrown;
-      return this.#writes.run(jsonFallback(), credentials);
-    });
   }
 
   /** Returns the subscriber for the watches of the current caller. */
@@ -186,7 +145,7 @@ export class Connection {
         `a watch needs WebSocket, which is not available here: ${remedy}`,
       );
     }
-    this.#socketPool = new SocketPool(this.transport, socketClass);
+    this.#socketPool = new SocketPool(this.pipeline.transport, socketClass);
     return this.#socketPool;
   }
 
@@ -196,15 +155,39 @@ export class Connection {
   }
 
   /** Grants a lease that is released when this connection or the borrower closes. */
-  async grantTrackedLease(grant: () => Promise<Lease>, borrower?: Borrower): Promise<Lease> {
+  async grantLease(
+    context: CallContext,
+    ttl: Duration,
+    options: GrantOptions | undefined,
+    borrower: Borrower | undefined,
+  ): Promise<Lease> {
     this.closing.throwIfAborted();
     borrower?.closing.signal.throwIfAborted();
-    const lease = await grant();
+    const connect = () => ({
+      subscriber: this.subscriber(context.credentials),
+      namespace: context.namespace,
+      timeoutMs: this.pipeline.transport.timeoutMs,
+    });
+    const caller = context.ofCaller();
+    const lease = await Lease.grant(caller.call, ttl, options, connect, caller.withoutSpans().call);
     this.#leases.set(lease, borrower);
     lease.signal.addEventListener('abort', () => this.#leases.delete(lease), { once: true });
     // The connection may have been closed while the grant was in progress.
     if (this.closing.aborted || borrower?.closing.signal.aborted === true) await lease.release();
     return lease;
+  }
+
+  /** Returns what transactions, elections, scheduled jobs and queues need of the client `kv`. */
+  hostOf(kv: HostClient, borrower: Borrower | undefined): Host {
+    const { order, transport } = this.pipeline;
+    return {
+      kv,
+      closing: [this.closing].concat(borrower?.closing.signal ?? []),
+      timeoutMs: transport.timeoutMs,
+      tracing: transport.tracing,
+      unfinishedWrites: () => order.unfinishedWrites(kv.namespaceName),
+      track: (call) => order.track(call()),
+    };
   }
 
   /** With `borrower`, ends only its watches, locks and leases. */
@@ -215,12 +198,12 @@ export class Connection {
     closing.abort(
       new KvError('UNAVAILABLE', 'the client was closed', { problem: { closed: true } }),
     );
-    await this.locks.close(closing.signal.reason, this.transport.timeoutMs, borrower);
+    await this.locks.close(closing.signal.reason, this.pipeline.transport.timeoutMs, borrower);
     // The pending calls include those of other people, so a borrower waits only if it has to.
     if (borrower !== undefined && leases().length === 0) return;
     // Wait for pending calls before releasing the leases. A lease may hold a lock, which has to
     // outlast the writes that it guards.
-    await Promise.all([this.order.settled(), this.unorderedCalls.settled()]);
+    await this.pipeline.settled();
     // Leases that cannot be released now expire on their own.
     await Promise.allSettled(leases().map(([lease]) => lease.release()));
   }

@@ -8,7 +8,7 @@ export type {
   UsageOptions,
 } from './queries/analytics.ts';
 export { Atomic } from './keys/atomic.ts';
-export type { Check, Committed, OperationResult } from './keys/atomic.ts';
+export type { Check, Committed, Held, OperationResult } from './keys/atomic.ts';
 export { Collection } from './collections/collection.ts';
 export type { InputOf, OutputOf, StandardSchema } from './collections/value-schema.ts';
 export type { Complete } from './coordination/completion.ts';
@@ -40,14 +40,14 @@ export type { GraphNode, Traversal, TraverseOptions } from './queries/traverse.t
 export type { Consistency, Operations } from './gen/operations.ts';
 export type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 export type { Fetch, FetchAnswer, FetchRequest } from './http/fetch.ts';
-export type { CallOptions } from './http/transport.ts';
 export { KvClient } from './kv-client.ts';
 export type { KvClientOptions } from './kv-client.ts';
 export { Lease } from './coordination/locks/lease.ts';
 export type { GrantOptions, LeaseOptions } from './coordination/locks/lease.ts';
 export { Lock } from './coordination/locks/lock.ts';
-export type { Held, LockOptions } from './coordination/locks/lock.ts';
+export type { LockOptions } from './coordination/locks/lock.ts';
 export type {
+  CallOptions,
   DeleteOptions,
   IncrementOptions,
   ListOptions,

@@ -1,27 +1,11 @@
 /**
  * The main client class: `const kv = new KvClient('http://127.0.0.1:8080')`.
  *
- * Conflicting calls run in the order in which they were made. `connection.order` finds the
- * conflicts from each call's claim, which names the keys that the call uses and says whether it
- * writes them. Listings, leases and locks have no claim, and are not ordered.
- *
- * The store omits a large value from its entry. The reading methods fetch such a value separately,
- * unless `omitLarge` is set.
+ * Each method documents a feature, and delegates to its folder. DESIGN.md follows a call from here to the socket.
  */
 /// <reference lib="esnext.disposable" preserve="true" />
-import { attributeToCall } from './calls/call-errors.ts';
-import type { Claim } from './calls/call-order.ts';
-import { claimOf } from './calls/claims.ts';
-import { type MergeableWrite, type Merging, REPLACEABLE } from './calls/merged-writes.ts';
-import {
-  buildIncrementItem,
-  buildDeleteItem,
-  undefinedIfNotFound,
-  buildPutItem,
-  buildGetItem,
-  type NamespacedKey,
-  type WriteItem,
-} from './calls/single-keys.ts';
+import { CallContext } from './calls/call-context.ts';
+import { writesIn } from './collections/collection-writes.ts';
 import { Collection } from './collections/collection.ts';
 import type { StandardSchema } from './collections/value-schema.ts';
 import { Connection, CONNECTION_RULES, type ConnectionOptions } from './connection.ts';
@@ -29,61 +13,41 @@ import { Election } from './coordination/election.ts';
 import type { Host } from './coordination/host.ts';
 import { load } from './coordination/load.ts';
 import { Borrower } from './coordination/locks/borrower.ts';
-import { Lease, type GrantOptions } from './coordination/locks/lease.ts';
-import type { Lock, LockOptions } from './coordination/locks/lock.ts';
+import { lockClientOf } from './coordination/locks/client-locks.ts';
+import type { GrantOptions, Lease } from './coordination/locks/lease.ts';
+import type { Lock, LockClient, LockOptions } from './coordination/locks/lock.ts';
 import type { OnceOptions, OnceRun } from './coordination/once.ts';
 import { Queue, type QueueOptions } from './coordination/queue/queue.ts';
 import type { Transaction } from './coordination/transaction.ts';
 import { Credentials } from './http/credentials.ts';
-import {
-  buildHttpCall,
-  type OperationName,
-  type ReplyOf,
-  parseReply,
-  type RequestOf,
-} from './http/operation-call.ts';
+import type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';
 import { checkedToken, type Token } from './http/token.ts';
-import { IN_BACKGROUND, inBackground } from './http/tracing.ts';
-import type { CallOptions } from './http/transport.ts';
 import { Atomic, checkNoArgument } from './keys/atomic.ts';
 import { Counter } from './keys/counter.ts';
-import { mergeableIncrement } from './keys/increments.ts';
-import { Patch, type PatchOptions } from './keys/patch.ts';
-import { update, type Updated } from './keys/update.ts';
+import { patchKey, type PatchOptions } from './keys/patch.ts';
+import { get, getMany, getStream, history, type HistoryOptions } from './keys/reads.ts';
+import { update, type Updated, type UpdateOptions } from './keys/update.ts';
+import { deleteKey, deleteRange, expire, increment, put, putStream } from './keys/writes.ts';
+import { openView, openWatch, viewScopeOf } from './live/live-data.ts';
 import type { View } from './live/view/view.ts';
-import { type ViewOptions, type ViewScope, watchView } from './live/view/watch-view.ts';
-import { Watch, type WatchOptions } from './live/watch/watch.ts';
-import { selectorOf, type WatchedKeys } from './live/watch/watched-keys.ts';
+import type { ViewOptions } from './live/view/watch-view.ts';
+import type { Watch, WatchOptions } from './live/watch/watch.ts';
+import type { WatchedKeys } from './live/watch/watched-keys.ts';
+import { checkName, checkOptions, invalid, type Rules } from './model/checks.ts';
+import type { Duration } from './model/duration.ts';
+import type { Entry } from './model/entry.ts';
 import {
-  checkArray,
-  checkFunction,
-  checkName,
-  checkObject,
-  checkOptions,
-  invalid,
-  rule,
-  type Rules,
-} from './model/checks.ts';
-import { type Duration, wholeSeconds } from './model/duration.ts';
-import { Entry, type JsonEntry } from './model/entry.ts';
-import {
-  CALL_RULES,
+  type CallOptions,
   callOptionsOf,
   type DeleteOptions,
-  HISTORY_RULES,
   type IncrementOptions,
   type ListOptions,
-  PLAIN_WRITE_RULES,
-  PUT_RULES,
   type PutOptions,
-  READ_RULES,
-  readRequestFields,
   type ReadOptions,
-  type WriteConditions,
 } from './model/options.ts';
-import { type Page, type PageOptions, readPage } from './model/page.ts';
-import { type ByteSource, readAllBytes, isByteSource } from './model/parts.ts';
-import { type KeyRange, rangeOf } from './model/range.ts';
+import type { Page, PageOptions } from './model/page.ts';
+import type { ByteSource } from './model/parts.ts';
+import type { KeyRange } from './model/range.ts';
 import type { Written } from './model/written.ts';
 import { addIndex, type IndexOptions, type ReadyIndex } from './queries/add-index.ts';
 import {
@@ -95,15 +59,23 @@ import {
   type UsageOptions,
 } from './queries/analytics.ts';
 import {
-  checkSelective,
+  entriesIn,
+  entriesOf,
+  firstMatch,
+  keysIn,
+  keysOf,
+  matches,
+  pageOfEntries,
+  pageOfKeys,
+} from './queries/entries.ts';
+import {
   countMatches,
   type CountMatchesOptions,
   type FieldValue,
   type FindOptions,
-  indexQueryPages,
   type Match,
 } from './queries/find.ts';
-import { pagesOf } from './queries/listing.ts';
+import { countKeys } from './queries/listing.ts';
 import { SampleClock } from './queries/sample-clock.ts';
 import { Series, seriesNames } from './queries/series.ts';
 import { type Traversal, traverse, type TraverseOptions } from './queries/traverse.ts';
@@ -115,24 +87,18 @@ export interface KvClientOptions extends ConnectionOptions {
 
 export const CLIENT_RULES: Rules = { ...CONNECTION_RULES, namespace: checkName };
 
-/**
- * The operations that `close` does not wait for: long polls, and lease renewals, since `close`
- * releases the leases anyway.
- */
-const NOT_AWAITED_BY_CLOSE: ReadonlySet<OperationName> = new Set([
-  'Changes',
-  'LockAcquire',
-  'LeaseKeepAlive',
-]);
-
-const checkSource = rule('a stream, a Blob or a File', isByteSource);
+/** Gives an adapter the internal interface of a client. It is not a public member. */
+export let contextOf: (client: KvClient) => CallContext;
 
 export class KvClient implements AsyncDisposable {
   #sampleClock = new SampleClock();
   readonly #connection: Connection;
-  readonly #namespace: string;
-  #credentials: Credentials;
+  #context: CallContext;
   #borrower: Borrower | undefined;
+
+  static {
+    contextOf = (client) => client.#context;
+  }
 
   /**
    * `endpoints`: the addresses of one or more gateways. The method `namespace` passes its
@@ -140,22 +106,22 @@ export class KvClient implements AsyncDisposable {
    */
   constructor(endpoints: string | readonly string[] | Connection, options: KvClientOptions = {}) {
     checkOptions(options, CLIENT_RULES);
-    this.#namespace = options.namespace ?? 'default';
     this.#connection =
       endpoints instanceof Connection ? endpoints : new Connection([endpoints].flat(), options);
-    this.#credentials = this.#connection.credentials;
+    const { pipeline, credentials } = this.#connection;
+    this.#context = new CallContext(pipeline, options.namespace ?? 'default', credentials);
   }
 
   /** The namespace of this client's keys. */
   get namespaceName(): string {
-    return this.#namespace;
+    return this.#context.namespace;
   }
 
   /** Returns a client for another namespace, which shares this connection. */
   namespace(name: string): KvClient {
     checkName(name, 'namespace');
     const client = new KvClient(this.#connection, { namespace: name });
-    client.#credentials = this.#credentials;
+    client.#context = client.#context.withCredentials(this.#context.credentials);
     client.#borrower = this.#borrower;
     return client;
   }
@@ -167,53 +133,27 @@ export class KvClient implements AsyncDisposable {
   withToken(token: Token): KvClient {
     if (typeof token !== 'function' && !checkedToken(token))
       throw invalid('withToken needs a token, or a function that returns one');
-    const client = this.#withCredentials(Credentials.of(token));
+    const client = this.namespace(this.#context.namespace);
+    client.#context = this.#context.withCredentials(Credentials.of(token));
+    client.#sampleClock = this.#sampleClock;
     client.#borrower = new Borrower();
     return client;
   }
 
-  #withCredentials(credentials: Credentials): KvClient {
-    if (credentials === this.#credentials) return this;
-    const client = this.namespace(this.#namespace);
-    client.#credentials = credentials;
-    client.#sampleClock = this.#sampleClock;
-    return client;
-  }
-
-  /**
-   * Returns a client that keeps the credentials of the current caller, whoever uses it. Listings need
-   * one, because the body of a generator runs in the async context of whoever iterates it.
-   */
-  #ofCaller(): KvClient {
-    return this.#withCredentials(this.#credentials.ofCaller());
-  }
-
   /** Undefined when there is no such key. */
   get<Value = unknown>(key: string, options: ReadOptions = {}): Promise<Entry<Value> | undefined> {
-    return this.#observe('Get', key, options, () => this.#get<Value>(key, options));
-  }
-
-  async #get<Value>(key: string, options: ReadOptions = {}): Promise<Entry<Value> | undefined> {
-    const item = buildGetItem({ namespace: this.#namespace, key }, options);
-    const { order, gets } = this.#connection;
-    const read = order.run(this.#claim(key, /* writes */ false), item.options, () =>
-      gets.run(item, this.#credentials),
-    );
-    const entry = (await undefinedIfNotFound(read)) as Entry<Value> | undefined;
-    // The store omits a large value from its entry, so that value needs another request.
-    return entry === undefined || entry.hasValue ? entry : this.#withLargeValue(entry, options);
+    return get(this.#context, key, options);
   }
 
   /**
    * Streams the value, reading each part only when the previous one is consumed. Returns undefined
    * if there is no such key.
    */
-  async getStream(
+  getStream(
     key: string,
     options: ReadOptions = {},
   ): Promise<ReadableStream<Uint8Array> | undefined> {
-    checkOptions(options, READ_RULES);
-    return (await this.get(key, { ...options, omitLarge: true }))?.stream();
+    return getStream(this.#context, key, options);
   }
 
   /** Returns the entries in the order of `keys`, with undefined for each missing key. */
@@ -221,66 +161,35 @@ export class KvClient implements AsyncDisposable {
     keys: readonly string[],
     options?: ReadOptions,
   ): Promise<(Entry<Value> | undefined)[]> {
-    return this.#observe('BatchGet', undefined, options, () => {
-      checkArray(keys, 'keys');
-      // The keys then share one call of a token function.
-      const caller = this.#ofCaller();
-      return Promise.all(Array.from(keys, (key) => caller.#get<Value>(key, options)));
-    });
+    return getMany(this.#context, keys, options);
   }
 
   /** `value` may be a string, bytes, or anything that JSON can hold. */
   put(key: string, value: unknown, options: PutOptions = {}): Promise<Written> {
-    return this.#observe('Put', key, options, () => {
-      const item = buildPutItem({ namespace: this.#namespace, key }, value, options);
-      return this.#write(item) as Promise<Written>;
-    });
+    return put(this.#context, key, value, options);
   }
 
   /**
    * Writes the content of a stream or a file. The source is read to its end first, so that the
    * write can be retried. The content fits in memory, because a value has at most 16 MiB.
    */
-  async putStream(key: string, source: ByteSource, options: PutOptions = {}): Promise<Written> {
-    checkName(key, 'the key');
-    checkSource(source, 'the source');
-    checkOptions(options, PUT_RULES);
-    const type = 'type' in source ? source.type : '';
-    const contentType = options.contentType || type;
-    return this.#putLater(key, readAllBytes(source), { ...options, contentType });
+  putStream(key: string, source: ByteSource, options: PutOptions = {}): Promise<Written> {
+    return putStream(this.#context, key, source, options);
   }
 
   /** Changes members of a JSON value atomically: objects are merged, and `null` removes a member. The key must exist. */
   patch(key: string, patch: unknown, options: PatchOptions = {}): Promise<Written> {
-    return this.#observe('Patch', key, options, () => {
-      return new Patch(
-        this.#connection,
-        this.#credentials,
-        { namespace: this.#namespace, key },
-        patch,
-        options,
-      ).apply();
-    });
+    return patchKey(this.#context, key, patch, options);
   }
 
   /** Returns whether the key existed. */
   delete(key: string, options: DeleteOptions = {}): Promise<boolean> {
-    return this.#observe('Delete', key, options, async () => {
-      const item = buildDeleteItem({ namespace: this.#namespace, key }, options);
-      return (await undefinedIfNotFound(this.#write(item))) === true;
-    });
+    return deleteKey(this.#context, key, options);
   }
 
   /** Adds to an integer, and returns the sum. A missing key counts as 0. */
   increment(key: string, by = 1, options: IncrementOptions = {}): Promise<number> {
-    return this.#observe('Increment', key, options, () => {
-      const item = buildIncrementItem({ namespace: this.#namespace, key }, by, options);
-      const write = mergeableIncrement(this.#connection, item);
-      const sum = write
-        ? this.#connection.mergedWrites.run(write, this.#credentials)
-        : this.#write(item);
-      return sum as Promise<number>;
-    });
+    return increment(this.#context, key, by, options);
   }
 
   /** Returns the count and total size of the keys with a prefix, and the largest folders, at one revision. */
@@ -295,12 +204,12 @@ export class KvClient implements AsyncDisposable {
 
   /** A time series: `await kv.series('load').append([{ value: 0.5 }])`. */
   series(name: string): Series {
-    return new Series(this, name, this.#sampleClock, () => this.#ofCaller());
+    return new Series(this, name, this.#sampleClock, () => this.#context.ofCaller());
   }
 
   /** The names of the series that begin with `prefix`. */
   seriesNames(prefix = '', options: CallOptions = {}): AsyncGenerator<string, void> {
-    return seriesNames(this.#ofCaller(), prefix, options);
+    return seriesNames(this.#context.ofCaller(), prefix, options);
   }
 
   /** The key as a number: `await kv.counter('visits').get()`. */
@@ -312,20 +221,8 @@ export class KvClient implements AsyncDisposable {
    * Sets the key's time to live, counted from now. `null` removes the expiry. Returns false if the
    * key does not exist.
    */
-  async expire(key: string, ttl: Duration | null, options: CallOptions = {}): Promise<boolean> {
-    checkName(key, 'the key');
-    checkOptions(options, PLAIN_WRITE_RULES);
-    const ttl_seconds = ttl === null ? 0 : wholeSeconds(ttl);
-    // Reject 0 as ambiguous, because other stores delete the key in that case.
-    if (ttl !== null && ttl_seconds === 0) {
-      throw invalid(
-        `${ttl} is not a valid time to live here: remove the expiry (null, or none on the command line), or delete the key`,
-      );
-    }
-    const merging: Merging = { key, scope: `expire ${ttl_seconds}` };
-    const given = { ...callOptionsOf(options), [REPLACEABLE]: merging };
-    const reply = await undefinedIfNotFound(this.call('SetTtl', { key, ttl_seconds }, given));
-    return reply !== undefined;
+  expire(key: string, ttl: Duration | null, options: CallOptions = {}): Promise<boolean> {
+    return expire(this.#context, key, ttl, options);
   }
 
   /**
@@ -336,12 +233,9 @@ export class KvClient implements AsyncDisposable {
   update<Value = unknown>(
     key: string,
     change: (value: Value | undefined, entry: Entry<Value> | undefined) => Updated<NoInfer<Value>>,
-    options: Omit<PutOptions, keyof WriteConditions> = {},
+    options: UpdateOptions = {},
   ): Promise<Written | undefined> {
-    return this.#observe('Update', key, options, () => {
-      const target = { namespace: this.#namespace, key };
-      return update(this.#connection, this.#credentials, target, change, options);
-    });
+    return update(this.#context, this.#connection.locks, key, change, options);
   }
 
   /** Yields entries in key order, at one revision: `for await (const entry of kv.list('users/'))`. */
@@ -349,32 +243,12 @@ export class KvClient implements AsyncDisposable {
     range: KeyRange = '',
     options: ListOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    return this.#ofCaller().#list<Value>(range, options);
-  }
-
-  async *#list<Value>(
-    range: KeyRange,
-    options: ListOptions,
-  ): AsyncGenerator<Entry<Value>, void, undefined> {
-    for await (const { entries } of pagesOf(this.#boundCall, rangeOf(range), options)) {
-      for (const json of entries) yield await this.#entryOf<Value>(json, options);
-    }
+    return entriesOf(this.#context.ofCaller(), entriesIn(range), options);
   }
 
   /** Like `list`, but reads and yields only the keys. */
   keys(range: KeyRange = '', options: ListOptions = {}): AsyncGenerator<string, void> {
-    return this.#ofCaller().#keys(range, options);
-  }
-
-  async *#keys(range: KeyRange, options: ListOptions): AsyncGenerator<string, void> {
-    for await (const { entries } of pagesOf(
-      this.#boundCall,
-      rangeOf(range),
-      options,
-      /* keysOnly */ true,
-    )) {
-      for (const { key } of entries) yield key;
-    }
+    return keysOf(this.#context.ofCaller(), keysIn(range), options);
   }
 
   /**
@@ -386,17 +260,7 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: FindOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    return this.#ofCaller().#find<Value>(index, match, options);
-  }
-
-  async *#find<Value>(
-    index: string,
-    match: Match,
-    options: FindOptions,
-  ): AsyncGenerator<Entry<Value>, void, undefined> {
-    for await (const { entries } of indexQueryPages(this.#boundCall, index, match, options)) {
-      for (const json of entries) yield await this.#entryOf<Value>(json, options);
-    }
+    return entriesOf(this.#context.ofCaller(), matches(index, match), options);
   }
 
   /** One page of `list`: `await kv.listPage('users/', { limit: 20, cursor })`. */
@@ -404,15 +268,12 @@ export class KvClient implements AsyncDisposable {
     range: KeyRange = '',
     options: PageOptions = {},
   ): Promise<Page<Entry<Value>>> {
-    const pages = (given: PageOptions) => pagesOf(this.#boundCall, rangeOf(range), given);
-    return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
+    return pageOfEntries(this.#context, entriesIn(range), options);
   }
 
   /** One page of `keys`. */
   keysPage(range: KeyRange = '', options: PageOptions = {}): Promise<Page<string>> {
-    const pages = (given: PageOptions) =>
-      pagesOf(this.#boundCall, rangeOf(range), given, /* keysOnly */ true);
-    return readPage(pages, options, ({ key }) => key);
+    return pageOfKeys(this.#context, keysIn(range), options);
   }
 
   /** One page of `find`. */
@@ -421,13 +282,12 @@ export class KvClient implements AsyncDisposable {
     match: Match,
     options: PageOptions & FindOptions = {},
   ): Promise<Page<Entry<Value>>> {
-    const pages = (given: PageOptions) => indexQueryPages(this.#boundCall, index, match, given);
-    return readPage(pages, options, (json) => this.#entryOf<Value>(json, options));
+    return pageOfEntries(this.#context, matches(index, match), options);
   }
 
   /** The number of entries that `find` would give. */
   countMatches(index: string, match: Match, options: CountMatchesOptions = {}): Promise<number> {
-    return countMatches(this.#boundCall, index, match, options);
+    return countMatches(this.#context.call, index, match, options);
   }
 
   /**
@@ -435,7 +295,7 @@ export class KvClient implements AsyncDisposable {
    * of this name exists with other settings.
    */
   addIndex(name: string, options: IndexOptions): Promise<ReadyIndex> {
-    return addIndex(this.#boundCall, name, options);
+    return addIndex(this.#context.call, name, options);
   }
 
   /**
@@ -447,60 +307,33 @@ export class KvClient implements AsyncDisposable {
     start: FieldValue | readonly FieldValue[],
     options: TraverseOptions,
   ): Promise<Traversal> {
-    return traverse(this.#boundCall, index, start, options);
+    return traverse(this.#context.call, index, start, options);
   }
 
   /** The first entry of `find`. Undefined when there is none. */
-  async findOne<Value = unknown>(
+  findOne<Value = unknown>(
     index: string,
     match: Match,
     options: Omit<FindOptions, 'limit'> = {},
   ): Promise<Entry<Value> | undefined> {
-    checkObject(options, 'options');
-    // Refuse a match without a value or a bound, because it would match every entry.
-    checkSelective(match);
-    for await (const entry of this.find<Value>(index, match, { ...options, limit: 1 }))
-      return entry;
-    return undefined;
+    return firstMatch(this.#context.ofCaller(), index, match, options);
   }
 
-  async count(range: KeyRange = '', options: ReadOptions = {}): Promise<number> {
-    checkOptions(options, READ_RULES);
-    const request = { ...rangeOf(range), ...readRequestFields(options), count_only: true };
-    return (await this.call('List', request, callOptionsOf(options))).count ?? 0;
+  count(range: KeyRange = '', options: ReadOptions = {}): Promise<number> {
+    return countKeys(this.#context.call, range, options);
   }
 
   /** Returns the number of deleted keys. More than 1,000 keys are removed in several steps. */
-  async deleteRange(range: KeyRange, options: CallOptions = {}): Promise<number> {
-    checkOptions(options, PLAIN_WRITE_RULES);
-    return (await this.call('DeleteRange', rangeOf(range), callOptionsOf(options))).deleted ?? 0;
+  deleteRange(range: KeyRange, options: CallOptions = {}): Promise<number> {
+    return deleteRange(this.#context, range, options);
   }
 
   /** Yields the retained versions of a key, newest first, including removals. */
   history<Value = unknown>(
     key: string,
-    options: CallOptions & Pick<ReadOptions, 'omitLarge'> = {},
+    options: HistoryOptions = {},
   ): AsyncGenerator<Entry<Value>, void, undefined> {
-    return this.#ofCaller().#history<Value>(key, options);
-  }
-
-  async *#history<Value>(
-    key: string,
-    options: CallOptions & Pick<ReadOptions, 'omitLarge'>,
-  ): AsyncGenerator<Entry<Value>, void, undefined> {
-    checkName(key, 'the key');
-    checkOptions(options, HISTORY_RULES);
-    let cursor: string | undefined = '';
-    while (cursor !== undefined) {
-      const page: ReplyOf<'History'> = await this.call(
-        'History',
-        { key, cursor },
-        callOptionsOf(options),
-      );
-      const { entries = [], next_cursor } = page;
-      for (const json of entries) yield await this.#entryOf<Value>(json as JsonEntry, options);
-      cursor = next_cursor;
-    }
+    return history(this.#context.ofCaller(), key, options);
   }
 
   /**
@@ -508,30 +341,13 @@ export class KvClient implements AsyncDisposable {
    * `for await (const event of kv.watch('users/'))`.
    */
   watch<Value = unknown>(range: WatchedKeys = '', options: WatchOptions = {}): Watch<Value> {
-    return this.#watch(range, options, this.#borrower);
-  }
-
-  #watch<Value>(range: WatchedKeys, options: WatchOptions, borrower?: Borrower): Watch<Value> {
-    const keys = selectorOf(range);
-    const { closing, transport } = this.#connection;
-    const caller = this.#withCredentials(this.#credentials.forBackground());
-    // After a failed listing, the watch extends the timeout of each page by `extraMs`.
-    const list = (extraMs: number) =>
-      pagesOf(
-        (name, request, given = {}) => caller.call(name, request, inBackground(given)),
-        keys,
-        extraMs === 0 ? {} : { timeout: `${transport.timeoutMs + extraMs}ms` },
-      );
-    const watchSource = {
-      subscriber: this.#connection.subscriber(this.#credentials),
-      closing,
-      borrowerClosing: borrower?.closing.signal,
-      namespace: this.#namespace,
-      range: keys,
-      list,
-      loadLargeValue: (entry: Entry) => caller.#withLargeValue(entry, options),
-    };
-    return new Watch<Value>(watchSource, options);
+    return openWatch(
+      this.#connection,
+      this.#context,
+      range,
+      options,
+      this.#borrower?.closing.signal,
+    );
   }
 
   /**
@@ -539,20 +355,7 @@ export class KvClient implements AsyncDisposable {
    * arguments and tokens return the same view, which runs a watch while it has subscribers.
    */
   view<Value = unknown>(range: WatchedKeys = '', options: ViewOptions = {}): View<Entry<Value>> {
-    return watchView(this.#viewScope, selectorOf(range), options, (given) =>
-      this.#watch<Value>(range, given),
-    );
-  }
-
-  get #viewScope(): ViewScope {
-    const connection = this.#connection;
-    const login = { credentials: this.#credentials, timeoutMs: connection.transport.timeoutMs };
-    return {
-      connection,
-      namespace: this.#namespace,
-      login,
-      sharedWatch: (keys, options) => this.#watch(keys, options),
-    };
+    return openView(this.#connection, this.#context, range, options);
   }
 
   /** Starts a transaction, whose changes are applied together or not at all. */
@@ -561,8 +364,8 @@ export class KvClient implements AsyncDisposable {
     checkNoArgument(argument);
     return new Atomic(
       (transaction, options) => this.call('Transaction', transaction, callOptionsOf(options)),
-      (json, options) => this.#entryOf(json, options),
-      this.#namespace,
+      (json, options) => this.#context.entryOf(json, options),
+      this.#context.namespace,
       (key, options) => this.get(key, options),
     );
   }
@@ -583,7 +386,7 @@ export class KvClient implements AsyncDisposable {
     options?: CallOptions,
   ): Promise<Result> {
     const host = this.#host;
-    return this.#observe('Transact', undefined, options, () =>
+    return this.#context.observe('Transact', undefined, options, () =>
       host.track(async () => (await load()).transact(host, work, options)),
     );
   }
@@ -611,29 +414,9 @@ export class KvClient implements AsyncDisposable {
     return new Queue(this.#host, name, options);
   }
 
-  get #host(): Host {
-    const { closing, order, transport } = this.#connection;
-    return {
-      kv: this,
-      closing: [closing].concat(this.#borrower?.closing.signal ?? []),
-      timeoutMs: transport.timeoutMs,
-      tracing: transport.tracing,
-      unfinishedWrites: () => order.unfinishedWrites(this.#namespace),
-      track: (call) => order.track(call()),
-    };
-  }
-
   /** Grants a lease, and keeps it alive until it is released. */
   lease(ttl: Duration, options?: GrantOptions): Promise<Lease> {
-    const connect = () => {
-      const { transport } = this.#connection;
-      const subscriber = this.#connection.subscriber(this.#credentials);
-      return { subscriber, namespace: this.#namespace, timeoutMs: transport.timeoutMs };
-    };
-    return this.#connection.grantTrackedLease(
-      () => Lease.grant(this.#ofCaller().#boundCall, ttl, options, connect),
-      this.#borrower,
-    );
+    return this.#connection.grantLease(this.#context, ttl, options, this.#borrower);
   }
 
   /**
@@ -641,17 +424,16 @@ export class KvClient implements AsyncDisposable {
    * the block.
    */
   lock(name: string, options?: LockOptions): Promise<Lock> {
-    return this.#connection.locks.acquire(this, name, options, this.#borrower);
+    return this.#connection.locks.acquire(this.#lockClient, name, options, this.#borrower);
   }
 
   /** Runs `job` while holding the lock. The lock's signal aborts if the lock is lost, or the client closes. */
-  async withLock<Result>(
+  withLock<Result>(
     name: string,
     job: (lock: Lock) => Promise<Result> | Result,
     options?: LockOptions,
   ): Promise<Result> {
-    checkFunction(job, 'job');
-    return this.#connection.locks.runJob(this, name, job, options, this.#borrower);
+    return this.#connection.locks.runJob(this.#lockClient, name, job, options, this.#borrower);
   }
 
   /** Typed values below a prefix. */
@@ -660,8 +442,8 @@ export class KvClient implements AsyncDisposable {
       this,
       prefix,
       schema,
-      (...put) => this.#putLater(...put),
-      this.#viewScope,
+      writesIn(this.#context, this.#connection.locks),
+      viewScopeOf(this.#connection, this.#context),
     );
   }
 
@@ -671,37 +453,7 @@ export class KvClient implements AsyncDisposable {
     request: RequestOf<Name>,
     options: CallOptions = {},
   ): Promise<ReplyOf<Name>> {
-    const { key, namespace } = (request ?? {}) as Partial<NamespacedKey>;
-    return this.#observe(name, key, options, () => this.#call(name, request, options), namespace);
-  }
-
-  #call<Name extends OperationName>(
-    name: Name,
-    request: RequestOf<Name>,
-    options: CallOptions,
-  ): Promise<ReplyOf<Name>> {
-    checkOptions(options, CALL_RULES);
-    const call = buildHttpCall(name, request, { namespace: this.#namespace });
-    const { order, mergedWrites, unorderedCalls, transport } = this.#connection;
-    const given = callOptionsOf(options);
-    const send = (credentials = this.#credentials, callOptions = given) =>
-      transport.run(call, credentials, callOptions, (answer, followsUnknown) =>
-        parseReply(name, answer, followsUnknown),
-      );
-    if (REPLACEABLE in options) {
-      const write: MergeableWrite = {
-        ...(options[REPLACEABLE] as Merging),
-        namespace: this.#namespace,
-        operation: name,
-        options: given,
-        send: (writes, ...how) => send(...how).then((reply) => writes.map(() => reply)),
-      };
-      return mergedWrites.run(write, this.#credentials) as Promise<ReplyOf<Name>>;
-    }
-    // Listings, leases and locks have no claim, so they do not wait for earlier calls.
-    const claim = claimOf(name, request, this.#namespace);
-    if (claim !== undefined) return order.run(claim, given, () => send());
-    return NOT_AWAITED_BY_CLOSE.has(name) ? send() : unorderedCalls.track(send());
+    return this.#context.call(name, request, options);
   }
 
   /**
@@ -717,80 +469,11 @@ export class KvClient implements AsyncDisposable {
     return this.close();
   }
 
-  /** Runs a call at once in its span, and adds the key and the caller's stack to its error. */
-  async #observe<Result>(
-    operation: string,
-    key: string | undefined,
-    options: CallOptions | undefined,
-    run: () => Promise<Result>,
-    namespace = this.#namespace,
-  ): Promise<Result> {
-    try {
-      const { tracing } = this.#connection.transport;
-      if (IN_BACKGROUND in Object(options)) return await tracing.withoutSpans(run);
-      return await tracing.trace({ operation, namespace, key }, run);
-    } catch (thrown) {
-      // The reason of an abort belongs to its signal, which other calls may share.
-      if (thrown !== options?.signal?.reason) attributeToCall(thrown, key);
-      throw thrown;
-    }
+  get #host(): Host {
+    return this.#connection.hostOf(this, this.#borrower);
   }
 
-  #claim(key: string, writes: boolean): Claim {
-    return { namespace: this.#namespace, keys: [key], isWrite: writes };
+  get #lockClient(): LockClient {
+    return lockClientOf(this, this.#context);
   }
-
-  #write(item: WriteItem): Promise<unknown> {
-    const { order } = this.#connection;
-    return order.run(this.#claim(item.key, /* writes */ true), item.options, () =>
-      this.#connection.write(item, this.#credentials),
-    );
-  }
-
-  /** Reserves a position in the call order now, and writes once the value has resolved. */
-  #putLater(key: string, value: Promise<unknown>, options: PutOptions = {}): Promise<Written> {
-    // Avoid an unhandled rejection if the value fails before it is awaited.
-    value.catch(() => undefined);
-    checkOptions(options, PUT_RULES);
-    const given = { ...options };
-    const { order } = this.#connection;
-    const write = () =>
-      order.runSteps(
-        this.#claim(key, /* writes */ true),
-        callOptionsOf(given),
-        async (queuePosition) => {
-          const item = buildPutItem(
-            { namespace: this.#namespace, key },
-            await queuePosition.holdDuring(value),
-            given,
-          );
-          return queuePosition.runStep(() =>
-            this.#connection.write(item, this.#credentials),
-          ) as Promise<Written>;
-        },
-      );
-    return this.#observe('Put', key, given, write);
-  }
-
-  /** Returns a promise only for a large value, to save one promise per entry in listings. */
-  #entryOf<Value>(json: JsonEntry, options: ReadOptions): Entry<Value> | Promise<Entry<Value>> {
-    const entry = new Entry<Value>(json);
-    return entry.hasValue ? entry : this.#withLargeValue(entry, options);
-  }
-
-  /**
-   * Fetches a large value, which the store omits from its entry. With `omitLarge`, the value is not
-   * fetched, and can be read later with `entry.stream()`.
-   */
-  #withLargeValue<Value>(entry: Entry<Value>, options: ReadOptions): Promise<Entry<Value>> {
-    return this.#connection.largeValues(this.#credentials).loadValue(entry, options) as Promise<
-      Entry<Value>
-    >;
-  }
-
-  readonly #boundCall = <Name extends OperationName>(
-    name: Name,
-    request: RequestOf<Name>,
-    options?: CallOptions,
-  ): Promise<ReplyOf<Name>> => this.call(name, request, options);
 }

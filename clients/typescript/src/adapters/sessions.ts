@@ -7,10 +7,10 @@
  * flight cannot recreate the session. A session is therefore normally saved in a transaction that
  * checks the tombstone. Extending a session changes only its time to live.
  */
-import { type Merging, REPLACEABLE } from '../calls/merged-writes.ts';
 import { undefinedIfNotFound } from '../calls/single-keys.ts';
+import type { OperationName, RequestOf } from '../http/operation-call.ts';
 import { putOperation } from '../keys/atomic.ts';
-import { KvClient } from '../kv-client.ts';
+import { contextOf, KvClient } from '../kv-client.ts';
 import {
   checkBoolean,
   checkFunction,
@@ -105,10 +105,16 @@ export function sessionStore<Store = object>(
   const kv = adapterClient(client, namespace, 'sessions');
   const call = callOptionsOf(options);
   /** Of the waiting calls of parallel requests, only the last save and the last extension are sent. */
-  const replaceable = (key: string) => ({
-    ...call,
-    [REPLACEABLE]: { key, scope: 'session', passesReads: true } satisfies Merging,
-  });
+  const callReplaceable = <Name extends OperationName>(
+    name: Name,
+    key: string,
+    request: RequestOf<Name>,
+  ) =>
+    contextOf(kv).callReplaceable(name, request, call, {
+      key,
+      scope: 'session',
+      passesReads: true,
+    });
   // Only Express needs the option `Store`.
   const isExpress = Store !== Object;
   /** The cookie that each request's session had when it was read or saved. */
@@ -226,7 +232,7 @@ export function sessionStore<Store = object>(
       return writeLarge(id, session, ttl);
     const compare = [{ key: tombstoneKeyOf(id), target: 'mod_revision', number: ABSENT }] as const;
     const success = [putOperation(sessionKey, session, { ttl })];
-    return kv.call('Transaction', { compare, success }, replaceable(sessionKey));
+    return callReplaceable('Transaction', sessionKey, { compare, success });
   };
   const extend = async (id: string, session: Session): Promise<unknown> => {
     const key = sessionKeyOf(id);
@@ -239,7 +245,7 @@ export function sessionStore<Store = object>(
       return kv.update<Session>(key, (stored) => stored && { ...stored, cookie }, { ...call, ttl });
     }
     if (disableTouch) return undefined;
-    return undefinedIfNotFound(kv.call('SetTtl', { key, ttl_seconds: ttl }, replaceable(key)));
+    return undefinedIfNotFound(callReplaceable('SetTtl', key, { key, ttl_seconds: ttl }));
   };
 
   class SessionStore

@@ -11,8 +11,9 @@
 import { Credentials } from '../http/credentials.ts';
 import type { Answer } from '../http/fetch.ts';
 import type { InSpan } from '../http/tracing.ts';
-import type { CallOptions, HttpCall, Transport } from '../http/transport.ts';
+import type { HttpCall, Transport } from '../http/transport.ts';
 import { KvError } from '../model/errors.ts';
+import type { CallOptions } from '../model/options.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 import type { Slots } from '../runtime/slots.ts';
 import { Turns } from '../runtime/turns.ts';

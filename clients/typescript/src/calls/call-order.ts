@@ -14,8 +14,9 @@
  *      requests
  *   3. a call that was abandoned (aborted or timed out) while it waited is never sent
  */
-import type { CallOptions, Transport } from '../http/transport.ts';
+import type { Transport } from '../http/transport.ts';
 import { isThenable } from '../model/checks.ts';
+import type { CallOptions } from '../model/options.ts';
 import { type Interval, intervalOf, isWithin, overlaps, type Range } from '../model/range.ts';
 import { clearTimeout, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';

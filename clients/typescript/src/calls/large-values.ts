@@ -11,10 +11,10 @@
  */
 import type { Credentials } from '../http/credentials.ts';
 import { buildHttpCall, isDotSegment } from '../http/operation-call.ts';
-import type { CallOptions, Transport } from '../http/transport.ts';
+import type { Transport } from '../http/transport.ts';
 import { Entry, type JsonEntry } from '../model/entry.ts';
 import { errorFromProblem, KvError, type Problem } from '../model/errors.ts';
-import { callOptionsOf, type ReadOptions } from '../model/options.ts';
+import { type CallOptions, callOptionsOf, type ReadOptions } from '../model/options.ts';
 import { concatParts, type PartsReader, readerOf } from '../model/parts.ts';
 import { fromJsonBytes } from '../model/value.ts';
 import { backoffMs } from '../runtime/backoff.ts';

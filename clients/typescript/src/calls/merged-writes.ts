@@ -11,17 +11,15 @@
  */
 import { Credentials } from '../http/credentials.ts';
 import type { InSpan } from '../http/tracing.ts';
-import type { CallOptions, Transport } from '../http/transport.ts';
+import type { Transport } from '../http/transport.ts';
 import { KvError } from '../model/errors.ts';
+import type { CallOptions } from '../model/options.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 import { copyOfError } from './call-errors.ts';
 import type { CallOrder, Place } from './call-order.ts';
 import { WaitingCall } from './waiting-call.ts';
 
 export const MERGED_WRITES_MAX = 1_024;
-
-/** An internal option of `call`, with a `Merging`: a later call of the same operation replaces this one. */
-export const REPLACEABLE = Symbol('replaceable');
 
 export interface Merging {
   readonly key: string;

@@ -18,25 +18,24 @@ import type {
   TransactionResult,
 } from '../gen/operations.ts';
 import { buildHttpCall, isDotSegment } from '../http/operation-call.ts';
-import type { CallOptions } from '../http/transport.ts';
 import { checkInteger, checkName, checkOptions } from '../model/checks.ts';
 import { millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { Entry, type JsonEntry } from '../model/entry.ts';
 import { errorFromProblem, KvError, type Problem } from '../model/errors.ts';
 import {
+  type CallOptions,
   callOptionsOf,
-  JSON_IF_REQUIRED,
+  conditionsOf,
+  type DeleteOptions,
   INCREMENT_RULES,
   type IncrementOptions,
   leaseField,
   PUT_RULES,
-  READ_RULES,
-  WRITE_RULES,
-  conditionsOf,
-  type DeleteOptions,
   type PutOptions,
-  readRequestFields,
+  READ_RULES,
   type ReadOptions,
+  readRequestFields,
+  WRITE_RULES,
   type WriteOptions,
 } from '../model/options.ts';
 import { bytesOf, encodeValue, JSON_TYPE, jsonBytesOf } from '../model/value.ts';
@@ -154,10 +153,14 @@ const SHARING_CODE_UNITS_MAX = 64 * KIB;
  */
 const SMALL_VALUE_BYTES_MAX = 320 * KIB;
 
+/** How a string without a content type is stored: as text, or as JSON if a schema refuses text. */
+export type StringForm = 'text' | 'text-or-json';
+
 export function buildPutItem(
   target: NamespacedKey,
   value: unknown,
   options: PutOptions,
+  strings: StringForm = 'text',
 ): WriteItem {
   checkName(target.key, 'the key');
   checkOptions(options, PUT_RULES);
@@ -185,10 +188,8 @@ export function buildPutItem(
   // A batch of one can carry a value that is too large to share a batch.
   const prefersBatchOfOne =
     isDotSegment(target.key) && isTtlBatchable && bytesOf(encoded).length <= SMALL_VALUE_BYTES_MAX;
-  // A put through a `Collection` has the flag `JSON_IF_REQUIRED`. If a schema refuses its string as
-  // plain text, the string is resent as JSON.
-  const isPlainString = encoded.text === value;
-  const mayResendAsJson = JSON_IF_REQUIRED in options && isPlainString;
+  const isPlainString = encoded.text === value && options.contentType === undefined;
+  const mayResendAsJson = strings === 'text-or-json' && isPlainString;
   return {
     ...baseItemOf(target, options),
     needsOwnRequest: needsOwnRequest(options) || isTooLargeToShareBatch || !isTtlBatchable,

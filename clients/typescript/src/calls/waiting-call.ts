@@ -1,6 +1,7 @@
 /** A call in the queue of its key. It is abandoned if it is aborted, or waits too long. */
-import type { CallOptions, Transport } from '../http/transport.ts';
+import type { Transport } from '../http/transport.ts';
 import { KvError } from '../model/errors.ts';
+import type { CallOptions } from '../model/options.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';
 

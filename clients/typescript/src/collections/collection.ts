@@ -6,8 +6,7 @@
  * instead, which throws only when its `value` is accessed: in a watch, and if the value cannot be
  * decoded at all.
  */
-import type { CallOptions } from '../http/transport.ts';
-import { CHECK_RESULT, type MergePatch, type PatchOptions } from '../keys/patch.ts';
+import type { MergePatch, PatchOptions } from '../keys/patch.ts';
 import { identityOf } from '../live/view/view-cache.ts';
 import type { View } from '../live/view/view.ts';
 import { type ViewOptions, type ViewScope, watchView } from '../live/view/watch-view.ts';
@@ -17,8 +16,8 @@ import type { OneKey, WatchedKeys } from '../live/watch/watched-keys.ts';
 import { checkFunction, checkObject, checkOptions, checkText } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
 import {
+  type CallOptions,
   type DeleteOptions,
-  JSON_IF_REQUIRED,
   type ListOptions,
   PUT_RULES,
   type PutOptions,
@@ -32,39 +31,26 @@ import {
   type FindOptions,
   type Match,
 } from '../queries/find.ts';
+import { type CollectionWrites, writesThrough, type WritingClient } from './collection-writes.ts';
 import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
 
 /** The part of the client that a collection needs. */
-interface CollectionClient {
-  get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
-  put(key: string, value: unknown, options?: PutOptions): Promise<Written>;
-  patch(key: string, patch: unknown, options?: PatchOptions): Promise<Written>;
+interface CollectionClient extends WritingClient {
   delete(key: string, options?: DeleteOptions): Promise<boolean>;
-  update(
-    key: string,
-    change: (value: unknown, entry: Entry | undefined) => unknown,
-    options?: CallOptions,
-  ): Promise<Written | undefined>;
   list(prefix: string, options?: ListOptions): AsyncIterable<Entry>;
   find(index: string, match: Match, options?: FindOptions): AsyncIterable<Entry>;
   listPage(prefix: string, options?: PageOptions): Promise<Page<Entry>>;
   findPage(index: string, match: Match, options?: FindOptions): Promise<Page<Entry>>;
   countMatches(index: string, match: Match, options?: CountMatchesOptions): Promise<number>;
   watch(keys: WatchedKeys, options?: WatchOptions): Watch;
+  collection?(prefix: string, schema: StandardSchema): Collection<StandardSchema>;
 }
-
-/**
- * Writes a value that is still being validated. The client's implementation queues the write
- * immediately, so that later calls on the key cannot overtake it. The constructor's default just
- * waits for the value.
- */
-type PutLater = (key: string, value: Promise<unknown>, options?: PutOptions) => Promise<Written>;
 
 export class Collection<Schema extends StandardSchema> {
   readonly #kv: CollectionClient;
   readonly #prefix: string;
   readonly #schema: ValueSchema;
-  readonly #putLater: PutLater;
+  readonly #writes: CollectionWrites;
   readonly #viewScope: ViewScope;
   /** Identifies the schema object in the cache of views. */
   readonly #schemaId: number | undefined;
@@ -73,7 +59,7 @@ export class Collection<Schema extends StandardSchema> {
     kv: CollectionClient,
     prefix: string,
     schema: Schema,
-    putLater?: PutLater,
+    writes?: CollectionWrites,
     viewScope: ViewScope = { connection: kv },
   ) {
     checkText(prefix, 'the prefix');
@@ -82,7 +68,13 @@ export class Collection<Schema extends StandardSchema> {
     this.#schema = new ValueSchema(schema);
     this.#schemaId = identityOf(schema);
     this.#viewScope = viewScope;
-    this.#putLater = putLater ?? (async (key, value, options) => kv.put(key, await value, options));
+    this.#writes = writes ?? Collection.#writesOf(kv, prefix, schema);
+  }
+
+  /** For a program that calls the constructor itself. */
+  static #writesOf(kv: CollectionClient, prefix: string, schema: StandardSchema): CollectionWrites {
+    const twin = kv.collection?.(prefix, schema);
+    return twin instanceof Collection ? twin.#writes : writesThrough(kv);
   }
 
   async get(key: string, options?: ReadOptions): Promise<Entry<OutputOf<Schema>> | undefined> {
@@ -92,12 +84,12 @@ export class Collection<Schema extends StandardSchema> {
 
   async put(key: string, value: InputOf<Schema>, options: PutOptions = {}): Promise<Written> {
     const fullKey = this.#fullKeyOf(key);
-    const callOptions = writeOptions(options);
-    const pendingCheck = this.#schema.checkWrite(fullKey, value, callOptions.contentType);
+    checkOptions(options, PUT_RULES);
+    const pendingCheck = this.#schema.checkWrite(fullKey, value, options.contentType);
     // `checkWrite` returns a promise only if the schema validates asynchronously.
-    if (pendingCheck === undefined) return this.#kv.put(fullKey, value, callOptions);
+    if (pendingCheck === undefined) return this.#writes.put(fullKey, value, options);
     const checkedValue = pendingCheck.then(() => value);
-    return this.#putLater(fullKey, checkedValue, callOptions);
+    return this.#writes.putLater(fullKey, checkedValue, options);
   }
 
   /** Like `KvClient.patch`, but reads the key first, and refuses a result that does not fit the schema. */
@@ -109,8 +101,7 @@ export class Collection<Schema extends StandardSchema> {
     checkObject(options, 'options');
     const fullKey = this.#fullKeyOf(key);
     const check = (result: unknown) => this.#schema.checkWrite(fullKey, result);
-    const optionsWithCheck = { ...options, [CHECK_RESULT]: check };
-    return this.#kv.patch(fullKey, patch, optionsWithCheck);
+    return this.#writes.patch(fullKey, patch, options, check);
   }
 
   async delete(key: string, options?: DeleteOptions): Promise<boolean> {
@@ -133,7 +124,8 @@ export class Collection<Schema extends StandardSchema> {
       if (next !== undefined) await this.#schema.checkWrite(fullKey, next);
       return next;
     };
-    return this.#kv.update(fullKey, checkedChange, writeOptions(options));
+    checkOptions(options, PUT_RULES);
+    return this.#writes.update(fullKey, checkedChange, options);
   }
 
   list(options?: ListOptions): AsyncGenerator<Entry<OutputOf<Schema>>, void, undefined> {
@@ -263,15 +255,4 @@ export class Collection<Schema extends StandardSchema> {
     }
     return entry.as(key, await this.#schema.read(entry));
   }
-}
-
-/**
- * Validates the options. Without a content type, also sets `JSON_IF_REQUIRED`. If a server-side
- * schema (not this collection's) then rejects a string sent as plain text, the client resends the
- * string as JSON.
- */
-function writeOptions(options: PutOptions): PutOptions {
-  checkOptions(options, PUT_RULES);
-  const withJsonFallback = { ...options, [JSON_IF_REQUIRED]: true };
-  return options.contentType === undefined ? withJsonFallback : options;
 }

@@ -1,6 +1,6 @@
 /** The transaction that marks a job as done, together with the writes of its function. */
-import type { CallOptions } from '../http/transport.ts';
 import { checkFunction, invalid } from '../model/checks.ts';
+import type { CallOptions } from '../model/options.ts';
 import type { Host } from './host.ts';
 import type { JobSignal } from './job-signal.ts';
 import { transact } from './transact.ts';

@@ -1,6 +1,6 @@
 /** An election is a lock whose value describes the leader, so candidates can use any protocol. */
-import type { CallOptions } from '../http/transport.ts';
 import { checkName } from '../model/checks.ts';
+import type { CallOptions } from '../model/options.ts';
 import type { Host } from './host.ts';
 import type { Leader, Leadership, LeadOptions } from './leadership.ts';
 import { load } from './load.ts';

@@ -1,5 +1,6 @@
 /** What transactions, elections, scheduled jobs and queues need of their client. */
 import type { UnfinishedWrites } from '../calls/call-order.ts';
+import type { Call } from '../http/operation-call.ts';
 import type { Tracing } from '../http/tracing.ts';
 import type { Atomic } from '../keys/atomic.ts';
 import type { Watch, WatchOptions } from '../live/watch/watch.ts';
@@ -7,7 +8,6 @@ import type { Entry } from '../model/entry.ts';
 import type { ListOptions, PutOptions, ReadOptions } from '../model/options.ts';
 import type { Page, PageOptions } from '../model/page.ts';
 import type { KeyRange } from '../model/range.ts';
-import type { Call } from './locks/lease.ts';
 import type { Lock, LockOptions } from './locks/lock.ts';
 
 export interface HostClient {

@@ -1,5 +1,5 @@
 /** The methods of `Election`. */
-import type { CallOptions } from '../http/transport.ts';
+import type { Held } from '../keys/atomic.ts';
 import {
   checkedElsewhere,
   checkFunction,
@@ -9,11 +9,11 @@ import {
 } from '../model/checks.ts';
 import { checkDuration } from '../model/duration.ts';
 import type { Entry } from '../model/entry.ts';
-import { checkSignal } from '../model/options.ts';
+import { type CallOptions, checkSignal } from '../model/options.ts';
 import { encodeValue, JSON_TYPE, tryParseJson } from '../model/value.ts';
 import { errorListener } from './error-listener.ts';
 import type { Host } from './host.ts';
-import type { Held, Lock, LockOptions } from './locks/lock.ts';
+import type { Lock, LockOptions } from './locks/lock.ts';
 import { isFencedOff, isOutage, type JobFailure, OutageBackoff } from './outages.ts';
 
 export interface Leader<Value = unknown> {

@@ -7,12 +7,12 @@
 import type { UnfinishedWrites } from '../calls/call-order.ts';
 import { entryOrError, type JsonResult } from '../calls/single-keys.ts';
 import type { ReplyOf } from '../http/operation-call.ts';
-import type { CallOptions } from '../http/transport.ts';
 import type { Check } from '../keys/atomic.ts';
 import { describeValue } from '../model/checks.ts';
 import { lacksField } from '../model/earlier-release.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
+import type { CallOptions } from '../model/options.ts';
 import type { HostClient } from './host.ts';
 
 interface CurrentRead {

@@ -5,12 +5,11 @@
  * commit was sent.
  */
 import type { UnfinishedWrites } from '../calls/call-order.ts';
-import type { CallOptions } from '../http/transport.ts';
 import { checkFunction, checkOptions } from '../model/checks.ts';
 import { ConflictBackoff } from '../model/conflicts.ts';
 import { millisecondsOf } from '../model/duration.ts';
 import { KvError } from '../model/errors.ts';
-import { callOptionsOf, PLAIN_WRITE_RULES } from '../model/options.ts';
+import { type CallOptions, callOptionsOf, PLAIN_WRITE_RULES } from '../model/options.ts';
 import { nowMs } from '../runtime/clock.ts';
 import { sleep } from '../runtime/timer.ts';
 import type { Host } from './host.ts';

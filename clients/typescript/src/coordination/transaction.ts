@@ -1,12 +1,11 @@
 /** One run of the function of `kv.transact`: its reads, its buffered writes and its commit. */
 import type { Compare, TransactionOperation } from '../gen/operations.ts';
-import type { CallOptions } from '../http/transport.ts';
-import { type ContentOptions, holdingComparison, putOperation } from '../keys/atomic.ts';
+import { type ContentOptions, type Held, holdingComparison, putOperation } from '../keys/atomic.ts';
 import { checkName, describeValue, invalid } from '../model/checks.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
+import type { CallOptions } from '../model/options.ts';
 import type { HostClient } from './host.ts';
-import type { Held } from './locks/lock.ts';
 import { copyOfData } from './queue/job-data.ts';
 import { Layout } from './queue/layout.ts';
 import { type AddedJob, type AddOptions, newJob } from './queue/new-job.ts';

@@ -8,15 +8,15 @@ import {
   checkObject,
   checkPrintable,
   checkText,
+  describeValue,
   invalid,
   rule,
   type Rules,
-  describeValue,
 } from '../model/checks.ts';
 import { checkDuration } from '../model/duration.ts';
 import type { KvErrorCode } from '../model/errors.ts';
 import { toJson } from '../model/json.ts';
-import { checkTags } from '../model/options.ts';
+import { type CallOptions, checkTags } from '../model/options.ts';
 import { fromJsonBytes } from '../model/value.ts';
 import { REMEMBERED_CODES, withUnknownItems } from './failed-attempts.ts';
 import type { Answer } from './fetch.ts';
@@ -25,6 +25,12 @@ import type { HttpCall } from './transport.ts';
 export type OperationName = keyof Operations;
 export type RequestOf<Name extends OperationName> = Operations[Name]['request'];
 export type ReplyOf<Name extends OperationName> = Operations[Name]['reply'];
+
+export type Call = <Name extends OperationName>(
+  name: Name,
+  request: RequestOf<Name>,
+  options?: CallOptions,
+) => Promise<ReplyOf<Name>>;
 
 type Fields = Record<string, unknown>;
 

@@ -20,13 +20,6 @@ export interface Tracing {
   wrapFetch(fetch: Fetch): Fetch;
 }
 
-/** An internal option of a call that gets no span. */
-export const IN_BACKGROUND = Symbol('in background');
-
-export function inBackground<Options extends object>(options: Options): Options {
-  return { ...options, [IN_BACKGROUND]: true };
-}
-
 const runJob: InSpan = (job) => job();
 
 export const NO_TRACING: Tracing = {

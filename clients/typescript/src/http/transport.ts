@@ -17,8 +17,9 @@
  *    endpoint at once, even if retries are off.
  * 3. `#sendRequest` sends one HTTP request.
  */
-import { type Duration, millisecondsOf } from '../model/duration.ts';
+import { millisecondsOf } from '../model/duration.ts';
 import { KvError, type KvErrorCode } from '../model/errors.ts';
+import type { CallOptions } from '../model/options.ts';
 import { Backoff, withJitter } from '../runtime/backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
 import { sleep, Timer } from '../runtime/timer.ts';
@@ -32,15 +33,6 @@ import { idempotencyKey } from './idempotency-key.ts';
 import { loginOf } from './login.ts';
 import { withAuthorization } from './token.ts';
 import type { Tracing } from './tracing.ts';
-
-/** Options that every call accepts. */
-export interface CallOptions {
-  /** The timeout of the whole call, including retries. Defaults to the client's timeout. */
-  readonly timeout?: Duration;
-  readonly signal?: AbortSignal;
-  /** If false, the call is not retried. */
-  readonly retry?: boolean;
-}
 
 export interface HttpCall {
   readonly method: string;

@@ -2,21 +2,20 @@
  * Several changes that are made together or not at all: `kv.atomic().check(…).set(…).commit()`. Nothing is sent before
  * `commit`.
  */
-import type { Held } from '../coordination/locks/lock.ts';
 import type { Compare, TransactionOperation, TransactionResult } from '../gen/operations.ts';
-import type { CallOptions } from '../http/transport.ts';
 import {
   checkCount,
   checkInteger,
   checkName,
   checkOptions,
+  describeValue,
   invalid,
   rule,
-  describeValue,
 } from '../model/checks.ts';
 import { wholeSeconds } from '../model/duration.ts';
 import { Entry, type JsonEntry } from '../model/entry.ts';
 import {
+  type CallOptions,
   checkTtlOrKeep,
   leaseField,
   PLAIN_WRITE_RULES,
@@ -42,6 +41,14 @@ const validateCheck = rule(
   'an entry, or { key, revision: 0 } for a key that does not exist',
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
 );
+
+/** A lock or a leadership, as a transaction can require it. */
+export interface Held {
+  readonly name: string;
+  readonly namespaceName: string | undefined;
+  /** The fencing revision, at which the lock's key was created. */
+  readonly revision: number;
+}
 
 const validateHeld = rule('a lock or a leadership', (value) => {
   const { name, revision = 0 } = (value ?? {}) as Partial<Held>;

@@ -2,10 +2,9 @@
  * Reads and writes an integer key as a number. A key that `increment` has created is stored as
  * text, so plain `get` and `update` return it as a string.
  */
-import type { CallOptions } from '../http/transport.ts';
-import { checkFunction, checkInteger, checkName, invalid, describeValue } from '../model/checks.ts';
+import { checkFunction, checkInteger, checkName, describeValue, invalid } from '../model/checks.ts';
 import type { Entry } from '../model/entry.ts';
-import type { IncrementOptions, ReadOptions } from '../model/options.ts';
+import type { CallOptions, IncrementOptions, ReadOptions } from '../model/options.ts';
 
 /** The part of the client that a counter needs. */
 interface CounterClient {

@@ -1,13 +1,13 @@
 /** Merges the waiting increments of a key into one addition, and gives each call its own sum. */
 import { type MergeableWrite, MERGED_WRITES_MAX } from '../calls/merged-writes.ts';
+import type { Pipeline } from '../calls/pipeline.ts';
 import type { WriteItem } from '../calls/single-keys.ts';
-import type { Connection } from '../connection.ts';
 
 const AMOUNT_MAX = Number.MAX_SAFE_INTEGER / MERGED_WRITES_MAX;
 
 /** Returns undefined for an amount so large that a total might be rounded. */
 export function mergeableIncrement(
-  connection: Connection,
+  pipeline: Pipeline,
   item: WriteItem,
 ): MergeableWrite | undefined {
   const { by = 0, ttl_seconds: ttlSeconds } = item.operation;
@@ -23,7 +23,7 @@ export function mergeableIncrement(
     async send(writes, credentials, options) {
       const total = writes.reduce((sum, { amount = 0 }) => sum + amount, 0);
       const merged = { ...item, options, operation: { ...item.operation, by: total } };
-      let sum = ((await connection.write(merged, credentials)) as number) - total;
+      let sum = ((await pipeline.write(merged, credentials)) as number) - total;
       return writes.map(({ amount = 0 }) => (sum += amount));
     },
   };

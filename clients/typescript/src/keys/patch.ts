@@ -5,16 +5,15 @@
  * A collection must check the result against its schema first. For a collection, the client
  * therefore also applies the patch to a copy that it has read, only for that check.
  */
-import { undefinedIfNotFound, type NamespacedKey, buildGetItem } from '../calls/single-keys.ts';
-import type { Connection } from '../connection.ts';
-import type { Credentials } from '../http/credentials.ts';
+import type { CallContext } from '../calls/call-context.ts';
+import { buildGetItem, undefinedIfNotFound } from '../calls/single-keys.ts';
 import { buildHttpCall, parseReply } from '../http/operation-call.ts';
 import {
   checkName,
   checkOptions,
+  describeValue,
   invalid,
   type Rules,
-  describeValue,
   unsupported,
 } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
@@ -23,7 +22,7 @@ import { KvError } from '../model/errors.ts';
 import { toJson } from '../model/json.ts';
 import { callOptionsOf, conditionsOf, WRITE_RULES, type WriteOptions } from '../model/options.ts';
 import { isRecord } from '../model/plain-data.ts';
-import { tryParseJson, isBytes } from '../model/value.ts';
+import { isBytes, tryParseJson } from '../model/value.ts';
 import type { Written } from '../model/written.ts';
 import { sleep } from '../runtime/timer.ts';
 
@@ -36,11 +35,8 @@ export type MergePatch<Value> = Value extends readonly unknown[] | Date
 
 export type PatchOptions = WriteOptions;
 
-/** The internal option through which a collection passes its schema check. */
-export const CHECK_RESULT = Symbol('check result');
-
 /** Checks the patched value, and throws to refuse it. */
-type ResultCheck = (result: unknown) => unknown;
+export type ResultCheck = (result: unknown) => unknown;
 
 const RULES: Rules = {
   ...WRITE_RULES,
@@ -51,108 +47,110 @@ const RULES: Rules = {
   lease: unsupported('use update()'),
 };
 
-export class Patch {
-  readonly #connection: Connection;
-  readonly #credentials: Credentials;
-  readonly #target: NamespacedKey;
-  readonly #json: string;
-  readonly #options: PatchOptions & { readonly [CHECK_RESULT]?: ResultCheck };
+/** The steps of a patch whose result is checked first. */
+interface CheckedSteps {
+  readonly read: () => Promise<Entry | undefined>;
+  readonly check: ResultCheck;
+  readonly send: (options: PatchOptions) => Promise<Written>;
+}
 
-  constructor(
-    connection: Connection,
-    credentials: Credentials,
-    place: NamespacedKey,
-    patch: unknown,
-    options: PatchOptions,
-  ) {
-    checkName(place.key, 'the key');
+export function patchKey(
+  context: CallContext,
+  key: string,
+  patch: unknown,
+  options: PatchOptions,
+  check?: ResultCheck,
+): Promise<Written> {
+  return context.observe('Patch', key, options, () => {
+    checkName(key, 'the key');
     checkOptions(options, RULES);
-    // As a patch, a string would replace the whole value.
-    if (typeof patch === 'string')
-      throw invalid('a patch must not be a string: pass the object itself, or use put()');
-    const json = isBytes(patch) ? undefined : toJson(patch);
-    if (json === undefined)
-      throw invalid(`a patch must be a JSON value, not ${describeValue(patch)}`);
-    this.#connection = connection;
-    this.#credentials = credentials;
-    this.#target = place;
-    this.#json = json;
-    this.#options = { ...options };
-  }
-
-  apply(): Promise<Written> {
-    const options = this.#options;
-    const check = options[CHECK_RESULT];
-    if (check !== undefined) return this.#applyChecked(check);
-    return this.#connection.order.run(this.#claim, options, () => this.#send(options));
-  }
-
-  /**
-   * Reads the entry, runs `check` on the patched value, and sends the patch on condition that the
-   * revision is unchanged. Retries if another write came first.
-   */
-  #applyChecked(check: ResultCheck): Promise<Written> {
-    const options = this.#options;
-    // An idempotency key cannot work here: a retry would send another `ifRevision`, and so be a
-    // different request.
-    if (options.idempotencyKey !== undefined) {
-      throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
-    }
-    // Calls on one key wait in a queue. This call keeps its position there from its read to its
-    // write, unless the application's check takes too long.
-    return this.#connection.order.runSteps(this.#claim, options, async (position) => {
-      const backoff = new ConflictBackoff();
-      for (;;) {
-        const entry = await position.runStep(() => this.#read());
-        const stored = tryParseJson(entry.text());
-        // If the stored value is not JSON, skip the check: the store will refuse the patch anyway.
-        if (stored !== undefined) {
-          const patched = applyMergePatch(stored, tryParseJson(this.#json));
-          await position.holdDuring(check(patched));
-        }
-        const guarded = { ...options, ifRevision: options.ifRevision ?? entry.revision };
-        try {
-          return await position.runStep(() => this.#send(guarded));
-        } catch (thrown) {
-          // Only the condition that was added above justifies a retry, not the caller's own.
-          if (!isLostRace(thrown) || conditionsFail(options, entry)) throw thrown;
-        }
-        await sleep(backoff.nextMs(), options.signal);
-      }
-    });
-  }
-
-  /** Tells `connection.order` which key this call writes, so that calls on that key run in order. */
-  get #claim() {
-    return { namespace: this.#target.namespace, keys: [this.#target.key], isWrite: true };
-  }
-
-  async #read(): Promise<Entry> {
-    const { gets } = this.#connection;
-    const read = buildGetItem(this.#target, callOptionsOf(this.#options));
-    const entry = (await undefinedIfNotFound(gets.run(read, this.#credentials))) as
-      Entry | undefined;
-    if (entry !== undefined)
-      return this.#connection.largeValues(this.#credentials).loadValue(entry, read.options);
-    throw new KvError(
-      'KEY_NOT_FOUND',
-      `there is no key ${describeValue(this.#target.key)} to patch`,
+    const json = patchText(patch);
+    const given = { ...options };
+    const { order } = context.pipeline;
+    const claim = context.claimToWrite(key);
+    if (check === undefined) return order.run(claim, given, () => send(context, key, json, given));
+    // This call keeps its position in the key's queue from its read to its write, unless the
+    // application's check takes too long.
+    return order.runSteps(claim, given, (position) =>
+      patchIfValid(key, json, given, {
+        read: () => position.runStep(() => read(context, key, given)),
+        check: (result) => position.holdDuring(check(result)),
+        send: (guarded) => position.runStep(() => send(context, key, json, guarded)),
+      }),
     );
-  }
+  });
+}
 
-  #send(options: PatchOptions): Promise<Written> {
-    const { idempotencyKey = '' } = options;
-    const call = buildHttpCall('Patch', {
-      ...this.#target,
-      patch: this.#json,
-      conditions: conditionsOf(options) ?? {},
-      idempotency_key: idempotencyKey,
-    });
-    return this.#connection.transport.run(call, this.#credentials, options, (answer) => {
-      const { version = 0, revision = 0 } = parseReply('Patch', answer);
-      return { version, revision };
-    });
+export function patchText(patch: unknown): string {
+  // As a patch, a string would replace the whole value.
+  if (typeof patch === 'string')
+    throw invalid('a patch must not be a string: pass the object itself, or use put()');
+  const json = isBytes(patch) ? undefined : toJson(patch);
+  if (json === undefined)
+    throw invalid(`a patch must be a JSON value, not ${describeValue(patch)}`);
+  return json;
+}
+
+/**
+ * Reads the entry, checks the patched value, and sends the patch on condition that the revision is
+ * unchanged. Retries if another write came first.
+ */
+export async function patchIfValid(
+  key: string,
+  json: string,
+  options: PatchOptions,
+  steps: CheckedSteps,
+): Promise<Written> {
+  // An idempotency key cannot work here: a retry would send another `ifRevision`, and so be a
+  // different request.
+  if (options.idempotencyKey !== undefined)
+    throw invalid('the patch of a collection does not support idempotencyKey: use kv.patch()');
+  const backoff = new ConflictBackoff();
+  for (;;) {
+    const entry = await steps.read();
+    if (entry === undefined)
+      throw new KvError('KEY_NOT_FOUND', `there is no key ${describeValue(key)} to patch`);
+    const stored = tryParseJson(entry.text());
+    // If the stored value is not JSON, skip the check: the store will refuse the patch anyway.
+    if (stored !== undefined) await steps.check(applyMergePatch(stored, tryParseJson(json)));
+    try {
+      return await steps.send({ ...options, ifRevision: options.ifRevision ?? entry.revision });
+    } catch (thrown) {
+      // Only the condition that was added above justifies a retry, not the caller's own.
+      if (!isLostRace(thrown) || conditionsFail(options, entry)) throw thrown;
+    }
+    await sleep(backoff.nextMs(), options.signal);
   }
+}
+
+async function read(
+  context: CallContext,
+  key: string,
+  options: PatchOptions,
+): Promise<Entry | undefined> {
+  const item = buildGetItem(context.targetOf(key), callOptionsOf(options));
+  const reading = context.pipeline.gets.run(item, context.credentials);
+  const entry = (await undefinedIfNotFound(reading)) as Entry | undefined;
+  return entry && context.withLargeValue(entry, item.options);
+}
+
+function send(
+  context: CallContext,
+  key: string,
+  json: string,
+  options: PatchOptions,
+): Promise<Written> {
+  const { idempotencyKey = '' } = options;
+  const call = buildHttpCall('Patch', {
+    ...context.targetOf(key),
+    patch: json,
+    conditions: conditionsOf(options) ?? {},
+    idempotency_key: idempotencyKey,
+  });
+  return context.pipeline.transport.run(call, context.credentials, options, (answer) => {
+    const { version = 0, revision = 0 } = parseReply('Patch', answer);
+    return { version, revision };
+  });
 }
 
 /** Whether the caller's own conditions rule out this entry. */

@@ -1,12 +1,11 @@
 /** `kv.update`: a read and a conditional write, which are repeated until no other write comes between them. */
+import type { CallContext } from '../calls/call-context.ts';
 import {
   buildGetItem,
   buildPutItem,
-  type NamespacedKey,
+  type StringForm,
   undefinedIfNotFound,
 } from '../calls/single-keys.ts';
-import type { Connection } from '../connection.ts';
-import type { Credentials } from '../http/credentials.ts';
 import { checkFunction, checkOptions, invalid } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
@@ -23,41 +22,61 @@ import { sleep } from '../runtime/timer.ts';
 /** The result of the function of an `update`: the new value, or nothing to leave the key unchanged. */
 export type Updated<Value> = Value | void | PromiseLike<Value | void>;
 
+export type Change<Value> = (value: Value | undefined, entry: Entry<Value> | undefined) => unknown;
+
+export type UpdateOptions = Omit<PutOptions, keyof WriteConditions>;
+
+export interface UpdateGuard {
+  /** Throws to refuse the update of this entry. */
+  checkUpdatable(entry: Entry): void;
+}
+
 export function update<Value>(
-  connection: Connection,
-  credentials: Credentials,
-  target: NamespacedKey,
-  change: (value: Value | undefined, entry: Entry<Value> | undefined) => unknown,
-  options: Omit<PutOptions, keyof WriteConditions>,
+  context: CallContext,
+  guard: UpdateGuard,
+  key: string,
+  change: Change<Value>,
+  options: UpdateOptions,
+  strings?: StringForm,
+): Promise<Written | undefined> {
+  return context.observe('Update', key, options, () =>
+    readAndWrite(context, guard, key, change, options, strings),
+  );
+}
+
+function readAndWrite<Value>(
+  context: CallContext,
+  guard: UpdateGuard,
+  key: string,
+  change: Change<Value>,
+  options: UpdateOptions,
+  strings: StringForm | undefined,
 ): Promise<Written | undefined> {
   checkFunction(change, 'change');
   checkOptions(options, UPDATE_RULES);
   const given = { ...options };
+  const target = context.targetOf(key);
   const read = buildGetItem(target, callOptionsOf(given));
-  const { order, gets } = connection;
-  const claim = { namespace: target.namespace, keys: [target.key], isWrite: true };
+  const { pipeline, credentials } = context;
+  const { order, gets } = pipeline;
   // Calls on one key wait in a queue. This call keeps its position from its read to its write,
   // unless `change` is slow.
-  return order.runSteps(claim, read.options, async (queuePosition) => {
+  return order.runSteps(context.claimToWrite(key), read.options, async (queuePosition) => {
     const backoff = new ConflictBackoff();
     for (;;) {
       const reading = queuePosition.runStep(() => gets.run(read, credentials));
       const found = (await undefinedIfNotFound(reading)) as Entry<Value> | undefined;
-      if (found !== undefined) connection.locks.checkUpdatable(found);
-      const entry =
-        found &&
-        ((await connection
-          .largeValues(credentials)
-          .loadValue(found, read.options)) as Entry<Value>);
+      if (found !== undefined) guard.checkUpdatable(found);
+      const entry = found && (await context.withLargeValue(found, read.options));
       // `holdDuring` gives up the position if `change` takes too long. Otherwise a `change` that
       // awaits another call on this key would deadlock.
       const current = entry?.value;
       const value = await queuePosition.holdDuring(change(current, entry));
       if (value === undefined) return undefined;
       if (entry !== undefined) refuseResultOfMutation(entry, current, value);
-      const item = buildPutItem(target, value, replacementOptions(entry, value, given));
+      const item = buildPutItem(target, value, replacementOptions(entry, value, given), strings);
       try {
-        return (await queuePosition.runStep(() => connection.write(item, credentials))) as Written;
+        return (await queuePosition.runStep(() => pipeline.write(item, credentials))) as Written;
       } catch (thrown) {
         if (!isLostRace(thrown)) throw thrown;
       }

@@ -1,6 +1,5 @@
 /** The options of calls, the rules that validate them, and their conversion to request fields. */
 import type { Conditions, Consistency } from '../gen/operations.ts';
-import type { CallOptions } from '../http/transport.ts';
 import {
   checkBoolean,
   checkCount,
@@ -8,13 +7,22 @@ import {
   checkObject,
   checkPrintable,
   checkText,
+  describeValue,
   invalid,
   rule,
   type Rules,
-  describeValue,
   unsupported,
 } from './checks.ts';
 import { checkDuration, checkTimeout, type Duration } from './duration.ts';
+
+/** Options that every call accepts. */
+export interface CallOptions {
+  /** The timeout of the whole call, including retries. Defaults to the client's timeout. */
+  readonly timeout?: Duration;
+  readonly signal?: AbortSignal;
+  /** If false, the call is not retried. */
+  readonly retry?: boolean;
+}
 
 /** All given conditions must hold, or the call throws `CONDITION_FAILED`. */
 export interface WriteConditions {
@@ -49,12 +57,6 @@ export interface PutOptions extends WriteOptions, Omit<SetOptions, 'ttl'> {
   /** The time to live. `keep` preserves the key's current expiry. If absent or 0, the key does not expire. */
   readonly ttl?: Duration | 'keep';
 }
-
-/**
- * An internal flag on a collection's put: if a server-side schema rejects a string sent as plain
- * text, the string is resent as JSON.
- */
-export const JSON_IF_REQUIRED = Symbol('JSON if required');
 
 export type DeleteOptions = WriteOptions;
 

@@ -2,8 +2,7 @@
  * Adds an index and waits until it is built. The `IndexAdd` call alone does not wait: it succeeds
  * even if the build is still running or has failed.
  */
-import type { Call } from '../coordination/locks/lease.ts';
-import type { CallOptions } from '../http/transport.ts';
+import type { Call } from '../http/operation-call.ts';
 import {
   checkArray,
   checkBoolean,
@@ -13,7 +12,7 @@ import {
   checkText,
 } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
-import { CALL_RULES, callOptionsOf } from '../model/options.ts';
+import { CALL_RULES, type CallOptions, callOptionsOf } from '../model/options.ts';
 import { partlyDoneError } from '../model/partial-writes.ts';
 import { sleep } from '../runtime/timer.ts';
 

@@ -3,9 +3,8 @@
  * pages read the same revision.
  */
 import type { OperationName, ReplyOf, RequestOf } from '../http/operation-call.ts';
-import type { CallOptions } from '../http/transport.ts';
 import { checkCount, checkMembers, checkText, type Rules } from '../model/checks.ts';
-import { CALL_RULES } from '../model/options.ts';
+import { CALL_RULES, type CallOptions } from '../model/options.ts';
 
 /** The part of the client that this module needs. */
 export interface Caller {

@@ -2,9 +2,7 @@
  * Index queries: the types that describe a match, and paging through the results. All pages read
  * the same revision.
  */
-import type { Call } from '../coordination/locks/lease.ts';
-import type { ReplyOf, RequestOf } from '../http/operation-call.ts';
-import type { CallOptions } from '../http/transport.ts';
+import type { Call, ReplyOf, RequestOf } from '../http/operation-call.ts';
 import {
   checkMembers,
   checkName,
@@ -17,12 +15,13 @@ import {
 import { lacksField } from '../model/earlier-release.ts';
 import type { JsonEntry } from '../model/entry.ts';
 import {
+  type CallOptions,
   callOptionsOf,
   LIST_RULES,
   type ListOptions,
   READ_RULES,
-  readRequestFields,
   type ReadOptions,
+  readRequestFields,
 } from '../model/options.ts';
 import { type JsonPage, PAGE_MAX } from '../model/page.ts';
 

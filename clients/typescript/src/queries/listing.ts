@@ -1,15 +1,17 @@
 /** Yields the pages of a listing. All pages read the same revision. */
-import type { Call } from '../coordination/locks/lease.ts';
+import type { Call } from '../http/operation-call.ts';
 import { checkOptions } from '../model/checks.ts';
 import type { JsonEntry } from '../model/entry.ts';
 import {
   callOptionsOf,
   LIST_RULES,
   type ListOptions,
+  READ_RULES,
+  type ReadOptions,
   readRequestFields,
 } from '../model/options.ts';
 import { type JsonPage, PAGE_MAX } from '../model/page.ts';
-import type { Range } from '../model/range.ts';
+import { type KeyRange, type Range, rangeOf } from '../model/range.ts';
 
 export async function* pagesOf(
   call: Call,
@@ -45,4 +47,14 @@ export async function* pagesOf(
     if (next_cursor === undefined) return;
     cursor = next_cursor;
   }
+}
+
+export async function countKeys(
+  call: Call,
+  range: KeyRange,
+  options: ReadOptions,
+): Promise<number> {
+  checkOptions(options, READ_RULES);
+  const request = { ...rangeOf(range), ...readRequestFields(options), count_only: true };
+  return (await call('List', request, callOptionsOf(options))).count ?? 0;
 }

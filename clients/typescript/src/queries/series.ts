@@ -3,11 +3,10 @@
  * keys that begin with the name of the series.
  */
 import type { SampleInput, SeriesAggregate } from '../gen/operations.ts';
-import type { CallOptions } from '../http/transport.ts';
 import {
   checkArray,
-  checkCount,
   checkBoolean,
+  checkCount,
   checkMembers,
   checkName,
   checkPrintable,
@@ -19,7 +18,7 @@ import {
 } from '../model/checks.ts';
 import { checkDuration, type Duration, millisecondsOf, wholeSeconds } from '../model/duration.ts';
 import { lacksField } from '../model/earlier-release.ts';
-import { CALL_RULES } from '../model/options.ts';
+import { CALL_RULES, type CallOptions } from '../model/options.ts';
 import { warnOnce } from '../runtime/warnings.ts';
 import { type Caller, replyPages } from './analytics.ts';
 import { SampleClock } from './sample-clock.ts';

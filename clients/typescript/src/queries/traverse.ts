@@ -2,15 +2,15 @@
  * Graph traversal, in which each entry of an index is an edge. The index's first field is the
  * edge's source node, and the option `follow` locates its target node.
  */
-import type { Call } from '../coordination/locks/lease.ts';
+import type { Call } from '../http/operation-call.ts';
 import { checkCount, checkName, checkOptions, checkText, invalid } from '../model/checks.ts';
 import {
   callOptionsOf,
   READ_RULES,
-  readRequestFields,
   type ReadOptions,
+  readRequestFields,
 } from '../model/options.ts';
-import { type FieldValue, checkedFieldTexts } from './find.ts';
+import { checkedFieldTexts, type FieldValue } from './find.ts';
 
 export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
   /**

@@ -2,10 +2,10 @@
  * Creates the client that an adapter (keyv, sessions, unstorage) uses. Each adapter has its own
  * namespace, because it may clear all keys in it.
  */
-import type { CallOptions } from '../../http/transport.ts';
 import type { KvClient } from '../../kv-client.ts';
-import { checkBoolean, checkName, type Rules, describeValue } from '../../model/checks.ts';
+import { checkBoolean, checkName, describeValue, type Rules } from '../../model/checks.ts';
 import { checkTimeout } from '../../model/duration.ts';
+import type { CallOptions } from '../../model/options.ts';
 import { warnOnce } from '../../runtime/warnings.ts';
 
 /**

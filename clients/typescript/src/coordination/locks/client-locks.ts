@@ -4,11 +4,14 @@
  * Invariant: `close` never releases a lock whose job is running, because another holder could then
  * start beside that job.
  */
-import { describeValue, invalid } from '../../model/checks.ts';
+import type { CallContext } from '../../calls/call-context.ts';
+import { get } from '../../keys/reads.ts';
+import { checkFunction, describeValue, invalid } from '../../model/checks.ts';
 import type { Entry } from '../../model/entry.ts';
+import type { ReadOptions } from '../../model/options.ts';
 import { PendingCalls } from '../../runtime/pending-calls.ts';
 import type { Borrower } from './borrower.ts';
-import { releaseOrExpire, STOP_RENEWING } from './lease.ts';
+import { releaseOrExpire, stopRenewing } from './lease.ts';
 import { Lock, type LockClient, type LockOptions } from './lock.ts';
 
 interface LockUse {
@@ -44,13 +47,14 @@ export class ClientLocks {
   }
 
   /** Settles as `job` does, even if the lock cannot be released afterwards. */
-  runJob<Result>(
+  async runJob<Result>(
     kv: LockClient,
     name: string,
     job: (lock: Lock) => Promise<Result> | Result,
     options?: LockOptions,
     borrower?: Borrower,
   ): Promise<Result> {
+    checkFunction(job, 'job');
     const use = this.#begin(options, { hasJob: true, borrower });
     const run = async (): Promise<Result> => {
       try {
@@ -92,7 +96,7 @@ export class ClientLocks {
     for (const { closing } of uses()) closing.abort(reason);
     await (borrower?.lockWaitsAndJobs ?? this.#waitsAndJobs).settled(limitMs);
     for (const { lock, hasJob } of uses()) {
-      if (hasJob) lock?.lease[STOP_RENEWING]();
+      if (hasJob && lock !== undefined) stopRenewing(lock.lease);
     }
   }
 
@@ -113,4 +117,18 @@ export class ClientLocks {
     this.#uses.add(use);
     return use;
   }
+}
+
+/** Returns what a lock needs of the client `kv`, which has this context. */
+export function lockClientOf(kv: Pick<LockClient, 'lease'>, context: CallContext): LockClient {
+  const callsOf = (each: CallContext) => ({
+    call: each.call,
+    get: (key: string, options?: ReadOptions) => get(each, key, options),
+  });
+  return {
+    ...callsOf(context),
+    namespaceName: context.namespace,
+    lease: (ttl, options) => kv.lease(ttl, options),
+    background: callsOf(context.withoutSpans()),
+  };
 }

@@ -9,25 +9,17 @@
  *   - 'connection': the gateway renews it while a WebSocket is open. The client counts the time to
  *     live from when it notices a lost connection, so `signal` may abort after the expiry.
  */
-import type { OperationName, ReplyOf, RequestOf } from '../../http/operation-call.ts';
-import { inBackground } from '../../http/tracing.ts';
-import type { CallOptions } from '../../http/transport.ts';
+import type { Call } from '../../http/operation-call.ts';
 import type { Subscriber } from '../../live/watch/subscriber.ts';
 import { checkOptions, invalid, rule, type Rules } from '../../model/checks.ts';
 import { checkDuration, type Duration, wholeSeconds } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
-import { CALL_RULES, callOptionsOf } from '../../model/options.ts';
+import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options.ts';
 import { clearTimeout, nowMs, setTimeout } from '../../runtime/clock.ts';
 import { deferred } from '../../runtime/deferred.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import { sleep, unref } from '../../runtime/timer.ts';
 import { warnOnce } from '../../runtime/warnings.ts';
-
-export type Call = <Name extends OperationName>(
-  name: Name,
-  request: RequestOf<Name>,
-  options?: CallOptions,
-) => Promise<ReplyOf<Name>>;
 
 export interface LeaseOptions extends CallOptions {
   /**
@@ -66,8 +58,8 @@ const GRANT_RULES: Rules = {
 /** The number of renewals per time to live, which leaves time to retry after a lost request. */
 const RENEWALS_PER_TTL = 3;
 
-/** The internal method by which a closing client lets a lease expire, instead of revoking it. */
-export const STOP_RENEWING = Symbol('stop renewing');
+/** Lets a lease expire instead of revoking it, for a client that closes. It is not a public method. */
+export let stopRenewing: (lease: Lease) => void;
 
 export class Lease implements AsyncDisposable {
   readonly id: number;
@@ -80,11 +72,17 @@ export class Lease implements AsyncDisposable {
   #abortAtMs: number;
   #expiryTimer: ReturnType<typeof setTimeout> | undefined;
 
+  static {
+    stopRenewing = (lease) => lease.#markLost('the client was closed');
+  }
+
+  /** `renew` is the `call` for the renewals in the background. */
   static async grant(
     call: Call,
     ttl: Duration,
     grantOptions: GrantOptions = {},
     connect?: () => LeaseClient,
+    renew: Call = call,
   ): Promise<Lease> {
     checkOptions(grantOptions, GRANT_RULES);
     const { margin = 0, keepAlive = 'timer' } = grantOptions;
@@ -108,7 +106,7 @@ export class Lease implements AsyncDisposable {
     );
     const lease = new Lease(call, id, { ttlMs, marginMs }, startedAt);
     if (client !== undefined) await lease.#handRenewalToGateway(client, grantOptions);
-    else lease.#renewPeriodically().catch(rethrow);
+    else lease.#renewPeriodically(renew).catch(rethrow);
     return lease;
   }
 
@@ -143,15 +141,11 @@ export class Lease implements AsyncDisposable {
     return releaseOrExpire(this);
   }
 
-  [STOP_RENEWING](): void {
-    this.#markLost('the client was closed');
-  }
-
   /**
    * Renews the lease until `signal` aborts. Errors other than `LEASE_NOT_FOUND` are ignored: either
    * a later renewal succeeds, or the expiry timer ends the loop.
    */
-  async #renewPeriodically(): Promise<void> {
+  async #renewPeriodically(renew: Call): Promise<void> {
     const { signal } = this;
     const pauseMs = this.#ttlMs / RENEWALS_PER_TTL;
     this.#scheduleExpiry();
@@ -160,11 +154,7 @@ export class Lease implements AsyncDisposable {
         await sleep(pauseMs, signal, unref);
         const startedAt = nowMs();
         const leftMs = Math.max(this.#abortAtMs - startedAt, 1);
-        await this.#call(
-          'LeaseKeepAlive',
-          { lease: this.id },
-          inBackground({ timeout: leftMs / 1_000, signal }),
-        );
+        await renew('LeaseKeepAlive', { lease: this.id }, { timeout: leftMs / 1_000, signal });
         this.#abortAtMs = startedAt + this.#ttlMs - this.#marginMs;
         this.#scheduleExpiry();
       } catch (thrown) {

@@ -6,7 +6,7 @@
  * during the wait. With each lease, `LockWaiter` repeats its request until it gets the lock or time
  * runs out.
  */
-import { inBackground } from '../../http/tracing.ts';
+import type { Call } from '../../http/operation-call.ts';
 import {
   checkedElsewhere,
   checkName,
@@ -23,7 +23,7 @@ import { nowMs } from '../../runtime/clock.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import { sleep, unref } from '../../runtime/timer.ts';
 import { warnOnce } from '../../runtime/warnings.ts';
-import { type Call, type Lease, LEASE_RULES, type LeaseOptions, releaseOrExpire } from './lease.ts';
+import { type Lease, LEASE_RULES, type LeaseOptions, releaseOrExpire } from './lease.ts';
 
 /** The part of the client that a lock needs. */
 export interface LockClient {
@@ -31,7 +31,11 @@ export interface LockClient {
   readonly call: Call;
   get(key: string, options?: ReadOptions): Promise<Entry | undefined>;
   lease(ttl: Duration, options?: LeaseOptions): Promise<Lease>;
+  /** The same calls without spans, for the checks in the background. */
+  readonly background?: CheckingClient;
 }
+
+type CheckingClient = Pick<LockClient, 'call' | 'get'>;
 
 export interface LockOptions extends LeaseOptions {
   /** For how long the lock outlives a holder that crashes; by default 15 seconds. */
@@ -57,9 +61,6 @@ const REQUEST_TIMEOUT_MS_MAX = 30_000;
 const TRY_ONCE_TIMEOUT_MS = 5_000;
 /** The interval at which the holder reads the lock's key, to check that it still holds the lock. */
 const CHECK_INTERVAL_MS = 500;
-
-/** A lock or a leadership, as a transaction can require it. */
-export type Held = Pick<Lock, 'name' | 'namespaceName' | 'revision'>;
 
 export class Lock implements AsyncDisposable {
   readonly name: string;
@@ -93,7 +94,7 @@ export class Lock implements AsyncDisposable {
     const onClosing = (): void =>
       this.#controller.abort(new KvError('LEASE_NOT_FOUND', 'the client was closed'));
     closing?.addEventListener('abort', onClosing, { once: true });
-    this.#monitor(kv, keepsProcessAlive ? undefined : unref).catch(rethrow);
+    this.#monitor(kv.background ?? kv, keepsProcessAlive ? undefined : unref).catch(rethrow);
   }
 
   /** `closing` ends the wait, and later aborts the signal of the lock without releasing it. */
@@ -143,7 +144,7 @@ export class Lock implements AsyncDisposable {
    * Aborts the signal if the lock's key is deleted or replaced. Polls instead of watching, because
    * a watch needs another permission, and its socket would keep the program from exiting.
    */
-  async #monitor(kv: LockClient, onTimer: typeof unref | undefined): Promise<void> {
+  async #monitor(kv: CheckingClient, onTimer: typeof unref | undefined): Promise<void> {
     while (!this.signal.aborted) {
       try {
         // Align the timers, so that the reads of all locks of a client share one request.
@@ -158,10 +159,10 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  async #isHeld(kv: LockClient): Promise<boolean> {
+  async #isHeld(kv: CheckingClient): Promise<boolean> {
     const { name, revision, lease, signal } = this;
     try {
-      const entry = await kv.get(name, inBackground({ omitLarge: true, retry: false, signal }));
+      const entry = await kv.get(name, { omitLarge: true, retry: false, signal });
       return entry?.createRevision === revision && entry.lease === lease.id;
     } catch (thrown) {
       if (KvError.is(thrown, 'PERMISSION_DENIED')) return this.#isHeldByLockAcquire(kv);
@@ -171,10 +172,10 @@ export class Lock implements AsyncDisposable {
   }
 
   /** `LockGet` cannot be batched, but has its own allowance under a rate limit. */
-  async #isHeldByLockGet(kv: LockClient): Promise<boolean> {
+  async #isHeldByLockGet(kv: CheckingClient): Promise<boolean> {
     const { name, revision, lease, signal } = this;
     try {
-      const holder = await kv.call('LockGet', { name }, inBackground({ signal }));
+      const holder = await kv.call('LockGet', { name }, { signal });
       return holder.revision === revision && holder.lease === lease.id;
     } catch (thrown) {
       if (KvError.is(thrown, 'KEY_NOT_FOUND')) return false;
@@ -186,14 +187,10 @@ export class Lock implements AsyncDisposable {
    * A user without read permission checks by acquiring the lock again with the same lease. If the
    * lock was held all along, that returns the same fencing revision.
    */
-  async #isHeldByLockAcquire(kv: LockClient): Promise<boolean> {
+  async #isHeldByLockAcquire(kv: CheckingClient): Promise<boolean> {
     const { name, revision, lease, signal } = this;
     try {
-      const reacquired = await kv.call(
-        'LockAcquire',
-        { name, lease: lease.id },
-        inBackground({ signal }),
-      );
+      const reacquired = await kv.call('LockAcquire', { name, lease: lease.id }, { signal });
       return reacquired.revision === revision;
     } catch (thrown) {
       if (KvError.is(thrown, 'CONDITION_FAILED')) return false;

@@ -1,7 +1,6 @@
 /** The methods of `Queue` that need no worker. */
-import type { CallOptions } from '../../http/transport.ts';
 import { checkName } from '../../model/checks.ts';
-import { CALL_RULES, callOptionsOf } from '../../model/options.ts';
+import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options.ts';
 import type { Host } from '../host.ts';
 import { transact } from '../transact.ts';
 import type { Transaction } from '../transaction.ts';

@@ -1,6 +1,6 @@
 /** A queue of jobs, which are ordinary keys (`layout.ts`). Each job is delivered at least once. */
-import type { CallOptions } from '../../http/transport.ts';
 import { checkOptions, checkText } from '../../model/checks.ts';
+import type { CallOptions } from '../../model/options.ts';
 import type { Host } from '../host.ts';
 import { load } from '../load.ts';
 import { folderOf } from '../names.ts';
