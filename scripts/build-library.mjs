@@ -22,7 +22,12 @@ const project = ['--project', join(client, 'tsconfig.library.json'), '--outDir',
 // Why not `.bin/tsc`: Windows cannot execute it.
 const tsc = join(root, 'node_modules/@typescript/native/bin/tsc');
 execFileSync(process.execPath, [tsc, ...project], { stdio: ['ignore', 2, 2] });
-writeFileSync(join(out, 'package.json'), '{ "type": "commonjs", "sideEffects": false }\n');
+const manifest = {
+  type: 'commonjs',
+  sideEffects: false,
+  browser: { './src/http/sockets/socket-wire.js': './src/http/sockets/no-sockets.js' },
+};
+writeFileSync(join(out, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
 await compile(globSync('{src,testing}/**/*.ts', { cwd: client }), {
   format: 'cjs',
   // Jest runs `import()` only with an experimental flag.

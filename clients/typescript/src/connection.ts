@@ -9,7 +9,9 @@ import type { Borrower } from './coordination/locks/borrower.ts';
 import { ClientLocks } from './coordination/locks/client-locks.ts';
 import { type GrantOptions, Lease } from './coordination/locks/lease.ts';
 import { Credentials } from './http/credentials.ts';
+import { fetchWire } from './http/fetch-wire.ts';
 import type { Fetch } from './http/fetch.ts';
+import { preferSockets } from './http/sockets/socket-wire.ts';
 import { checkedToken, type Token, type User, userToken } from './http/token.ts';
 import { NO_TRACING, type Tracing } from './http/tracing.ts';
 import { Transport } from './http/transport.ts';
@@ -55,7 +57,10 @@ export interface ConnectionOptions {
   readonly user?: User;
   /** Sent with every request, but not when a watch connects. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Defaults to the platform's `fetch`. */
+  /**
+   * Sends all requests. The default is the platform's `fetch`, or faster sockets on Node.js unless
+   * the program has redirected `fetch`.
+   */
   readonly fetch?: Fetch;
   /** The WebSocket class for watches, on platforms that have none: `import { WebSocket } from 'ws'`. */
   readonly WebSocket?: WebSocketClass;
@@ -113,12 +118,13 @@ export class Connection {
     if (user !== undefined && options.token) throw invalid('set either user or token, not both');
     const token = user === undefined ? options.token : userToken(user);
     this.credentials = Credentials.of(token);
+    const byFetch = fetchWire(tracing.wrapFetch(options.fetch ?? fetch.bind(globalThis)));
     const transport = new Transport(endpoints, {
       timeoutMs: millisecondsOf(timeout),
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
       retry,
       headers,
-      fetch: tracing.wrapFetch(options.fetch ?? fetch.bind(globalThis)),
+      wire: options.fetch ? byFetch : preferSockets(byFetch, tracing),
       tracing,
     });
     this.pipeline = new Pipeline(transport);

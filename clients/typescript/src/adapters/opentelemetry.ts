@@ -60,12 +60,20 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Tracing {
     },
     withoutSpans: (job) => context.with(ROOT_CONTEXT.setValue(SUPPRESS_TRACING, true), job),
     outsideOfTrace: (job) => context.with(ROOT_CONTEXT, job),
-    wrapFetch: (fetch) => (url, request) => {
-      const headers = { ...traceHeaders(), ...request.headers };
-      const suppressed = context.active().setValue(SUPPRESS_TRACING, true);
-      return context.with(suppressed, () => fetch(url, { ...request, headers }));
-    },
+    wrapFetch: (fetch) => (url, request) => propagate(request, (traced) => fetch(url, traced)),
+    wrapWire: (wire) => (request, deadline) =>
+      propagate(request, (traced) => wire(traced, deadline)),
   };
+}
+
+/** Sends the request with the trace headers, and keeps other instrumentations from making spans. */
+function propagate<Request extends { readonly headers: object }, Result>(
+  request: Request,
+  send: (request: Request) => Result,
+): Result {
+  const headers = { ...traceHeaders(), ...request.headers };
+  const suppressed = context.active().setValue(SUPPRESS_TRACING, true);
+  return context.with(suppressed, () => send({ ...request, headers }));
 }
 
 function recordFailure(span: Span, thrown: unknown, showsMessage: boolean): void {

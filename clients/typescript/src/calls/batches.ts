@@ -10,8 +10,9 @@
  */
 import { Credentials } from '../http/credentials.ts';
 import type { Answer } from '../http/fetch.ts';
+import type { HttpCall } from '../http/http-call.ts';
 import type { InSpan } from '../http/tracing.ts';
-import type { HttpCall, Transport } from '../http/transport.ts';
+import type { Transport } from '../http/transport.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { rethrow } from '../runtime/rethrow.ts';

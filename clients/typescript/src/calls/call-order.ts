@@ -15,6 +15,7 @@
  *   3. a call that was abandoned (aborted or timed out) while it waited is never sent
  */
 import type { Transport } from '../http/transport.ts';
+import { WaitingCall } from '../http/waiting-call.ts';
 import { isThenable } from '../model/checks.ts';
 import type { CallOptions } from '../model/options.ts';
 import { type Interval, intervalOf, isWithin, overlaps, type Range } from '../model/range.ts';
@@ -22,7 +23,6 @@ import { clearTimeout, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';
 import { PendingCalls } from '../runtime/pending-calls.ts';
 import { rethrow } from '../runtime/rethrow.ts';
-import { WaitingCall } from './waiting-call.ts';
 
 /** The keys that a call reads or writes. */
 export interface Claim {

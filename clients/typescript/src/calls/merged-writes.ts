@@ -12,12 +12,12 @@
 import { Credentials } from '../http/credentials.ts';
 import type { InSpan } from '../http/tracing.ts';
 import type { Transport } from '../http/transport.ts';
+import { WaitingCall } from '../http/waiting-call.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 import { copyOfError } from './call-errors.ts';
 import type { CallOrder, Place } from './call-order.ts';
-import { WaitingCall } from './waiting-call.ts';
 
 export const MERGED_WRITES_MAX = 1_024;
 

@@ -17,6 +17,7 @@ import type {
   TransactionOperation,
   TransactionResult,
 } from '../gen/operations.ts';
+import type { Answer } from '../http/fetch.ts';
 import { buildHttpCall, isDotSegment } from '../http/operation-call.ts';
 import { checkInteger, checkName, checkOptions } from '../model/checks.ts';
 import { millisecondsOf, wholeSeconds } from '../model/duration.ts';
@@ -290,10 +291,18 @@ export function buildGetItem(target: NamespacedKey, options: ReadOptions): GetIt
       isDotSegment(target.key) && revision === undefined
         ? undefined
         : {
-            buildRequest: () => buildHttpCall('Get', { ...target, ...read }),
-            parseResult: ({ text }) => new Entry(JSON.parse(text) as JsonEntry),
+            buildRequest: () => ({
+              ...buildHttpCall('Get', { ...target, ...read }),
+              expectedCode: 'KEY_NOT_FOUND',
+            }),
+            parseResult: parseEntry,
           },
   };
+}
+
+/** The only error that gets here is KEY_NOT_FOUND. */
+function parseEntry({ status, text }: Answer): Entry | undefined {
+  return status >= 400 ? undefined : new Entry(JSON.parse(text) as JsonEntry);
 }
 
 /**

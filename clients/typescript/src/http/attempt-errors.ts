@@ -1,11 +1,12 @@
 /** Converts the failure of one HTTP request to a `KvError`. */
-import { errorFromProblem, KvError, type Problem } from '../model/errors.ts';
+import { errorFromProblem, KvError, type KvErrorCode, type Problem } from '../model/errors.ts';
 import { tryParseJson } from '../model/value.ts';
 import type { Endpoint } from './endpoints.ts';
 import type { Answer } from './fetch.ts';
 
 const REQUEST_TIMEOUT = 408;
 const TOO_MANY_REQUESTS = 429;
+const NOT_CONNECTED = /^(ECONNREFUSED|UND_ERR_CONNECT_TIMEOUT)$/;
 
 export function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boolean): KvError {
   const { status } = answer;
@@ -19,6 +20,10 @@ export function errorFromAnswer(answer: Answer, endpoint: Endpoint, isWrite: boo
   if (mayBeForwarded && isWrite) return new KvError('COMMIT_UNKNOWN', message, { problem: delay });
   const retryable = mayBeForwarded || status === TOO_MANY_REQUESTS;
   return new KvError('UNAVAILABLE', message, { retryable, problem: delay });
+}
+
+export function hasCode(answer: Answer, code: KvErrorCode | undefined): boolean {
+  return code !== undefined && storeProblemOf(answer)?.code === code;
 }
 
 /** A proxy may send problem documents too, but without an error code in the store's form. */
@@ -50,18 +55,31 @@ export function networkError(
     ? 'within the timeout of the call'
     : `(${cause.code ?? cause.message})`;
   const message = `no answer from ${url} ${reason}`;
-  // A refused connection means that nothing was sent.
-  const isConnectionRefused = cause.code === 'ECONNREFUSED';
-  if (isWrite && !isConnectionRefused)
+  if (isWrite && !isUnsent(thrown as SystemError))
     return new KvError('COMMIT_UNKNOWN', message, { cause: thrown });
   const code = hasTimedOut ? 'DEADLINE_EXCEEDED' : 'UNAVAILABLE';
   return new KvError(code, message, { retryable: true, cause: thrown });
 }
 
+/** Whether the error is that of a certificate which this process does not trust. */
+export function isUntrusted(error: SystemError): boolean {
+  return /CERT|LEAF_SIGNATURE/.test(innermost(error).code ?? '');
+}
+
+/** Whether no connection was opened, so that the store cannot have received the request. */
+function isUnsent(error: SystemError): boolean {
+  const { code = '', syscall = '' } = innermost(error);
+  const hasFailedToConnect = /^(connect|getaddrinfo)$/.test(syscall) || NOT_CONNECTED.test(code);
+  return error.isUnsent ?? (hasFailedToConnect || isUntrusted(error));
+}
+
 interface SystemError {
+  /** Set by the sockets, which know it. For `fetch` it has to be inferred. */
+  readonly isUnsent?: boolean;
+  readonly syscall?: string;
   readonly message: string;
   readonly code?: string;
-  readonly cause?: SystemError;
+  readonly cause?: unknown;
   /** One error for each address of a host name. */
   readonly errors?: readonly SystemError[];
 }
@@ -71,6 +89,6 @@ interface SystemError {
  * another realm.
  */
 function innermost(error: SystemError): SystemError {
-  const inner = error.cause ?? error.errors?.[0];
+  const inner = (error.cause as SystemError | undefined) ?? error.errors?.[0];
   return inner === undefined ? error : innermost(inner);
 }

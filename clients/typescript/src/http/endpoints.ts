@@ -58,6 +58,7 @@ export class Endpoints {
    * It gets a short extra cooldown, so that others are preferred.
    */
   pick(lastFailed?: Endpoint): Endpoint {
+    if (this.all.length === 1) return this.all[0] as Endpoint;
     const now = nowMs();
     const costOf = (each: Endpoint): number => {
       if (each.avoidedUntil > now) return Number.MAX_VALUE;

@@ -12,9 +12,9 @@
  * for Go and Python follow the same rules (`docs/build/client.md`).
  */
 import { KvError } from '../model/errors.ts';
-import { Timer } from '../runtime/timer.ts';
+import { Deadline } from './deadline.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
-import type { Fetch } from './fetch.ts';
+import type { Wire } from './wire.ts';
 
 export const STORE_ID_HEADER = 'kv-store-id';
 
@@ -29,7 +29,7 @@ type Ids = readonly string[];
 type Reports = ReadonlyMap<Endpoint, Ids>;
 
 interface SurveyOptions {
-  readonly fetch: Fetch;
+  readonly wire: Wire;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -127,22 +127,17 @@ export class ExpectedStore {
   }
 
   async #fetchStoreIds(endpoint: Endpoint, limitMs: number): Promise<Ids | undefined> {
-    const { fetch } = this.#options;
-    const timer = new Timer(limitMs, undefined);
+    const { wire, headers } = this.#options;
+    const deadline = new Deadline(limitMs);
     try {
-      const request = {
-        method: 'GET',
-        headers: { ...this.#options.headers },
-        signal: timer.signal,
-      };
-      const answer = await fetch(`${endpoint.url}/livez`, request);
-      await answer.text();
+      const request = { method: 'GET', baseUrl: endpoint.url, path: '/livez' };
+      const answer = await wire({ ...request, headers: { ...headers } }, deadline);
       return answer.headers.get(STORE_ID_HEADER)?.split(',');
     } catch {
       this.#endpoints.recordFailure(endpoint);
       return undefined;
     } finally {
-      timer.stop();
+      deadline.stop();
     }
   }
 

@@ -20,7 +20,8 @@ import { type CallOptions, checkTags } from '../model/options.ts';
 import { fromJsonBytes } from '../model/value.ts';
 import { REMEMBERED_CODES, withUnknownItems } from './failed-attempts.ts';
 import type { Answer } from './fetch.ts';
-import type { HttpCall } from './transport.ts';
+import type { HttpCall } from './http-call.ts';
+import type { LaneName } from './lane.ts';
 
 export type OperationName = keyof Operations;
 export type RequestOf<Name extends OperationName> = Operations[Name]['request'];
@@ -123,7 +124,7 @@ export function buildHttpCall<Name extends OperationName>(
   const isWrite = method !== 'GET' && !READS_WITH_A_BODY.has(name);
   const needsIdempotencyKey = takesIdempotencyKey && idempotencyKey === '';
   const finalCodes = FINAL_LEASE_CODES[name] ?? (takesIdempotencyKey ? REMEMBERED_CODES : []);
-  const retryTraits = { isWrite, needsIdempotencyKey, finalCodes };
+  const retryTraits = { isWrite, needsIdempotencyKey, finalCodes, lane: laneOf(name, request) };
   if (hasJsonBody) {
     headers['content-type'] = 'application/json';
     return {
@@ -150,6 +151,13 @@ export function buildHttpCall<Name extends OperationName>(
     ...retryTraits,
     ...(body !== undefined && { body }),
   };
+}
+
+function laneOf(name: OperationName, request: object): LaneName {
+  const { wait, wait_seconds, wait_ms, min_revision } = request as Fields;
+  if (wait || wait_seconds || wait_ms) return 'long-poll';
+  if (name === 'LeaseKeepAlive') return 'renewal';
+  return min_revision ? 'catch-up' : 'ordinary';
 }
 
 /** Removes a field from `fields`, checks it, and returns it as text. An absent field gives ''. */

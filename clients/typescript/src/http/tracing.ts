@@ -1,5 +1,6 @@
 /** What the client needs of a tracer. `adapters/opentelemetry.ts` implements it. */
 import type { Fetch } from './fetch.ts';
+import type { Wire } from './wire.ts';
 
 export interface TracedCall {
   readonly operation: string;
@@ -18,6 +19,8 @@ export interface Tracing {
   readonly withoutSpans: InSpan;
   readonly outsideOfTrace: InSpan;
   wrapFetch(fetch: Fetch): Fetch;
+  /** The same for the sockets of Node.js. Without it, all requests go through `fetch`. */
+  readonly wrapWire?: (wire: Wire) => Wire;
 }
 
 const runJob: InSpan = (job) => job();
@@ -28,4 +31,5 @@ export const NO_TRACING: Tracing = {
   withoutSpans: runJob,
   outsideOfTrace: runJob,
   wrapFetch: (fetch) => fetch,
+  wrapWire: (wire) => wire,
 };

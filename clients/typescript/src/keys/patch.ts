@@ -6,7 +6,7 @@
  * therefore also applies the patch to a copy that it has read, only for that check.
  */
 import type { CallContext } from '../calls/call-context.ts';
-import { buildGetItem, undefinedIfNotFound } from '../calls/single-keys.ts';
+import { buildGetItem } from '../calls/single-keys.ts';
 import { buildHttpCall, parseReply } from '../http/operation-call.ts';
 import {
   checkName,
@@ -130,7 +130,7 @@ async function read(
 ): Promise<Entry | undefined> {
   const item = buildGetItem(context.targetOf(key), callOptionsOf(options));
   const reading = context.pipeline.gets.run(item, context.credentials);
-  const entry = (await undefinedIfNotFound(reading)) as Entry | undefined;
+  const entry = (await reading) as Entry | undefined;
   return entry && context.withLargeValue(entry, item.options);
 }
 

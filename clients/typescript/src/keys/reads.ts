@@ -3,7 +3,7 @@
  * separately, unless `omitLarge` is set.
  */
 import type { CallContext } from '../calls/call-context.ts';
-import { buildGetItem, undefinedIfNotFound } from '../calls/single-keys.ts';
+import { buildGetItem } from '../calls/single-keys.ts';
 import type { ReplyOf } from '../http/operation-call.ts';
 import { checkArray, checkName, checkOptions } from '../model/checks.ts';
 import type { Entry, JsonEntry } from '../model/entry.ts';
@@ -77,6 +77,6 @@ async function read<Value>(
   const reading = order.run(context.claimToRead(key), item.options, () =>
     gets.run(item, context.credentials),
   );
-  const entry = (await undefinedIfNotFound(reading)) as Entry<Value> | undefined;
+  const entry = (await reading) as Entry<Value> | undefined;
   return entry === undefined || entry.hasValue ? entry : context.withLargeValue(entry, options);
 }

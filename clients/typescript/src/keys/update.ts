@@ -1,11 +1,6 @@
 /** `kv.update`: a read and a conditional write, which are repeated until no other write comes between them. */
 import type { CallContext } from '../calls/call-context.ts';
-import {
-  buildGetItem,
-  buildPutItem,
-  type StringForm,
-  undefinedIfNotFound,
-} from '../calls/single-keys.ts';
+import { buildGetItem, buildPutItem, type StringForm } from '../calls/single-keys.ts';
 import { checkFunction, checkOptions, invalid } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
 import type { Entry } from '../model/entry.ts';
@@ -65,7 +60,7 @@ function readAndWrite<Value>(
     const backoff = new ConflictBackoff();
     for (;;) {
       const reading = queuePosition.runStep(() => gets.run(read, credentials));
-      const found = (await undefinedIfNotFound(reading)) as Entry<Value> | undefined;
+      const found = (await reading) as Entry<Value> | undefined;
       if (found !== undefined) guard.checkUpdatable(found);
       const entry = found && (await context.withLargeValue(found, read.options));
       // `holdDuring` gives up the position if `change` takes too long. Otherwise a `change` that

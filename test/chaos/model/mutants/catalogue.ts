@@ -85,10 +85,9 @@ export const MUTANTS: readonly ProductMutant[] = [
     breaks: ['once', 'definite-error'],
     edits: [
       {
-        file: `${CLIENT}/http/transport.ts`,
-        find: 'call = original.buildRetry?.() ?? call;',
-        replace:
-          'call = original.buildRetry?.() ?? (original.needsIdempotencyKey ? withIdempotencyKey(original, timeoutMs) : call);',
+        file: `${CLIENT}/http/retrying-call.ts`,
+        find: 'this.#idempotencyKey ??= idempotencyKey(',
+        replace: 'this.#idempotencyKey = idempotencyKey(',
       },
     ],
   },

@@ -1,10 +1,10 @@
 /** The options that make a watch a live query: an index, a limit, or the reverse order. */
 import { checkBoolean, checkName, invalid, rule, type Rules } from '../../model/checks.ts';
 import {
+  checkedFieldTexts,
   checkValue,
   type FieldRange,
   matchRequestFields,
-  checkedFieldTexts,
 } from '../../queries/find.ts';
 
 export interface LiveQueryOptions extends FieldRange {

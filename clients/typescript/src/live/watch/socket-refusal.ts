@@ -2,13 +2,12 @@
  * Diagnoses why a WebSocket does not open. WebSocket errors carry no cause, so this sends an HTTP
  * request to find one.
  */
+import { isUntrusted } from '../../http/attempt-errors.ts';
 import { Credentials } from '../../http/credentials.ts';
 import type { Transport } from '../../http/transport.ts';
 import { KvError } from '../../model/errors.ts';
 
 const READY = { method: 'GET', path: '/readyz', isWrite: false, needsIdempotencyKey: false };
-/** Matches an error message that ends with a Node.js code for an untrusted certificate. */
-const UNTRUSTED = /\(\w*(CERT|LEAF_SIGNATURE)\w*\)$/;
 
 /** Returns undefined if the store is down or not ready, which may be temporary. */
 export async function socketRefusal(
@@ -18,7 +17,7 @@ export async function socketRefusal(
   try {
     await transport.run(READY, Credentials.of(token), { retry: false }, () => undefined);
   } catch (error) {
-    return error instanceof KvError && UNTRUSTED.test(error.message) ? error : undefined;
+    return error instanceof KvError && isUntrusted(error) ? error : undefined;
   }
   return new KvError(
     'UNAVAILABLE',

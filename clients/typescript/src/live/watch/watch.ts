@@ -36,12 +36,12 @@ import { deferred } from '../../runtime/deferred.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
 import { sleep } from '../../runtime/timer.ts';
 import {
-  withLoadedValues,
   eventOf,
   hasAllValues,
   type JsonEvent,
   type WatchBatch,
   type WatchEvent,
+  withLoadedValues,
 } from './events.ts';
 import { KnownKeys } from './known-keys.ts';
 import { LIVE_QUERY_RULES, liveQueryFields, type LiveQueryOptions } from './live-query.ts';

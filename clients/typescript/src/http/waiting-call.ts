@@ -1,19 +1,24 @@
-/** A call in the queue of its key. It is abandoned if it is aborted, or waits too long. */
-import type { Transport } from '../http/transport.ts';
+/** A call in the queue of its key, or of its lane. It is abandoned if it is aborted, or waits too long. */
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { clearTimeout, nowMs, setTimeout } from '../runtime/clock.ts';
 import { deferred } from '../runtime/deferred.ts';
 
+/** What a waiting call needs of the transport. */
+export interface Progress {
+  readonly lastProgressAt: number;
+  timeoutOf(options: CallOptions): number;
+}
+
 export class WaitingCall<Result> {
   readonly #outcome = deferred<Result>();
   readonly result = this.#outcome.promise;
-  readonly #transport: Transport;
+  readonly #transport: Progress;
   readonly #options: CallOptions;
   #hasEnded = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(transport: Transport, options: CallOptions) {
+  constructor(transport: Progress, options: CallOptions) {
     this.#transport = transport;
     this.#options = options;
     if (options.signal?.aborted === true) this.#abort();
@@ -24,7 +29,7 @@ export class WaitingCall<Result> {
    * Limits the time until `start`. A call with its own timeout waits that long. Other calls wait as
    * long as the store keeps responding, because a long queue is not a failure.
    */
-  limitWait(): void {
+  limitWait(ahead = 'earlier calls on the same key'): void {
     if (this.#hasEnded) return;
     const limitMs = this.#transport.timeoutOf(this.#options);
     const check = (): void => {
@@ -34,7 +39,7 @@ export class WaitingCall<Result> {
         this.#timer = setTimeout(check, Math.min(leftMs, limitMs));
         return;
       }
-      const message = `the call was not sent: earlier calls on the same key did not finish within ${limitMs} ms`;
+      const message = `the call was not sent: ${ahead} did not finish within ${limitMs} ms`;
       this.reject(new KvError('DEADLINE_EXCEEDED', message, { retryable: true }));
     };
     this.#timer = setTimeout(check, limitMs);
