@@ -94,12 +94,16 @@ export class Batches<Item extends BatchItem> {
   }
 
   #groupAndSend(all: readonly PendingItem<Item>[]): void {
+    if (all.length === 1) return this.#startBatch(all);
     for (const ofOneToken of groupsOf(all, ({ token }) => token)) {
       for (const items of groupsOf(ofOneToken, ({ item }) => sharedSettingsOf(item))) {
-        for (const batch of this.#splitIntoBatches(items))
-          batch[0]?.inSpan(() => this.#sendBatch(batch)).catch(rethrow);
+        for (const batch of this.#splitIntoBatches(items)) this.#startBatch(batch);
       }
     }
+  }
+
+  #startBatch(batch: readonly PendingItem<Item>[]): void {
+    batch[0]?.inSpan(() => this.#sendBatch(batch)).catch(rethrow);
   }
 
   *#splitIntoBatches(items: readonly PendingItem<Item>[]): Iterable<readonly PendingItem<Item>[]> {

@@ -257,6 +257,8 @@ export class CallOrder {
       if (queue.lastWrite === undefined && !queue.reads?.size) pending.keys.delete(key);
     }
     pending.ranges.delete(completion);
-    if (pending.keys.size + pending.ranges.size === 0) this.#pendingByNamespace.delete(namespace);
+    // The last namespace stays, so that a program with one caller does not create it for each call.
+    const isEmpty = pending.keys.size + pending.ranges.size === 0;
+    if (isEmpty && this.#pendingByNamespace.size > 1) this.#pendingByNamespace.delete(namespace);
   }
 }

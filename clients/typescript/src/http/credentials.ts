@@ -38,7 +38,7 @@ export class Credentials {
    * gets a newer token only if all of them have it.
    */
   static ofBatch(token: string | undefined, callers: readonly Credentials[]): Credentials {
-    if (!callers.some((caller) => caller.canChange)) return Credentials.of(token);
+    if (!callers.some((caller) => caller.canChange)) return callers[0] ?? Credentials.of(token);
     let isFirstAttempt = true;
     const readAll = async () => {
       const tokens = await Promise.all(callers.map(async (caller) => caller.read()));

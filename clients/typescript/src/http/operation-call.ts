@@ -111,7 +111,8 @@ export function buildHttpCall<Name extends OperationName>(
   } = routes[name];
   const hasJsonBody = bodyField === '*';
   const remainingFields: Fields = { ...(namespaced && namespace !== '' && { namespace }) };
-  for (const [field, each] of Object.entries(request)) {
+  for (const field of Object.keys(request)) {
+    const each = (request as Fields)[field];
     // Only a JSON body can carry a null.
     const isAbsent = each === undefined || (each === null && !hasJsonBody);
     if (!isAbsent) remainingFields[field] = each;
@@ -140,10 +141,13 @@ export function buildHttpCall<Name extends OperationName>(
   else if (bodyField !== '') body = takeValueBody(remainingFields, headers);
   if (name === 'Get') headers['accept'] = ENTRY_MEDIA_TYPE;
   if (keepsTtl) query.set('ttl', 'keep');
-  addConditions(headers, query, remainingFields['conditions'] as Conditions | undefined);
-  delete remainingFields['conditions'];
-  for (const [field, each] of Object.entries(remainingFields))
-    addQueryParameter(query, name, field, each);
+  const conditions = remainingFields['conditions'] as Conditions | undefined;
+  if (conditions !== undefined) addConditions(headers, query, conditions);
+  remainingFields['conditions'] = undefined;
+  for (const field of Object.keys(remainingFields)) {
+    const each = remainingFields[field];
+    if (each !== undefined) addQueryParameter(query, name, field, each);
+  }
   return {
     method,
     path: targetOf(path, query),
@@ -160,10 +164,10 @@ function laneOf(name: OperationName, request: object): LaneName {
   return min_revision ? 'catch-up' : 'ordinary';
 }
 
-/** Removes a field from `fields`, checks it, and returns it as text. An absent field gives ''. */
+/** Unsets a field of `fields`, checks it, and returns it as text. An absent field gives ''. */
 function takeField(fields: Fields, field: string, check = checkPrintable): string {
   const value = fields[field] ?? '';
-  delete fields[field];
+  fields[field] = undefined;
   check(value, field);
   return scalarText(value, field);
 }
@@ -194,8 +198,8 @@ function takePatchBody(fields: Fields, headers: Record<string, string>): string 
 
 function takeValueBody(fields: Fields, headers: Record<string, string>): Uint8Array {
   const bytes = valueBytesIn(fields);
-  delete fields['value'];
-  delete fields['encoding'];
+  fields['value'] = undefined;
+  fields['encoding'] = undefined;
   headers['content-type'] = takeField(fields, 'content_type') || 'application/octet-stream';
   const contentEncoding = takeField(fields, 'content_encoding');
   if (contentEncoding !== '') headers['content-encoding'] = contentEncoding;
@@ -254,7 +258,7 @@ function targetOf(path: string, query: URLSearchParams): string {
 function addConditions(
   headers: Record<string, string>,
   query: URLSearchParams,
-  conditions: Conditions = {},
+  conditions: Conditions,
 ): void {
   checkMembers(conditions, 'conditions', CONDITION_RULES);
   const {
