@@ -45,7 +45,11 @@ export type Circumstances = {
   readonly bulk: (typeof BULK_ACTIONS)[number];
   /** The name of the fault of the store's processes. */
   readonly outage: string;
+  readonly transport: Transport;
 };
+
+const TRANSPORTS = ['fetch', 'sockets'] as const;
+export type Transport = (typeof TRANSPORTS)[number];
 
 /** A prime that is at least the longest list of choices. The array has one column more. */
 const ORDER = 7;
@@ -79,7 +83,16 @@ export function circumstancesOf(seed: number): Circumstances {
     callerFaults: CALLER_FAULTS.filter(() => !dice.oneIn(3)),
     bulk: dice.pick(BULK_ACTIONS),
     outage: drawOutage(layout, diceOf(seed, 'outage')),
+    transport: transportOf(seed),
   };
+}
+
+/** The client's transport alternates from seed to seed, unless `RUN_TRANSPORT` names one. */
+function transportOf(seed: number): Transport {
+  const given = process.env['RUN_TRANSPORT'] ?? TRANSPORTS[seed % TRANSPORTS.length];
+  const transport = TRANSPORTS.find((each) => each === given);
+  if (transport !== undefined) return transport;
+  throw new Error(`RUN_TRANSPORT is "${given}". Set it to fetch or sockets, or unset it.`);
 }
 
 /** The drawn faults that can strike: each needs a proxy, roles or a token function. */

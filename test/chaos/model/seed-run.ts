@@ -199,6 +199,7 @@ class SeedRun {
       dice: this.#dice,
       logins: deployment.logins,
       Client: this.#product.Client,
+      transport: this.#circumstances.transport,
       httpAddresses: () =>
         proxies.length > 0
           ? proxies.map(({ url }) => url)

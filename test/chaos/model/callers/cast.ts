@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { credentials } from '@grpc/grpc-js';
 import type { KvClient, KvClientOptions } from '@kvstore/client';
 import type { Dice } from '@kvstore/testing';
+import type { Transport } from '../circumstances.ts';
 import { PEOPLE, type Person } from '../people.ts';
 import { authorizationOf, type Logins } from '../store/logins.ts';
 import { CALM_TIMEOUT_MS, ClientWire } from '../wires/client-wire.ts';
@@ -19,6 +20,7 @@ export interface CastOptions {
   readonly dice: Dice;
   readonly logins: Logins;
   readonly Client: typeof KvClient;
+  readonly transport: Transport;
   readonly httpAddresses: () => readonly string[];
   readonly grpcAddresses: () => readonly string[];
   /** Stands for the identity provider behind a token function. */
@@ -44,13 +46,18 @@ export function castOf(options: CastOptions): Caller[] {
 /** People with tokens share one client, as the requests of a server do. */
 function clientWires({
   Client,
+  transport,
   httpAddresses,
   logins,
   fetchToken,
   dice,
 }: CastOptions): (person: Person) => ClientWire {
   const connect = (options: KvClientOptions) =>
-    new Client(dice.shuffled(httpAddresses()), { timeout: `${CALM_TIMEOUT_MS}ms`, ...options });
+    new Client(dice.shuffled(httpAddresses()), {
+      timeout: `${CALM_TIMEOUT_MS}ms`,
+      ...(transport === 'fetch' && { fetch }),
+      ...options,
+    });
   const context = new AsyncLocalStorage<string>();
   const shared = connect({
     token: () => fetchToken(context.getStore() ?? 'outside-of-any-request'),
