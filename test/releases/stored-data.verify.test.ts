@@ -251,9 +251,8 @@ describe.each(STORES)('$release, $kind', (store) => {
       expect(await readClaims(node.rest)).toMatchObject(withoutFields(claims, CHANGED_BY_RESTORE));
       if (foldersAndOrder === undefined) return;
       await untilOrdered(node.rest);
-      // The keys have new revisions, so the index has them in another order.
       expect(await readFoldersAndOrder(node.rest)).toMatchObject(
-        withoutFields(withoutFields(foldersAndOrder, /^entries$/), CHANGED_BY_RESTORE),
+        withoutFields(foldersAndOrder, CHANGED_BY_RESTORE),
       );
     },
   );

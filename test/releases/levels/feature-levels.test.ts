@@ -42,6 +42,7 @@ import {
   LEASE_IMPORT_LEVEL,
   levelOfChange,
   LIVE_SCANS_LEVEL,
+  KEPT_CREATION_LEVEL,
   type MirrorAction,
   type MirrorItem,
   MIRRORS_LEVEL,
@@ -124,6 +125,7 @@ const LOGS: Readonly<Record<string, Kind>> = {
   'level-28': { level: 28, hasLives: true },
   'level-29': { level: 29, hasLives: true },
   'level-30': { level: 30, hasLives: true },
+  'level-31': { level: 31, hasLives: true },
 };
 
 /** The levels that have changed what a mirror applies, and the entry from which their logs have a mirror. */
@@ -605,7 +607,9 @@ function writeLog({ level, hasLives }: Kind): Uint8Array {
       expiresAt: pick(undefined, logTimeMs(stampMs + random.below(HOUR_MS))),
     };
     const put = putJson();
-    return put.kind === 'put' ? { ...put, restored } : put;
+    if (put.kind !== 'put') return put;
+    if (level < KEPT_CREATION_LEVEL) return { ...put, restored };
+    return { ...put, restored, keptCreateRevision: revision(pick(0, 1, index, 2 ** 50)) };
   };
   const command = (writer: ByteWriter): void => {
     if (level >= NESTED_TRANSACTIONS_LEVEL && due.length > 0)

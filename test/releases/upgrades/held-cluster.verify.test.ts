@@ -21,6 +21,7 @@ async function versionOf(rest: string): Promise<string> {
 
 test.each([
   [NEWEST_RELEASE, 'nodes'],
+  [NEWEST_RELEASE, 'services'],
   ['de9cc9d3', 'nodes'],
   ['de9cc9d3', 'services'],
 ] as const)(

@@ -45,6 +45,9 @@ export async function expectHeldAt(rest: string, level: number): Promise<void> {
   const status = await untilLevel(rest, level);
   expect(status.feature_level_limit).toBe(level);
   expect(status.waiting_for_level).toHaveLength(FEATURE_LEVEL - level);
+  expect(status.waiting_for_level).toContain(
+    'restores and mirrors that keep create_revision (level 31)',
+  );
 }
 
 export async function expectReleased(rest: string): Promise<void> {

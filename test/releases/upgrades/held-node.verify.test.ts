@@ -18,6 +18,7 @@ import {
 } from '../fixtures.ts';
 import { backUp, untilArchived } from '../records/backups.ts';
 import { call, readEveryRecord, senderTo } from '../records/every-record.ts';
+import { FOLDERS_AND_ORDER_LEVEL } from '../records/folders-and-order.ts';
 import { expectHeldAt, expectReleased, setFolderQuota, untilLevel } from './held-level.ts';
 
 const STORES: readonly ReleasedStore[] = [
@@ -99,7 +100,11 @@ test.each(STORES)(
     for (const [name, main] of Object.entries(commandLines)) {
       const dataDir = join(directory.path, name);
       const words = [main, 'restore', '--data-dir', join(dataDir, 'data')];
-      await promisify(execFile)(process.execPath, words, { env: options.env });
+      // For an index on `create_revision`, this version would raise the level.
+      const needsLimit = name === 'current' && Number(limit) >= FOLDERS_AND_ORDER_LEVEL;
+      await promisify(execFile)(process.execPath, words, {
+        env: { ...options.env, ...(needsLimit && { KVSTORE_FEATURE_LEVEL_LIMIT: limit }) },
+      });
       // Without a destination, the restored store adds no backups to those that are read next.
       const env = { ...options.env, KVSTORE_BACKUP_FOLDER: '', KVSTORE_BACKUP_KEY: '' };
       const node = await NodeProcess.start({ dataDir, env, program: releasedNode(store.release) });

@@ -43,6 +43,34 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
   ]);
 });
 
+test('a full copy keeps the order of creation, also on the way back to the former primary', async () => {
+  const primary = await MemoryRegion.start();
+  const standby = await MemoryRegion.start(primary);
+  const inOrder = async (region: MemoryRegion) => {
+    await until(
+      async () => (await region.call('GET', 'admin/indexes/created'))['state'] === 'ready',
+    );
+    const { entries } = await region.call('GET', 'indexes/created?keys_only=true');
+    return (entries as { key: string }[]).map(({ key }) => key).join('');
+  };
+  await primary.call('PUT', 'admin/indexes/created', { fields: ['create_revision'] });
+  for (const key of 'zlaz')
+    await primary.call('PUT', `keys/${key}`, key === 'l' ? 'large'.repeat(80_000) : key);
+  await standby.mirror('follow');
+  await standby.catchUp(primary);
+  await primary.call('PUT', 'keys/b', 'b');
+  await standby.catchUp(primary);
+  expect(await inOrder(standby)).toBe('zlab');
+
+  await standby.mirror('promote', { force: true });
+  await standby.call('DELETE', 'keys/z');
+  for (const key of 'yz') await standby.call('PUT', `keys/${key}`, key);
+  await primary.mirror('demote');
+  expect(await primary.mirror('follow', { discard: true })).toMatchObject({ role: 'standby' });
+  await primary.catchUp(standby);
+  expect(await inOrder(primary)).toBe('labyz');
+});
+
 /** Writes more keys than the first step of a build indexes. Only `finishBuild` runs further steps. */
 async function beginBuild(region: MemoryRegion): Promise<void> {
   const operations = Array.from({ length: 300 }, (_, n) => ({

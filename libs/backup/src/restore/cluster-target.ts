@@ -17,6 +17,7 @@ import {
   type DefinitionId,
   type FoundDefinition,
   ID_BASE_LEVEL,
+  KEPT_CREATION_LEVEL,
   MIRRORS_LEVEL,
   type NamespaceCount,
   type NamespacesResult,
@@ -83,6 +84,7 @@ export class ClusterTarget implements RestoreTarget {
    * level is too low to keep them.
    */
   hasResetMetadata = false;
+  hasResetCreation = false;
   readonly #client: ClusterCalls;
   readonly #clock: Pick<Clock, 'wallMs'>;
   readonly #retrier: Retrier;
@@ -374,6 +376,8 @@ export class ClusterTarget implements RestoreTarget {
     // `restored`. An older one gets only the remaining TTL.
     const keepsMetadata = !this.#isHeldBelowLevel(RESTORED_METADATA_LEVEL);
     this.hasResetMetadata ||= !keepsMetadata;
+    const keepsCreation = !this.#isHeldBelowLevel(KEPT_CREATION_LEVEL);
+    this.hasResetCreation ||= !keepsCreation;
     let expectedRevision: Revision | undefined;
     for (let tries = 1; tries <= PUT_TRIES_MAX; tries++) {
       const sentMs = this.#clock.wallMs();
@@ -388,6 +392,7 @@ export class ClusterTarget implements RestoreTarget {
         ...(contentEncoding !== undefined && { contentEncoding }),
         ttlMs: keepsMetadata ? undefined : ttlMs,
         restored: keepsMetadata ? backupKey : undefined,
+        keptCreateRevision: keepsCreation ? backupKey.createRevision : undefined,
       };
       const result =
         value instanceof Uint8Array

@@ -34,6 +34,7 @@ export class MemoryCluster implements RestoreTarget {
   idBase = 0;
   hasOlderProcesses = false;
   readonly hasResetMetadata = false;
+  hasResetCreation = false;
   access: Settings['access'] = { revision: 0, document: new Uint8Array(0) };
   retention = DEFAULT_RETENTION;
   puts = 0;

@@ -79,6 +79,8 @@ export interface RestoreTarget {
    * and timestamps.
    */
   readonly hasResetMetadata: boolean;
+  /** True if the feature level forced `put` to write a key without its create revision. */
+  readonly hasResetCreation: boolean;
   /** Reads the key's current value. */
   read(key: LiveKey): Promise<RestorableValue | undefined>;
 }

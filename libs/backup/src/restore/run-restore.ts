@@ -19,12 +19,18 @@ import { type KeySelection, LiveKeys } from '../scratch/live-keys.ts';
 import { ScratchStore, type ScratchStoreOptions } from '../scratch/scratch-store.ts';
 import { compareKeys } from './compare-keys.ts';
 import { copyKeys } from './copy-keys.ts';
+import { lostOrderWarnings, orderedByCreation, withoutCreateRevisions } from './creation-order.ts';
 import { findLastIssued } from './last-issued.ts';
 import { prepareClusterForKeys } from './make-room.ts';
 import { rebuild } from '../scratch/rebuild.ts';
 import { saveReplacedVersions, withReplacedVersions } from './replaced-versions.ts';
 import type { RestoreCheckpoint } from './restore-checkpoint.ts';
-import { copyDefinitions, pauseWarnings, planDefinitions } from './restore-definitions.ts';
+import {
+  copyDefinitions,
+  definitionsIn,
+  pauseWarnings,
+  planDefinitions,
+} from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { expectAllowedByDefinitions } from './restore-rules.ts';
 import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
@@ -161,6 +167,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
         ...(await pauseWarnings(options.cluster, scratch.definitionKinds)),
       );
     }
+    warnings.push(...(await orderWarnings(options, scratch, restoreRevision, range)));
     expectNoneRefused(progress, warnings);
 
     // Step 5.
@@ -261,7 +268,10 @@ async function copyToCluster(
   const keys = new LiveKeys(scratch, restoreRevision, range);
   const { keys: restored, expiredKeys: expired } = progress.checkpoint.state;
   const blockedByLease = new Set(progress.checkpoint.held);
-  const { refused } = await copyKeys(withReplacedVersions(folder, keys), {
+  const toCopy = isBehindBackup(progress.checkpoint, restoreRevision)
+    ? withoutCreateRevisions(keys)
+    : keys;
+  const { refused } = await copyKeys(withReplacedVersions(folder, toCopy), {
     target,
     blockedByLease,
     earlierProgress: { restored, expired, refused: progress.checkpoint.refused },
@@ -276,6 +286,26 @@ async function copyToCluster(
   });
   progress.update({ leasedKeys: keys.leftOut.leasedKeys });
   await progress.save({ held: [...blockedByLease], refused });
+}
+
+/** Whether the cluster's revision was below that of the backup when the copy began. */
+function isBehindBackup({ base, undo }: RestoreCheckpoint, restoreRevision: Revision): boolean {
+  return (base ?? undo?.revision ?? 0) < restoreRevision;
+}
+
+async function orderWarnings(
+  { cluster, progress }: RestoreOptions,
+  scratch: ScratchStore,
+  restoreRevision: Revision,
+  { namespace }: KeySelection,
+): Promise<readonly string[]> {
+  const isBehind = isBehindBackup(progress.checkpoint, restoreRevision);
+  if (!isBehind && !cluster.hasResetCreation) return [];
+  const affected = new Set([
+    ...(await orderedByCreation(cluster, scratch.definitionKinds, namespace)),
+    ...(await orderedByCreation(definitionsIn(scratch), scratch.definitionKinds, namespace)),
+  ]);
+  return lostOrderWarnings([...affected], isBehind ? 'revision' : 'level');
 }
 
 /** Fails the restore if the cluster has refused any of its writes. */

@@ -37,6 +37,8 @@ export interface LiveKey
   extends RestorableValue, Pick<ValueRecord, 'version' | 'createdAt' | 'updatedAt'> {
   readonly namespace: string;
   readonly key: Uint8Array;
+  /** Undefined if the key is to count as created by the restore. */
+  readonly createRevision?: Revision | undefined;
 }
 
 /** Which keys are wanted. Default: all. */
@@ -124,11 +126,11 @@ export class LiveKeys implements AsyncIterable<LiveKey> {
   }
 
   #liveKey(namespace: string, key: Uint8Array, record: ValueRecord): LiveKey {
-    const { version, createdAt, updatedAt } = record;
+    const { version, createRevision, createdAt, updatedAt } = record;
     const kept = restorableValueOf(record, (chunks) => ({
       [Symbol.asyncIterator]: () => chunksOf(this.#scratch, chunks),
     }));
-    return { namespace, key, version, createdAt, updatedAt, ...kept };
+    return { namespace, key, version, createRevision, createdAt, updatedAt, ...kept };
   }
 }
 

@@ -82,6 +82,7 @@ export function invalidContent(content: Content): string | undefined {
   const { contentType, tags, ttlMs, contentEncoding = '', lease } = content;
   const invalid = invalidTtl(ttlMs) ?? invalidRestored(content);
   if (invalid !== undefined) return invalid;
+  if (content.keptCreateRevision === 0) return 'a create revision is at least 1';
   if (lease !== undefined && ttlMs !== undefined) return 'a key has a time to live or a lease';
   if (exceedsBytes(contentType, CONTENT_TYPE_BYTES_MAX)) {
     return 'a content type has at most 255 bytes';

@@ -84,6 +84,8 @@ interface RestorePolicy {
         restore: RestorePreview,
       ) => Promise<RestoreObstacle | undefined>)
     | undefined;
+  /** Whether this definition depends on the order in which keys were created. */
+  readonly ordersByCreation?: (body: Uint8Array) => boolean;
   /**
    * Advice for the operator, by rejection code. Shown if a definition refuses a restored key
    * although `findObstacle` found no obstacle.

@@ -38,8 +38,9 @@
  *   28. In a segment, the reference to a large record repeats the record's first fields.
  *   29. Indexes on the revision in which a key was created.
  *   30. Quotas for each folder below a prefix. Commit 5aa8b6ef.
+ *   31. A restore and a mirror's full copy keep the revision in which each key was created.
  */
-export const FEATURE_LEVEL = 30;
+export const FEATURE_LEVEL = 31;
 
 /** The lowest level at which an operator can hold a store (`feature_level_limit`): that of 0.4.0. */
 export const LEVEL_LIMIT_MIN = 26;
@@ -53,6 +54,7 @@ export const LEVEL_FEATURES = {
   28: 'faster access to the metadata of large values',
   29: 'indexes with create_revision',
   30: 'quotas for each folder',
+  31: 'restores and mirrors that keep create_revision',
 } satisfies Record<number, string> & Record<typeof FEATURE_LEVEL, string>;
 
 export const NESTED_TRANSACTIONS_LEVEL = 17;
@@ -69,6 +71,7 @@ export const LEASE_IMPORT_LEVEL = 24;
 export const WORK_LIMIT_LEVEL = 25;
 export const RESTORED_METADATA_LEVEL = 26;
 export const LIVE_SCANS_LEVEL = 27;
+export const KEPT_CREATION_LEVEL = 31;
 
 /** The level of the first release, which cannot open data of a higher level. */
 export const FIRST_RELEASE_LEVEL = 1;

@@ -32,7 +32,7 @@ export type {
   WriteRequest,
 } from './commands/command.ts';
 export type { CompactCommand } from './commands/compact.ts';
-export type { Content } from './commands/content.ts';
+export { type Content, createRevisionAfter } from './commands/content.ts';
 export { deleteRange, type DeleteRangeCommand } from './commands/delete-range.ts';
 export type { DeleteCommand } from './commands/delete.ts';
 export type { LeaseGrantCommand } from './commands/lease-grant.ts';
@@ -69,6 +69,7 @@ export {
   FEATURE_LEVEL,
   FeatureLevelError,
   LEASE_IMPORT_LEVEL,
+  KEPT_CREATION_LEVEL,
   LEVEL_FEATURES,
   LEVEL_LIMIT_MIN,
   LIVE_SCANS_LEVEL,

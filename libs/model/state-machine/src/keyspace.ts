@@ -33,6 +33,7 @@
  *   7. A key's derived data, such as index rows, changes in the same revision as the key.
  */
 import { assert, type ClassOf, type LogTimeMs, type Revision, sharesPrefix } from '@kvstore/std';
+import { createRevisionAfter } from './commands/content.ts';
 import { AccessRules } from './access-rules.ts';
 import { encodeBareRecord } from './bare-record.ts';
 import { isKey, isNamespace } from './command-validity.ts';
@@ -353,7 +354,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     // A new key starts at version 1, or at its original version if it is restored. A restore over
     // an existing key continues above both the current and the original version.
     const version = live === undefined ? firstVersion : Math.max(live.version, firstVersion) + 1;
-    const createRevision = live === undefined ? revision : live.createRevision;
+    const createRevision = createRevisionAfter(content, live?.createRevision, revision);
     const createdAt = (restored ?? live)?.createdAt ?? now;
     const updatedAt = restored?.updatedAt ?? now;
     const record = encodeValueRecord(

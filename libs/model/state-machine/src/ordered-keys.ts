@@ -82,6 +82,7 @@ export const System = {
   folderQuota: 28,
   folderUsage: 29,
   droppedFolderUsage: 30,
+  keptCreation: 31,
 } as const;
 
 const REVISION_BYTES = 8;
@@ -307,6 +308,7 @@ export const META_KEY: Uint8Array = Uint8Array.of(Space.system, System.meta);
 export const RETENTION_KEY: Uint8Array = Uint8Array.of(Space.system, System.retention);
 export const ACCESS_RULES_KEY: Uint8Array = Uint8Array.of(Space.system, System.accessRules);
 export const RESTORED_KEY: Uint8Array = Uint8Array.of(Space.system, System.restored);
+export const KEPT_CREATION_KEY: Uint8Array = Uint8Array.of(Space.system, System.keptCreation);
 export const RESET_BY_RESTORE_KEY: Uint8Array = Uint8Array.of(Space.system, System.resetByRestore);
 
 export function sessionKey(session: number): Uint8Array {

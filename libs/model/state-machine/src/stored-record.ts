@@ -208,19 +208,20 @@ export function readModRevision(record: Uint8Array): Revision {
 }
 
 /**
- * Copies a value record with both its create revision and its mod revision set to `created`. With
- * `resetAt`, the copy also becomes version 1, written at that time.
+ * Copies a value record with other revisions. Without `createRevision`, the copy keeps that of the
+ * record. With `resetAt`, the copy also becomes version 1, written at that time.
  */
-export function asCreatedAt(
+export function withRevisions(
   record: Uint8Array,
-  created: Revision,
+  modRevision: Revision,
+  createRevision: Revision | undefined,
   resetAt: LogTimeMs | undefined,
   slab: Slab,
 ): Uint8Array {
   const bytes = slab.allocate(record.length);
   bytes.set(record);
-  writeU64(bytes, MOD_REVISION_OFFSET, created);
-  writeU64(bytes, CREATE_REVISION_OFFSET, created);
+  writeU64(bytes, MOD_REVISION_OFFSET, modRevision);
+  if (createRevision !== undefined) writeU64(bytes, CREATE_REVISION_OFFSET, createRevision);
   if (resetAt === undefined) return bytes;
   writeU64(bytes, VERSION_OFFSET, 1);
   writeU64(bytes, CREATED_AT_OFFSET, resetAt);

@@ -7,6 +7,7 @@ import {
 } from '@kvstore/state-machine';
 import { equalBytes } from '@kvstore/std';
 import {
+  hasCreateRevision,
   INDEX_KIND,
   INDEXES_PER_NAMESPACE_MAX,
   whyIndexIsInvalid,
@@ -42,6 +43,7 @@ export const indexKind: DefinitionKind = {
     reportField: 'indexes',
     isEquivalent: equalBytes,
     findObstacle: checkIndexable,
+    ordersByCreation: (body) => hasCreateRevision(decodeIndexSpec(body).fields),
     remedies: {
       [RejectCode.uniqueViolation]: RESTORE_REMEDY,
       [RejectCode.notIndexable]: RESTORE_REMEDY,

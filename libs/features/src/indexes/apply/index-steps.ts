@@ -24,6 +24,7 @@ import {
   type Keyspace,
   leasedKeyRemovalWork,
   workLimitText,
+  KEPT_CREATION_LEVEL,
 } from '@kvstore/state-machine';
 import { prefixEnd } from '@kvstore/std';
 import { hasCreateRevision, indexId } from './index-definition.ts';
@@ -80,12 +81,13 @@ export function setIndex(
 }
 
 /**
- * A restore from files gives every key a new `create_revision` without writing it, so the rows that
- * hold the old one are wrong. Begins a new build of each such index. It takes no step yet, because
- * the keys are read with their new revision only after the restore.
+ * Below `KEPT_CREATION_LEVEL`, a restore from files gives every key a new `create_revision` without
+ * writing it, so the rows that hold the old one are wrong. Begins a new build of each such index.
+ * It takes no step yet, because the keys are read with their new revision only after the restore.
  */
 export function rebuildCreationIndexes(keyspace: Keyspace): void {
   const { definitions, featureLevel } = keyspace;
+  if (featureLevel >= KEPT_CREATION_LEVEL) return;
   const indexes = keyspace.featureTable(IndexTable);
   for (const { namespace, name, body, spec, state } of indexes.all) {
     if (state.phase === 'failed' || !hasCreateRevision(spec.fields)) continue;

@@ -5,7 +5,13 @@
  *
  * A key has one index row for each of its terms.
  */
-import { decodeRecord, type LoadedKey, scanWork, type WorkMeter } from '@kvstore/state-machine';
+import {
+  createRevisionAfter,
+  decodeRecord,
+  type LoadedKey,
+  scanWork,
+  type WorkMeter,
+} from '@kvstore/state-machine';
 import { assert, type Revision } from '@kvstore/std';
 import { hasCreateRevision } from './index-definition.ts';
 import { type IndexRows, needsReverseRow, type KeyRows } from './index-rows.ts';
@@ -88,10 +94,11 @@ export class IndexedKey {
   /** The rows to store when `content` is written at `revision`. */
   rowsToStore(content: Indexable | undefined, revision: Revision): KeyRows | undefined {
     const rows = this.rowsAfterWrite(content);
-    const isNewKey = this.#lookup.createRevision === undefined;
-    if (!content || !rows || !isNewKey || !hasCreateRevision(this.index.spec.fields)) return rows;
+    if (!content || !rows || !hasCreateRevision(this.index.spec.fields)) return rows;
+    const createRevision = createRevisionAfter(content, this.#lookup.createRevision, revision);
+    if (createRevision === this.#lookup.createRevision) return rows;
     // These terms replace the predicted ones, whose work has been spent.
-    const terms = this.index.termReader.termsOf(content, revision);
+    const terms = this.index.termReader.termsOf(content, createRevision);
     assert(typeof terms !== 'string', 'a revision cannot make a value invalid');
     return { ...rows, terms };
   }

@@ -235,7 +235,28 @@ describe('an index on create_revision', () => {
     expect(older.run([CREATED])).toMatchObject([{ code: RejectCode.featureLevel }]);
   });
 
-  test('is built again after each restore from files, with the revision of that restore', () => {
+  test('follows the create revision that a copied key keeps, also if the key exists', () => {
+    const kept = (key: string, created: number) =>
+      put(key, '', { keptCreateRevision: revision(created) });
+    machine.run([CREATED, put('a', ''), put('b', ''), put('c', ''), put('d', '')]);
+    machine.run([kept('d', 2), kept('e', 2), put('d', ''), del('b')]);
+    expect(inOrder()).toEqual(['a', 'd', 'e', 'c']);
+    expect(stateOf(machine, 'created')?.rows).toBe(4);
+  });
+
+  test('keeps its order through a restore from files', () => {
+    machine.run([CREATED, put('c', ''), put('b', ''), put('a', '')]);
+    const start = { revision: revision(5_000_000_000), idBase: 0, logTime: logTimeMs(50_000) };
+    Array.from(startOver(machine.store, APPLY_FEATURES, start));
+    machine.restart();
+    expect(inOrder()).toEqual(['c', 'b', 'a']);
+    machine.run([del('b'), put('b', ''), put('c', '')]);
+    expect(inOrder()).toEqual(['c', 'a', 'b']);
+  });
+
+  test('is built again after each restore from files at level 30, with the revision of that restore', () => {
+    machine = new TestMachine();
+    machine.raise(30);
     machine.run([CREATED, put('c', ''), put('b', ''), put('brief', '', { ttlMs: 70_000 })]);
     for (const [first, nowMs, restored] of [
       [5_000_000_000, 50_000, ['b', 'brief', 'c']],

@@ -75,6 +75,7 @@ export interface Indexable {
   readonly tags: readonly Tag[];
   readonly contentEncoding?: string | undefined;
   readonly chunks?: Chunks | undefined;
+  readonly keptCreateRevision?: Revision | undefined;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The value of a key and its attributes. A put replaces all of them. */
-import type { LogTimeMs } from '@kvstore/std';
+import type { LogTimeMs, Revision } from '@kvstore/std';
 import type { Tag } from './write.ts';
 
 export interface Content {
@@ -17,6 +17,11 @@ export interface Content {
   readonly lease?: number | undefined;
   /** Set only by a restore, in place of a time to live and a lease. */
   readonly restored?: RestoredMetadata | undefined;
+  /**
+   * Set only by a restore or a mirror's full copy: the key's create revision in the original store.
+   * The key gets it even if it exists, so that the order of creation survives the copy.
+   */
+  readonly keptCreateRevision?: Revision | undefined;
 }
 
 /** The version and the times that a key has in a backup. */
@@ -26,4 +31,17 @@ export interface RestoredMetadata {
   readonly createdAt: LogTimeMs;
   readonly updatedAt: LogTimeMs;
   readonly expiresAt: LogTimeMs | undefined;
+}
+
+/**
+ * The create revision of a key after `content` is written at `revision`. `current` is undefined for
+ * a new key. The result is never above `revision`, so keys that are created later sort after it.
+ */
+export function createRevisionAfter(
+  { keptCreateRevision: kept }: Pick<Content, 'keptCreateRevision'>,
+  current: Revision | undefined,
+  revision: Revision,
+): Revision {
+  if (kept === undefined) return current ?? revision;
+  return kept < revision ? kept : revision;
 }

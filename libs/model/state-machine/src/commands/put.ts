@@ -78,6 +78,7 @@ export const put: WriteType<PutCommand> = {
       contentEncoding: content.contentEncoding,
       lease: content.lease,
       restored: content.restored,
+      keptCreateRevision: content.keptCreateRevision,
     };
   },
   invalidReason: (command) => invalidKey(command.key) ?? invalidContent(command),

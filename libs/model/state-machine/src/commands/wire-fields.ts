@@ -7,7 +7,7 @@
  *   idempotency key: u8+text (empty: none)
  *   conditions: u8 × (u8 kind · fields)
  *   content:    u64 ttl ms (0: none) · u8+content type · u8 tags × (u8+name · u16+value) · u32+value
- *   extras:     u8 flags · [2: u8+content encoding] · [4: u64 lease]
+ *   extras:     u8 flags · [2: u8+content encoding] · [4: u64 lease] · [16: u64 create revision]
  *               · [8: u64 version · u64 created at · u64 updated at · u64 expires at (0: never)]
  *
  * The extras are the fields of a `Content` that feature level 1 lacks. Their flags:
@@ -15,6 +15,7 @@
  *   2  The value is compressed.
  *   4  The key has a lease (from feature level 3 on).
  *   8  The key is restored, with the version and times that it had in a backup (from level 26 on).
+ *  16  The key keeps the create revision that it had in a backup or a source (from level 31 on).
  *
  * The read functions throw `DecodeError`. The bytes that they return are views into the input.
  */
@@ -31,7 +32,11 @@ import {
   revision,
   xxh32,
 } from '@kvstore/std';
-import { FIRST_RELEASE_LEVEL, RESTORED_METADATA_LEVEL } from '../feature-level.ts';
+import {
+  FIRST_RELEASE_LEVEL,
+  KEPT_CREATION_LEVEL,
+  RESTORED_METADATA_LEVEL,
+} from '../feature-level.ts';
 import type { Condition, Tag } from './write.ts';
 import type { Content, RestoredMetadata } from './content.ts';
 
@@ -42,12 +47,19 @@ const ConditionKind = {
   exists: 4,
   absent: 5,
 } as const;
-const ExtraFlag = { keepsTtl: 1, contentEncoding: 2, lease: 4, restored: 8 } as const;
+const ExtraFlag = {
+  keepsTtl: 1,
+  contentEncoding: 2,
+  lease: 4,
+  restored: 8,
+  keptCreateRevision: 16,
+} as const;
 
 const EXTRAS_LEVEL = 2;
 const LEASES_LEVEL = 3;
 const KEY_BYTES_MAX = 1024;
 const RESTORED_BYTES = 32;
+const REVISION_BYTES = 8;
 const TAGS_MAX = 16;
 /** A name of up to 64 bytes and a value of up to 256, each after its length prefix. */
 const TAG_BYTES_MAX = 1 + 64 + 2 + 256;
@@ -182,6 +194,7 @@ export function contentBytesMax(content: Content): number {
   return (
     24 +
     (content.restored === undefined ? 0 : RESTORED_BYTES) +
+    (content.keptCreateRevision === undefined ? 0 : REVISION_BYTES) +
     value.length +
     3 * (contentType.length + contentEncoding.length) +
     tags.length * TAG_BYTES_MAX
@@ -189,22 +202,26 @@ export function contentBytesMax(content: Content): number {
 }
 
 /** The lowest feature level that can express this content. */
-export function contentLevel({ ttlMs, contentEncoding, lease, restored }: Content): number {
+export function contentLevel(content: Content): number {
+  const { ttlMs, contentEncoding, lease, restored, keptCreateRevision } = content;
+  if (keptCreateRevision !== undefined) return KEPT_CREATION_LEVEL;
   if (restored !== undefined) return RESTORED_METADATA_LEVEL;
   if (lease !== undefined) return LEASES_LEVEL;
   return ttlMs === 'keep' || contentEncoding !== undefined ? EXTRAS_LEVEL : FIRST_RELEASE_LEVEL;
 }
 
 export function writeExtras(writer: ByteWriter, content: Content): void {
-  const { ttlMs, contentEncoding, lease, restored } = content;
+  const { ttlMs, contentEncoding, lease, restored, keptCreateRevision } = content;
   let flags = 0;
   if (ttlMs === 'keep') flags |= ExtraFlag.keepsTtl;
   if (contentEncoding !== undefined) flags |= ExtraFlag.contentEncoding;
   if (lease !== undefined) flags |= ExtraFlag.lease;
   if (restored !== undefined) flags |= ExtraFlag.restored;
+  if (keptCreateRevision !== undefined) flags |= ExtraFlag.keptCreateRevision;
   writer.u8(flags);
   if (contentEncoding !== undefined) writer.bytes8(encodeName(contentEncoding));
   if (lease !== undefined) writer.u64(lease);
+  if (keptCreateRevision !== undefined) writer.u64(keptCreateRevision);
   if (restored === undefined) return;
   const { version, createdAt, updatedAt, expiresAt = 0 } = restored;
   writer.u64(version).u64(createdAt).u64(updatedAt).u64(expiresAt);
@@ -223,9 +240,14 @@ export function readExtras(reader: ByteReader, content: Content, level: number):
   const lease = (flags & ExtraFlag.lease) === 0 ? undefined : reader.u64();
   const { value, contentType, tags } = content;
   const withExtras = { value, contentType, tags, ttlMs, contentEncoding, lease };
-  return (flags & ExtraFlag.restored) === 0
-    ? withExtras
-    : { ...withExtras, restored: readRestored(reader) };
+  if (flags < ExtraFlag.restored) return withExtras;
+  return {
+    ...withExtras,
+    ...((flags & ExtraFlag.keptCreateRevision) !== 0 && {
+      keptCreateRevision: revision(reader.u64()),
+    }),
+    ...((flags & ExtraFlag.restored) !== 0 && { restored: readRestored(reader) }),
+  };
 }
 
 /** The mask of all `ExtraFlag` bits that exist at this feature level. */
@@ -233,6 +255,7 @@ function knownExtraFlags(level: number): number {
   let flags = ExtraFlag.keepsTtl | ExtraFlag.contentEncoding;
   if (level >= LEASES_LEVEL) flags |= ExtraFlag.lease;
   if (level >= RESTORED_METADATA_LEVEL) flags |= ExtraFlag.restored;
+  if (level >= KEPT_CREATION_LEVEL) flags |= ExtraFlag.keptCreateRevision;
   return flags;
 }
 

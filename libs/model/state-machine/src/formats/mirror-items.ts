@@ -48,9 +48,10 @@ import {
   writeExtras,
 } from '../commands/wire-fields.ts';
 import { type DefinitionId, readDefinitionId, writeDefinitionId } from '../definition-table.ts';
+import { KEPT_CREATION_LEVEL } from '../feature-level.ts';
 import type { UserKey } from '../ordered-keys.ts';
 import type { RetentionRule } from '../retention.ts';
-import { MIRRORS_LEVEL, type MirrorState } from './mirror-state.ts';
+import type { MirrorState } from './mirror-state.ts';
 
 /**
  * A change to one key. The mirror first "stages" the change: stores it without applying it. All
@@ -140,8 +141,16 @@ export function writeMirrorItem(writer: ByteWriter, item: MirrorItem): void {
     case 'put':
     case 'put-chunks':
     case 'put-upload': {
-      const { value, contentType, tags, contentEncoding, expiresAt } = item.content;
-      const content = { value, contentType, tags, contentEncoding, ttlMs: expiresAt };
+      const { value, contentType, tags, contentEncoding, expiresAt, keptCreateRevision } =
+        item.content;
+      const content = {
+        value,
+        contentType,
+        tags,
+        contentEncoding,
+        keptCreateRevision,
+        ttlMs: expiresAt,
+      };
       writeContent(writer.bytes8(encodeName(item.namespace)).bytes16(item.key), content);
       writeExtras(writer, content);
       if (item.kind !== 'put') writer.u64(item.bytes).u32(item.checksum);
@@ -242,11 +251,14 @@ function readItem(reader: ByteReader): MirrorItem {
 
 /**
  * Mirrored content reuses the encoding of a put, with the expiry time in the field `ttlMs`. That
- * encoding can also express a lease or 'keep', which are invalid here.
+ * encoding can also express a lease, 'keep' or the metadata of a restore, which are invalid here.
  */
 function readMirroredContent(reader: ByteReader): MirroredContent {
-  const content = readExtras(reader, readContent(reader), MIRRORS_LEVEL);
+  const content = readExtras(reader, readContent(reader), KEPT_CREATION_LEVEL);
   const { value, contentType, tags, contentEncoding, ttlMs: expiresAt, lease } = content;
   if (expiresAt === 'keep' || lease !== undefined) throw new DecodeError('a mirrored lease');
-  return { value, contentType, tags, contentEncoding, expiresAt };
+  if (content.restored !== undefined) throw new DecodeError('unknown flags of a content');
+  const mirrored = { value, contentType, tags, contentEncoding, expiresAt };
+  const { keptCreateRevision } = content;
+  return keptCreateRevision === undefined ? mirrored : { ...mirrored, keptCreateRevision };
 }

@@ -1,4 +1,4 @@
-import { encodeUtf8, logTimeMs } from '@kvstore/std';
+import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import type { RestoredMetadata } from '../commands/content.ts';
 import { put, TestMachine, write } from '../machine.test-support.ts';
 import { RejectCode } from '../outcome.ts';
@@ -52,6 +52,23 @@ test('the next version of a restored key is an ordinary one', () => {
   machine.run([restored('a'), { kind: 'set-ttl', ...write, key, conditions: [], ttlMs: 9 }]);
   expect(machine.get('a')).toMatchObject({ version: 4, createdAt: 1_000, updatedAt: NOW });
   expect(machine.get('a')).not.toHaveProperty('restoredAt');
+});
+
+test('a key gets the create revision that it keeps, but none of the future', () => {
+  const kept = (key: string, created: number) =>
+    put(key, '', { keptCreateRevision: revision(created) });
+  const puts = [
+    put('a', ''),
+    put('b', ''),
+    kept('b', 1),
+    kept('c', 2),
+    kept('d', 99),
+    put('c', ''),
+  ];
+  expect(machine.run(puts)).toMatchObject(
+    [1, 2, 1, 2, 5, 2].map((createRevision) => ({ createRevision })),
+  );
+  expect(machine.run([kept('e', 0)])).toMatchObject([{ code: RejectCode.invalidArgument }]);
 });
 
 test('metadata that no backup can have is refused', () => {

@@ -3,19 +3,24 @@
  * of the old cluster. Clients may remember those revisions, but a conditional write with one of
  * them must not match a restored key.
  *
- * So each such record is read as created at the revision of the restore. After a restore at
+ * So each such record is read as written at the revision of the restore. After a restore at
  * revision 9000, a record that was stored with revision 42 is returned with 9000. This wrapper
  * adjusts the records as they are read, so the restore need not rewrite any file.
  *
  * A record's key in the `OrderedStore` also contains the old revision, and is not adjusted. That is
  * harmless: those revisions are below the oldest readable revision, where only their order matters.
  *
+ * A record keeps its create revision, and so its place in the order of creation. Below feature
+ * level 31, a restore replaced that revision too. Its records are still read that way, because
+ * index rows were built from them.
+ *
  * Below feature level 26, a restore also reset each key's version to 1, and its times to that of
  * the restore. Records from such a restore are still read that way, even after later restores.
  *
- * Two system keys record the restores:
+ * Three system keys record the restores:
  *
  *   RESTORED_KEY:          u64 revision
+ *   KEPT_CREATION_KEY:     u64 revision of the last restore below level 31, or 0
  *   RESET_BY_RESTORE_KEY:  u64 revision, then u64 log time
  */
 import {
@@ -26,7 +31,14 @@ import {
   revision,
   type Revision,
 } from '@kvstore/std';
-import { RESET_BY_RESTORE_KEY, RESTORED_KEY, revisionOf, Space } from '../ordered-keys.ts';
+import { KEPT_CREATION_LEVEL } from '../feature-level.ts';
+import {
+  KEPT_CREATION_KEY,
+  RESET_BY_RESTORE_KEY,
+  RESTORED_KEY,
+  revisionOf,
+  Space,
+} from '../ordered-keys.ts';
 import type {
   KeyBounds,
   KeyValue,
@@ -36,11 +48,13 @@ import type {
   ValueHead,
 } from '../ordered-store.ts';
 import { Slab } from '../slab.ts';
-import { asCreatedAt, isValueRecord, readModRevision } from '../stored-record.ts';
+import { isValueRecord, readModRevision, withRevisions } from '../stored-record.ts';
 
 interface Restore {
   /** The revision of the restore, which is higher than that of every restored record. */
   readonly revision: Revision;
+  /** Records from before this revision are read as created at it. Later ones keep their own. */
+  readonly recreatedAt: Revision;
   /**
    * Set if the store has had a restore below feature level 26. Records from before that restore's
    * `revision` are read as version 1, written at time `at`.
@@ -50,7 +64,15 @@ interface Restore {
 
 const NOTHING = new Uint8Array(0);
 
-export function markRestored(store: OrderedStore, restoreRevision: Revision): void {
+export function markRestored(
+  store: OrderedStore,
+  restoreRevision: Revision,
+  featureLevel: number,
+): void {
+  if (featureLevel >= KEPT_CREATION_LEVEL) {
+    const recreatedAt = readRestore(store)?.recreatedAt ?? 0;
+    store.put(KEPT_CREATION_KEY, new ByteWriter(8).u64(recreatedAt).finish());
+  }
   store.put(RESTORED_KEY, new ByteWriter(8).u64(restoreRevision).finish());
 }
 
@@ -59,16 +81,22 @@ export function markRestored(store: OrderedStore, restoreRevision: Revision): vo
  * `DecodeError`.
  */
 export function withRestoredRecords(store: OrderedStore): OrderedStore {
+  const restore = readRestore(store);
+  return restore === undefined ? store : new RestoredRecords(store, restore);
+}
+
+function readRestore(store: OrderedStore): Restore | undefined {
+  const revisionIn = (key: Uint8Array) =>
+    decodeIfPresent(store.get(key), (reader) => revision(reader.u64()));
   const reset = decodeIfPresent(store.get(RESET_BY_RESTORE_KEY), (reader) => ({
     revision: revision(reader.u64()),
     at: logTimeMs(reader.u64()),
   }));
   // A store whose last restore was below feature level 26 has only `RESET_BY_RESTORE_KEY`.
-  const restoreRevision =
-    decodeIfPresent(store.get(RESTORED_KEY), (reader) => revision(reader.u64())) ?? reset?.revision;
-  return restoreRevision === undefined
-    ? store
-    : new RestoredRecords(store, { revision: restoreRevision, reset });
+  const restoreRevision = revisionIn(RESTORED_KEY) ?? reset?.revision;
+  if (restoreRevision === undefined) return undefined;
+  const recreatedAt = revisionIn(KEPT_CREATION_KEY) ?? restoreRevision;
+  return { revision: restoreRevision, recreatedAt, reset };
 }
 
 function decodeIfPresent<Value>(
@@ -150,12 +178,19 @@ class RestoredRecords implements OrderedStore {
    * revision, and not with `predatesRestore`.
    */
   adjustRecord(key: Uint8Array, stored: Uint8Array): Uint8Array {
-    const { revision: restoreRevision, reset } = this.#restore;
+    const { revision: restoreRevision, recreatedAt, reset } = this.#restore;
     const isFromBeforeRestore =
       key[0] === Space.versions && readModRevision(stored) < restoreRevision;
     if (!isFromBeforeRestore || !isValueRecord(stored)) return stored;
     const isReset = reset !== undefined && readModRevision(stored) < reset.revision;
-    return asCreatedAt(stored, restoreRevision, isReset ? reset.at : undefined, this.#slab);
+    const createRevision = readModRevision(stored) < recreatedAt ? recreatedAt : undefined;
+    return withRevisions(
+      stored,
+      restoreRevision,
+      createRevision,
+      isReset ? reset.at : undefined,
+      this.#slab,
+    );
   }
 
   #adjustPair(pair: KeyValue): KeyValue {

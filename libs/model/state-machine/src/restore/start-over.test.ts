@@ -2,7 +2,7 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
 import { ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { change, definitionsOf } from '../definitions.test-support.ts';
-import { FEATURE_LEVEL, RESTORED_METADATA_LEVEL } from '../feature-level.ts';
+import { FEATURE_LEVEL, KEPT_CREATION_LEVEL, RESTORED_METADATA_LEVEL } from '../feature-level.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { RESET_BY_RESTORE_KEY, RESTORED_KEY, Space, System } from '../ordered-keys.ts';
 import { RejectCode } from '../outcome.ts';
@@ -78,6 +78,23 @@ test('a key has the revision of the restore, and its own version and times, also
       { code: RejectCode.conditionFailed },
       { revision: first + 1, version: kept.version + 1, createRevision: first },
     ]);
+  }
+});
+
+test('a key keeps its create revision, or the one that a restore of 0.5.0 has given it', () => {
+  machine.raise(KEPT_CREATION_LEVEL - 1);
+  machine.run([put('z', '')]);
+  restore();
+  machine.raise();
+  machine.run([put('m', ''), put('a', ''), put('m', '')]);
+  for (const first of [2 * FIRST, 3 * FIRST]) {
+    restore(first);
+    const records = [FIRST + 2, FIRST + 1, FIRST].map((createRevision) => ({
+      modRevision: first,
+      createRevision,
+    }));
+    expect(['a', 'm', 'z'].map((key) => machine.get(key))).toMatchObject(records);
+    expect(listed(false)).toMatchObject({ entries: records.map((record) => ({ record })) });
   }
 });
 

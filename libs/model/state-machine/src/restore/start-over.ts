@@ -30,11 +30,13 @@ import { STEP_WORK_BUDGET } from '../work/work-meter.ts';
 import { markRestored, withRestoredRecords } from './restored-records.ts';
 
 export interface NewStart {
-  /** The revision that all keys have afterwards. It is far above the backup's last revision. */
+  /** The mod revision that all keys have afterwards. It is far above the backup's last revision. */
   readonly revision: Revision;
   /** New ids of sessions, leases and uploads are above this number (`ids.ts`). */
   readonly idBase: number;
   readonly logTime: LogTimeMs;
+  /** The feature level rises to at least this one. */
+  readonly levelMin?: number;
 }
 
 export interface StartedOver {
@@ -60,7 +62,7 @@ const STORE_KEYS_PER_PAGE = 128;
 export function* startOver(
   baseStore: OrderedStore,
   features: readonly ApplyFeature[],
-  { revision: firstRevision, idBase, logTime: now }: NewStart,
+  { revision: firstRevision, idBase, logTime: now, levelMin = RESTORED_METADATA_LEVEL }: NewStart,
 ): Generator<void, StartedOver, void> {
   const state = SystemState.load(baseStore);
   // After an earlier restore, derived data was computed from the adjusted records.
@@ -129,15 +131,15 @@ export function* startOver(
   });
 
   // The level stays, so the version that made the backup opens the result. Only a level that cannot
-  // read the marker below rises.
-  state.featureLevel = Math.max(state.featureLevel, RESTORED_METADATA_LEVEL);
+  // read the marker below rises, or one that is below `levelMin`.
+  state.featureLevel = Math.max(state.featureLevel, RESTORED_METADATA_LEVEL, levelMin);
   // The last step jumps to the new ids and the first revision. That drops all history.
   keyspace.skipIdsTo(idBase);
   retention.jumpToRevision(firstRevision);
   retention.setRule(retentionRule);
   keyspace.features.startedOver('restore-from-files');
   // `withRestoredRecords` reads this marker.
-  markRestored(store, firstRevision);
+  markRestored(store, firstRevision, state.featureLevel);
   endStep();
   yield;
   return { keys: state.keys, expiredKeys, leasedKeys };

@@ -13,6 +13,7 @@ import {
   CHUNK_BYTES_MAX,
   invalidContent,
   isNamespace,
+  KEPT_CREATION_LEVEL,
   type LoadedKey,
   type Keyspace,
   type MirroredChange,
@@ -200,8 +201,8 @@ function shouldWriteExpiredKey(keyspace: Keyspace, { live: liveRecord }: LoadedK
 }
 
 export function toNewValue(content: MirroredContent, ttlMs: number | undefined): NewValue {
-  const { value, contentType, tags, contentEncoding } = content;
-  return { value, contentType, tags, ttlMs, contentEncoding, lease: undefined };
+  const { value, contentType, tags, contentEncoding, keptCreateRevision } = content;
+  return { value, contentType, tags, ttlMs, contentEncoding, lease: undefined, keptCreateRevision };
 }
 
 function whyChangesAreInvalid(
@@ -213,6 +214,11 @@ function whyChangesAreInvalid(
   for (const change of changes) {
     if (!isNamespace(change.namespace)) return 'an invalid namespace';
     if (change.kind === 'delete') continue;
+    if (
+      change.content.keptCreateRevision !== undefined &&
+      keyspace.featureLevel < KEPT_CREATION_LEVEL
+    )
+      return `a create revision, which needs feature level ${KEPT_CREATION_LEVEL}`;
     const reason = invalidContent(toNewValue(change.content, undefined));
     if (reason !== undefined) return reason;
     if (change.kind === 'put') continue;

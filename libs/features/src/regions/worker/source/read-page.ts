@@ -90,7 +90,7 @@ export async function readPage(
   // If the mirror is a standby, these details are stored in its hold.
   const contact = { lineage: state.lineage, level: request.level };
   const standby = { cluster: request.mirror, owner, contact };
-  const reader = new PageReader(client, range, room);
+  const reader = new PageReader(client, range, room, request.level);
   const startsCopy = request.position === NEW_COPY_POSITION;
   const from = startsCopy
     ? reader.beginCopy(await revisionForNewCopy(client, state, currentRevision))
