@@ -83,24 +83,27 @@ test('a node anchors its audit file in the store, so that truncation is detected
   });
 });
 
-test('without a terminal, SIGHUP reopens a renamed file, and a deleted one is reported', async () => {
-  const path = join(folder, 'audit.log');
-  configure([{ type: 'file', path }]);
-  const node = await NodeProcess.start({ dataDir: folder });
-  const untilWritten = () => eventually('the file has records', () => linesIn(path).length > 0);
-  await untilWritten();
-  renameSync(path, `${path}.1`);
-  process.kill(node.pid, 'SIGHUP');
-  await untilWritten();
-  await new KvClient(node.rest, { timeout: '60s' }).put('served', 'a');
-  expect(await verify(path, `${path}.1`, '--offline')).toMatchObject({ code: 0 });
-  rmSync(path);
-  expect(await node.stop()).toBe(0);
-  expect(await verify(path, '--offline')).toEqual({
-    code: 1,
-    output: expect.stringContaining('the file before this one was deleted'),
-  });
-});
+test.each(['SIGHUP', 'SIGUSR1'])(
+  'without a terminal, %s reopens a renamed file, and a deleted one is reported',
+  async (signal) => {
+    const path = join(folder, 'audit.log');
+    configure([{ type: 'file', path }]);
+    const node = await NodeProcess.start({ dataDir: folder });
+    const untilWritten = () => eventually('the file has records', () => linesIn(path).length > 0);
+    await untilWritten();
+    renameSync(path, `${path}.1`);
+    process.kill(node.pid, signal);
+    await untilWritten();
+    await new KvClient(node.rest, { timeout: '60s' }).put('served', 'a');
+    expect(await verify(path, `${path}.1`, '--offline')).toMatchObject({ code: 0 });
+    rmSync(path);
+    expect(await node.stop()).toBe(0);
+    expect(await verify(path, '--offline')).toEqual({
+      code: 1,
+      output: expect.stringContaining('the file before this one was deleted'),
+    });
+  },
+);
 
 const hasScript = spawnSync('script', ['--version']).status === 0;
 

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { assert, assertNever } from '@kvstore/std';
 import { keptByNpm } from '@kvstore/config';
-import { shrinkAfterStart } from '@kvstore/lifecycle';
+import { disarmUserSignals, shrinkAfterStart } from '@kvstore/lifecycle';
 import { AdminClient } from './commands/admin-client.ts';
 import { batchScheduled } from './processes/batch-scheduling.ts';
 import {
@@ -56,6 +56,7 @@ export async function runCommand(argv: readonly string[], env: Environment): Pro
   // before it has stopped its children.
   process.stdout.on('error', () => undefined);
   process.stderr.on('error', () => undefined);
+  disarmUserSignals();
   const flags = Object.keys(OPTIONS).map((name) => `--${name}`);
   // Warn about flags that npm took as its own, because `--` was missing before them.
   const npmWarning = keptByNpm(env, 'npm run cluster', flags);

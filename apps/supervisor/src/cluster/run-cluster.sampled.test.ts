@@ -98,6 +98,19 @@ describe('a cluster', () => {
     expect(secrets()).toEqual(before);
   });
 
+  test('neither opens a debugger on SIGUSR1, nor ends on SIGUSR2', async () => {
+    const supervisor = harness.start();
+    await supervisor.ready();
+    for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) {
+      supervisor.signal(signal);
+      await eventually(`${signal} is reported`, () =>
+        supervisor.err.includes(`${signal} has no effect`),
+      );
+    }
+    expect(pidsOf(supervisor).every(isAlive)).toBe(true);
+    expect(supervisor.err).not.toMatch(/Debugger|inspector/);
+  });
+
   test('stops its services before the bus, and leaves no process running', async () => {
     const supervisor = harness.start();
     await supervisor.ready();

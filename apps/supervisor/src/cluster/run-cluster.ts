@@ -107,6 +107,11 @@ export async function runCluster(
       supervisor.killAll();
     }),
   );
+  for (const signal of ['SIGUSR1', 'SIGUSR2']) {
+    process.on(signal, () =>
+      terminal.notice(`${signal} has no effect here: send it to the pid of a node or a gateway`),
+    );
+  }
   supervisor.startAll();
   const stopWaiting = new AbortController();
   announceReadiness({

@@ -7,7 +7,7 @@ export { collectConcurrently, collectNow, shrinkAfterStart } from './collect-gar
 export { GatewayThread, linkThreads } from './gateway-thread.ts';
 export type { ThreadChannel, ThreadLinks, ThreadTopic } from './gateway-thread.ts';
 export { Shutdown } from './shutdown.ts';
-export { onReopenSignal, stopSignals } from './signals.ts';
+export { disarmUserSignals, onReopenSignal, stopSignals } from './signals.ts';
 export { StartError, asStartError, listenError, runMain } from './start-error.ts';
 export type { StartErrorCode } from './start-error.ts';
 export { errorCode } from './system-error.ts';

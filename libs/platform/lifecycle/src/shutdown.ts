@@ -52,12 +52,15 @@ export class Shutdown {
 
   /**
    * SIGTERM and SIGINT stop the process from now on. So does SIGHUP if the process has a terminal.
-   * Without one, SIGHUP means "reopen the audit files", and is only logged here.
+   * Without one, SIGHUP means "reopen the audit files", as SIGUSR1 does, and is only logged here.
    */
   listenForSignals(): void {
     for (const signal of stopSignals()) process.on(signal, () => this.handleSignal(signal));
-    onReopenSignal(() =>
-      this.#log.event('info', 'got SIGHUP, which reopens audit files but does not reload options'),
+    onReopenSignal((signal) =>
+      this.#log.event(
+        'info',
+        `got ${signal}, which reopens audit files but does not reload options`,
+      ),
     );
   }
 

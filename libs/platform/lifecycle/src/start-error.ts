@@ -7,6 +7,7 @@
 import { KeyUnavailableError } from '@kvstore/encryption';
 import { DiskError, hostPort, InvariantError } from '@kvstore/std';
 import { diskRemedy } from './disk-remedy.ts';
+import { disarmUserSignals } from './signals.ts';
 import { errorCode } from './system-error.ts';
 
 export type StartErrorCode =
@@ -110,6 +111,7 @@ export function listenError(
  * `StartError`, the whole stack for a bug.
  */
 export async function runMain(main: () => Promise<void>): Promise<void> {
+  disarmUserSignals();
   try {
     await main();
   } catch (error) {

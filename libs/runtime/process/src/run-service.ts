@@ -138,7 +138,7 @@ export function runService<Values>(
     if (memory.isLowMemory) tuneHeaps(memory);
     const shutdown = new Shutdown({ log });
     shutdown.listenForSignals();
-    // A gateway handles SIGUSR2. By default, the signal would kill any other process.
+    // A gateway handles SIGUSR2 itself.
     if (!parts.includes('gateway'))
       process.on('SIGUSR2', () => log.event('info', 'got SIGUSR2, which affects only gateways'));
     const isGatewayOnly = parts.includes('gateway') && !isNode;
