@@ -13,11 +13,8 @@ import { prefersHtmlToJson } from './accept.ts';
 import { identityOfRequest } from '../tls/client-certificate.ts';
 import { PAGE_FILES } from './pages/page-files.ts';
 
-/**
- * Matched against the whole request target. `/readyz?verbose` is not public, because it names the
- * members.
- */
-const HEALTH_TARGETS: ReadonlySet<string> = new Set(['/livez', '/readyz']);
+/** These are public without the parameter `verbose`, whose answer names the members. */
+const PROBES: ReadonlySet<string> = new Set(['/livez', '/readyz']);
 
 /**
  * Pages and their assets are public, because a browser cannot send a token when it opens a URL.
@@ -51,7 +48,7 @@ export async function refusalBeforeRoute(
   if (isPublic(request)) return undefined;
   const identity = identityOfRequest(request);
   const caller = await calls.authenticate(identity.credentials);
-  // Plain `/readyz` was let through above, so here that route stands for `/readyz?verbose`. Its
+  // Other requests for `/readyz` were let through above, so here that route stands for `/readyz?verbose`. Its
   // caller must be allowed to read the cluster's status (`refusalOfStatus`).
   if (caller.kind === 'caller' && route !== '/readyz') return undefined;
   const refusal = isFailure(caller) ? caller : stores.of(caller).client.refusalOfStatus;
@@ -77,5 +74,6 @@ function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
   // This path serves both a page and the API. Only the page is public.
   if (path === '/graphql') return prefersHtmlToJson(headers.accept);
   if (path === BACKUPS_PATH) return /[?&]restore_ticket=[^&]/.test(url);
-  return HEALTH_TARGETS.has(url) || PAGES.has(path);
+  if (PROBES.has(path)) return !new URLSearchParams(url.slice(path.length + 1)).has('verbose');
+  return PAGES.has(path);
 }

@@ -36,6 +36,8 @@ test.each([
 });
 
 test('without credentials, the response says only whether the gateway is ready', async () => {
-  expect((await gateway.request('/readyz')).json()).toEqual({ status: 'ok' });
-  expect((await gateway.request('/readyz?verbose')).status).toBe(401);
+  for (const target of ['/readyz', '/readyz?caught-up', '/readyz?caught-up=1&t=7', '/livez?t=7'])
+    expect((await gateway.request(target)).json()).toEqual({ status: 'ok' });
+  for (const query of ['verbose', 'caught-up&verbose=', 'verbos%65'])
+    expect((await gateway.request(`/readyz?${query}`)).status).toBe(401);
 });

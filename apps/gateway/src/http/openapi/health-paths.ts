@@ -2,7 +2,7 @@
 import { answerHeaders, problemResponsesFor } from './answers.ts';
 import type { Schema } from './schemas.ts';
 
-const health = (operationId: string, summary: string): Schema => ({
+const health = (operationId: string, summary: string, more: readonly Schema[] = []): Schema => ({
   get: {
     operationId,
     tags: ['Health'],
@@ -15,6 +15,7 @@ const health = (operationId: string, summary: string): Schema => ({
         description: 'Lists the health checks, including problems that do not block requests.',
         schema: { type: 'string' },
       },
+      ...more,
     ],
     responses: {
       200: {
@@ -38,7 +39,15 @@ const health = (operationId: string, summary: string): Schema => ({
   },
 });
 
+const CAUGHT_UP: Schema = {
+  name: 'caught-up',
+  in: 'query',
+  allowEmptyValue: true,
+  description: "Also requires that the node's log and storage have caught up since its start.",
+  schema: { type: 'string' },
+};
+
 export const healthPaths: Readonly<Record<string, Schema>> = {
   '/livez': health('Live', 'Checks whether the process is alive'),
-  '/readyz': health('Ready', 'Checks whether the gateway can serve requests'),
+  '/readyz': health('Ready', 'Checks whether the gateway can serve requests', [CAUGHT_UP]),
 };

@@ -72,10 +72,14 @@ export class HealthRegistry {
 
   /**
    * Sets the async note that `/readyz?caught-up` waits for. If none is set, a ready process counts
-   * as caught up.
+   * as caught up. Concurrent probes share one run of the check, because they need no credentials.
    */
   setCatchUpCheck(failing: () => Promise<string | undefined>): void {
-    this.addAsyncNote(CAUGHT_UP, failing);
+    let running: Promise<string | undefined> | undefined;
+    this.addAsyncNote(
+      CAUGHT_UP,
+      () => (running ??= failing().finally(() => (running = undefined))),
+    );
   }
 
   /** Runs the check given to `setCatchUpCheck` as a readiness condition instead of a note. */
