@@ -16,6 +16,7 @@ import type {
   ConsensusUsage,
   DiskStart,
   FoundingStatus,
+  ProcessWarning,
   StartRecord,
 } from '@kvstore/contract';
 import {
@@ -85,7 +86,12 @@ export class Consensus {
    * the log and its archive under the current master key.
    */
   readonly encryption: DataEncryption;
-  readonly warnings = () => processWarnings(this.#logger, this.#context.keyring);
+  readonly warnings = () => [
+    ...processWarnings(this.#logger, this.#context.keyring),
+    ...(this.archiveWarnings?.() ?? []),
+  ];
+  /** Set once the archiver runs, which needs nats-servers. */
+  archiveWarnings: (() => readonly ProcessWarning[]) | undefined;
   /**
    * Called with the cluster's feature level. This callback and `plainTraffic` are set only if the
    * process has connections to other processes.
@@ -116,6 +122,8 @@ export class Consensus {
   otherStoreAlarm: Pick<OtherStoreAlarm, 'detail'> | undefined;
   /** Asks the other members whether this member was removed. Set once the sequencer runs. */
   askIfRemoved: (() => Promise<boolean>) | undefined;
+  /** True if this disk is new, and the cluster has removed a member of its name. */
+  hasRemovedName = false;
   /** The last request of `kvstore init`, and its arrival time on the monotonic clock. */
   lastInitRequest: { readonly id: string; readonly atMs: number } | undefined;
   readonly #context: NodeContext;
@@ -210,6 +218,13 @@ export class Consensus {
     // sequencer yet, the caller is reported when it asks again.
     if (clusterId !== undefined) this.#sequencer?.monitors.reportForeign(start.node);
     return undefined;
+  }
+
+  /** Whether the cluster has removed this member. May ask the other members. */
+  async isRemoved(): Promise<boolean> {
+    const removed = this.#sequencer?.committedConfiguration?.removed ?? [];
+    if (this.hasRemovedName || removed.includes(this.#context.node)) return true;
+    return (await this.askIfRemoved?.()) ?? false;
   }
 
   /**

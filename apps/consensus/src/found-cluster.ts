@@ -53,7 +53,12 @@ export interface FoundingOptions {
   readonly log: EventLog;
   readonly consensus: Pick<
     Consensus,
-    'awaitsFirstAnswer' | 'logEncryption' | 'founding' | 'foundedBy' | 'lastInitRequest'
+    | 'awaitsFirstAnswer'
+    | 'logEncryption'
+    | 'founding'
+    | 'foundedBy'
+    | 'hasRemovedName'
+    | 'lastInitRequest'
   >;
 }
 
@@ -118,6 +123,8 @@ export async function foundOrJoinCluster(options: FoundingOptions): Promise<stri
       return directory.identity.clusterId;
     }
     options.consensus.founding = statusOf(decision);
+    options.consensus.hasRemovedName ||=
+      decision.kind === 'name-is-taken' && decision.isRemoved === true;
     logWaiting(decision);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }

@@ -167,7 +167,7 @@ export class LogEncryption implements EncryptableData {
    */
   async #resealStep(): Promise<string | undefined> {
     const sequencer = this.#sequencer;
-    if (sequencer === undefined) return 'this node is not a member yet';
+    if (sequencer === undefined) return 'this node does not take part in a cluster';
     if (this.#featureLevel === UNKNOWN_LEVEL) {
       return this.#context.hasNats === true
         ? 'no storage answers; nats-servers need the permissions of this version'

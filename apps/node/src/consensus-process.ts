@@ -120,6 +120,11 @@ export class ConsensusProcess {
     return (await this.#thread.ask((id) => ({ kind: 'nodes', id }))) as KnownNodes | undefined;
   }
 
+  /** Whether the cluster has removed this member. False if the thread does not answer in time. */
+  async isRemoved(): Promise<boolean> {
+    return (await this.#thread.ask((id) => ({ kind: 'is-removed', id }))) === true;
+  }
+
   /** Tells the consensus thread a new address at which to try `node`. */
   addNodeAddress(node: string, endpoint: LinkEndpoint): void {
     this.#thread.post({ kind: 'moved', node, endpoint });

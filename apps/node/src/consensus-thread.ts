@@ -131,6 +131,7 @@ await runMain(async () => {
       process.kill(process.pid, 'SIGKILL');
     },
   });
+  let isRemoved = (): Promise<boolean> => Promise.resolve(false);
   mainThreadPort.on('message', (message: ToConsensusThread | ToEveryThread) => {
     switch (message.kind) {
       case 'pong':
@@ -145,6 +146,9 @@ await runMain(async () => {
         return;
       case 'nodes':
         post({ kind: 'answer', id: message.id, result: knownNodes() });
+        return;
+      case 'is-removed':
+        isRemoved().then((result) => post({ kind: 'answer', id: message.id, result }), stopOn(log));
         return;
       case 'moved':
         addNodeAddress(message.node, message.endpoint);
@@ -181,6 +185,7 @@ await runMain(async () => {
   // Serve the control plane without Nest, because this thread would otherwise load a second copy of
   // Nest and RxJS for three handlers.
   const { control, services } = member;
+  isRemoved = () => control.consensus.isRemoved();
   const server = new ControlServer({ bus: lanes.control, subjects, services, log });
   for (const operation of ['hello', 'status', 'members'] as const) {
     server.serve('consensus', operation, control[operation].bind(control));

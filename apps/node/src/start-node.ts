@@ -36,6 +36,8 @@ import { NodeBackups } from './node-backups.ts';
 import { replaceMember } from './replace-member.ts';
 
 const GROUP = 'g0';
+const REMOVED =
+  'this node was removed from the cluster: stop it, or start it with a new name and an empty data_dir';
 const NO_STORE =
   'this node has no store yet: run kvstore init to create a new one, or kvstore member add if a cluster exists';
 
@@ -140,7 +142,10 @@ export async function startNode(
   // Report a removed node as not ready, even if it still reaches the others, because the Helm chart
   // only drops pods that are not ready.
   const whyNotMember = () => (client.memberNames.includes(node) ? undefined : 'it is not a member');
-  health.setCatchUpCheck(async () => (await catchUp.whyNotCaughtUp()) ?? whyNotMember());
+  health.setCatchUpCheck(async () => {
+    const why = (await catchUp.whyNotCaughtUp()) ?? whyNotMember();
+    return why !== undefined && (await consensus.isRemoved()) ? REMOVED : why;
+  });
   storage.monitor({ health });
   const { addresses } = await gateway.openMetricsPort([consensus, backups]);
 

@@ -52,6 +52,8 @@ export type ToConsensusThread =
   | { readonly kind: 'pong' }
   /** Asks for the `KnownNodes`, which exist only in a cluster without nats-servers. */
   | { readonly kind: 'nodes'; readonly id: number }
+  /** Asks whether the cluster has removed this member. */
+  | { readonly kind: 'is-removed'; readonly id: number }
   /** Another node says that `node` is at `endpoint`. */
   | { readonly kind: 'moved'; readonly node: string; readonly endpoint: LinkEndpoint }
   /** A node of the `join` option serves another store. */

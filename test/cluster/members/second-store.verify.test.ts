@@ -25,6 +25,14 @@ describe.each(eachLayout({ inCi: 'nodes' }))('in the layout %s', (layout) => {
     expect(isOk ? 'served' : `${status} ${text}`).toBe('served');
   }
 
+  /** In the layout `services`, a gateway belongs to no member, and stays ready. */
+  async function untilProbeSaysRemoved(): Promise<void> {
+    if (layout === 'services') return;
+    await cluster.until('the probe names the removal', async () =>
+      (await cluster.readiness(1)).includes('this node was removed'),
+    );
+  }
+
   async function foundAgainInSilence(): Promise<void> {
     await cluster.kill(1, 2, 3);
     cluster.wipe(1);
@@ -104,6 +112,7 @@ describe.each(eachLayout({ inCi: 'nodes' }))('in the layout %s', (layout) => {
       await expectIntactMajority();
       cluster.start(1);
       await untilLogged(1, 'says that node-1 was removed');
+      await untilProbeSaysRemoved();
 
       await cluster.kill(1, 2, 3);
       cluster.start(2, 3);
@@ -111,6 +120,7 @@ describe.each(eachLayout({ inCi: 'nodes' }))('in the layout %s', (layout) => {
       cluster.wipe(1);
       cluster.start(1);
       await untilLogged(1, 'node-1 was removed from the cluster');
+      await untilProbeSaysRemoved();
       expect(cluster.log(1)).not.toMatch(/consensus serves|founded an empty store/);
     },
     TEST_MS,

@@ -81,6 +81,12 @@ export class SingleFounderCluster {
     }
   }
 
+  /** The answer of `/readyz?caught-up`, or empty if the gateway does not answer. */
+  async readiness(number: number): Promise<string> {
+    const url = `http://127.0.0.1:${this.#portsOf(number).http}/readyz?caught-up`;
+    return (await fetch(url).catch(() => undefined))?.text() ?? '';
+  }
+
   /** Whether the gateway of this node reports another store. */
   async isAlarmed(number: number): Promise<boolean> {
     const answer = await fetch(`http://127.0.0.1:${this.#portsOf(number).metrics}/metrics`);

@@ -62,7 +62,10 @@ test('a node is ready when both of its processes are', async () => {
     [{ storage: { applied_index: 4, healthy: true } }, ['storage-1: has applied entry 4 of 7']],
     [
       { node: 'node-2' },
-      ['consensus-1: node-1 is not a member yet', 'storage-1: node-1 is not a member yet'],
+      [
+        'consensus-1: node-1 has not been added yet, or was removed',
+        'storage-1: node-1 has not been added yet, or was removed',
+      ],
     ],
   ] as const) {
     member = { ...healthy, ...part };

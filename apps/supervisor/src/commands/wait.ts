@@ -190,7 +190,7 @@ function memberFault(
   if (status.kind !== 'answered') return status.why;
   const { group } = status;
   const member = group.members.find((each) => each.node === node);
-  if (member === undefined) return `${node} is not a member yet`;
+  if (member === undefined) return `${node} has not been added yet, or was removed`;
   // Each fault begins with the name of its service, `consensus` or `storage`. An `App.node` process
   // runs both services, so every fault applies to it.
   const fault = describeMemberFaults(member).find(
