@@ -20,6 +20,7 @@ import type { GatewayIdentity } from './status/cluster-status.ts';
 import { StoreIdentity } from './status/store-identity.ts';
 import type { SharedState } from './threads/shared-state.ts';
 import { Values } from './values/values.ts';
+import { Waits } from './waits.ts';
 import { Watches } from './watch/watches.ts';
 
 export interface ServiceParts
@@ -61,6 +62,7 @@ export class Service {
   readonly featureState: Instances;
   readonly thread: GatewayThread | undefined;
   readonly #hooks: readonly ApiHooks[];
+  readonly #waits = new Waits();
   readonly #stop = new AbortController();
 
   constructor(parts: ServiceParts) {
@@ -122,7 +124,7 @@ export class Service {
       restoreAccess,
       hooks,
       featureState,
-      gateway: { answers, client, stores, stopping: this.#stop.signal },
+      gateway: { answers, client, stores, stopping: this.#stop.signal, waits: this.#waits },
     });
     observeAnswers(metrics, answers, identity.gateway);
     observeValues(metrics, this.kv.values, identity.gateway);
@@ -131,6 +133,7 @@ export class Service {
   /** Ends the watches, and the requests that wait for changes. */
   stop(): void {
     this.#stop.abort();
+    this.#waits.stop();
     this.watches.stop();
   }
 

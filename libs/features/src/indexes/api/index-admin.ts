@@ -97,7 +97,7 @@ async function waitForBuild(
     if (isFailure(definition)) return definition;
     if (!equalBytes(definition.body, body)) return nameConflict(id.name);
     if (phaseOf(definition) !== 'building') return definition;
-    if (timeLeft.ms < context.timeoutMs / 2) return definition;
+    if (timeLeft.ms < context.timeoutMs / 2 || context.gateway.stopping.aborted) return definition;
     await sleep(BUILD_POLL_MS);
   }
 }

@@ -34,7 +34,7 @@ export async function readWhenCounted(
       const why = found?.detail ?? 'Another request has since deleted it.';
       return `The quota was set, but its usage cannot be read. ${why}`;
     }
-    const isLate = time.ms < context.timeoutMs / 2;
+    const isLate = time.ms < context.timeoutMs / 2 || context.gateway.stopping.aborted;
     if (!isCounting(found) || isLate) return found;
     await sleep(COUNTING_POLL_MS);
   }

@@ -107,7 +107,9 @@ export const promoteStore: Handler<'MirrorPromote'> = async (request, context) =
     return promotionReply(await promote(gateway.client, how, timeoutMs), context);
   }
   const timeLeft = new TimeLeft(timeoutMs);
-  const promoted = orThrow(await switchOver(gateway.client, linkOf(context).peer, options));
+  const promoted = orThrow(
+    await gateway.waits.forChange(switchOver(gateway.client, linkOf(context).peer, options)),
+  );
   // Wait until the other region has recorded this promotion. The other region may later be promoted
   // by force, if this one is lost. The record then shows which of the two promotions is newer.
   await failover?.untilPeerYields(timeLeft.ms / 2);

@@ -3,32 +3,38 @@ import type { KvCluster, Watch } from '@kvstore/cluster-client';
 import type { Failure } from '@kvstore/contract';
 import type { Change } from '@kvstore/state-machine';
 import type { Revision } from '@kvstore/std';
+import type { Waits } from '../waits.ts';
 
 interface WatchedKey {
   readonly namespace: string;
   readonly key: Uint8Array;
 }
 
+type WaitResult = 'changed' | 'late' | 'stopping' | Failure;
+
 export const isRemoval = ({ record }: Change): boolean => record.kind === 'tombstone';
 
 /**
  * Waits for a change after revision `after` for which `matches` is true. Returns 'late' if there is
- * none within `timeoutMs`.
+ * none within `timeoutMs`, and 'stopping' if the gateway stops first.
  */
 export function keyChange(
   client: KvCluster,
+  waits: Waits,
   { namespace, key }: WatchedKey,
   after: Revision,
   timeoutMs: number,
   matches: (change: Change) => boolean = () => true,
-): Promise<'changed' | 'late' | Failure> {
+): Promise<WaitResult> {
   return new Promise((resolve) => {
-    const settle = (result: 'changed' | 'late' | Failure): void => {
+    const settle = (result: WaitResult): void => {
       clearTimeout(timer);
+      cancelOnStop();
       watch.close();
       resolve(result);
     };
     const timer = setTimeout(() => settle('late'), timeoutMs);
+    const cancelOnStop = waits.onStop(() => settle('stopping'));
     const range = { kind: 'key' as const, namespace, key };
     const watch: Watch = client.watch(
       { range, after, timeoutMs },

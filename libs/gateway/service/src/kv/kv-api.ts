@@ -42,6 +42,7 @@ import { assert, type Revision } from '@kvstore/std';
 import type { PutAttributes, UploadSteps } from '../values/upload.ts';
 import { type IncomingValue, inOnePart } from '../values/value-parts.ts';
 import { Values } from '../values/values.ts';
+import type { Waits } from '../waits.ts';
 import { checkWrite, type ClientWrite, type TransactionRequest } from './check-write.ts';
 import { keyChange } from './key-change.ts';
 import { checkKey, checkNamespace, checkTimeout } from './kv-input.ts';
@@ -203,13 +204,14 @@ export class KvApi {
     return result.kind === 'not-found' ? keyNotFound(result.revision) : result;
   }
 
-  /** Whether the key was written after revision `after`. Waits up to `waitMs` for such a write. */
+  /** Whether the key was written after revision `after`. Waits up to `waitMs` for such a write, or until the gateway stops. */
   async waitForChange(
     key: GetRequest,
     after: Revision,
     waitMs: number,
+    waits: Waits,
   ): Promise<boolean | Failure> {
-    const change = await keyChange(this.#client, key, after, waitMs);
+    const change = await keyChange(this.#client, waits, key, after, waitMs);
     return typeof change === 'string' ? change === 'changed' : change;
   }
 

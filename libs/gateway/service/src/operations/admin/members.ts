@@ -22,8 +22,10 @@ type MemberHandler = (
 
 const memberHandler =
   (requestOf: (fields: MemberFields) => MemberRequest): MemberHandler =>
-  async ({ node = '', priority = 0 }, { kv, identity, timeoutMs }) => {
-    const list = await kv.members(requestOf({ node, priority }), timeoutMs);
+  async ({ node = '', priority = 0 }, { kv, gateway, identity, timeoutMs }) => {
+    const list = await gateway.waits.forChange(
+      kv.members(requestOf({ node, priority }), timeoutMs),
+    );
     if (isFailure(list)) return list;
     return { members: membersDocument(list, await identity.addresses?.()) };
   };

@@ -17,6 +17,10 @@ import { TimeLeft } from '../time-left.ts';
 
 const CONFLICT = 409;
 const NOT_A_LOCK = 'a key with this name exists, but it has no lease and so is not a lock';
+const STOPPING = failure(
+  'UNAVAILABLE',
+  'The lock was not taken: the gateway is stopping. Try again.',
+);
 /** The part of a request's time that may be spent waiting. The rest is for taking the lock. */
 const WAITING_SHARE = 0.75;
 
@@ -57,11 +61,19 @@ export const lockHandlers = {
       // 'changed' means that the lock was released, and 'late' that the wait timed out. A request
       // that may not wait is treated as timed out.
       const waitResult = mayWait
-        ? await keyChange(context.client, lock, revision, time.ms - reservedForTakingMs, isRemoval)
+        ? await keyChange(
+            context.client,
+            context.gateway.waits,
+            lock,
+            revision,
+            time.ms - reservedForTakingMs,
+            isRemoval,
+          )
         : 'late';
       if (waitResult === 'late') {
         return { ...lockHeld('Nothing was changed', holder), http: CONFLICT };
       }
+      if (waitResult === 'stopping') return STOPPING;
       if (waitResult !== 'changed') return waitResult;
     }
   },

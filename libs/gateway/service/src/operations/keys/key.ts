@@ -40,8 +40,13 @@ async function getIfChanged(
   waitMs: number,
   context: OperationContext,
 ): Promise<Found | Failure> {
-  const { kv, timeoutMs } = context;
-  const changedOrFailure = await kv.waitForChange(read, foundWithoutValue.revision, waitMs);
+  const { kv, gateway, timeoutMs } = context;
+  const changedOrFailure = await kv.waitForChange(
+    read,
+    foundWithoutValue.revision,
+    waitMs,
+    gateway.waits,
+  );
   if (changedOrFailure === false) return foundWithoutValue;
   if (changedOrFailure !== true) return changedOrFailure;
   const time = new TimeLeft(timeoutMs);
