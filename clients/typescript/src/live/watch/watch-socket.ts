@@ -6,7 +6,7 @@
 import type { Endpoint } from '../../http/endpoints.ts';
 import { credentialsSubprotocol } from '../../http/token.ts';
 import type { Transport } from '../../http/transport.ts';
-import { KvError } from '../../model/errors.ts';
+import { errorFromProblem, KvError } from '../../model/errors.ts';
 import { withJitter } from '../../runtime/backoff.ts';
 import { clearTimeout, nowMs, setTimeout } from '../../runtime/clock.ts';
 import { unref } from '../../runtime/timer.ts';
@@ -266,7 +266,7 @@ export class WatchSocket {
       // that the old connection is lost. So retry instead of failing.
       this.#subscribeLater(id, subscription, withJitter(RATE_LIMITED_PAUSE_MS));
     } else if (op === 'error') {
-      fail(new KvError(code as KvError['code'], String(detail)));
+      fail(errorFromProblem({ code, detail }));
     }
   }
 
