@@ -2,7 +2,7 @@
  * Runs the archiver of the committed log in this process, with a log line per event and with
  * metrics.
  */
-import type { FrameCodec } from '@kvstore/contract';
+import type { FrameCodec, ProcessWarning } from '@kvstore/contract';
 import { ArchiveKeys, Archiver, ArchiverPhase, StreamErrorKind } from '@kvstore/event-log';
 import type { Shutdown } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
@@ -10,9 +10,11 @@ import type { MetricRegistry } from '@kvstore/metrics';
 import type { NatsLanes, NodeContext } from '@kvstore/process';
 import type { Sequencer } from '@kvstore/sequencer';
 import type { LogEncryption } from './log-encryption.ts';
-import { logArchiveEvent } from './logging/archive-logging.ts';
+import { archiveOutageText, logArchiveEvent } from './logging/archive-logging.ts';
 
 const KEYS_REFRESH_MS = 10_000;
+/** A shorter outage is no warning, because JetStream has one whenever a nats-server restarts. */
+const OUTAGE_WARNING_MS = 15_000;
 
 export interface ArchiveOptions {
   readonly encryption: LogEncryption;
@@ -26,7 +28,8 @@ export interface ArchiveOptions {
   readonly shutdown: Shutdown;
 }
 
-export function startArchiver(options: ArchiveOptions): void {
+/** Returns a function that gives the archive's warnings for the status. */
+export function startArchiver(options: ArchiveOptions): () => readonly ProcessWarning[] {
   const { sequencer, context, frames, lanes, eventLogSize, metrics, log, shutdown } = options;
   const { cluster, group, keyring, clock, timers, random, onFatal } = context;
   const { encryption } = options;
@@ -35,6 +38,7 @@ export function startArchiver(options: ArchiveOptions): void {
   // With encryption at rest, track which encryption keys the archive's streams use.
   const keys = keyring && new ArchiveKeys({ ...streams, keyring });
   const refreshKeys = (): void => void keys?.refresh().catch(onFatal);
+  let outage: { readonly sinceMs: number; readonly text: string } | undefined;
   const archiver = new Archiver({
     ...streams,
     keyring,
@@ -47,6 +51,12 @@ export function startArchiver(options: ArchiveOptions): void {
     config: { streamBytesMax: eventLogSize / 2 },
     onEvent: (event) => {
       logArchiveEvent(log, event);
+      if (event.kind === 'available') outage = undefined;
+      if (event.kind === 'unavailable')
+        outage = {
+          sinceMs: outage?.sinceMs ?? clock.monotonicMs(),
+          text: archiveOutageText(event),
+        };
       refreshKeys();
     },
     onFatal,
@@ -54,12 +64,18 @@ export function startArchiver(options: ArchiveOptions): void {
   observeArchiver(metrics, archiver, group);
   archiver.start();
   shutdown.add('archiver', () => archiver.stop());
-  if (keys === undefined) return;
+  const warnings = (): readonly ProcessWarning[] => {
+    if (outage === undefined || archiver.status().phase !== ArchiverPhase.unavailable) return [];
+    const isLasting = clock.monotonicMs() - outage.sinceMs >= OUTAGE_WARNING_MS;
+    return isLasting ? [{ topic: 'nats-servers', text: outage.text }] : [];
+  };
+  if (keys === undefined) return warnings;
   // Let `encryption` include the archive when it reports the keys in use, and when it re-encrypts
   // the data.
   encryption.archive = { keys, wake: () => archiver.wake() };
   const refreshing = timers.every(KEYS_REFRESH_MS, refreshKeys);
   shutdown.add('archive keys', async () => refreshing.cancel());
+  return warnings;
 }
 
 function observeArchiver(metrics: MetricRegistry, archiver: Archiver, group: string): void {

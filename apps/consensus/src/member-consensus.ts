@@ -179,7 +179,7 @@ export class MemberConsensus {
       shutdown,
     });
     if (nats !== undefined) {
-      archiveModule?.startArchiver({
+      consensus.archiveWarnings = archiveModule?.startArchiver({
         sequencer,
         context,
         frames,

@@ -48,6 +48,13 @@ export function logArchiveEvent(log: EventLog, event: ArchiverEvent): void {
   }
 }
 
+export function archiveOutageText({
+  error,
+}: Extract<ArchiverEvent, { kind: 'unavailable' }>): string {
+  const { remedy = 'see the log of this member' } = remedyOf(error);
+  return `the log is not being archived in JetStream (${error}). Writes continue. Remedy: ${remedy}`;
+}
+
 const GIVE_RIGHTS = "allow this process's NATS user to publish to";
 /** NATS accounts from the first release lack these rights. */
 const DELETE_RIGHTS = '$JS.API.STREAM.NAMES and $JS.API.STREAM.DELETE.*';

@@ -234,7 +234,8 @@ export class NatsBus implements Bus {
    */
   createServerProbes(name: string): readonly NatsProbe[] {
     const options = { ...this.#options, name };
-    return options.servers.map((server) => new NatsProbe(server, this, options));
+    const findings = { hasJetStream: this.server.jetstream };
+    return options.servers.map((server) => new NatsProbe(server, this, options, findings));
   }
 
   /** Records activity on the connection, which makes its liveness checks more frequent. */

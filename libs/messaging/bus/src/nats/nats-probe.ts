@@ -3,6 +3,9 @@
  * opens a new connection and publishes a message that the bus must receive. So the check also fails
  * if the server refuses this process, or has no route to the other servers. The probe also keeps
  * the server's certificate, so that its expiry can be monitored.
+ *
+ * A server whose disk was full turns JetStream off until it is restarted. That counts as a fault,
+ * unless no server has been seen with JetStream.
  */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -14,6 +17,11 @@ import { addressOf } from './nats-tls.ts';
 
 const TIMEOUT_MS = 3_000;
 
+/** What the probes of one bus have found out together. */
+export interface ProbeFindings {
+  hasJetStream: boolean;
+}
+
 export class NatsProbe {
   /** Host and port, for messages. */
   readonly address: string;
@@ -23,13 +31,15 @@ export class NatsProbe {
   readonly #bus: Bus;
   readonly #options: NatsConnectOptions;
   readonly #subject: string;
+  readonly #findings: ProbeFindings;
   #onArrival: (() => void) | undefined;
 
   /**
    * `options` must be the connection options of `bus`. The NATS user needs permission to publish to
    * its own inbox.
    */
-  constructor(server: string, bus: Bus, options: NatsConnectOptions) {
+  constructor(server: string, bus: Bus, options: NatsConnectOptions, findings: ProbeFindings) {
+    this.#findings = findings;
     const { host, port } = addressOf(server);
     this.address = hostPort(host, port);
     this.#server = server;
@@ -55,8 +65,12 @@ export class NatsProbe {
       });
       connection.publish(this.#subject);
       // A disconnected bus receives nothing from any server, so do not blame the probed server.
-      if ((await this.#awaitMessage()) || this.#bus.status !== 'connected') return undefined;
-      return 'does not route messages to the server in use';
+      const isRouted = (await this.#awaitMessage()) || this.#bus.status !== 'connected';
+      if (!isRouted) return 'does not route messages to the server in use';
+      const hasJetStream = connection.info?.jetstream === true;
+      this.#findings.hasJetStream ||= hasJetStream;
+      if (hasJetStream || !this.#findings.hasJetStream) return undefined;
+      return 'has JetStream off, as after a full disk: free space there, and restart it';
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       return `cannot be used (${code ?? message})`;
