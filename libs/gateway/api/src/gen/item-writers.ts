@@ -59,6 +59,7 @@ export const itemWriters = {
     if (from.expires_at != null) to.entryTime(10, from.expires_at);
     if (from.index != null) to.entryText(11, from.index);
     if (from.reason != null) to.entryText(12, from.reason);
+    if (from.existed != null) to.entryBool(13, from.existed);
   },
   BatchGetResult(to: ProtoWriter, from: Draft<messages.BatchGetResult>): void {
     if (from.namespace) to.entryText(1, from.namespace);

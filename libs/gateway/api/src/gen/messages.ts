@@ -584,12 +584,19 @@ export interface BatchPutEntry {
   readonly lease: number;
   /** If true, the key keeps its current time to live or lease. Cannot be combined with `ttl_seconds` or `lease`. */
   readonly keep_ttl: boolean;
+  /** If true, the key is deleted. Allowed only with `in_order`, and with no other field than `key`. */
+  readonly delete: boolean;
 }
 
 export interface BatchPutRequest {
   readonly namespace: string;
   readonly entries: readonly BatchPutEntry[];
   readonly idempotency_key: string;
+  /**
+   * If true, each entry is written only after the one before it has succeeded, so entries may name the same key.
+   * `results` ends with the first failure, or when half of the timeout has passed. Later entries are not written.
+   */
+  readonly in_order: boolean;
 }
 
 export interface BatchPutResult {
@@ -609,6 +616,8 @@ export interface BatchPutResult {
   readonly index: string | undefined;
   /** The cause of the error, such as "lease-full". Always set if the code is CONDITION_FAILED. */
   readonly reason: string | undefined;
+  /** Whether the key existed. Set only for an entry with `delete`. */
+  readonly existed: boolean | undefined;
 }
 
 export interface BatchPutResponse {
@@ -627,6 +636,8 @@ export interface BatchGetRequest {
    * Default: each key is read by itself.
    */
   readonly snapshot: boolean;
+  /** The store revision to read all keys at. Cannot be combined with `snapshot`. Default (0): the current revision. */
+  readonly revision: number;
 }
 
 /** The result of one read in a batch: the fields of an Entry, or an error. A missing key has the code KEY_NOT_FOUND. */

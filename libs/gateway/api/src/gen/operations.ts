@@ -315,12 +315,14 @@ const BatchPutEntry = message('BatchPutEntry', [
   ['content_encoding', 7, 'text', 'one'],
   ['lease', 8, 'uint64', 'one'],
   ['keep_ttl', 9, 'bool', 'one'],
-], (): messages.BatchPutEntry => ({ key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, if_version: undefined, content_encoding: '', lease: 0, keep_ttl: false }));
+  ['delete', 10, 'bool', 'one'],
+], (): messages.BatchPutEntry => ({ key: '', value: NO_BYTES, content_type: '', ttl_seconds: 0, tags: NO_TEXTS, if_version: undefined, content_encoding: '', lease: 0, keep_ttl: false, delete: false }));
 const BatchPutRequest = message('BatchPutRequest', [
   ['namespace', 1, 'text', 'one'],
   ['entries', 2, BatchPutEntry, 'list'],
   ['idempotency_key', 3, 'text', 'one'],
-], (): messages.BatchPutRequest => ({ namespace: '', entries: [], idempotency_key: '' }));
+  ['in_order', 4, 'bool', 'one'],
+], (): messages.BatchPutRequest => ({ namespace: '', entries: [], idempotency_key: '', in_order: false }));
 const BatchPutResult = message('BatchPutResult', [
   ['key', 1, 'text', 'one'],
   ['status', 2, 'text', 'one'],
@@ -334,6 +336,7 @@ const BatchPutResult = message('BatchPutResult', [
   ['expires_at', 10, 'time', 'optional'],
   ['index', 11, 'text', 'optional'],
   ['reason', 12, 'text', 'optional'],
+  ['existed', 13, 'bool', 'optional'],
 ]);
 const BatchPutResponse = message('BatchPutResponse', [
   ['results', 1, BatchPutResult, 'list'],
@@ -345,6 +348,7 @@ const BatchGetRequest = message('BatchGetRequest', [
   ['consistency', 3, Consistency, 'one'],
   ['min_revision', 4, 'uint64', 'one'],
   ['snapshot', 5, 'bool', 'one'],
+  ['revision', 6, 'uint64', 'one'],
 ]);
 const BatchGetResult = message('BatchGetResult', [
   ['namespace', 1, 'text', 'one'],

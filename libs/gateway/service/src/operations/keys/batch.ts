@@ -2,9 +2,9 @@
  * `BatchPut`, `BatchGet`, `BatchDelete`: many single operations in one request. Each has its own
  * result, in the same order. If one fails, the others are not affected. The request fails as a
  * whole if it is invalid, if its answer would be too large, if a rate limit refuses it, or if an
- * outage lets no item succeed.
+ * outage lets no item succeed. A `BatchPut` with `in_order` ends at its first failure instead.
  */
-import type { BatchPutEntry } from '@kvstore/api';
+import { type BatchPutEntry, type BatchPutResult, type Draft, hasNames } from '@kvstore/api';
 import { followUpOptions, type PutRequest } from '@kvstore/cluster-client';
 import {
   errorRow,
@@ -21,10 +21,20 @@ import { EntryReads } from '../../answers/counted-reads.ts';
 import { existsAt } from '../../kv/current-point.ts';
 import { checkIdempotencyKey } from '../../kv/kv-input.ts';
 import { entryOf } from '../entry.ts';
-import { bytesOf, conditionsOf, contentOf, validatedNamespace, readOptionsOf } from '../fields.ts';
+import {
+  bytesOf,
+  conditionsOf,
+  contentOf,
+  readOptionsOf,
+  revisionOf,
+  validatedNamespace,
+} from '../fields.ts';
 import { partKey } from './idempotency.ts';
-import type { Handler } from '../operation.ts';
+import type { DeleteInput, Handler, OperationContext } from '../operation.ts';
 import { TimeLeft } from '../time-left.ts';
+
+type DeleteCommand = DeleteInput['command'];
+type ItemResult = Draft<BatchPutResult> & { readonly status: string };
 
 /** The number of keys that are read concurrently. Limits how many values are loaded into memory at once. */
 const READS_AT_ONCE = 64;
@@ -35,36 +45,93 @@ const TOO_LARGE = failure(
 );
 
 export const batchPut: Handler<'BatchPut'> = async (request, context) => {
-  const { kv, principal, timeoutMs } = context;
-  const { entries, idempotency_key: idempotencyKey } = request;
+  const { principal, timeoutMs } = context;
+  const { entries, idempotency_key: idempotencyKey, in_order: isInOrder } = request;
   checkBatch(entries, idempotencyKey);
   orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
   const namespace = validatedNamespace(request);
   const summary = new BatchSummary();
   // Convert all entries before the first write: one of them may make the whole request invalid.
   // `summary` doubles as `partOf`: an object by which the gateway groups the writes of a request.
-  const puts = entries.map((entry, n) =>
-    putOf(entry, namespace, principal, partKey(idempotencyKey, n), summary),
-  );
-  const results = await Promise.all(
-    entries.map(async (entry, n) => {
-      const outcome = await kv.put(puts[n] as PutRequest, timeoutMs);
-      if (isFailure(outcome)) return summary.recordFailure(entry.key, outcome);
-      summary.recordSuccess(outcome.revision);
-      return {
-        key: entry.key,
-        version: outcome.version,
-        create_revision: outcome.createRevision,
-        created_at: outcome.createdAt,
-        updated_at: outcome.updatedAt,
-        expires_at: outcome.expiresAt,
-        mod_revision: outcome.revision,
-        status: 'ok',
-      };
-    }),
-  );
+  const writes = entries.map((entry, n) => {
+    const ownKey = partKey(idempotencyKey, n);
+    if (!entry.delete) return putOf(entry, namespace, principal, ownKey, summary);
+    checkDeleteEntry(entry, n, isInOrder);
+    return deleteOf(entry.key, namespace, principal, ownKey, summary);
+  });
+  const write = (n: number, ms: number): Promise<ItemResult> => {
+    const { key } = entries[n] as BatchPutEntry;
+    const command = writes[n] as PutRequest | DeleteCommand;
+    return command.kind === 'put'
+      ? putItem(key, command, context, ms, summary)
+      : deleteItem(key, command, context, ms, summary);
+  };
+  const results = isInOrder
+    ? await writeInOrder(entries.length, write, timeoutMs)
+    : await Promise.all(entries.map((_entry, n) => write(n, timeoutMs)));
   return summary.reply(results);
 };
+
+/**
+ * Invariant: a write is sent only when the one before it is known to be applied. Each has its own
+ * idempotency key, so the order also holds between attempts of one request that run at once.
+ * Writes that are sent together could pass each other when the leader changes.
+ */
+async function writeInOrder(
+  count: number,
+  write: (n: number, timeoutMs: number) => Promise<ItemResult>,
+  timeoutMs: number,
+): Promise<ItemResult[]> {
+  const time = new TimeLeft(timeoutMs);
+  const results = [await write(0, timeoutMs)];
+  // A write that starts just before the deadline would end with an unknown outcome.
+  while (results.length < count && results.at(-1)?.status === 'ok' && time.ms > timeoutMs / 2)
+    results.push(await write(results.length, time.ms));
+  return results;
+}
+
+async function putItem(
+  key: string,
+  put: PutRequest,
+  { kv }: OperationContext,
+  timeoutMs: number,
+  summary: BatchSummary,
+): Promise<ItemResult> {
+  const outcome = await kv.put(put, timeoutMs);
+  if (isFailure(outcome)) return summary.recordFailure(key, outcome);
+  summary.recordSuccess(outcome.revision);
+  return {
+    key,
+    version: outcome.version,
+    create_revision: outcome.createRevision,
+    created_at: outcome.createdAt,
+    updated_at: outcome.updatedAt,
+    expires_at: outcome.expiresAt,
+    mod_revision: outcome.revision,
+    status: 'ok',
+  };
+}
+
+async function deleteItem(
+  key: string,
+  command: DeleteCommand,
+  { kv }: OperationContext,
+  timeoutMs: number,
+  summary: BatchSummary,
+) {
+  const outcome = await kv.delete(command, timeoutMs);
+  if (isFailure(outcome)) return summary.recordFailure(key, outcome);
+  summary.recordSuccess(outcome.revision);
+  return { key, status: 'ok', existed: outcome.existed };
+}
+
+function checkDeleteEntry(entry: BatchPutEntry, n: number, isInOrder: boolean): void {
+  if (!isInOrder) refuse(`entries[${n}] has delete: set in_order, or use BatchDelete.`);
+  const { value, content_type, content_encoding, ttl_seconds, lease, keep_ttl } = entry;
+  const putFields = [value.length, content_type, content_encoding, ttl_seconds, lease, keep_ttl];
+  if (putFields.some(Boolean) || hasNames(entry.tags) || entry.if_version !== undefined)
+    refuse(`entries[${n}] has delete and a field of a put: a delete takes only a key.`);
+}
 
 /**
  * Builds the put for one entry. `partOf` identifies the request: any object will do, as long as all
@@ -105,8 +172,19 @@ function putOf(
   };
 }
 
+function deleteOf(
+  key: string,
+  namespace: string,
+  principal: string,
+  idempotencyKey: string | undefined,
+  partOf: object,
+): DeleteCommand {
+  const kind = 'delete';
+  return { kind, namespace, key: bytesOf(key), conditions: [], principal, idempotencyKey, partOf };
+}
+
 export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
-  const { kv, principal, timeoutMs } = context;
+  const { principal, timeoutMs } = context;
   const { keys, idempotency_key: idempotencyKey } = request;
   checkBatch(keys, idempotencyKey);
   orThrow(context.client.refusalOfIdempotencyKey(idempotencyKey));
@@ -114,19 +192,8 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
   const summary = new BatchSummary();
   const results = await Promise.all(
     keys.map(async (key, n) => {
-      const command = {
-        kind: 'delete' as const,
-        namespace,
-        key: bytesOf(key),
-        conditions: [],
-        principal,
-        idempotencyKey: partKey(idempotencyKey, n),
-        partOf: summary,
-      };
-      const outcome = await kv.delete(command, timeoutMs);
-      if (isFailure(outcome)) return summary.recordFailure(key, outcome);
-      summary.recordSuccess(outcome.revision);
-      return { key, status: 'ok', existed: outcome.existed };
+      const command = deleteOf(key, namespace, principal, partKey(idempotencyKey, n), summary);
+      return deleteItem(key, command, context, timeoutMs, summary);
     }),
   );
   return summary.reply(results);
@@ -140,6 +207,9 @@ export const batchDelete: Handler<'BatchDelete'> = async (request, context) => {
 export const batchGet: Handler<'BatchGet'> = async (request, context) => {
   const { keys } = request;
   checkBatch(keys, '');
+  const atRevision = revisionOf(request.revision, 'revision');
+  if (request.snapshot && atRevision !== undefined)
+    refuse('A batch takes snapshot or revision, not both: revision alone reads one state.');
   const namespace = validatedNamespace(request);
   const time = new TimeLeft(context.timeoutMs);
   // `reads.get` returns `TOO_LARGE` once the values together exceed the limit of an answer. Unlike
@@ -159,7 +229,7 @@ export const batchGet: Handler<'BatchGet'> = async (request, context) => {
       key: bytesOf(key),
       consistency,
       minRevision,
-      atRevision: point?.revision || undefined,
+      atRevision: point?.revision || atRevision,
       partOf: summary,
     };
     const found = await reads.get(get);
