@@ -192,6 +192,10 @@ export class CallOrder {
     };
   }
 
+  isBeingWritten(namespace: string, key: string): boolean {
+    return this.#pendingByNamespace.get(namespace)?.keys.get(key)?.lastWrite !== undefined;
+  }
+
   /** Says what has queued on a key behind the write at `place`. */
   queuedBehind(place: Place, namespace: string, key: string): 'nothing' | 'reads' | 'writes' {
     const pending = this.#pendingByNamespace.get(namespace);

@@ -1,6 +1,6 @@
 /**
- * Sends consecutive writes of one key as one write, so that a burst does not take a round trip for
- * each call. A batch cannot do that, because a transaction may write a key only once.
+ * Sends consecutive writes of one key together, so that a burst does not take a request for each
+ * call. `Batches` cannot do that, because a transaction may write a key only once.
  *
  * Such writes form a run, which has one place in `CallOrder`. It takes more writes until its turn
  * comes, or another call queues behind it.
@@ -36,12 +36,17 @@ export interface MergeableWrite extends Merging {
   readonly options: CallOptions;
   /** What an increment adds. */
   readonly amount?: number;
-  /** Carries out `writes`, which end with this one, and returns the result of each. */
-  readonly send: (
-    writes: readonly MergeableWrite[],
+  /** How many of `waiting`, which begin with this one, to send next. Default: all. */
+  countToSend?(waiting: readonly this[], activeRuns: number): number;
+  /**
+   * Carries out `writes`, which end with this one, and returns the result or `KvError` of each. The
+   * writes after the last result were not applied, and wait again.
+   */
+  send(
+    writes: readonly this[],
     credentials: Credentials,
     options: CallOptions,
-  ) => Promise<readonly unknown[]>;
+  ): Promise<readonly unknown[]>;
 }
 
 interface Member {
@@ -62,6 +67,8 @@ export class MergedWrites {
   readonly #transport: Transport;
   readonly #order: CallOrder;
   readonly #waitingRuns = new Map<string, Run>();
+  /** The number of runs that are being sent. */
+  #activeRuns = 0;
 
   constructor(transport: Transport, order: CallOrder) {
     this.#transport = transport;
@@ -92,7 +99,9 @@ export class MergedWrites {
     this.#waitingRuns.set(id, run);
     const start = async (): Promise<void> => {
       if (this.#waitingRuns.get(id) === run) this.#waitingRuns.delete(id);
+      this.#activeRuns++;
       await (run.members.length === 1 ? this.#send(run.members) : this.#sendByToken(run.members));
+      this.#activeRuns--;
       place.leave();
     };
     Promise.all(place.earlier).then(start).catch(rethrow);
@@ -108,7 +117,7 @@ export class MergedWrites {
       const token = members[start]?.token;
       let end = start + 1;
       while (token !== undefined && members[end]?.token === token) end++;
-      for (const group of byOperation(members.slice(start, end))) await this.#send(group);
+      for (const group of byOperation(members.slice(start, end))) await this.#sendInParts(group);
       start = end;
     }
   }
@@ -123,10 +132,20 @@ export class MergedWrites {
     }
   }
 
-  async #send(all: readonly Member[]): Promise<void> {
+  async #sendInParts(members: readonly Member[]): Promise<void> {
+    let waiting = members;
+    while (waiting.length > 0) {
+      const writes = waiting.map(({ write }) => write);
+      const count = writes[0]?.countToSend?.(writes, this.#activeRuns) ?? writes.length;
+      waiting = [...(await this.#send(waiting.slice(0, count))), ...waiting.slice(count)];
+    }
+  }
+
+  /** Returns the members that have yet to be sent. */
+  async #send(all: readonly Member[]): Promise<readonly Member[]> {
     const members = all.filter(({ call }) => call.start());
     const last = members.at(-1);
-    if (last === undefined) return;
+    if (last === undefined) return [];
     const isAlone = members.length === 1;
     const writes = members.map(({ write }) => write);
     const callers = members.map(({ caller }) => caller);
@@ -138,13 +157,19 @@ export class MergedWrites {
       : Credentials.ofBatch(last.token || undefined, callers);
     try {
       const results = await last.inSpan(() => last.write.send(writes, credentials, options));
-      members.forEach(({ call }, i) => call.resolve(results[i]));
+      members.forEach(({ call }, i) => {
+        if (i >= results.length) call.limitWait();
+        else if (results[i] instanceof KvError) call.reject(results[i]);
+        else call.resolve(results[i]);
+      });
+      return members.slice(results.length);
     } catch (thrown) {
       if (isAlone) last.call.reject(thrown);
       else if (isRefusalOfValue(thrown)) {
         for (const { call } of members) call.limitWait();
         for (const member of members) await this.#send([member]);
       } else for (const { call } of members) call.reject(copyOfError(thrown));
+      return [];
     }
   }
 }

@@ -10,6 +10,7 @@ import {
   undefinedIfNotFound,
   type WriteItem,
 } from '../calls/single-keys.ts';
+import { SequencedWrite } from '../calls/write-sequences.ts';
 import { checkName, checkOptions, invalid, rule } from '../model/checks.ts';
 import { type Duration, wholeSeconds } from '../model/duration.ts';
 import {
@@ -136,6 +137,9 @@ export async function expire(
 
 function writeInOrder(context: CallContext, item: WriteItem): Promise<unknown> {
   const { pipeline, credentials } = context;
+  const mayJoinSequence = !item.needsOwnRequest && item.singleKeyCall !== undefined;
+  if (mayJoinSequence && pipeline.order.isBeingWritten(item.namespace, item.key))
+    return pipeline.mergedWrites.run(new SequencedWrite(pipeline, item), credentials);
   return pipeline.order.run(context.claimToWrite(item.key), item.options, () =>
     pipeline.write(item, credentials),
   );
