@@ -184,10 +184,11 @@ export class Connection {
   }
 
   /** Returns what transactions, elections, scheduled jobs and queues need of the client `kv`. */
-  hostOf(kv: HostClient, borrower: Borrower | undefined): Host {
+  hostOf(kv: HostClient, context: CallContext, borrower: Borrower | undefined): Host {
     const { order, transport } = this.pipeline;
     return {
       kv,
+      context,
       closing: [this.closing].concat(borrower?.closing.signal ?? []),
       timeoutMs: transport.timeoutMs,
       tracing: transport.tracing,

@@ -470,7 +470,7 @@ export class KvClient implements AsyncDisposable {
   }
 
   get #host(): Host {
-    return this.#connection.hostOf(this, this.#borrower);
+    return this.#connection.hostOf(this, this.#context, this.#borrower);
   }
 
   get #lockClient(): LockClient {

@@ -1,5 +1,6 @@
 /** Transactions, elections, scheduled jobs and queues of the TypeScript client, on one real node. */
 import { useClients } from './clients.ts';
+import { testContention } from './contention.ts';
 import { testElections } from './elections.ts';
 import { testNestJobs } from './nest-jobs.ts';
 import { testNestThrottler } from './nest-throttler.ts';
@@ -10,6 +11,7 @@ import { testTransact } from './transact.ts';
 const clients = useClients();
 
 describe('transact', () => testTransact(clients));
+describe('contention', () => testContention(clients));
 describe('elect', () => testElections(clients));
 describe('once', () => testOnce(clients));
 describe('queue', () => testQueues(clients));

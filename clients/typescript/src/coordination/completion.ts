@@ -8,6 +8,7 @@ import type { BufferedTransaction, Transaction } from './transaction.ts';
 
 /**
  * Like `kv.transact`, and completes the job with the same commit, so these writes happen once.
+ * After a conflict `work` runs again while the job is held, or until a `timeout` of this call.
  * Rejects with `LEASE_NOT_FOUND` if the job was lost.
  */
 export type Complete = <Result>(
@@ -17,13 +18,16 @@ export type Complete = <Result>(
 
 export class Completion {
   readonly #host: Host;
+  readonly #held: AbortSignal;
   readonly #markDone: (tx: BufferedTransaction) => void;
   #commit: Promise<unknown> | undefined;
   #hasReturned = false;
   #storeError: unknown;
 
-  constructor(host: Host, markDone: (tx: BufferedTransaction) => void) {
+  /** `held` aborts when the job is lost. */
+  constructor(host: Host, held: AbortSignal, markDone: (tx: BufferedTransaction) => void) {
     this.#host = host;
+    this.#held = held;
     this.#markDone = markDone;
   }
 
@@ -58,7 +62,8 @@ export class Completion {
       return work(tx);
     };
     let hasWorkFailed = false;
-    const commit = transact(this.#host, workAndMarkDone, options, () => (hasWorkFailed = true));
+    const job = { held: this.#held, onWorkFailed: () => (hasWorkFailed = true) };
+    const commit = transact(this.#host, workAndMarkDone, options, job);
     this.#commit = commit;
     // `run` reports the error.
     commit.catch((error: unknown) => {

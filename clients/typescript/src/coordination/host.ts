@@ -1,4 +1,5 @@
 /** What transactions, elections, scheduled jobs and queues need of their client. */
+import type { CallContext } from '../calls/call-context.ts';
 import type { UnfinishedWrites } from '../calls/call-order.ts';
 import type { Call } from '../http/operation-call.ts';
 import type { Tracing } from '../http/tracing.ts';
@@ -31,6 +32,7 @@ export interface HostClient {
 
 export interface Host {
   readonly kv: HostClient;
+  readonly context: CallContext;
   /** One of these aborts when the client closes. */
   readonly closing: readonly AbortSignal[];
   /** The client's default timeout. */

@@ -83,7 +83,7 @@ export async function once(
       tx.holding(lock);
       tx.put(doneKey, lock.revision, { ttl: remember });
     };
-    const completion = new Completion(host, markDone);
+    const completion = new Completion(host, lock.signal, markDone);
     const jobSignal = new JobSignal(lock.signal);
     const onceRun: OnceRun = {
       get signal() {

@@ -1,5 +1,6 @@
 /**
- * Reads keys from one state of the store, which the first read chooses. Each key is read once.
+ * Reads keys from one state of the store, which the first read chooses. Each key is read once,
+ * and the reads of one event loop turn share a request.
  *
  * A state is a revision and a log time. A read at a revision also finds keys that had expired but
  * were not yet removed, so their expiry is compared with the log time here.
@@ -13,20 +14,28 @@ import { lacksField } from '../model/earlier-release.ts';
 import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
+import { scheduleAfterTurn } from '../runtime/turns.ts';
 import type { HostClient } from './host.ts';
 
+/** The keys that a request has read. An absent key has undefined. */
+type Found = ReadonlyMap<string, Entry | undefined>;
+
 interface CurrentRead {
-  readonly key: string;
-  readonly entry: Entry | undefined;
+  readonly found: Found;
   readonly revision: number;
   /** Undefined with a gateway of 0.5.0 or earlier. */
   readonly logTimeMs: number | undefined;
 }
 
-/** The clients that have reached a gateway without the field `snapshot`, and no longer send it. */
+const BATCH_KEYS_MAX = 1_000;
+const NOTHING: Found = new Map();
+
+/** The clients that have reached a gateway without the fields `snapshot` and `revision`. */
 const withEarlierGateway = new WeakSet<HostClient>();
 
 export class Snapshot {
+  /** 0 until the first read is answered. */
+  revision = 0;
   /** The error of a read that may succeed with a new snapshot. */
   interruption: KvError | undefined;
   /** A log time that is known to have passed, for the next snapshot of this transaction. */
@@ -39,6 +48,8 @@ export class Snapshot {
   readonly #earlierWrites: UnfinishedWrites | undefined;
   readonly #reads = new Map<string, Promise<Entry | undefined>>();
   #first: Promise<CurrentRead> | undefined;
+  /** The reads of this turn. */
+  #batch: { readonly keys: string[]; readonly found: Promise<Found> } | undefined;
 
   constructor(
     kv: HostClient,
@@ -70,21 +81,58 @@ export class Snapshot {
   }
 
   async #read(key: string): Promise<Entry | undefined> {
-    const first = await (this.#first ??= this.#readCurrent(key));
-    if (first.key === key && first.entry?.hasValue !== false) return first.entry;
-    // Only the first read has waited for the writes of its key.
-    if (first.key !== key && this.#earlierWrites?.includes(key) === true) {
+    const batch = await this.#joinBatch(key);
+    const first = await (this.#first as Promise<CurrentRead>);
+    const isOfFirst = first.found.has(key);
+    if (isOfFirst && first.found.get(key)?.hasValue !== false) return first.found.get(key);
+    // Only the first read has waited for the writes of its keys.
+    if (!isOfFirst && this.#earlierWrites?.includes(key) === true) {
       this.interruption = unfinishedWriteError(key);
       throw this.interruption;
     }
     // A store that was never written has revision 0, which in a request means the newest one.
     if (first.revision === 0) return undefined;
-    const entry = await this.#readAt(key, first.revision);
-    if (entry?.expiresAt === undefined || first.key === key) return entry;
+    // A request of its own fetches a large value, or the error of this key.
+    const isComplete = batch.has(key) && batch.get(key)?.hasValue !== false;
+    const entry = isComplete ? batch.get(key) : await this.#readAt(key, first.revision);
+    if (entry?.expiresAt === undefined || isOfFirst) return entry;
     const expiresAtMs = entry.expiresAt.getTime();
     if (expiresAtMs <= (first.logTimeMs ?? this.#logTimeMsMin)) return undefined;
     if (first.logTimeMs === undefined) await this.#confirmUnexpired(entry, expiresAtMs);
     return entry;
+  }
+
+  #joinBatch(key: string): Promise<Found> {
+    if (this.#batch === undefined || this.#batch.keys.length === BATCH_KEYS_MAX) {
+      const keys: string[] = [];
+      // The callback of `then` keeps the caller's async context, on which its token may depend.
+      const turnEnd = new Promise<void>((resolve) => scheduleAfterTurn(resolve));
+      this.#batch = { keys, found: turnEnd.then(() => this.#readBatch(keys)) };
+    }
+    this.#batch.keys.push(key);
+    return this.#batch.found;
+  }
+
+  async #readBatch(keys: readonly string[]): Promise<Found> {
+    if (this.#batch?.keys === keys) this.#batch = undefined;
+    const { found, revision } = await (this.#first ??= this.#readCurrent(keys));
+    this.revision = revision;
+    const unread = keys.filter((key) => !found.has(key));
+    return revision === 0 ? NOTHING : this.#readManyAt(unread, revision);
+  }
+
+  async #readManyAt(keys: readonly string[], revision: number): Promise<Found> {
+    if (keys.length < 2 || withEarlierGateway.has(this.#kv)) return NOTHING;
+    try {
+      return foundIn(await this.#kv.call('BatchGet', { keys, revision }, this.#options), keys);
+    } catch (thrown) {
+      if (!KvError.is(thrown, 'INVALID_ARGUMENT')) throw thrown;
+      if (lacksField(thrown, 'revision')) withEarlierGateway.add(this.#kv);
+      // The values may be too large for one answer.
+      const halves = [keys.slice(0, keys.length >> 1), keys.slice(keys.length >> 1)];
+      const parts = await Promise.all(halves.map((half) => this.#readManyAt(half, revision)));
+      return new Map(parts.flatMap((part) => [...part]));
+    }
   }
 
   /**
@@ -92,8 +140,8 @@ export class Snapshot {
    * Otherwise the transaction needs a new snapshot.
    */
   async #confirmUnexpired(entry: Entry, expiresAtMs: number): Promise<void> {
-    const current = await this.#readCurrent(entry.key);
-    if (current.entry?.createRevision === entry.createRevision) return;
+    const current = await this.#readCurrent([entry.key]);
+    if (current.found.get(entry.key)?.createRevision === entry.createRevision) return;
     // A key that is gone but not removed has expired. The next run need not wait for its removal.
     const stored = await this.#readAt(entry.key, current.revision);
     if (stored?.revision === entry.revision)
@@ -111,28 +159,44 @@ export class Snapshot {
     }
   }
 
-  /** Unlike `get`, a batch returns the revision of the store, also for a missing key. */
-  async #readCurrent(key: string): Promise<CurrentRead> {
-    const reply = await this.#batchGet([key]);
+  /**
+   * Reads the first key, and the others if they fit the same state and answer. Unlike `get`, a batch
+   * returns the revision of the store, also for a missing key.
+   */
+  async #readCurrent(keys: readonly string[]): Promise<CurrentRead> {
+    const reply = await this.#batchGet(keys);
     const { revision = 0, log_time: logTime } = reply;
     const entry = entryOrError(reply.results?.[0] as JsonResult);
-    if (entry === undefined || entry instanceof Entry)
-      return { key, entry, revision, logTimeMs: logTime ? Date.parse(logTime) : undefined };
+    if (entry === undefined || entry instanceof Entry) {
+      const logTimeMs = logTime ? Date.parse(logTime) : undefined;
+      return { found: foundIn(reply, keys), revision, logTimeMs };
+    }
     if (entry.retryable || entry.code === 'REVISION_COMPACTED') this.interruption = entry;
     throw entry;
   }
 
-  async #batchGet(keys: string[]): Promise<ReplyOf<'BatchGet'>> {
-    if (!withEarlierGateway.has(this.#kv)) {
-      try {
-        return await this.#kv.call('BatchGet', { keys, snapshot: true }, this.#options);
-      } catch (thrown) {
-        if (!lacksField(thrown, 'snapshot')) throw thrown;
-        withEarlierGateway.add(this.#kv);
-      }
+  async #batchGet(keys: readonly string[]): Promise<ReplyOf<'BatchGet'>> {
+    const firstKey = keys.slice(0, 1);
+    if (withEarlierGateway.has(this.#kv))
+      return this.#kv.call('BatchGet', { keys: firstKey }, this.#options);
+    try {
+      return await this.#kv.call('BatchGet', { keys, snapshot: true }, this.#options);
+    } catch (thrown) {
+      if (lacksField(thrown, 'snapshot')) withEarlierGateway.add(this.#kv);
+      else if (keys.length === 1 || !KvError.is(thrown, 'INVALID_ARGUMENT')) throw thrown;
+      return this.#batchGet(firstKey);
     }
-    return this.#kv.call('BatchGet', { keys }, this.#options);
   }
+}
+
+/** Leaves out the keys whose read has failed. */
+function foundIn({ results = [] }: ReplyOf<'BatchGet'>, keys: readonly string[]): Found {
+  const found = new Map<string, Entry | undefined>();
+  for (const [i, result] of results.entries()) {
+    const entry = entryOrError(result as JsonResult);
+    if (!(entry instanceof KvError)) found.set(keys[i] as string, entry);
+  }
+  return found;
 }
 
 function removedKeyError(key: string): KvError {

@@ -1,6 +1,9 @@
 /**
  * `kv.transact`: runs a function until it commits without a conflict.
  *
+ * The first run waits for nobody. Its commit waits for a turn on the keys that it writes, and is not
+ * sent if an earlier turn has changed what it has read. Later runs have a turn on all their keys.
+ *
  * Invariant: the function runs again only if the store has said that nothing was changed, or if no
  * commit was sent.
  */
@@ -13,50 +16,160 @@ import { type CallOptions, callOptionsOf, PLAIN_WRITE_RULES } from '../model/opt
 import { nowMs } from '../runtime/clock.ts';
 import { sleep } from '../runtime/timer.ts';
 import type { Host } from './host.ts';
+import { type Footprint, KeyTurns } from './key-turns.ts';
 import { Snapshot } from './snapshot.ts';
 import { BufferedTransaction } from './transaction.ts';
 
-/** `onWorkFailed` is called if `work` throws an error of its own, rather than that of a read. */
+type Work<Result> = (tx: BufferedTransaction) => Result | Promise<Result>;
+
+/** The job that a transaction completes. */
+interface CompletedJob {
+  /** Until this aborts, conflicts do not use up the client's default timeout. */
+  readonly held: AbortSignal;
+  /** Called if the function throws an error of its own, rather than that of a read. */
+  readonly onWorkFailed: () => void;
+}
+
+type RunOutcome<Result> =
+  | { readonly kind: 'committed'; readonly result: Result }
+  | { readonly kind: 'conflict'; readonly footprint: Footprint; readonly wasSent: boolean }
+  | { readonly kind: 'interrupted'; readonly error: KvError };
+
 export async function transact<Result>(
-  { kv, timeoutMs, unfinishedWrites }: Host,
-  work: (tx: BufferedTransaction) => Result | Promise<Result>,
-  given: CallOptions = {},
-  onWorkFailed?: () => void,
+  host: Host,
+  work: Work<Result>,
+  options: CallOptions = {},
+  job?: CompletedJob,
 ): Promise<Result> {
   checkFunction(work, 'the function of a transaction');
-  checkOptions(given, PLAIN_WRITE_RULES);
-  const options = callOptionsOf(given);
-  const limitMs = options.timeout === undefined ? timeoutMs : millisecondsOf(options.timeout);
-  const deadline = nowMs() + limitMs;
-  const backoff = new ConflictBackoff();
-  let earlierWrites: UnfinishedWrites | undefined = unfinishedWrites();
-  let passedTimeMs = 0;
-  for (let runs = 1; ; runs++) {
-    options.signal?.throwIfAborted();
-    const snapshot = new Snapshot(kv, options, earlierWrites, passedTimeMs);
+  checkOptions(options, PLAIN_WRITE_RULES);
+  return new TransactCall(host, work, callOptionsOf(options), job).run();
+}
+
+class TransactCall<Result> {
+  readonly #host: Host;
+  readonly #work: Work<Result>;
+  readonly #options: CallOptions;
+  readonly #job: CompletedJob | undefined;
+  readonly #turns: KeyTurns;
+  readonly #backoff = new ConflictBackoff();
+  #deadlineMs: number;
+  #earlierWrites: UnfinishedWrites | undefined;
+  #passedTimeMs = 0;
+  #runs = 0;
+
+  constructor(host: Host, work: Work<Result>, options: CallOptions, job?: CompletedJob) {
+    this.#host = host;
+    this.#work = work;
+    this.#options = options;
+    this.#job = job;
+    this.#turns = new KeyTurns(host.context);
+    const { timeout } = options;
+    this.#deadlineMs = nowMs() + (timeout === undefined ? host.timeoutMs : millisecondsOf(timeout));
+    this.#earlierWrites = host.unfinishedWrites();
+  }
+
+  async run(): Promise<Result> {
+    try {
+      for (;;) {
+        const outcome = await this.#runOnce();
+        if (outcome.kind === 'committed') return outcome.result;
+        if (outcome.kind === 'interrupted') await this.#recoverFrom(outcome.error);
+        else await this.#recoverFromConflict(outcome.footprint, outcome.wasSent);
+      }
+    } finally {
+      this.#turns.end();
+    }
+  }
+
+  async #runOnce(): Promise<RunOutcome<Result>> {
+    this.#options.signal?.throwIfAborted();
+    this.#runs++;
+    const { kv } = this.#host;
+    const snapshot = new Snapshot(kv, this.#options, this.#earlierWrites, this.#passedTimeMs);
     const tx = new BufferedTransaction(kv, snapshot);
+    const work = this.#work;
     let hasWorkReturned = false;
     try {
-      const result = await work(tx);
+      const result = await this.#turns.holdDuring(() => work(tx));
       hasWorkReturned = true;
       tx.end();
-      if (await tx.commit(options)) return result;
+      return await this.#commit(tx, snapshot, result);
     } catch (thrown) {
       tx.end();
-      if (snapshot.interruption === undefined) {
-        if (onWorkFailed && !hasWorkReturned && !(await hasFailedRead(snapshot))) onWorkFailed();
-        throw thrown;
-      }
+      this.#passedTimeMs = snapshot.passedTimeMs;
+      if (snapshot.interruption) return { kind: 'interrupted', error: snapshot.interruption };
+      if (this.#job && !hasWorkReturned && !(await hasFailedRead(snapshot)))
+        this.#job.onWorkFailed();
+      throw thrown;
     }
-    const pauseMs = backoff.nextMs();
-    if (options.retry === false || nowMs() + pauseMs > deadline)
-      throw snapshot.interruption ?? conflictError(runs);
-    if (snapshot.interruption !== undefined) {
-      await earlierWrites?.finished(options);
-      earlierWrites = undefined;
-      ({ passedTimeMs } = snapshot);
+  }
+
+  async #commit(
+    tx: BufferedTransaction,
+    snapshot: Snapshot,
+    result: Result,
+  ): Promise<RunOutcome<Result>> {
+    const footprint = await tx.footprint();
+    // Reads alone took effect at their snapshot.
+    if (footprint === undefined) return { kind: 'committed', result };
+    if (!this.#turns.hasQueued && this.#options.retry !== false) {
+      await this.#takeTurn({ reads: [], writes: footprint.writes });
+      if (this.#turns.areChanged(footprint.reads, snapshot.revision))
+        return { kind: 'conflict', footprint, wasSent: false };
     }
-    await sleep(pauseMs, options.signal);
+    const revision = await tx.commit(this.#options);
+    if (revision === undefined) return { kind: 'conflict', footprint, wasSent: true };
+    this.#turns.recordCommit(footprint, revision);
+    return { kind: 'committed', result };
+  }
+
+  async #recoverFrom(interruption: KvError): Promise<void> {
+    const pauseMs = this.#backoff.nextMs();
+    if (!this.#mayRunAgainIn(pauseMs)) throw interruption;
+    this.#turns.end();
+    await this.#earlierWrites?.finished(this.#options);
+    this.#earlierWrites = undefined;
+    await sleep(pauseMs, this.#options.signal);
+  }
+
+  async #recoverFromConflict(footprint: Footprint, wasSent: boolean): Promise<void> {
+    const { timeout, signal } = this.#options;
+    const pauseMs = wasSent ? this.#backoff.nextMs() : 0;
+    // Giving up would repeat the whole job, with its effects outside the store.
+    if (timeout === undefined && this.#job?.held.aborted === false)
+      this.#deadlineMs = nowMs() + pauseMs + this.#host.timeoutMs;
+    if (!this.#mayRunAgainIn(pauseMs)) throw conflictError(this.#runs);
+    // The turn is kept, because the next in line would lose to the same rival.
+    if (wasSent) await sleep(pauseMs, signal);
+    if (this.#turns.mayKeep(footprint)) return;
+    if (!(await this.#takeTurn(footprint))) throw conflictError(this.#runs);
+  }
+
+  #mayRunAgainIn(pauseMs: number): boolean {
+    return this.#options.retry !== false && nowMs() + pauseMs <= this.#deadlineMs;
+  }
+
+  /**
+   * Returns false if the call's own timeout has passed first. The wait does not count for the default
+   * timeout, because a long queue is not a failure.
+   */
+  async #takeTurn(footprint: Footprint): Promise<boolean> {
+    const options = this.#options;
+    const beganMs = nowMs();
+    if (options.timeout === undefined) {
+      await this.#turns.take(footprint, options);
+      this.#deadlineMs += nowMs() - beganMs;
+      return true;
+    }
+    const leftMs = Math.max(Math.ceil(this.#deadlineMs - beganMs), 1);
+    try {
+      await this.#turns.take(footprint, { ...options, timeout: `${leftMs}ms` });
+      return true;
+    } catch {
+      options.signal?.throwIfAborted();
+      return false;
+    }
   }
 }
 

@@ -6,6 +6,7 @@ import { Entry } from '../model/entry.ts';
 import { KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import type { HostClient } from './host.ts';
+import type { Footprint } from './key-turns.ts';
 import { copyOfData } from './queue/job-data.ts';
 import { Layout } from './queue/layout.ts';
 import { type AddedJob, type AddOptions, newJob } from './queue/new-job.ts';
@@ -86,7 +87,7 @@ export class BufferedTransaction implements Transaction {
       return { id, isNew: true };
     };
     const addition = add();
-    // Only the read can fail, and `commit` reports that.
+    // Only the read can fail, and `footprint` reports that.
     this.#additions.push(addition.catch(() => undefined));
     return addition;
   }
@@ -109,13 +110,18 @@ export class BufferedTransaction implements Transaction {
     this.#hasEnded = true;
   }
 
-  /** Returns false after a conflict. */
-  async commit(options: CallOptions): Promise<boolean> {
+  /** Waits for all reads. Returns undefined if there is nothing to commit. */
+  async footprint(): Promise<Footprint | undefined> {
     await Promise.all(this.#additions);
+    const reads = Array.from(await this.#snapshot.checks(), ({ key }) => key);
+    if (this.#writes.size + this.#fences.length === 0) return undefined;
+    return { reads, writes: [...this.#writes.keys()] };
+  }
+
+  /** Follows `footprint`. Returns the revision of the commit, or undefined after a conflict. */
+  async commit(options: CallOptions): Promise<number | undefined> {
     const checks = await this.#snapshot.checks();
     const fences = this.#fences;
-    // Reads alone took effect at their snapshot.
-    if (this.#writes.size + fences.length === 0) return true;
     const unchanged = checks.map(({ key, revision }): Compare => ({
       key,
       target: 'mod_revision',
@@ -126,10 +132,11 @@ export class BufferedTransaction implements Transaction {
       success: [...this.#writes.values()],
       failure: fences.map(({ key }) => ({ type: 'get', key }) as const),
     };
-    const { succeeded, results } = await this.#kv.call('Transaction', request, options);
-    if (succeeded === true) return true;
+    const reply = await this.#kv.call('Transaction', request, options);
+    const { succeeded, revision = 0, results } = reply;
+    if (succeeded === true) return revision;
     const lost = fences.find(({ number }, i) => results?.[i]?.entry?.create_revision !== number);
-    if (lost === undefined) return false;
+    if (lost === undefined) return undefined;
     throw new KvError(
       'LEASE_NOT_FOUND',
       `nothing was changed: ${describeValue(lost.key)} is no longer held`,

@@ -4,7 +4,7 @@
  */
 import { setImmediate, setTimeout } from './clock.ts';
 
-const scheduleAfterTurn: (run: () => void) => void = createScheduler(globalThis);
+export const scheduleAfterTurn: (run: () => void) => void = createScheduler(globalThis);
 
 interface Engine {
   readonly MessageChannel?: typeof MessageChannel;

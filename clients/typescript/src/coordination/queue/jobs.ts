@@ -1,9 +1,11 @@
 /** The methods of `Queue` that need no worker. */
+import { putOperation } from '../../keys/atomic.ts';
 import { checkName } from '../../model/checks.ts';
 import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options.ts';
 import type { Host } from '../host.ts';
 import { transact } from '../transact.ts';
 import type { Transaction } from '../transaction.ts';
+import { addUnlessKnown } from './additions.ts';
 import { type JobRecord, Layout, recordOf, revived } from './layout.ts';
 import { type AddedJob, type AddOptions, newJob } from './new-job.ts';
 
@@ -25,7 +27,7 @@ export interface DeadJob<Data = unknown> {
 }
 
 export async function addJob(
-  { kv }: Host,
+  { kv, context }: Host,
   folder: string,
   data: unknown,
   options: AddOptions & CallOptions,
@@ -35,8 +37,8 @@ export async function addJob(
     await kv.put(key, record, callOptionsOf(options));
     return { id, isNew: true };
   }
-  const addition = kv.atomic().check({ key: idKey, revision: 0 }).set(idKey, '').set(key, record);
-  return { id, isNew: (await addition.commit(callOptionsOf(options))).ok };
+  const putOfJob = putOperation(key, record);
+  return { id, isNew: await addUnlessKnown(context, idKey, putOfJob, callOptionsOf(options)) };
 }
 
 export async function countJobs(

@@ -108,7 +108,7 @@ export class RunningJobs {
     const { id, key, revision, record, cause } = stored;
     if (cause === 'not-a-job') return layout.failure(stored, { cause }, undefined);
     const done = layout.completion(stored);
-    const completion = new Completion(host, (tx) => {
+    const completion = new Completion(host, lockSignal, (tx) => {
       tx.fence({ key, target: 'create_revision', number: revision });
       for (const operation of operationsOf(done)) tx.write(operation);
     });
