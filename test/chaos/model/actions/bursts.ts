@@ -21,6 +21,14 @@ export async function burstOfWrites(caller: Caller): Promise<void> {
   await burst(caller, () => caller.dice.pick([put, put, get, remove, expire, expire])());
 }
 
+/** No read separates these, so the client sends them as one sequence. */
+export async function burstOfPuts(caller: Caller): Promise<void> {
+  const key = drawKey(caller);
+  const put = async () => (await putKey(caller, key)).reply?.revision;
+  const remove = () => deleteKey(caller, key).then(() => undefined);
+  await burst(caller, () => (caller.dice.oneIn(5) ? remove() : put()));
+}
+
 /** `send` may return a number that grows with each write of the key, such as a revision. */
 async function burst(caller: Caller, send: () => Promise<number | undefined>): Promise<void> {
   const length = 2 + caller.dice.below((caller.client ? CLIENT_CALLS_MAX : PLAIN_CALLS_MAX) - 1);

@@ -8,7 +8,7 @@ import type { Circumstances } from '../circumstances.ts';
 import { READER } from '../people.ts';
 import { aggregate, namespaces, traverse, usage } from './analytics.ts';
 import { batchDelete, batchGet, batchPut, concurrentReads, concurrentWrites } from './batches.ts';
-import { burstOfIncrements, burstOfWrites } from './bursts.ts';
+import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
 import { lease } from './leases.ts';
@@ -18,7 +18,7 @@ import { mistakes } from './mistakes.ts';
 import { deleteRange } from './range-deletes.ts';
 import { series } from './series.ts';
 import { compareAndSwap, get, largeValue, patch, put, remove, setTtl } from './single-keys.ts';
-import { transactReads, transactWrites } from './transact.ts';
+import { contendedTransactions, transactReads, transactWrites } from './transact.ts';
 import { increment, readingTransaction, snapshotRead, transaction } from './transactions.ts';
 import { update } from './update.ts';
 
@@ -35,7 +35,7 @@ const WRAPPER = 'It only wraps calls that the model makes.';
 
 const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   Watch: WATCHERS,
-  Put: [put, compareAndSwap, largeValue, concurrentWrites, sendMessage, burstOfWrites],
+  Put: [put, compareAndSwap, largeValue, concurrentWrites, sendMessage, burstOfWrites, burstOfPuts],
   Get: [get, concurrentReads],
   Delete: [remove],
   List: [list],
@@ -152,7 +152,7 @@ const CLIENT_METHODS: Readonly<Record<keyof KvClient & string, Coverage>> = {
   update: [update],
   deleteRange: [deleteRange],
   atomic: [transaction],
-  transact: [transactReads, transactWrites, transfers],
+  transact: [transactReads, transactWrites, contendedTransactions, transfers],
   queue: [addJob, transfers],
   once: [runOnce],
   elect: [lead],

@@ -2,7 +2,7 @@
 import type { Caller } from '../callers/caller.ts';
 import { aggregate, traverse, usage } from './analytics.ts';
 import { batchDelete, batchGet, batchPut, concurrentReads, concurrentWrites } from './batches.ts';
-import { burstOfIncrements, burstOfWrites } from './bursts.ts';
+import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
 import { type Action, actionsOf } from './catalogue.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
@@ -11,7 +11,7 @@ import { feed, history, list, queryIndex } from './listings.ts';
 import { lock, withLock } from './locks.ts';
 import { deleteRange } from './range-deletes.ts';
 import { compareAndSwap, get, patch, put, remove, setTtl } from './single-keys.ts';
-import { transactReads, transactWrites } from './transact.ts';
+import { contendedTransactions, transactReads, transactWrites } from './transact.ts';
 import { increment, readingTransaction, transaction } from './transactions.ts';
 import { update } from './update.ts';
 
@@ -20,9 +20,9 @@ const ACTIONS_BY_WEIGHT: readonly (readonly [number, readonly Action[]])[] = [
   [8, [get, queryIndex, readingTransaction, transactReads, transactWrites]],
   [4, [remove, compareAndSwap, batchGet, batchPut, batchDelete, sharedSeries]],
   [2, [patch, setTtl, update, increment, burstOfIncrements, burstOfWrites, deleteRange]],
-  [2, [history, feed, usage, aggregate, concurrentReads]],
+  [2, [history, feed, usage, aggregate, concurrentReads, burstOfPuts]],
   [1, [traverse, concurrentWrites, sendMessage, lease, lock, withLock]],
-  [1, [addJob, runOnce, transfers, lead]],
+  [1, [addJob, runOnce, transfers, lead, contendedTransactions]],
 ];
 
 /** A list to draw from, in which each action of the caller appears as often as its weight says. */

@@ -18,6 +18,7 @@ interface Run {
 }
 
 const DOCUMENT_BYTES = 100;
+const RIVALS_MAX = 8;
 
 export function transactReads(caller: Caller): Promise<void> {
   return transact(caller, drawDistinctKeys(caller, caller.drawFolder(), 4), []);
@@ -30,12 +31,24 @@ export function transactWrites(caller: Caller): Promise<void> {
   return transact(caller, readKeys, writtenKeys);
 }
 
+/** Transactions of one client that all change one key, and so take turns. */
+export async function contendedTransactions(caller: Caller): Promise<void> {
+  const folder = caller.drawFolder();
+  const key = drawKey(caller, folder);
+  const contend = () => {
+    const readKeys = new Set([key, ...drawDistinctKeys(caller, folder, 2)]);
+    return transact(caller, [...readKeys], [key]);
+  };
+  await Promise.all(Array.from({ length: 2 + caller.dice.below(RIVALS_MAX - 1) }, contend));
+}
+
 async function transact(
   caller: Caller,
   readKeys: readonly string[],
   writtenKeys: readonly string[],
 ): Promise<void> {
-  const isConcurrent = caller.dice.oneIn(2);
+  // The other keys are read at once: with the snapshot, or at its revision.
+  const readsInSeries = caller.dice.pick([0, 1, readKeys.length]);
   const removable = writtenKeys.filter(() => caller.dice.oneIn(3));
   const runs: Run[] = [];
   const work = async (tx: Transaction) => {
@@ -45,8 +58,8 @@ async function transact(
       const entry = await tx.get(key);
       seen.set(key, seenOf(entry && wireEntryOf(entry)));
     };
-    if (isConcurrent) await Promise.all(readKeys.map(read));
-    else for (const key of readKeys) await read(key);
+    for (const key of readKeys.slice(0, readsInSeries)) await read(key);
+    await Promise.all(readKeys.slice(readsInSeries).map(read));
     for (const key of writtenKeys) {
       // The call does not say whether it has changed anything, so only a key that exists is deleted.
       if (removable.includes(key) && seen.get(key)?.modRevision) {
