@@ -93,17 +93,24 @@ export function testContention({ connect }: Clients): void {
     const kv = connect();
     const queue = kv.queue<number>('q');
     await Promise.all(numbers(500).map((n) => queue.add(n)));
-    let mails = 0;
+    const counts = { mails: 0, runs: 0, completions: 0 };
+    const done = Promise.withResolvers<void>();
+    const count = (tx: Transaction) => {
+      counts.runs++;
+      return increment(tx);
+    };
     await queue.work(
-      (job) => {
-        mails++;
-        return job.complete(increment);
+      async (job) => {
+        counts.mails++;
+        await job.complete(count);
+        if (++counts.completions === 500) done.resolve();
       },
-      { concurrency: 500, ttl: '1h' },
+      { concurrency: 500, ttl: '1h', onError: done.reject },
     );
-    await eventually('500 completions', async () => (await kv.get('n'))?.value === 500, 60_000);
-    expect(mails).toBe(500);
-  }, 90_000);
+    await done.promise;
+    expect([counts.mails, (await kv.get('n'))?.value]).toEqual([500, 500]);
+    expect(counts.runs).toBeLessThan(2 * 500 + 20);
+  });
 
   test('complete outlasts the default timeout, but not its own timeout or retry: false', async () => {
     const kv = connect({ timeout: '2s' });
