@@ -95,7 +95,7 @@ function openWatch(kv: KvClient, request: WatchFields) {
  */
 function warnOfEmptyPuts(request: object): void {
   // The lists of operations may be at the top of the request, or nested in its `transaction` field.
-  // The `entries` of a `BatchPut` have no `type`, and are all puts.
+  // The `entries` of a `BatchPut` have no `type`, and are puts unless they have `delete`.
   const lists = {
     ...request,
     ...(request as { readonly transaction?: object }).transaction,
@@ -105,7 +105,7 @@ function warnOfEmptyPuts(request: object): void {
   );
   for (const item of items) {
     const isPut = (item.type ?? 'put').toLowerCase() === 'put';
-    if (!isPut || 'value' in item || 'json' in item) continue;
+    if (!isPut || 'value' in item || 'json' in item || 'delete' in item) continue;
     notice(
       `warning: the put of ${item.key} has neither "value" nor "json", which empties the key. If that is intended, write "value": ""`,
     );
