@@ -49,6 +49,7 @@ import type { SegmentMetadata } from './segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from './segment/segment-reader.ts';
 import type { SegmentStore } from './segment/segment-store.ts';
 import { ValueFiles } from './segment/value-files.ts';
+import type { FileNeeds } from './space-needs.ts';
 import { TOMBSTONE, type FilterPrefixLength, ValueHead } from './stored.ts';
 import { LiveSegments } from './version/live-segments.ts';
 import { ManifestError } from './version/manifest-error.ts';
@@ -251,6 +252,16 @@ export class LsmEngine {
     const { writeLimit, compactionError } = this.#liveSegments;
     const error = this.#flusher.error ?? (writeLimit === 'stopped' ? compactionError : undefined);
     return error instanceof DiskError && error.code === 'DISK_FULL';
+  }
+
+  /** The disk space that flushes and merges may take without any further write. */
+  get spaceNeeds(): FileNeeds & { readonly flushBytes: number } {
+    return { ...this.#liveSegments.fileNeeds, flushBytes: this.#memtableBytes() };
+  }
+
+  /** While short of space, compactions free all that they can, whatever it costs. */
+  setShortOfSpace(isShort: boolean): void {
+    this.#liveSegments.setShortOfSpace(isShort);
   }
 
   /** True while the flush queue is full, or level 0 is far beyond its limit. */

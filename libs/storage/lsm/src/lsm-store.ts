@@ -140,6 +140,15 @@ export class LsmStore {
     return this.#engine.isDiskFull;
   }
 
+  get spaceNeeds(): LsmEngine['spaceNeeds'] {
+    return this.#engine.spaceNeeds;
+  }
+
+  /** Applies to the current engine, so it must be repeated after a snapshot is installed. */
+  setShortOfSpace(isShort: boolean): void {
+    this.#engine.setShortOfSpace(isShort);
+  }
+
   get(key: Uint8Array): Uint8Array | undefined {
     return this.#engine.get(key);
   }

@@ -73,6 +73,7 @@ export interface CompactorOptions {
   /** Whether the durable state allows encrypted segments. */
   readonly mayEncrypt: () => boolean;
   readonly headBytes: () => number;
+  readonly isShortOfSpace: () => boolean;
   /**
    * Called in the turn after the commit. If only a segment's metadata changed, such as its level,
    * the segment is in both `removed` and `added`.
@@ -114,6 +115,10 @@ export class Compactor {
   #error: Error | undefined;
   #stopping = false;
   #rewritesPlaintext = false;
+  /** While space is short, each rise of the watermark is followed by a sweep (`pickForSweep`). */
+  #sweepsBelowId: number | undefined;
+  #sweptWatermark = 0;
+  #uncommittedOutputs: readonly SegmentReader[] = [];
   /** Rewrapped data keys to commit before the next compaction. */
   readonly #pendingRewrappedKeys = new Set<RewrappedKeys>();
   #compactionCount = 0;
@@ -143,6 +148,11 @@ export class Compactor {
   /** Must be called when the levels or the watermark have changed. */
   wake(): void {
     if (!this.#stopping) this.#running ??= this.#run();
+  }
+
+  /** The size of the files that the running merge has written so far. */
+  get uncommittedBytes(): number {
+    return sizeOf(this.#uncommittedOutputs.map(({ metadata }) => metadata));
   }
 
   /** From now on, files in plain text are rewritten. The segment store must encrypt new ones. */
@@ -179,9 +189,9 @@ export class Compactor {
           await this.#commitMetadata(keys.applyTo(live));
           this.#pendingRewrappedKeys.delete(keys);
         }
-        const compaction = pickCompaction(this.#pickerState(), this.#options.config);
+        const compaction = this.#pick();
         if (compaction === undefined) break;
-        await this.#compact(compaction);
+        await this.#compact(compaction).finally(() => (this.#uncommittedOutputs = []));
         this.#error = undefined;
         this.#backoff.reset();
       } catch (error) {
@@ -205,6 +215,18 @@ export class Compactor {
     }
   }
 
+  /** A sweep ends when nothing is left to do. Only then does the next one begin. */
+  #pick(): Compaction | undefined {
+    const { config, watermark, isShortOfSpace, nextId } = this.#options;
+    const compaction = pickCompaction(this.#pickerState(), config);
+    if (compaction !== undefined) return compaction;
+    this.#sweepsBelowId = undefined;
+    if (!isShortOfSpace() || watermark() <= this.#sweptWatermark) return undefined;
+    this.#sweptWatermark = watermark();
+    this.#sweepsBelowId = nextId();
+    return this.#pick();
+  }
+
   #pickerState(): PickerState {
     const { levels, watermark, keys } = this.#options;
     const currentLevels = levels();
@@ -219,6 +241,8 @@ export class Compactor {
       keys,
       cursors: this.#cursors,
       rewritesPlain: this.#rewritesPlaintext,
+      sweepsBelowId: this.#sweepsBelowId,
+      isShortOfSpace: this.#options.isShortOfSpace(),
     };
   }
 
@@ -318,6 +342,7 @@ export class Compactor {
     const upperRuns = sourceLevel === 0 ? upper.map((segment) => [segment]) : [upper];
     const runs = [...upperRuns, lower].filter(({ length }) => length > 0);
     const outputs: SegmentReader[] = [];
+    this.#uncommittedOutputs = outputs;
     const failures: unknown[] = [];
     const merge: RunningMerge = { compaction, runs, watermark, outputs, failures };
     // Await all parts even after a failure: a part that kept running would leave files behind and

@@ -94,9 +94,13 @@ function stateOf(lines: readonly string[]): PickerState {
   const levels: SegmentMetadata[][] = Array.from({ length: VALUE_LEVEL + 1 }, () => []);
   const cursors: (Uint8Array | undefined)[] = [];
   let watermark = 0;
+  let sweepsBelowId: number | undefined;
+  let isShortOfSpace = false;
   for (const line of lines) {
     const [word = '', ...rest] = line.split(' ');
     if (word === 'watermark') watermark = Number(rest[0]);
+    else if (word === 'short-of-space') isShortOfSpace = true;
+    else if (word === 'sweep') sweepsBelowId = Number(rest[0]);
     else if (word === 'cursor') cursors[Number(rest[0])] = keyOf(rest[1] ?? '');
     else {
       const level = Number.parseInt(word, 10);
@@ -109,7 +113,7 @@ function stateOf(lines: readonly string[]): PickerState {
     }
   }
   const valueFiles = levels.pop() ?? [];
-  return { levels, valueFiles, watermark, keys, cursors };
+  return { levels, valueFiles, watermark, keys, cursors, isShortOfSpace, sweepsBelowId };
 }
 
 function describeCompaction(compaction: Compaction): string {

@@ -49,6 +49,13 @@ export interface PickerState {
   readonly cursors: readonly (Uint8Array | undefined)[];
   /** Whether to rewrite all unencrypted ("plain") files, even if no other compaction would touch them. */
   readonly rewritesPlain?: boolean;
+  /** Whether to rewrite value files for a smaller gain, and one at a time. */
+  readonly isShortOfSpace?: boolean;
+  /**
+   * Set during a sweep, which drops all that the watermark has passed, whatever that costs. Segments
+   * from this id on were written during the sweep.
+   */
+  readonly sweepsBelowId?: number | undefined;
 }
 
 export interface Compaction {
@@ -106,6 +113,8 @@ const REWRITE_INPUTS_MAX = LEVEL_ZERO_INPUTS_MAX;
 const SMALL_LEVEL_SEGMENTS = 2;
 /** Segments are rewritten if that removes at least this fraction of the bytes processed. */
 const WASTE_SHARE = 0.25;
+/** A sweep rewrites the segments of which at least this fraction is history. */
+const SWEPT_HISTORY_SHARE = 0.02;
 /** The level 0 sizes at which writes are slowed and stopped, in multiples of `levelZeroSegments`. */
 const SLOWED_AT = 2.4;
 const STOPPED_AT = 4;
@@ -118,14 +127,15 @@ const LOW_URGENCY = 0.5;
  */
 export function pickCompaction(state: PickerState, config: LsmConfig): Compaction | undefined {
   const levels = new LevelMetadata(state.levels, state.keys);
-  const wear = new ValueWear(state.valueFiles, state.levels.flat());
+  const wear = new ValueWear(state.valueFiles, state.levels.flat(), state.isShortOfSpace);
   const choice =
     pickObsoleteChanges(state) ??
     mostUrgent([pickLevelZero(levels, config), ...pickOversizedLevels(levels, state, config)]) ??
     pickUnencrypted(levels, state, config) ??
     pickObsoleteHistory(levels, state) ??
     pickHiddenByTombstones(levels, state, config) ??
-    pickWornValues(levels, wear);
+    pickWornValues(levels, wear) ??
+    pickForSweep(levels, state, config);
   if (choice === undefined) return undefined;
   if (choice.kind !== 'merge') return { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
@@ -406,6 +416,34 @@ function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefi
     if (n !== -1) return planRewrite(levels, level, n, n + 1);
   }
   return undefined;
+}
+
+/**
+ * Takes every segment down to the lowest level, and then rewrites those with history. The other
+ * rules wait until the watermark has passed a whole segment, so one later write can keep all its
+ * garbage. Nor do they see which versions remove or replace deeper ones.
+ */
+function pickForSweep(
+  levels: LevelMetadata,
+  { sweepsBelowId }: PickerState,
+  config: LsmConfig,
+): Choice | undefined {
+  if (sweepsBelowId === undefined) return undefined;
+  const mayHideData = ({ newestRevision, tombstones }: SegmentMetadata): boolean =>
+    newestRevision > 0 || tombstones > 0;
+  if (levels.all[0]?.some(mayHideData) === true) return mergeLevelZero(levels, config, LOW_URGENCY);
+  for (let from = 1; from < LOWEST_LEVEL; from++) {
+    const n = (levels.mergeable[from] ?? []).findIndex(mayHideData);
+    if (n === -1) continue;
+    const upper = levels.runToCleanCut(from, n, n + 1);
+    return planMoveOrMerge(levels, from, levels.nextLevelInUse(from), upper, LOW_URGENCY, config);
+  }
+  const n = (levels.mergeable[LOWEST_LEVEL] ?? []).findIndex(
+    (segment) =>
+      segment.id < sweepsBelowId &&
+      segment.historyBytes >= SWEPT_HISTORY_SHARE * levels.bytesWithValuesOf([segment]),
+  );
+  return n === -1 ? undefined : planRewrite(levels, LOWEST_LEVEL, n, n + 1);
 }
 
 /** Plans rewriting the mergeable segments from index `begin` up to `end` within their level. */

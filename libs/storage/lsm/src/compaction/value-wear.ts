@@ -20,6 +20,7 @@ type Segments = readonly SegmentMetadata[];
  * them to a new file, within the limit below.
  */
 const WORN_SHARE = 0.5;
+export const WORN_SHARE_SHORT_OF_SPACE = 0.75;
 /**
  * The maximum data that one compaction copies out of worn or small value files, in multiples of a
  * full value file.
@@ -72,13 +73,17 @@ export class ValueWear {
   readonly #files: ReadonlyMap<number, SegmentMetadata>;
   /** The worn value files, by id, the most worn first. */
   readonly #worn: ReadonlyMap<number, FileUsage>;
+  readonly #isShortOfSpace: boolean;
 
-  constructor(files: Segments, segments: Iterable<SegmentMetadata>) {
+  /** Short of space, a file is worn sooner, and a merge rewrites only one. */
+  constructor(files: Segments, segments: Iterable<SegmentMetadata>, isShortOfSpace = false) {
+    this.#isShortOfSpace = isShortOfSpace;
+    const wornShare = isShortOfSpace ? WORN_SHARE_SHORT_OF_SPACE : WORN_SHARE;
     const referenced = referencedBytes(segments);
     this.#files = new Map(files.map((file) => [file.id, file]));
     const worn = files
       .map((file) => ({ file, liveBytes: referenced.get(file.id) ?? 0 }))
-      .filter(({ file, liveBytes }) => liveBytes < WORN_SHARE * valueBytesOf(file))
+      .filter(({ file, liveBytes }) => liveBytes < wornShare * valueBytesOf(file))
       .toSorted((a, b) => liveShareOf(a) - liveShareOf(b));
     this.#worn = new Map(worn.map((each) => [each.file.id, each]));
   }
@@ -92,7 +97,7 @@ export class ValueWear {
     const referenced = referencedBytes(segments);
     const worn = [...this.#worn.values()].map(({ file }) => file);
     const small = this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes);
-    const rewrittenBytesMax = REWRITTEN_FULL_FILES_MAX * valueFileBytes;
+    const rewrittenBytesMax = this.#isShortOfSpace ? 0 : REWRITTEN_FULL_FILES_MAX * valueFileBytes;
     const chosen: SegmentMetadata[] = [];
     let rewrittenBytes = 0;
     for (const file of new Set([...worn, ...small])) {

@@ -21,6 +21,7 @@ import { openReaders } from '../segment/open-readers.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from '../segment/segment-reader.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';
+import { type FileNeeds, fileNeeds } from '../space-needs.ts';
 import { Levels } from './levels.ts';
 import { applyEdit, manifestFault } from './manifest-edit.ts';
 import type { Manifest, ManifestEdit, ManifestState } from './manifest.ts';
@@ -63,6 +64,7 @@ export class LiveSegments {
   #nextId: number;
   #writeLimit: WriteLimit = 'free';
   #flushedBytes = 0;
+  #isShortOfSpace = false;
   /** Resolves when all obsolete files have been removed. */
   #pendingRemovals: Promise<void> = Promise.resolve();
   readonly #filesBeingRemoved = new Set<SegmentMetadata>();
@@ -80,6 +82,7 @@ export class LiveSegments {
       watermark: () => this.watermark,
       mayEncrypt: () => this.mayEncrypt,
       headBytes: () => this.headBytes,
+      isShortOfSpace: () => this.#isShortOfSpace,
       onCompacted: (removed, added, edit) => this.#applyCompaction(removed, added, edit),
       onIdle: () => this.onIdle(),
     });
@@ -129,6 +132,21 @@ export class LiveSegments {
 
   get compactionStatistics(): CompactionStatistics {
     return this.#compactor.statistics;
+  }
+
+  /** What the running merge has written is on the disk already, so it is not needed again. */
+  get fileNeeds(): FileNeeds {
+    const { segmentBytes } = this.#options.config;
+    const needs = fileNeeds(this.#manifestState.segments, this.watermark, segmentBytes);
+    const mergeBytes = Math.max(0, needs.mergeBytes - this.#compactor.uncommittedBytes);
+    return { ...needs, mergeBytes };
+  }
+
+  setShortOfSpace(isShort: boolean): void {
+    if (isShort === this.#isShortOfSpace) return;
+    this.#isShortOfSpace = isShort;
+    // Nothing is compacted in the manifest format of the first release.
+    if (this.#manifestState.format !== 2) this.#compactor.wake();
   }
 
   /** Returns a segment id that has never been used. */
