@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
-import { fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
+import { exhaustInodes, fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
 
 const VALUE_BYTES = 200_000;
@@ -18,13 +18,12 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
   const { unmount } = mountTmpfs(data, 'size=80m');
   try {
     const node = await NodeProcess.start({ dataDir: directory.path });
-    // An unrelated file fills the rest of the disk.
     const ballast = join(data, 'ballast');
-    await fillDisk(ballast);
-
     const acknowledged: number[] = [];
     let refusal: Response | undefined;
     for (let i = 0; i < 1000 && refusal === undefined; i++) {
+      // An unrelated file fills the rest of the disk, so the store cannot keep its reserve.
+      if (i === 20) await fillDisk(ballast);
       const answer = await fetch(node.url(`key-${i}`), {
         method: 'PUT',
         body: Buffer.alloc(VALUE_BYTES, i),
@@ -52,7 +51,7 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
       expect(answer.status).toBe(200);
       return ((await answer.json()) as { checks: unknown }).checks;
     };
-    const full = { cluster: 'ok', disk: expect.stringContaining('ENOSPC') };
+    const full = { cluster: 'ok', disk: expect.stringContaining('takes no more data') };
     expect(await checks(node)).toMatchObject(full);
 
     // After a restart on the full disk, the node serves its data, even if it logs to the same disk.
@@ -66,6 +65,8 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     });
     await complete(restarted);
     expect(await checks(restarted)).toMatchObject(full);
+    const refused = await fetch(restarted.url('after'), { method: 'PUT', body: 'x' });
+    expect(await refused.text()).toMatch(/disk.* is full/);
 
     rmSync(ballast);
     const deadline = Date.now() + 10_000;
@@ -96,7 +97,7 @@ test('a storage that runs out of space before the log does keeps serving reads, 
   const directory = temporaryDirectory();
   const data = join(directory.path, 'data');
   mkdirSync(data);
-  const { unmount } = mountTmpfs(data, 'size=80m');
+  const { unmount } = mountTmpfs(data, 'size=200m,nr_inodes=200');
   const env = { KVSTORE_MEMTABLE_SIZE: '1MB', KVSTORE_NUM_MEMTABLES: '1' };
   try {
     let node = await NodeProcess.start({ dataDir: directory.path, env });
@@ -104,7 +105,7 @@ test('a storage that runs out of space before the log does keeps serving reads, 
       fetch(`${node.url(key)}?timeout=60s`, { method: 'PUT', body: Buffer.alloc(bytes, 1) });
     const read = async () => (await fetch(`${node.url('key-0')}?timeout=60s`)).status;
     const ballast = join(data, 'ballast');
-    await fillDisk(ballast);
+    await exhaustInodes(ballast);
     for (let i = 0; i < 8; i++)
       expect([201, 503]).toContain((await put(`key-${i}`, VALUE_BYTES)).status);
     await eventually('writes are refused', async () =>
@@ -115,7 +116,8 @@ test('a storage that runs out of space before the log does keeps serving reads, 
     await node.kill();
     node = await NodeProcess.start({ dataDir: directory.path, env });
     expect(await read()).toBe(200);
-    rmSync(ballast);
+    expect((await fetch(`${node.rest}/readyz`)).status).toBe(200);
+    rmSync(ballast, { recursive: true });
     await eventually('writes resume', async () => (await put('after')).ok);
     await node.kill();
   } finally {

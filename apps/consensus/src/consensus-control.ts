@@ -58,6 +58,7 @@ export class ConsensusControl {
    * Returns the member's status. The request may also carry these fields:
    *   - `featureLevel` reports the feature level that a gateway knows.
    *   - `init` is the permission from `kvstore init` to found the cluster.
+   *   - `releasesBackupHold` gives up the log that no backup has archived.
    *
    * Each of the following fields gets a shorter reply, without details such as the host and the
    * warnings. If several are set, only the first is handled.
@@ -71,6 +72,7 @@ export class ConsensusControl {
     const { sequencer, usage, onFeatureLevel, plainTraffic } = this.consensus;
     const { timesOf, encryption, protection, flushTo, featureLevel, init } = request;
     if (featureLevel !== undefined) onFeatureLevel?.(featureLevel);
+    if (request.releasesBackupHold === true) sequencer?.releaseBackupHold();
     const status = this.consensus.status();
     if (init !== undefined)
       this.consensus.lastInitRequest = { id: init, atMs: this.#clock.monotonicMs() };

@@ -37,6 +37,7 @@ import {
   type MemoryBudget,
   type NodeContext,
   type OtherStoreAlarm,
+  SpaceGauge,
 } from '@kvstore/process';
 import {
   checkAndRecordStart,
@@ -86,6 +87,8 @@ export class Consensus {
    * the log and its archive under the current master key.
    */
   readonly encryption: DataEncryption;
+  /** Measures the disk of the log. */
+  readonly space: SpaceGauge;
   readonly warnings = () => [
     ...processWarnings(this.#logger, this.#context.keyring),
     ...(this.archiveWarnings?.() ?? []),
@@ -144,6 +147,7 @@ export class Consensus {
     this.#config = config;
     this.#stores = stores;
     this.#logger = logger;
+    this.space = new SpaceGauge({ path: context.dataPath });
     this.logEncryption = new LogEncryption(context, stores.log);
     this.encryption = new DataEncryption('consensus', context.keyring, this.logEncryption, logger);
   }
@@ -165,6 +169,7 @@ export class Consensus {
   /** Stops the background work. The sequencer is stopped separately. */
   close(): void {
     this.logEncryption.stop();
+    this.space.stop();
   }
 
   /** Undefined until the member belongs to a cluster. */
@@ -190,11 +195,13 @@ export class Consensus {
       log,
       hardStates,
       backupHold,
+      space: this.space,
       onNotice: (notice) => this.#logNotice(notice),
       onOtherStore: (sender) => this.onOtherStore?.(sender),
       onFatal: (cause) => void this.#onSequencerFailure(cause).catch(crash),
     });
     this.logEncryption.start(this.#sequencer);
+    this.space.start().catch(crash);
     const { truncatedTail: tornTail } = this.#sequencer.log.recovered;
     if (tornTail !== undefined) logTornTail(this.#logger, tornTail);
     return this.#sequencer;

@@ -270,7 +270,8 @@ export class MemberConsensus {
     this.#monitoredCodecs.push(sequencer.frames);
     consensus.registerMetrics(metrics);
     const writers = [() => sequencer.log.spaceError];
-    monitorDisk({ path: context.dataPath, probe: context.probe, writers, metrics, log, shutdown });
+    const { dataPath: path, probe } = context;
+    monitorDisk({ path, probe, space: consensus.space, writers, metrics, log, shutdown });
     // The sequencer is stopped only once: at shutdown, or earlier if `OtherStoreMonitor` finds that
     // this store was founded by mistake.
     let stopping: Promise<void> | undefined;

@@ -27,6 +27,7 @@ import {
   isFailure,
   type MemberList,
   type MemberRequest,
+  SpaceLevel,
 } from '@kvstore/contract';
 import { APPLY_FEATURES, DEFINITION_KINDS } from '@kvstore/features/apply';
 import {
@@ -207,6 +208,15 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
     await Promise.resolve();
     this.lastTimeoutMs = timeoutMs;
     return this.nodes;
+  }
+
+  async releaseBackupHold(timeoutMs: number): Promise<readonly NodeStatus[]> {
+    const space = { level: SpaceLevel.ample, isHeldForBackup: false };
+    const nodes = await this.status(timeoutMs);
+    return nodes.map((node) => ({
+      ...node,
+      consensus: node.consensus && { ...node.consensus, space },
+    }));
   }
 
   /** Every storage has a master key. */

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { type ApplyProgress, crash } from '@kvstore/std';
 import { KeyUnavailableError, type EncryptableData } from '@kvstore/encryption';
-import { Compression, ManifestError, SegmentError } from '@kvstore/lsm';
+import { Compression, type LsmStore, ManifestError, SegmentError } from '@kvstore/lsm';
 import { collectConcurrently, StartError } from '@kvstore/lifecycle';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { NodeContext, ServiceStart } from '@kvstore/process';
@@ -30,6 +30,7 @@ const NEWER_VERSION_REMEDY =
 
 export interface OpenedReplica {
   readonly replica: Replica;
+  readonly store: Pick<LsmStore, 'spaceNeeds' | 'setShortOfSpace' | 'statistics' | 'flush'>;
   /** The interface through which encryption at rest inspects and re-encrypts the stored files. */
   readonly encryptedFiles: EncryptableData;
 }
@@ -125,6 +126,7 @@ export async function openReplica(
     // aside, for example by a rebuild.
     return {
       replica,
+      store,
       encryptedFiles: new StoreEncryption(store, keyring, () => leftoversOf(context)),
     };
   } catch (error) {

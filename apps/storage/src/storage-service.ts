@@ -14,6 +14,7 @@ import {
   type ServiceStart,
 } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
+import type { StorageSpace } from './capacity/storage-space.ts';
 import { memoryStatus, observeMemory } from './memory-status.ts';
 import { stopReplica } from './stop-replica.ts';
 import { observeStorage } from './storage-metrics.ts';
@@ -23,6 +24,7 @@ const ROLE = SenderRole.storage;
 interface StorageParts {
   readonly context: NodeContext;
   readonly replica: Replica;
+  readonly space: StorageSpace;
   readonly metrics: MetricRegistry;
   readonly controlFrames: FrameCodec;
 }
@@ -33,6 +35,7 @@ export class StorageService {
   readonly memoryStatus = () => memoryStatus(this.#start.memory, this.replica.storeStatistics);
   readonly warnings = () => processWarnings(this.#start.log, this.#parts.context.keyring);
   readonly diskFault = () => this.#parts.context.probe?.fault;
+  readonly historyBytes = () => this.#parts.space.historyBytes;
   readonly #start: ServiceStart;
   readonly #parts: StorageParts;
 
@@ -49,12 +52,12 @@ export class StorageService {
    */
   monitor(shared: Partial<Pick<DiskMonitorOptions, 'health' | 'writers'>> = {}): void {
     const { log, shutdown } = this.#start;
-    const { context, replica, metrics, controlFrames } = this.#parts;
+    const { context, replica, space, metrics, controlFrames } = this.#parts;
     const { group, dataPath: path, probe } = context;
     observeMemory(metrics, this.memoryStatus, { group });
     observeStorage(metrics, replica, group);
     const writers = [...(shared.writers ?? []), () => replica.status().flushError];
-    monitorDisk({ ...shared, path, probe, writers, metrics, log, shutdown });
+    monitorDisk({ ...shared, path, probe, space: space.gauge, writers, metrics, log, shutdown });
     const codecs = [replica.frames, controlFrames];
     monitorFrames({ codecs, metrics, part: ROLE, labels: { group }, log, shutdown });
   }
@@ -69,5 +72,6 @@ export class StorageService {
     const { log, shutdown } = this.#start;
     this.replica.start();
     shutdown.add(ROLE, () => stopReplica(this.replica, log));
+    shutdown.add('disk space', async () => this.#parts.space.gauge.stop());
   }
 }

@@ -54,6 +54,7 @@ export class StorageController {
       usage: monitor.usage(),
       memory: this.#storage.memoryStatus(),
       warnings: this.#storage.warnings(),
+      historyBytes: this.#storage.historyBytes(),
       capacity: monitor.capacity(),
     };
     for (const feature of STORAGE_FEATURES) Object.assign(status, feature.status?.(replica));

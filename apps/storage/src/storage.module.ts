@@ -11,6 +11,7 @@ import type { EntryArchive } from '@kvstore/replica';
 import type { ApplyProgress } from '@kvstore/std';
 import { Module } from '@nestjs/common';
 import { observeCapacity } from './capacity/capacity-metrics.ts';
+import { StorageSpace } from './capacity/storage-space.ts';
 import { UsageMonitor } from './capacity/usage-monitor.ts';
 import { type OpenedReplica, openReplica } from './open-replica.ts';
 import { StorageController } from './storage.controller.ts';
@@ -47,10 +48,25 @@ export class StorageModule {
           useFactory: () => openReplica(start, context, archive, progress),
         },
         {
-          provide: StorageService,
+          provide: StorageSpace,
           inject: [OPENED_REPLICA],
-          useFactory: ({ replica }: OpenedReplica) =>
-            new StorageService(start, { context, replica, metrics, controlFrames: control.frames }),
+          async useFactory(opened: OpenedReplica) {
+            const space = new StorageSpace(context, opened);
+            await space.gauge.start();
+            return space;
+          },
+        },
+        {
+          provide: StorageService,
+          inject: [OPENED_REPLICA, StorageSpace],
+          useFactory: ({ replica }: OpenedReplica, space: StorageSpace) =>
+            new StorageService(start, {
+              context,
+              replica,
+              space,
+              metrics,
+              controlFrames: control.frames,
+            }),
         },
         {
           provide: DataEncryption,
@@ -63,10 +79,10 @@ export class StorageModule {
         },
         {
           provide: UsageMonitor,
-          inject: [OPENED_REPLICA],
-          async useFactory({ replica }: OpenedReplica) {
+          inject: [OPENED_REPLICA, StorageSpace],
+          async useFactory({ replica }: OpenedReplica, { gauge: space }: StorageSpace) {
             const directory = join(context.dataPath, 'storage');
-            const monitor = await UsageMonitor.open({ replica, directory, config, log });
+            const monitor = await UsageMonitor.open({ replica, space, directory, config, log });
             observeCapacity(metrics, () => monitor.capacity());
             return monitor;
           },

@@ -34,6 +34,7 @@ import {
   Sequencer,
   type SequencerConfig,
   type SequencerNotice,
+  type SequencerOptions,
 } from '@kvstore/sequencer';
 import { answerControl } from './answer-control.ts';
 
@@ -78,6 +79,8 @@ export interface LocalClusterOptions {
   readonly lanesOf?: (node: NodeId, lanes: Lanes) => Promise<Lanes>;
   /** The clock of a member's machine. Default: the real one. */
   readonly clockOf?: (node: NodeId) => Clock;
+  /** How short of disk space a member is. Default: never. */
+  readonly spaceOf?: (node: NodeId) => NonNullable<SequencerOptions['space']>;
   readonly onNotice?: (node: NodeId, notice: SequencerNotice) => void;
 }
 
@@ -153,6 +156,7 @@ export class LocalCluster {
       hardStates,
       random,
       config: this.#options.config ?? {},
+      ...(this.#options.spaceOf && { space: this.#options.spaceOf(node) }),
       onNotice: (notice) => this.#options.onNotice?.(node, notice),
     });
     const others = this.nodes.filter((other) => other !== node);

@@ -109,7 +109,7 @@ export const resources: readonly Fault[] = [
     needs: [diskOfNode1],
     async inject(target) {
       const disk = target.site.provided(diskOfNode1);
-      await fill(disk, 0.18);
+      await fill(disk, 0.26);
       await sleep(NEARLY_FULL_MS);
       const repair = await fill(disk);
       await writeUntil(target, (wasAccepted) => !wasAccepted);

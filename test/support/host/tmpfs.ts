@@ -1,7 +1,7 @@
 /** A file system of its own for a test: small, or read-only. The test is skipped unless it runs as root on Linux. */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, globSync, statfsSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { appendFileSync, globSync, mkdirSync, statfsSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { eventually, needs, needsRootOnLinux } from '@kvstore/testing';
 
 /** Mounts a tmpfs at `path`; the caller calls `unmount`. `options` as `mount -o` takes them. */
@@ -29,6 +29,21 @@ export async function fillDisk(ballast: string): Promise<void> {
     if (hasUnfinishedSpare()) return false;
     appendUntilFull(ballast);
     return !hasUnfinishedSpare() && statfsSync(disk).bavail === 0;
+  });
+}
+
+/**
+ * Uses up the inodes of a disk that was mounted with `nr_inodes`, by files in the new folder
+ * `ballast`. The disk still reports free space, so a store meets ENOSPC without a warning.
+ */
+export async function exhaustInodes(ballast: string): Promise<void> {
+  const disk = dirname(ballast);
+  mkdirSync(ballast);
+  let files = 0;
+  await eventually('the disk has no inode left', () => {
+    if (globSync('**/spare.tmp', { cwd: disk }).length > 0) return false;
+    while (statfsSync(disk).ffree > 0) writeFileSync(join(ballast, String(files++)), '');
+    return true;
   });
 }
 

@@ -117,7 +117,7 @@ const questions: Readonly<Record<string, (request: Fields) => Question | undefin
     reply: ({ retention }) => retention as Fields,
   }),
   SetRetention: mutation('setRetention', 'SetRetentionInput', RETENTION),
-  Compact: mutation('compact', 'CompactInput', 'oldest oldestAt revision'),
+  Compact: mutation('compact', 'CompactInput', 'oldest oldestAt revision warning'),
   SchemaSet: (request) => ({
     ...mutation('schemaSet', 'SchemaSetInput', SCHEMA)(request),
     reply: ({ schemaSet }) => ({ schema: schemaSet }),

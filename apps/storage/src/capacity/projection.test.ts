@@ -31,6 +31,12 @@ describe('storage', () => {
     expect(projection).toEqual({ growth: 10 * GB, used: 620 * GB, warningInDays: 182 });
   });
 
+  test('both thresholds are passed before writes stop, also if much of the disk is still free then', () => {
+    const levelAt = (used: number) =>
+      storageCapacity({ used, limit: 200, usable: 100, days: [], nowMs }, STORAGE).level;
+    expect([79, 80, 90].map(levelAt)).toEqual(['ok', 'warning', 'critical']);
+  });
+
   test('two days are too few to measure growth, so the planned growth is used meanwhile', () => {
     const days = daysOf(2, (day) => ({ diskBytes: (500 + day) * GB }));
     expect(storageCapacity({ ...disk, days }, STORAGE).projection).toBeUndefined();

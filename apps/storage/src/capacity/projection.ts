@@ -22,6 +22,11 @@ const PEAK_DAYS = 7;
 export interface Usage {
   readonly used: number;
   readonly limit: number;
+  /**
+   * The usage at which writes stop, if that is below `limit`. The level is measured against it, so
+   * that the alerts fire first.
+   */
+  readonly usable?: number;
   readonly days: readonly DailyUsage[];
   readonly nowMs: number;
 }
@@ -94,14 +99,14 @@ export function requestCapacity(usage: Usage, plan: GrowthPlan): Capacity {
  */
 function capacityOf(
   resource: Capacity['resource'],
-  { used, limit }: Usage,
+  { used, limit, usable = limit }: Usage,
   { warning, critical }: GrowthPlan,
   horizonDays: number,
   curve: Curve | undefined,
 ): Capacity {
   let level: Capacity['level'] = 'ok';
-  if (used >= critical * limit) level = 'critical';
-  else if (used >= warning * limit) level = 'warning';
+  if (used >= critical * usable) level = 'critical';
+  else if (used >= warning * usable) level = 'warning';
   const currentUsage = { resource, used, limit, level, warning, critical } as const;
   if (curve === undefined) return { ...currentUsage, horizonDays: Math.round(horizonDays) };
   const atHorizon = curve.valueAfter(horizonDays);
@@ -110,8 +115,8 @@ function capacityOf(
     if (curve.start >= value) return 0;
     return atHorizon >= value ? Math.floor(curve.daysUntil(value)) : undefined;
   };
-  const warningInDays = daysUntil(warning * limit);
-  const criticalInDays = daysUntil(critical * limit);
+  const warningInDays = daysUntil(warning * usable);
+  const criticalInDays = daysUntil(critical * usable);
   return {
     ...currentUsage,
     horizonDays: Math.round(horizonDays),

@@ -5,12 +5,12 @@
  *   - past days, as disk usage and peak request rate, from which `capacity` projects. Only this
  *     history is saved to a file.
  */
-import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Config } from '@kvstore/config';
-import type { Capacity, StorageUsage } from '@kvstore/contract';
+import { type Capacity, SpaceLevel, type StorageUsage } from '@kvstore/contract';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { HourHistory, MINUTE_SECONDS, MinuteWindow } from '@kvstore/metrics';
+import type { SpaceGauge } from '@kvstore/process';
 import type { Replica } from '@kvstore/replica';
 import { crash } from '@kvstore/std';
 import { requestCapacity, storageCapacity } from './projection.ts';
@@ -18,6 +18,7 @@ import { UsageHistory } from './usage-history.ts';
 
 export interface UsageMonitorOptions {
   readonly replica: Pick<Replica, 'counters' | 'readsServed' | 'storeStatistics'>;
+  readonly space: Pick<SpaceGauge, 'level' | 'roomBytes' | 'disk'>;
   /** The directory of the storage. */
   readonly directory: string;
   readonly config: Pick<Config, 'capacityMetrics' | 'capacityRequests'>;
@@ -33,9 +34,7 @@ export class UsageMonitor {
     'writes' | 'reads' | 'hits' | 'misses' | 'compactions' | 'cpuUs'
   >;
   readonly #lastHour: HourHistory<Pick<StorageUsage, 'reads' | 'writes'>>;
-  /** Disk usage as `df` counts it. Undefined if unavailable. */
-  #disk: { readonly used: number; readonly limit: number } | undefined;
-  #isMeasuring = false;
+  #isRecording = false;
   #savedAtMs = performance.now();
 
   private constructor(options: UsageMonitorOptions, history: UsageHistory) {
@@ -67,14 +66,14 @@ export class UsageMonitor {
     // measurements need no timer of their own.
     this.#lastMinute = new MinuteWindow(counters, () => {
       this.#lastHour.tick(Date.now());
-      this.#measureDiskAndRecordDay().catch(crash);
+      this.#recordDay().catch(crash);
     });
   }
 
   static async open(options: UsageMonitorOptions): Promise<UsageMonitor> {
     const history = await UsageHistory.open(join(options.directory, 'capacity.json'), options.log);
     const monitor = new UsageMonitor(options, history);
-    await monitor.#measureDiskAndRecordDay();
+    await monitor.#recordDay();
     return monitor;
   }
 
@@ -103,8 +102,12 @@ export class UsageMonitor {
       { ...past, used: this.#requestsPerSecond(), limit },
       plan.requests,
     );
-    if (this.#disk === undefined) return [requests];
-    return [storageCapacity({ ...past, ...this.#disk }, plan.storage), requests];
+    const { disk, level, roomBytes } = this.#options.space;
+    if (disk === undefined) return [requests];
+    const used = disk.usedBytes;
+    const usable = level >= SpaceLevel.low ? used : used + roomBytes;
+    const usage = { ...past, used, limit: used + disk.freeBytes, usable };
+    return [storageCapacity(usage, plan.storage), requests];
   }
 
   #requestsPerSecond(): number {
@@ -112,20 +115,14 @@ export class UsageMonitor {
     return Math.ceil((writes + reads) / MINUTE_SECONDS);
   }
 
-  /**
-   * Measures the disk, and records the day's usage. Status requests read the cached result, so that
-   * a stalled disk does not block them.
-   */
-  async #measureDiskAndRecordDay(): Promise<void> {
-    if (this.#isMeasuring) return;
-    this.#isMeasuring = true;
+  async #recordDay(): Promise<void> {
+    const { disk } = this.#options.space;
+    if (disk === undefined || this.#isRecording) return;
+    this.#isRecording = true;
     try {
-      const { blocks, bfree, bavail, bsize } = await statfs(this.#options.directory);
-      const used = (blocks - bfree) * bsize;
-      if (blocks > 0) this.#disk = { used, limit: used + bavail * bsize };
       this.#dailyHistory.record({
         atMs: Date.now(),
-        diskBytes: used,
+        diskBytes: disk.usedBytes,
         peakRate: this.#requestsPerSecond(),
       });
       if (performance.now() - this.#savedAtMs < SAVE_MS) return;
@@ -134,7 +131,7 @@ export class UsageMonitor {
     } catch {
       // Ignore the error, because the store's next write reports disk problems.
     } finally {
-      this.#isMeasuring = false;
+      this.#isRecording = false;
     }
   }
 }

@@ -6,6 +6,7 @@ import {
   type LeaseBoard,
   Limits,
   LONG_ROUND_TRIP_MS,
+  type SpaceLevel,
   type StorageLanes,
 } from '@kvstore/contract';
 import type { Clock, NodeId, Random, Timers } from '@kvstore/std';
@@ -36,6 +37,8 @@ export interface SequencerOptions {
   readonly backupHold?: BackupHoldStore;
   /** The result of test writes to the log's disk. `fault` is the problem that they have found, if any. */
   readonly probe?: { readonly fault: DiskFault | undefined };
+  /** How short of space the log's disk is, and its size. Default: never short. */
+  readonly space?: { readonly level: SpaceLevel; readonly sizeBytes: number };
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

@@ -11,7 +11,8 @@
  * Terms
  *   - beacon: a storage's report of its state.
  *   - pull: a request for committed entries. Two special forms are reports: a storage's pull from
- *     index 0 says that it serves reads, and a backup service's pull of 0 bytes gives its position.
+ *     index 0 says that it serves reads or is short of space, and a backup service's
+ *     pull of 0 bytes gives its position.
  *   - lease board: memory shared with this process's gateways, from which `lease` reads take the
  *     commit index.
  *   - cut: to compact the log by removing its oldest entries.
@@ -32,6 +33,7 @@ import {
   type PullReply,
   ReadBarrier,
   SenderRole,
+  SpaceLevel,
 } from '@kvstore/contract';
 import { crash, DiskError, LOG_START, type LogIndex, logIndex, type NodeId } from '@kvstore/std';
 import {
@@ -60,6 +62,7 @@ import { EntryBroadcast } from './storages/entry-broadcast.ts';
 import { LogCutter, type LogReader } from './log/log-cutter.ts';
 import { LogError, type LogStore } from './log/log-store.ts';
 import { LogWriter } from './log/log-writer.ts';
+import { MemberSpace } from './log/member-space.ts';
 import { AnnouncementPace } from './storages/announcement-pace.ts';
 import { MemberDisks } from './members/member-disks.ts';
 import { MemberRequests } from './members/member-requests.ts';
@@ -83,7 +86,8 @@ import { Wire, type WireListener } from './wire/wire.ts';
 const READ_RETRY_MS = 1_000;
 /**
  * A pull from this index asks for no entries, and gets no answer. A storage sends such a pull to
- * report that it is serving reads.
+ * report that it is serving reads. To the consensus of its own member, it reports its `SpaceLevel`
+ * instead, in `maxBytes`.
  */
 const READERS_REPORT_INDEX = 0;
 
@@ -129,6 +133,7 @@ export class Sequencer {
   /** On a follower, passes committed entries from the local log to the storage of this process. */
   readonly #storageFeed: StorageFeed;
   readonly #cutter: LogCutter;
+  readonly #space: MemberSpace;
   readonly #fullDisk: FullDisk;
   readonly #slowHandover: SlowHandover;
   readonly #disks: MemberDisks;
@@ -193,7 +198,13 @@ export class Sequencer {
       transmit: (message) => this.#wire.send(message, this.#ticker.restMs, this.#fullDisk.state),
     });
     this.#disks = new MemberDisks(this.#raft, this.#members);
-    this.#fullDisk = new FullDisk(options, this.#raft, this.#disks, this.#config);
+    this.#space = new MemberSpace(options);
+    this.#fullDisk = new FullDisk(
+      { ...options, space: this.#space },
+      this.#raft,
+      this.#disks,
+      this.#config,
+    );
     this.#storages = new Storages(this.#members);
     this.#slowHandover = new SlowHandover(options, this.#raft, this.#storages);
     this.monitors = new Monitors(options, {
@@ -298,7 +309,7 @@ export class Sequencer {
 
   status(): ConsensusStatus {
     const status = this.#raft.status();
-    const { log, node, probe } = this.#options;
+    const { log, node, probe, clock } = this.#options;
     return {
       node,
       clusterId: this.#clusterId,
@@ -311,6 +322,11 @@ export class Sequencer {
       logBytes: log.sizeBytes,
       logFirstIndex: logIndex(status.baseIndex + 1),
       spaceError: log.spaceError,
+      space: {
+        level: this.#space.level,
+        admission: status.role === Role.leader ? this.#disks.admissionLevel : undefined,
+        isHeldForBackup: this.#cutter.isHeldForBackup(this.#commitIndex, clock.monotonicMs()),
+      },
       diskFault: probe?.fault,
       slowEntry: this.#options.slowEntry?.(),
       progress: status.progress.map((each) => ({
@@ -409,6 +425,7 @@ export class Sequencer {
         raft: this.#raft,
         log,
         backupHold,
+        space: this.#space,
         storages: this.#storages,
         config: this.#config,
         counters: this.counters,
@@ -525,9 +542,17 @@ export class Sequencer {
 
   #tickAsLeader(): void {
     this.#fullDisk.reportHandover();
+    this.#flushStoragesForSpace();
     this.monitors.tickAsLeader(this.#commitIndex);
     this.#proposer.tick();
     this.monitors.succession.tick(this.#raft.status(), this.#options.clock.monotonicMs());
+  }
+
+  /** A log file can be removed only after the storages have flushed its entries. */
+  #flushStoragesForSpace(): void {
+    if (this.#space.level === SpaceLevel.ample) return;
+    const cutIndex = this.#options.log.findCutIndex(this.#commitIndex, 0);
+    if (cutIndex !== undefined) this.flushStorages(cutIndex);
   }
 
   /**
@@ -790,7 +815,8 @@ export class Sequencer {
       onReadIndex: (gateway, isBusy, answer) => this.#readBarrier.add({ gateway, isBusy, answer }),
       onPull: (pull, { role, name }, reply) => {
         if (role === SenderRole.storage && pull.from === READERS_REPORT_INDEX) {
-          this.#broadcast?.onReadersReported(name);
+          if (name === this.#options.node) this.#space.recordStorageLevel(pull.maxBytes);
+          else this.#broadcast?.onReadersReported(name);
         }
         // With a pull of 0 bytes, a backup service reports its position.
         if (role === SenderRole.backup && pull.maxBytes === 0) {
@@ -830,7 +856,8 @@ export class Sequencer {
         if (restMs === 0 || message.from !== this.#softState.leader) return;
         this.#ticker.restWithLeader(restMs);
         // A resting follower does not run `#tick`, so the leader's heartbeats drive log compaction
-        // instead.
+        // and the check of the disk instead.
+        this.#fullDisk.tick();
         this.#cutter.tick(clock.monotonicMs(), this.#commitIndex);
       },
       onCommitNotice: (notice, leaderTerm) => {

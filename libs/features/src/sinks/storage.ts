@@ -1,11 +1,25 @@
-/** The sink metrics that a storage reports. */
+/** The metrics and the status that a storage reports about sinks. */
+import type { HistoryHold } from '@kvstore/contract';
 import type { Labels, MetricRegistry } from '@kvstore/metrics';
 import type { Replica } from '@kvstore/replica';
 import { isHoldName, type SinkLag, SinkTable } from '../feed/apply/index.ts';
 import { MirrorTable } from '../regions/apply/index.ts';
 import type { StorageFeature } from '../storage-feature.ts';
 
-export const sinkReports: StorageFeature = { observe: observeSinks };
+const REPORTED_HOLDS_MAX = 5;
+
+export const sinkReports: StorageFeature = {
+  observe: observeSinks,
+  status: (replica) => (replica.isReadable ? { historyHolds: historyHolds(replica) } : {}),
+};
+
+function historyHolds(replica: Replica): readonly HistoryHold[] {
+  return replica
+    .table(SinkTable)
+    .holding.toSorted((a, b) => a.cursor - b.cursor)
+    .slice(0, REPORTED_HOLDS_MAX)
+    .map(({ name, cursor }) => ({ sink: name, cursor, isStandby: isHoldName(name) }));
+}
 
 /** Storages report these metrics because they know every sink, even one that no gateway delivers. */
 function observeSinks(metrics: MetricRegistry, replica: Replica, labels: Labels): void {

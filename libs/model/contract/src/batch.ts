@@ -91,6 +91,11 @@ function readBatchHeader(reader: ByteReader): BatchHeader {
   };
 }
 
+/** Whether a well-formed batch is outside any session. Such a batch can only register one. */
+export function isRegistrationBatch(batch: Uint8Array): boolean {
+  return readBatchHeader(new ByteReader(batch)).session === 0;
+}
+
 /** Number of commands of an encoded batch, without decoding anything else. */
 function commandCountOf(batch: Uint8Array): number {
   return (

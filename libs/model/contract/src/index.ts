@@ -41,6 +41,7 @@ export {
   encodeConfigurationBody,
   encodeEntryBody,
   isProposableBatch,
+  isRegistrationBatch,
 } from './batch.ts';
 export type { BatchHeader, EntryBody, EntryHeader } from './batch.ts';
 export { decodeBeacon, encodeBeacon, FULL_DISK_BEACON_LEVEL, STORAGE_SILENT_MS } from './beacon.ts';
@@ -169,6 +170,8 @@ export {
   PROPOSE_REPLY,
   RefusalReason,
 } from './propose.ts';
+export { admitsWrite, SpaceLevel, WriteClass } from './space.ts';
+export type { ConsensusSpace, HistoryHold } from './space.ts';
 export type { OutcomeRoute, Propose, ProposeReply } from './propose.ts';
 export {
   beginQueryReply,

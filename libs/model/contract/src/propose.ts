@@ -2,11 +2,12 @@
  * The message in which a gateway proposes one batch to the leader, and its reply. Below, `·` means
  * "followed by", and `u8+x` is a u8 length followed by the bytes of x.
  *
- *   propose  u8+home · u8+gateway · u32+batch
+ *   propose  u8+home · u8+gateway · u32+batch [· u8 write class]
  *   reply    u8 kind · the fields of that kind
  *
  * `home` is the storage that sends the batch's outcomes to `gateway`. Both are used only for
- * routing, and never enter the log.
+ * routing, and never enter the log. Nor does the write class. Leaders up to 0.5.0 drop a proposal
+ * that has one, so a gateway sends it only to a leader whose status has `space`.
  */
 import {
   assertNever,
@@ -22,6 +23,7 @@ import {
   type NodeId,
 } from '@kvstore/std';
 import { type BodyFormat, FrameKind } from './frame.ts';
+import { WriteClass } from './space.ts';
 import { isSubjectToken } from './subjects.ts';
 
 /** Where the outcomes of a batch go: applied at `home`, sent to `gateway`. */
@@ -33,6 +35,8 @@ export interface OutcomeRoute {
 export interface Propose {
   readonly route: OutcomeRoute;
   readonly batch: Uint8Array;
+  /** The class of all commands in the batch. Default: `growing`. */
+  readonly writeClass?: WriteClass | undefined;
 }
 
 export function encodeRoute(writer: ByteWriter, route: OutcomeRoute): void {
@@ -56,23 +60,30 @@ export function encodePropose(propose: Propose): Uint8Array {
   return joinParts(proposeParts(propose));
 }
 
-function proposeParts({ route, batch }: Propose): readonly Uint8Array[] {
+function proposeParts({ route, batch, writeClass }: Propose): readonly Uint8Array[] {
   const head = ByteWriter.pooled(128);
   encodeRoute(head, route);
-  return [head.u32(batch.length).finish(), batch];
+  const parts = [head.u32(batch.length).finish(), batch];
+  if (writeClass !== undefined && writeClass !== WriteClass.growing)
+    parts.push(Uint8Array.of(writeClass));
+  return parts;
 }
 
 export function decodePropose(body: Uint8Array): Propose {
   const reader = new ByteReader(body);
   const propose = { route: decodeRoute(reader), batch: reader.bytes32() };
+  if (reader.remaining === 0) return propose;
+  const writeClass = reader.u8();
   reader.end();
-  return propose;
+  if (writeClass !== WriteClass.deleting && writeClass !== WriteClass.essential)
+    throw new DecodeError('unknown write class');
+  return { ...propose, writeClass };
 }
 
 export const RefusalReason = {
   /** Uncommitted or unapplied work exceeds its limit. */
   overloaded: 1,
-  /** The log cannot be extended: the disk is full. */
+  /** The disks are full, or too full for writes of this class. */
   diskFull: 2,
   /** The batch is malformed or exceeds the size limits. */
   malformed: 3,

@@ -11,6 +11,7 @@
 import type { WorkLimit } from '@kvstore/state-machine';
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
 import type { DiskFault } from './member-faults.ts';
+import type { ConsensusSpace, HistoryHold } from './space.ts';
 import type {
   ApplyTimes,
   Capacity,
@@ -91,6 +92,8 @@ export interface StatusRequest {
    * log there.
    */
   readonly flushTo?: number;
+  /** Asks consensus to stop keeping log for backup services, until one reports again. */
+  readonly releasesBackupHold?: true;
   /**
    * The id of a running `kvstore init`. Allows a consensus process that is waiting for that command
    * to found (bootstrap) the cluster.
@@ -147,6 +150,7 @@ export interface ConsensusStatus {
   readonly logFirstIndex: number;
   /** Set while the log cannot be extended because the disk is full. */
   readonly spaceError: string | undefined;
+  readonly space?: ConsensusSpace;
   /** The replication state of each member. Filled in only by the leader. */
   readonly progress: readonly {
     readonly node: string;
@@ -214,6 +218,10 @@ export interface StorageStatus {
   readonly durableIndex: number;
   readonly revision: number;
   readonly history?: HistoryStatus;
+  /** An estimate of the bytes that history takes in the storage's files. */
+  readonly historyBytes?: number;
+  /** The sinks that hold the oldest history, oldest first. */
+  readonly historyHolds?: readonly HistoryHold[];
   readonly workLimit?: WorkLimit | undefined;
   readonly keys: number;
   /** Total size of the live keys and their values. */

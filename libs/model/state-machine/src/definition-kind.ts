@@ -13,6 +13,8 @@ import type { RestoreObstacle, RestorePreview } from './restore/restore-preview.
 export interface DefinitionKind {
   /** The `kind` field of these definitions' ids. It is stored, and must never change. */
   readonly name: string;
+  /** Set if storing a definition makes the store write more than the definition, as for an index. */
+  readonly addsData?: true;
   /**
    * The feature level from which this body can be stored. Without a body, returns the lowest level
    * of this kind.

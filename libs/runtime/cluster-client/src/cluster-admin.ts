@@ -72,6 +72,10 @@ export class ClusterAdmin implements KvAdmin {
     );
   }
 
+  releaseBackupHold(timeoutMs: number): Promise<readonly NodeStatus[]> {
+    return this.#options.statuses.ofMembers(timeoutMs, { releasesBackupHold: true });
+  }
+
   /**
    * Tells each consensus process whether this gateway requires credentials, and returns the reports
    * that they hold for all gateways.

@@ -55,6 +55,7 @@ import { LogClock } from './log-clock.ts';
 import { Reader } from './reader.ts';
 import { Routing } from './routing.ts';
 import { SessionKeeper } from './session-keeper.ts';
+import { FullStore } from './space/full-store.ts';
 import { StatusRequests } from './status-requests.ts';
 import { ChangeRequests } from './change-requests.ts';
 import type { FeedSource, NextChanges } from './watch/change-source.ts';
@@ -260,7 +261,15 @@ export class ClusterClient implements KvCluster, FeedSource {
       sessions: this.#sessions,
       levelLimit: options.levelLimit,
     });
+    const fullStore = new FullStore({
+      definitionKinds,
+      term: () => this.#routing.term,
+      requestStatuses: (timeoutMs) => this.#statuses.ofMembers(timeoutMs),
+      clock,
+      onFatal,
+    });
     this.#writer = new Writer({
+      fullStore,
       ...sharedOptions,
       gateway,
       random,
@@ -411,6 +420,8 @@ export class ClusterClient implements KvCluster, FeedSource {
     }
     if (this.#routing.home === undefined) return 'no healthy storage is known';
     if (this.#sessions.current !== undefined) return undefined;
+    // Reads need no session, so a disk that has no room for one must not take them away.
+    if (this.#sessions.leaderRefusal !== undefined) return undefined;
     return this.#sessions.refusal ?? 'the session is not registered yet';
   }
 

@@ -42,3 +42,4 @@ export type {
 } from './kv-cluster.ts';
 export { type WorkLimitView, workLimitView } from './work-limit.ts';
 export type { LogClock } from './log-clock.ts';
+export { describeHold, fullStoreMessage, newestStorageOf, wayOut } from './space/way-out.ts';

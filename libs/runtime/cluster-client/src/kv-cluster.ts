@@ -196,6 +196,8 @@ export interface KvAdmin {
     request: EncryptionRequest,
     timeoutMs: number,
   ): Promise<readonly NodeStatus[] | Failure>;
+  /** Like `status`, but the members first stop keeping log for backup services. */
+  releaseBackupHold(timeoutMs: number): Promise<readonly NodeStatus[] | Failure>;
   /**
    * Tells the nodes that wait for `kvstore init` to create their cluster, provided that all their
    * disks are empty.

@@ -5,7 +5,7 @@
  */
 import type { LogIndex, NodeId } from '@kvstore/std';
 import type { EncodableCommand, Outcome } from '@kvstore/state-machine';
-import type { Failure } from '@kvstore/contract';
+import type { Failure, WriteClass } from '@kvstore/contract';
 import type { WriteRoute } from './call-tracer.ts';
 
 /** A write that is queued or in flight. */
@@ -57,6 +57,13 @@ export interface OutstandingBatch {
    * not be retried after a refusal, because that would reorder the writes.
    */
   hasLaterConflict: boolean;
+  /**
+   * Set if the batch was formed while the store was known to be full. All its writes then have this
+   * class, which only the leader of `term` is known to accept.
+   */
+  readonly declared: { readonly writeClass: WriteClass; readonly term: number } | undefined;
+  /** True if the last refusal was for lack of disk space. */
+  lacksDiskSpace: boolean;
   /** How often a storage was asked for the batch's outcome. */
   outcomeQueries: number;
   /** Earliest time of the next attempt or the next outcome query. */

@@ -23,6 +23,8 @@ import {
   type FrameCodec,
   FrameKind,
   type LiveSession,
+  PROPOSE_REPLY,
+  RefusalReason,
   type Subjects,
 } from '@kvstore/contract';
 import { ByteWriter, type Clock, type Random } from '@kvstore/std';
@@ -78,6 +80,8 @@ export class Registration {
   #sentAtMs = Number.NEGATIVE_INFINITY;
   /** The reason for the refusal, if this gateway is too old for the cluster. */
   refusal: string | undefined;
+  /** Why the leader has not appended the last attempt, if the cause is its disk. */
+  leaderRefusal: RefusalReason | undefined;
 
   constructor(options: RegistrationOptions) {
     this.#options = options;
@@ -100,9 +104,9 @@ export class Registration {
   }
 
   /**
-   * Sends the registration in progress, or begins one under a random batch number. The leader's
-   * reply is ignored, because the outcome comes from a storage (see `receiveOutcomes`). A bus error
-   * is left to `retryIfDue`.
+   * Sends the registration in progress, or begins one under a random batch number. The outcome
+   * comes from a storage (see `receiveOutcomes`), so only a refusal in the leader's reply matters. A
+   * bus error is left to `retryIfDue`.
    */
   send(): void {
     const { bus, frames, subjects, routing, gateway, clock, random } = this.#options;
@@ -122,6 +126,12 @@ export class Registration {
     const frame = frames.seal(FrameKind.propose, routing.term, body);
     bus
       .request(subjects.consensus(leader, ConsensusOperation.propose), frame, PROPOSE_TIMEOUT_MS)
+      .then((answer) => {
+        const reply = frames.unwrap(answer, PROPOSE_REPLY)?.body;
+        const reason = reply?.kind === 'refused' ? reply.reason : undefined;
+        const isDisk = reason === RefusalReason.diskFull || reason === RefusalReason.directoryLost;
+        this.leaderRefusal = isDisk ? reason : undefined;
+      })
       .catch((error: unknown) => {
         if (!(error instanceof BusError)) this.#options.onFatal(error);
       });
@@ -142,6 +152,7 @@ export class Registration {
         if (batchNo !== this.#currentBatchNo) continue;
         this.#currentBatchNo = undefined;
         this.refusal = undefined;
+        this.leaderRefusal = undefined;
         return outcome.session;
       }
       if (batchNo !== this.#currentBatchNo) continue;

@@ -2,7 +2,7 @@
  * Keeps a gateway in a session: registers one, decides when it needs a keep-alive, and replaces it
  * when it is lost. The writer sends the keep-alives, because they are batches like any other.
  */
-import type { BatchOutcomeBytes, LiveSession } from '@kvstore/contract';
+import type { BatchOutcomeBytes, LiveSession, RefusalReason } from '@kvstore/contract';
 import { Registration, type RegistrationOptions } from './registration.ts';
 import { Session } from './session.ts';
 
@@ -46,6 +46,11 @@ export class SessionKeeper {
   /** Why the cluster refuses this gateway a session. */
   get refusal(): string | undefined {
     return this.#registration.refusal;
+  }
+
+  /** Why the leader has not appended the last registration, if the cause is its disk. */
+  get leaderRefusal(): RefusalReason | undefined {
+    return this.#registration.leaderRefusal;
   }
 
   /** Whether the session may have expired, because this process was paused or its machine slept. */

@@ -314,8 +314,10 @@ describe('a writer', () => {
   });
 
   test('passes on a refusal when no other copy exists, with the reason', async () => {
-    scripted.script.push(() => ({ kind: 'refused', reason: 2 }));
-    expect(await client.write(put('a'), 1_000)).toMatchObject({ code: 'UNAVAILABLE' });
+    // The first refusal for a full disk makes the writer ask why, and try once more.
+    const refuse = (): ProposeReply => ({ kind: 'refused', reason: 2 });
+    scripted.script.push(refuse, refuse);
+    expect(await client.write(put('a'), 30_000)).toMatchObject({ code: 'UNAVAILABLE' });
   });
 
   test('proposes a batch again when the leader had no room for it', async () => {

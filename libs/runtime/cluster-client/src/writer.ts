@@ -22,6 +22,9 @@
  * same batch is then proposed again. Or the state machine may defer some writes of a committed
  * batch, and those writes then go into a new batch.
  *
+ * A store that is short of disk space admits only some classes of writes. After its first refusal,
+ * the refused writes return to the queue, and are sent again in batches of one class (`FullStore`).
+ *
  * Invariants
  *   1. Every request is answered exactly once, at the latest at its deadline.
  *   2. "Certainly not applied" is answered only when no copy of the batch may be in the log.
@@ -52,6 +55,7 @@ import {
   RefusalReason,
   StorageOperation,
   type Subjects,
+  WriteClass,
 } from '@kvstore/contract';
 import {
   assert,
@@ -87,6 +91,7 @@ import {
 import type { Routing } from './routing.ts';
 import type { Session } from './session.ts';
 import type { SessionKeeper } from './session-keeper.ts';
+import type { FullStore } from './space/full-store.ts';
 import { Sweeper } from './sweeper.ts';
 import { bytesOf, nextBatchSize, encodeBatch } from './write-batch.ts';
 
@@ -104,11 +109,11 @@ export interface WriterOptions {
   readonly heldBytesMax: number;
   readonly sentBytesMax: number;
   readonly sessions: SessionKeeper;
+  readonly fullStore: FullStore;
   readonly onSession: () => void;
   readonly onFatal: (error: unknown) => void;
 }
 
-const DISK_FULL = 'the disk of the leader is full: nothing was written';
 const DIRECTORY_LOST =
   'the data directory was removed or replaced: nothing was written. Do not stop the store: save its data with `kvstore export`, then see `kvstore status`';
 const NO_BYTES = new Uint8Array(0);
@@ -239,7 +244,7 @@ export class Writer {
     // After a long pause of this process, replace the session before a write relies on it.
     if (this.#sessionMayHaveExpired) this.#onSessionLost();
     const session = this.#sessions.current;
-    if (session === undefined) return;
+    if (session === undefined) return this.#refuseQueueWithoutSession();
     if (this.#options.routing.leader === undefined) {
       this.#options.routing.wakeFollowers();
       return;
@@ -252,7 +257,7 @@ export class Writer {
     while (sentCount < this.#queue.length && !session.isFull) {
       if (!this.#deferrals.allowsBatch(this.#outstanding.size)) break;
       const count = nextBatchSize(this.#queue, sentCount, this.#options.batchLimits);
-      const batchWrites = this.#queue.slice(sentCount, sentCount + count);
+      const batchWrites = this.#leadingOfOneClass(this.#queue.slice(sentCount, sentCount + count));
       const sentBytesWithBatch = this.#sentBytes + bytesOf(batchWrites);
       // Always allow one batch. Otherwise a value above `sentBytesMax` could never be sent.
       if (this.#sentBytes > 0 && sentBytesWithBatch > this.#options.sentBytesMax) break;
@@ -262,7 +267,30 @@ export class Writer {
     if (sentCount > 0) this.#queue = this.#queue.slice(sentCount);
   }
 
+  /** If the leader has no room even for a registration, writes fail at once, with that cause. */
+  #refuseQueueWithoutSession(): void {
+    const reason = this.#sessions.leaderRefusal;
+    if (reason === undefined || this.#options.routing.leader === undefined) return;
+    const refusal = this.#refusalOf(reason, WriteClass.essential);
+    for (const queued of this.#queue.splice(0)) {
+      this.#heldBytes -= queued.bytesMax;
+      queued.settle(refusal);
+    }
+  }
+
+  #leadingOfOneClass(writes: readonly PendingWrite[]): readonly PendingWrite[] {
+    const { fullStore } = this.#options;
+    if (!fullStore.isKnown) return writes;
+    const firstClass = fullStore.classOf(writes[0] as PendingWrite);
+    const end = writes.findIndex((write) => fullStore.classOf(write) !== firstClass);
+    return end === -1 ? writes : writes.slice(0, end);
+  }
+
   #sendNewBatch(session: Session, batchWrites: readonly PendingWrite[]): void {
+    const { fullStore, routing } = this.#options;
+    const declared = fullStore.isKnown
+      ? { writeClass: fullStore.classOf(batchWrites[0] as PendingWrite), term: routing.term }
+      : undefined;
     const batchNo = session.begin();
     const bytes = encodeBatch(session, batchNo, batchWrites);
     const deadlines = batchWrites.map((request) => request.deadlineMs);
@@ -280,6 +308,8 @@ export class Writer {
       attempts: 0,
       refusals: 0,
       hasLaterConflict: false,
+      declared,
+      lacksDiskSpace: false,
       outcomeQueries: 0,
       nextActionMs: 0,
       isQueryingOutcome: false,
@@ -327,7 +357,8 @@ export class Writer {
     batch: OutstandingBatch,
   ): Promise<ProposeReply | 'not-sent' | 'no-answer'> {
     const { bus, frames, subjects, gateway, routing, clock } = this.#options;
-    const proposal = { route: { home, gateway }, batch: batch.bytes };
+    const writeClass = this.#declaredClassOf(batch);
+    const proposal = { route: { home, gateway }, batch: batch.bytes, writeClass };
     const frame = frames.wrap(PROPOSE, routing.term, proposal);
     const timeoutMs = Math.max(
       REPROPOSE_BACKOFF.pauseMsMax,
@@ -389,12 +420,25 @@ export class Writer {
 
   #onRefused(batch: OutstandingBatch, reason: RefusalReason): void {
     assert(reason !== RefusalReason.malformed, 'the leader refused a batch of ours as malformed');
-    if (reason === RefusalReason.overloaded) {
+    const writeClass = this.#declaredClassOf(batch);
+    batch.lacksDiskSpace = reason === RefusalReason.diskFull;
+    if (batch.lacksDiskSpace) this.#options.fullStore.onRefused();
+    const mayPassWithClass = batch.lacksDiskSpace && writeClass === undefined;
+    if (reason === RefusalReason.overloaded || mayPassWithClass) {
       return this.#refusedBatches.add(batch, this.#options.clock.monotonicMs());
     }
-    const detail = reason === RefusalReason.directoryLost ? DIRECTORY_LOST : DISK_FULL;
-    const unavailable = failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
-    this.#endAndAnswer(batch, () => unavailable);
+    const refusal = this.#refusalOf(reason, writeClass ?? WriteClass.growing);
+    this.#endAndAnswer(batch, () => refusal);
+  }
+
+  #declaredClassOf({ declared }: OutstandingBatch): WriteClass | undefined {
+    return declared?.term === this.#options.routing.term ? declared.writeClass : undefined;
+  }
+
+  #refusalOf(reason: RefusalReason, writeClass: WriteClass): Failure {
+    return reason === RefusalReason.directoryLost
+      ? failure('UNAVAILABLE', DIRECTORY_LOST, { retryAfterMs: RETRY_AFTER_MS })
+      : this.#options.fullStore.refusalOf(writeClass);
   }
 
   /**
@@ -403,9 +447,23 @@ export class Writer {
    * reorder their writes.
    */
   #retryRefused(batch: OutstandingBatch, now: number): void {
-    if (batch.hasLaterConflict || batch.earliestDeadlineMs <= now)
-      this.#endAndAnswer(batch, overloaded);
-    else if (this.#refusedBatches.isDue(batch, now)) this.#propose(batch);
+    const { fullStore } = this.#options;
+    if (batch.hasLaterConflict || batch.earliestDeadlineMs <= now) {
+      const refusal = batch.lacksDiskSpace ? fullStore.refusalOf(WriteClass.growing) : overloaded();
+      return this.#endAndAnswer(batch, () => refusal);
+    }
+    if (!this.#refusedBatches.isDue(batch, now)) return;
+    if (!batch.lacksDiskSpace) this.#propose(batch);
+    else if (fullStore.isKnown) this.#withdrawRefusedBatches(now);
+    else fullStore.onRefused();
+  }
+
+  /** Puts all writes back into the queue, in their order. Every outstanding batch must be refused. */
+  #withdrawRefusedBatches(now: number): void {
+    for (const batch of [...this.#outstanding.values()].toReversed()) {
+      if (batch.hasLaterConflict) this.#endAndAnswer(batch, overloaded);
+      else this.#withdrawBatch(batch, now);
+    }
   }
 
   // --- outcomes ---------------------------------------------------------------------------------
@@ -603,6 +661,7 @@ export class Writer {
     const session = this.#sessions.current;
     if (session === undefined) {
       this.#sessions.retryRegistration();
+      this.#refuseQueueWithoutSession();
       return true;
     }
     if (this.#sessionMayHaveExpired) this.#onSessionLost();

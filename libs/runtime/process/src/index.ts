@@ -54,6 +54,7 @@ export { systemRandom } from './system-random.ts';
 export { version } from './version.ts';
 export { logTornTail } from './monitoring/torn-log.ts';
 export { type DiskMonitorOptions, monitorDisk } from './monitoring/disk-monitor.ts';
+export { SpaceGauge } from './monitoring/space-gauge.ts';
 export { monitorFrames } from './monitoring/frame-monitor.ts';
 export { NameMonitor } from './monitoring/name-monitor.ts';
 export { SecretMonitor } from './monitoring/secret-monitor.ts';

@@ -13,6 +13,7 @@ import {
   FrameRefusal,
   type PullReply,
   type Subjects,
+  type SpaceLevel,
 } from '@kvstore/contract';
 import { logIndex, type LogIndex, type NodeId, term } from '@kvstore/std';
 
@@ -68,9 +69,18 @@ export class ConsensusPulls {
    * and 0 bytes.
    */
   reportReaders(leader: NodeId): void {
+    this.#report(leader, 0);
+  }
+
+  /** Sent to the storage's own member, the same pull carries the level of its disk. */
+  reportSpace(ownNode: NodeId, level: SpaceLevel): void {
+    this.#report(ownNode, level);
+  }
+
+  #report(node: NodeId, maxBytes: number): void {
     const { bus, frames, subjects } = this.#options;
-    const body = encodePull({ from: logIndex(0), maxBytes: 0 });
-    const subject = subjects.consensus(leader, ConsensusOperation.pull);
+    const body = encodePull({ from: logIndex(0), maxBytes });
+    const subject = subjects.consensus(node, ConsensusOperation.pull);
     bus.publish(subject, frames.seal(FrameKind.pull, term(0), body));
   }
 

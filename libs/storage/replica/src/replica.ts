@@ -55,6 +55,7 @@ import {
   StorageOperation,
   type StorageStatus,
   Subjects,
+  type SpaceLevel,
 } from '@kvstore/contract';
 import { type StagedTotals, StateMachine } from '@kvstore/state-machine';
 import { type ClassOf, DiskError, isNodeId, type LogIndex, type NodeId, term } from '@kvstore/std';
@@ -232,6 +233,11 @@ export class Replica {
 
   get archiveReads(): number {
     return this.#catchUp.archiveReads;
+  }
+
+  /** Tells the consensus of this member how short of space the storage's disk is. */
+  reportSpace(level: SpaceLevel): void {
+    this.#consensusPulls.reportSpace(this.#options.node, level);
   }
 
   get storeStatistics(): ReplicaStoreStatistics {

@@ -393,7 +393,10 @@ export interface SetRetentionInput {
   readonly revisions: number;
 }
 
-export interface CompactInput { readonly revision: number }
+export interface CompactInput {
+  readonly revision: number;
+  readonly discardUnarchived?: boolean | null;
+}
 
 export interface SchemaSetInput {
   readonly prefix?: string | null;

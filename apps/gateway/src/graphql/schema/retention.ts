@@ -50,6 +50,8 @@ type Compacted {
   oldestAt: DateTime
   "The current revision of the store."
   revision: BigInt!
+  "Where compaction stopped, why, and what to do. Null if it has reached the requested revision."
+  warning: String
 }
 
 "The new history retention policy."
@@ -67,5 +69,10 @@ input CompactInput {
   discards the last two minutes of history, or history that is still in use.
   """
   revision: BigInt!
+  """
+  Whether the members also give up the log that no backup has archived, to free disk space. The
+  times that it covers can then never be restored. Also needs the permission to write backups.
+  """
+  discardUnarchived: Boolean
 }
 `;

@@ -57,14 +57,22 @@ export const compact: OperationCases = {
       { put: 'a' },
       { put: 'a' },
       { put: 'a' },
-      { ask: { revision: 2 }, reply: { revision: 3 } },
+      {
+        ask: { revision: 2 },
+        reply: {
+          revision: 3,
+          warning: expect.stringMatching(
+            /^Compaction stopped at revision 0, not 2\. The last two minutes/,
+          ),
+        },
+      },
       { passMs: 2 * MINUTE_MS },
       {
         ask: { revision: 2 },
         reply: { revision: 3, oldest: 2, oldest_at: '2026-01-02T03:04:05.678Z' },
       },
       { ask: { revision: 1 }, reply: { revision: 3, oldest: 2 } },
-      { ask: { revision: 3 }, reply: { revision: 3, oldest: 3 } },
+      { ask: { revision: 3, discard_unarchived: true }, reply: { revision: 3, oldest: 3 } },
     ],
     'a revision that is not there yet is refused': [
       { put: 'a' },

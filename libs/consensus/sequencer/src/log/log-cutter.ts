@@ -28,13 +28,16 @@
  *      passed to `cutWithoutReserve`.
  *   5. While a backup service is absent, entries are kept for its return: `cutWithoutReserve` has
  *      no effect, and the reserve grows to `logLagBytesMax` unless the log nears `logBytesMax`.
+ *   6. A member that is short of disk space keeps no reserve. If it stays too short for growing
+ *      writes, it also keeps less for lagging readers. Neither drops what a backup service needs.
  */
-import { decodeEntryHeader } from '@kvstore/contract';
+import { decodeEntryHeader, SpaceLevel } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import { crash, logIndex, type LogIndex, type NodeId } from '@kvstore/std';
 import { type BackupHoldStore, BackupNeeds } from './backup-needs.ts';
 import { encodeBaseNote } from '../wire/log-base-codec.ts';
 import type { LogStore } from './log-store.ts';
+import type { MemberSpace } from './member-space.ts';
 import type { SequencerConfig } from '../sequencer-options.ts';
 import type { SequencerCounters, SequencerNotice } from '../sequencer-report.ts';
 import type { Storages } from '../storages/storages.ts';
@@ -52,6 +55,7 @@ export interface LogCutterOptions {
   readonly raft: RaftNode;
   readonly log: LogStore;
   readonly backupHold: BackupHoldStore | undefined;
+  readonly space: MemberSpace;
   readonly storages: Storages;
   readonly config: SequencerConfig;
   readonly counters: SequencerCounters;
@@ -60,6 +64,10 @@ export interface LogCutterOptions {
 }
 
 const NEARLY_FULL_FRACTION = 0.75;
+/** The time that lagging readers get to catch up once growing writes are refused. */
+const CATCH_UP_MS = 30_000;
+/** After that time, the log keeps at most this fraction of the disk for them. */
+const LAG_DISK_FRACTION = 0.25;
 
 export class LogCutter {
   readonly #options: LogCutterOptions;
@@ -76,6 +84,7 @@ export class LogCutter {
   #durableIndexAtBackupAbsence: LogIndex | undefined;
   /** The readers that have been reported as overtaken, and have not caught up since. */
   readonly #overtakenReaders = new Set<string>();
+  #spaceLowSinceMs: number | undefined;
   #isFull = false;
   #isCutting = false;
   #nextCheckAtMs = 0;
@@ -121,6 +130,13 @@ export class LogCutter {
   /** Stops retaining entries for backup services, until one reports again. */
   releaseBackupHold(): void {
     this.#backups.release();
+    this.#nextCheckAtMs = 0;
+  }
+
+  /** Whether only a backup service, even an absent one, keeps the log from being cut. */
+  isHeldForBackup(commitIndex: LogIndex, nowMs: number): boolean {
+    const cutIndex = this.#options.log.findCutIndex(this.#highestDroppableIndex(commitIndex), 0);
+    return cutIndex !== undefined && this.awaitsBackup(cutIndex, nowMs);
   }
 
   /**
@@ -155,6 +171,7 @@ export class LogCutter {
     const readers = this.#readers(nowMs);
     const limit = this.#highestDroppableIndex(commitIndex);
     const cutIndex =
+      this.#cutIndexForSpace(limit, readers, nowMs) ??
       chooseCutIndex(log, this.#effectiveConfig(nowMs), limit, readers) ??
       this.#cutIndexInReserve(limit, readers, nowMs);
     const canCut = cutIndex !== undefined;
@@ -207,6 +224,28 @@ export class LogCutter {
     const isNearlyFull = log.sizeBytes >= config.logBytesMax * NEARLY_FULL_FRACTION;
     if (!this.#backups.isServiceAbsent(nowMs) || isNearlyFull) return config;
     return { ...config, logReserveBytes: Math.max(config.logReserveBytes, config.logLagBytesMax) };
+  }
+
+  /** Finds the cut of invariant 6. */
+  #cutIndexForSpace(
+    limit: LogIndex,
+    readers: readonly LogReader[],
+    nowMs: number,
+  ): LogIndex | undefined {
+    const { space, log, config } = this.#options;
+    this.#spaceLowSinceMs =
+      space.level < SpaceLevel.low ? undefined : (this.#spaceLowSinceMs ?? nowMs);
+    if (space.level === SpaceLevel.ample || this.#backups.isServiceAbsent(nowMs)) return undefined;
+    const hasWaited = nowMs - (this.#spaceLowSinceMs ?? nowMs) >= CATCH_UP_MS;
+    const logLagBytesMax = Math.min(
+      config.logLagBytesMax,
+      hasWaited ? space.sizeBytes * LAG_DISK_FRACTION : Infinity,
+    );
+    // The receiver of a snapshot is spared too, because it would have to start over.
+    const spared = readers.filter(({ kind }) => kind === 'backup' || kind === 'snapshot');
+    const sparedLimit = Math.max(0, Math.min(limit, ...spared.map(({ needs }) => needs - 1)));
+    const withoutReserve = { ...config, logReserveBytes: 0, logLagBytesMax };
+    return chooseCutIndex(log, withoutReserve, logIndex(sparedLimit), readers);
   }
 
   /**

@@ -2,6 +2,7 @@
  * Three sequencers over the memory bus, with beacons instead of real storages: where their logs are
  * cut, what holds them, and how a lagging replica installs the leader's base.
  */
+import { SpaceLevel } from '@kvstore/contract';
 import { logIndex, type NodeId } from '@kvstore/std';
 import { eventually, type MemoryHardState, type MemoryLogStore } from '@kvstore/testing';
 import { ENTRY_BYTES, Group, n1, n2, n3, nodes } from '../sequencer-group.test-support.ts';
@@ -142,6 +143,22 @@ test('what a backup service has not archived yet stays on every replica, within 
   await eventually('the backup service is overtaken', () =>
     overtaken().some(({ reader }) => reader === 'backup'),
   );
+});
+
+test('short of space, a replica gives up its reserve, and unarchived log only on request', async () => {
+  const space = { level: SpaceLevel.tight, sizeBytes: 1e9 };
+  group = new Group({ logReserveBytes: 1e9 }, { space });
+  await group.startAll();
+  await group.commitTo(20);
+  for (const node of nodes) await group.hold(node, 6);
+  for (const node of nodes) group.tell(node, 20);
+  await group.commitTo(30);
+  await group.expectFirstIndex(6);
+  expect(group.leader?.status().space?.isHeldForBackup).toBe(true);
+  for (const node of nodes) group.of(node).sequencer.releaseBackupHold();
+  await group.commitTo(31);
+  await group.expectFirstIndex(21);
+  expect(group.leader?.status().space?.isHeldForBackup).toBe(false);
 });
 
 test('a replica that expects a backup service keeps its log until the service reports', async () => {

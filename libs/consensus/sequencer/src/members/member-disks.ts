@@ -1,10 +1,11 @@
 /** Tracks the disk state of each member. Other members report theirs in heartbeat responses. */
-import { type DiskFault, isDirectoryFault } from '@kvstore/contract';
+import { type DiskFault, isDirectoryFault, SpaceLevel } from '@kvstore/contract';
 import type { RaftNode } from '@kvstore/raft';
 import type { NodeId } from '@kvstore/std';
 import type { Members } from './members.ts';
 
-export type DiskState = 'ok' | 'disk-full' | DiskFault;
+/** `disk-full` means that the log cannot grow, or that the member was short of space a moment ago. */
+export type DiskState = 'ok' | 'disk-full' | 'space-low' | 'space-critical' | DiskFault;
 
 export class MemberDisks {
   readonly #raft: RaftNode;
@@ -14,6 +15,8 @@ export class MemberDisks {
    * replaced. A full disk does not count as a fault.
    */
   readonly #faults = new Map<NodeId, DiskFault>();
+  /** The members that are too short of space for growing writes. */
+  readonly #shortages = new Map<NodeId, SpaceLevel>();
 
   constructor(raft: RaftNode, members: Members) {
     this.#raft = raft;
@@ -26,8 +29,27 @@ export class MemberDisks {
    */
   set(node: NodeId, state: DiskState): void {
     this.#raft.setReluctant(node, state !== 'ok');
-    if (state === 'ok' || state === 'disk-full') this.#faults.delete(node);
-    else this.#faults.set(node, state);
+    this.#faults.delete(node);
+    this.#shortages.delete(node);
+    if (state === 'space-low') this.#shortages.set(node, SpaceLevel.low);
+    else if (state === 'space-critical') this.#shortages.set(node, SpaceLevel.critical);
+    else if (state !== 'ok' && state !== 'disk-full') this.#faults.set(node, state);
+  }
+
+  /**
+   * The level by which the leader admits writes: the best one that a majority of the voters has. A
+   * silent voter stores nothing, so its space does not count.
+   */
+  get admissionLevel(): SpaceLevel {
+    if (this.#shortages.size === 0) return SpaceLevel.ample;
+    const { progress } = this.#raft.status();
+    const active = progress.filter((each) => each.recentlyActive).map(({ node }) => node);
+    const levels = active.map((node) => this.#shortages.get(node) ?? SpaceLevel.ample);
+    const worst = Math.max(SpaceLevel.ample, ...levels);
+    const levelsAboveWorst = this.#members.reachedByMajority(
+      (voter) => worst - (levels[active.indexOf(voter)] ?? worst),
+    );
+    return (worst - (levelsAboveWorst ?? 0)) as SpaceLevel;
   }
 
   faultOf(node: NodeId): DiskFault | undefined {

@@ -9,15 +9,20 @@
  *   1. An entry is proposed only when the log certainly has room for it. So a full disk leads to a refusal, never to an
  *      entry that was promised and cannot be written.
  *   2. Every accepted batch is answered exactly once (`proposals.ts`).
+ *   3. While a majority is short of disk space, a batch is admitted by the class that its gateway
+ *      declares (ADR 48).
  */
 import {
+  admitsWrite,
   encodeEntryBody,
   type EntryHeader,
   isProposableBatch,
+  isRegistrationBatch,
   type OutcomeRoute,
   type Propose,
   type ProposeReply,
   RefusalReason,
+  WriteClass,
 } from '@kvstore/contract';
 import { type RaftNode, Role, type SoftState } from '@kvstore/raft';
 import { Alarm, type Clock, type LogIndex, logIndex, logTimeMs, type Timers } from '@kvstore/std';
@@ -95,6 +100,10 @@ export class Proposer {
     };
     if (!isProposableBatch(request.batch)) {
       answer({ kind: 'refused', reason: RefusalReason.malformed });
+      return;
+    }
+    if (!this.#hasSpaceFor(request)) {
+      answer({ kind: 'refused', reason: RefusalReason.diskFull });
       return;
     }
     const isFirstInQueue = this.#proposals.enqueue({
@@ -188,6 +197,14 @@ export class Proposer {
     if (headers.hasPendingEpoch) return;
     this.#proposeEmpty(() => headers.headerForNewEpoch());
     this.#sequencer.advance();
+  }
+
+  #hasSpaceFor({ batch, writeClass = WriteClass.growing }: Propose): boolean {
+    // A follower refers the gateway to the leader, whatever its own disk holds.
+    if (this.#sequencer.softState().role !== Role.leader) return true;
+    return (
+      admitsWrite(this.#sequencer.disks.admissionLevel, writeClass) || isRegistrationBatch(batch)
+    );
   }
 
   /** Proposes an entry without batches. Returns undefined if it was not appended. */

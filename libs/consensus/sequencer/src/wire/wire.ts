@@ -94,7 +94,8 @@ const HELLO_TIMEOUT_MS = 500;
  *   any other            0
  *
  * Reusing the field keeps the format compatible, because older builds ignore codes that they do not
- * know. Of the disk codes, releases before 0.4.0 know only `disk-full`.
+ * know. Of the disk codes, releases before 0.4.0 know only `disk-full`, and releases up to
+ * 0.5.0 know none about space.
  */
 const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-full': 1,
@@ -102,6 +103,8 @@ const DISK_CODES: Readonly<Record<Exclude<DiskState, 'ok'>, number>> = {
   'disk-failing': 4,
   'directory-missing': 5,
   'directory-replaced': 6,
+  'space-low': 7,
+  'space-critical': 8,
 };
 const DISK_STATE_BY_CODE = new Map(
   Object.entries(DISK_CODES).map(([state, code]) => [code, state as DiskState]),

@@ -60,17 +60,21 @@ export class SinkTable {
   }
 
   /**
-   * Returns the cursors that keep history from being compacted. A sink without `since` holds
+   * The sinks that keep history from being compacted. A sink without `since` holds
    * nothing: it has either delivered everything, or already lost the history that it needs.
    */
-  heldRevisions(): readonly Revision[] {
+  get holding(): readonly SinkLag[] {
     const { logTime, featureLevel } = this.#keyspace;
-    return this.all.flatMap(({ name, cursor, revisions, since }) => {
-      if (since === undefined || revisions > HOLD_MAX.revisions) return [];
+    return this.all.filter(({ name, revisions, since }) => {
+      if (since === undefined || revisions > HOLD_MAX.revisions) return false;
       // A standby's sink is recognized by its name, which begins with `mirror-`.
       const isStandbySink = featureLevel >= MIRRORS_LEVEL && isHoldName(name);
-      return isStandbySink || since >= logTime - HOLD_MAX.ageMs ? cursor : [];
+      return isStandbySink || since >= logTime - HOLD_MAX.ageMs;
     });
+  }
+
+  heldRevisions(): readonly Revision[] {
+    return this.holding.map(({ cursor }) => cursor);
   }
 
   /**

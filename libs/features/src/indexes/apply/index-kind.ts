@@ -23,6 +23,7 @@ const RESTORE_REMEDY =
 
 export const indexKind: DefinitionKind = {
   name: INDEX_KIND,
+  addsData: true,
   // The feature level that this index needs. Without a body, the lowest level that supports
   // indexes.
   requiredLevel: (body) => (body === undefined ? INDEXES_LEVEL : levelOfIndex(body)),

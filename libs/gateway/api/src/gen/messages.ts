@@ -376,6 +376,11 @@ export interface SetRetentionResponse {
 export interface CompactRequest {
   /** The oldest revision to keep. */
   readonly revision: number;
+  /**
+   * Whether the members also give up the log that no backup has archived, to free disk space. The times that it covers
+   * can then never be restored. Also needs `backup:write`. Default: false, so that log is kept.
+   */
+  readonly discard_unarchived: boolean;
 }
 
 export interface CompactResponse {
@@ -384,6 +389,8 @@ export interface CompactResponse {
   readonly oldest_at: number | undefined;
   /** The current revision of the store. */
   readonly revision: number;
+  /** Where compaction stopped, why, and what to do. Unset if it has reached the requested revision. */
+  readonly warning: string | undefined;
 }
 
 /** A request to watch one `key`, a `prefix`, or a range from `start` to `end`. By default, all keys are watched. */
@@ -2194,7 +2201,7 @@ export interface StatusResponse {
   readonly plain_traffic: readonly string[];
   /** The 20 quotas with the highest usage, fullest first. */
   readonly quotas: readonly Quota[];
-  /** Warnings about wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports. */
+  /** Warnings about full disks, wrong clocks, master keys, certificates, host names without an answer, nats-servers, and unfinished imports. */
   readonly warnings: readonly string[];
   /** The role and replication lag of this store. Unset unless the gateway has `mirror.peer` or `follow`. */
   readonly mirror: Mirror | undefined;

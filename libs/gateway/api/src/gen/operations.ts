@@ -233,11 +233,13 @@ const SetRetentionResponse = message('SetRetentionResponse', [
 ]);
 const CompactRequest = message('CompactRequest', [
   ['revision', 1, 'uint64', 'required'],
+  ['discard_unarchived', 2, 'bool', 'one'],
 ]);
 const CompactResponse = message('CompactResponse', [
   ['oldest', 1, 'uint64', 'one'],
   ['oldest_at', 2, 'time', 'optional'],
   ['revision', 3, 'uint64', 'one'],
+  ['warning', 4, 'text', 'optional'],
 ]);
 const WatchRequest = message('WatchRequest', [
   ['namespace', 1, 'text', 'one'],

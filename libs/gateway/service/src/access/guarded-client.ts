@@ -80,6 +80,7 @@ import type { KnownUser } from './known-user.ts';
 import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
 import {
   type Need,
+  needsOfBackupRelease,
   needsOfBackups,
   needsOfEncryption,
   needsOfGet,
@@ -532,6 +533,11 @@ export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
     if (request === 'status')
       return this.#runWithLeaderlessAuthorization(needsOfEncryption, request, send);
     return (await this.#authorizeByLatestRules(needsOfEncryption, request, timeoutMs)) ?? send();
+  }
+
+  async releaseBackupHold(timeoutMs: number): Promise<readonly NodeStatus[] | Failure> {
+    const refusal = await this.#authorizeByLatestRules(needsOfBackupRelease, undefined, timeoutMs);
+    return refusal ?? this.#client.admin.releaseBackupHold(timeoutMs);
   }
 
   /**

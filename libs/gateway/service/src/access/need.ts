@@ -371,11 +371,13 @@ export function needsOfMembers({ kind }: MemberRequest): readonly Need[] {
   return [kind === 'list' ? CLUSTER_READ : CLUSTER_WRITE];
 }
 
+/** Removing log entries that no backup has also needs the permission for backups. */
+export function needsOfBackupRelease(): readonly Need[] {
+  return [CLUSTER_WRITE, { service: 'backup', verb: 'write' }];
+}
+
 export function needsOfEncryption(request: EncryptionRequest): readonly Need[] {
-  // This request allows the removal of log entries that no backup has, so it also needs the
-  // permission for backups.
-  if (request === 'discard-unarchived')
-    return [CLUSTER_WRITE, { service: 'backup', verb: 'write' }];
+  if (request === 'discard-unarchived') return needsOfBackupRelease();
   return [request === 'status' ? CLUSTER_READ : CLUSTER_WRITE];
 }
 

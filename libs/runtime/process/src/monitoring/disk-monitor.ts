@@ -9,7 +9,7 @@
  *   - The free space is measured, only for the metrics (`DiskSpace`).
  */
 import { statfs } from 'node:fs/promises';
-import { isDirectoryFault } from '@kvstore/contract';
+import { isDirectoryFault, SpaceLevel } from '@kvstore/contract';
 import type { DiskProbe } from './disk-probe.ts';
 import { PROBE_NOTES, ProbeReport } from './probe-report.ts';
 import type { HealthRegistry } from './health-registry.ts';
@@ -27,6 +27,8 @@ export interface DiskMonitorOptions {
    * keeps the component from writing, or undefined if there is none.
    */
   readonly writers: readonly (() => string | undefined)[];
+  /** Whether so little space is left that the store refuses writes before the disk does. */
+  readonly space: { readonly level: SpaceLevel };
   readonly metrics: MetricRegistry;
   /** Set in processes that serve requests. */
   readonly health?: HealthRegistry;
@@ -34,6 +36,7 @@ export interface DiskMonitorOptions {
   readonly shutdown: Shutdown;
 }
 
+const LOW_SPACE = 'the space that is left is reserved for deletes and compaction';
 const POLL_MS = 1_000;
 /** Disk space is measured every this many polls. */
 const MEASURE_EVERY = 10;
@@ -45,11 +48,11 @@ export function monitorDisk(options: DiskMonitorOptions): void {
       const why = writer();
       if (why !== undefined) return why;
     }
-    return undefined;
+    return options.space.level >= SpaceLevel.low ? LOW_SPACE : undefined;
   };
   metrics.gauge(
     'kvstore_disk_refuses_writes',
-    '1 while the disk rejects writes, for example because it is full.',
+    '1 while the disk rejects writes, or is too full for writes that add data.',
     () => Number(refusal() !== undefined),
   );
   metrics.gauge(
@@ -92,6 +95,7 @@ export function monitorDisk(options: DiskMonitorOptions): void {
  * paths appear only in the log.
  */
 function readinessNoteFor(refusal: string): string {
+  if (refusal === LOW_SPACE) return 'takes no more data (nearly full)';
   const [code] = /\b(E[A-Z]{3,}|SQLITE_[A-Z_]+)\b/.exec(refusal) ?? ['see the log'];
   return `takes no more data (${code})`;
 }
@@ -123,6 +127,8 @@ export class DiskReport {
 }
 
 function remedyFor(refusal: string): string {
+  if (refusal === LOW_SPACE)
+    return 'run `kvstore status`, which says what to delete or release, or enlarge the disk';
   if (/EMFILE|ENFILE/.test(refusal))
     return 'raise the limit of open files, e.g. with ulimit -n 4096';
   if (/ENOSPC|EDQUOT|SQLITE_FULL/.test(refusal)) {

@@ -1,11 +1,12 @@
 import type { NodeStatus, WriteResult } from '@kvstore/cluster-client';
-import { failure } from '@kvstore/contract';
+import { failure, SpaceLevel } from '@kvstore/contract';
 import { WriteProbe } from './write-probe.ts';
 
 const REJECTED = { outcome: { kind: 'rejected' } } as WriteResult;
 const SHED = failure('OVERLOADED', 'too many writes are waiting');
 const LATE = failure('COMMIT_UNKNOWN', 'no outcome in time');
 const REFUSED = failure('UNAVAILABLE', 'refused');
+const LOW = { space: { admission: SpaceLevel.low } };
 const FULL = { spaceError: 'ENOSPC' };
 
 test.each([
@@ -17,6 +18,12 @@ test.each([
   { title: 'a late write alone', written: LATE, problem: 'does not advance' },
   { title: 'a refusal while keys expire', written: REFUSED, entries: 1, problem: 'refused' },
   { title: 'a write that fits a full leader', written: REJECTED, member: FULL, problem: 'is full' },
+  {
+    title: 'a store that admits only deletes',
+    written: REJECTED,
+    member: LOW,
+    problem: 'too full',
+  },
 ])('the probe judges $title', async ({ written, entries = 0, member, problem }) => {
   let appliedIndex = 1;
   const status = async () => {

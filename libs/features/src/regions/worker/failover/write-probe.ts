@@ -7,7 +7,7 @@
  * also a rejection. A write that is late or shed counts only if no other entry is applied either.
  */
 import type { KvAdmin, KvCluster, NodeStatus } from '@kvstore/cluster-client';
-import { type Failure, isDirectoryFault, isFailure } from '@kvstore/contract';
+import { type Failure, isDirectoryFault, isFailure, SpaceLevel } from '@kvstore/contract';
 import { DEFINITIONS_LEVEL, type WriteRequest } from '@kvstore/state-machine';
 import { FAILOVER_KIND } from '../../apply/local-kinds.ts';
 
@@ -51,12 +51,14 @@ export class WriteProbe {
 }
 
 /**
- * The test write is small, and may still fit on a disk that refuses the writes of clients. A leader
+ * The test write is small, and a store that refuses the writes of clients may admit it. A leader
  * with such a fault hands over if it can, so a lasting one concerns the whole region.
  */
 function leaderProblem(nodes: readonly NodeStatus[]): string | undefined {
   const leader = nodes.find(({ consensus }) => consensus?.role === 'leader')?.consensus;
   if (isDirectoryFault(leader?.diskFault)) return 'the leader has lost its data directory';
+  const { admission = SpaceLevel.ample } = leader?.space ?? {};
+  if (admission >= SpaceLevel.low) return 'the disks are too full for writes that add data';
   return leader?.spaceError === undefined ? undefined : 'the disk of the leader is full';
 }
 

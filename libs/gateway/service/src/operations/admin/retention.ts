@@ -3,17 +3,23 @@
  * history now.
  */
 import type { Draft, RetentionResponse } from '@kvstore/api';
-import { LINEARIZABLE } from '@kvstore/cluster-client';
-import { isFailure } from '@kvstore/contract';
+import { describeHold, LINEARIZABLE, newestStorageOf } from '@kvstore/cluster-client';
+import { type Failure, failure, isFailure } from '@kvstore/contract';
 import { HISTORY_AGE_MS_MIN, type RetentionStatus } from '@kvstore/state-machine';
 import { isCount } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
+import { failedAfterChange } from '../after-change.ts';
 import { refuseField, revisionOf } from '../fields.ts';
 import type { Handler } from '../operation.ts';
 import { QueryRun } from '../query-run.ts';
 
 /** Fields that every write must have, but that have no meaning here. */
 const UNUSED_WRITE_FIELDS = { namespace: DEFAULT_NAMESPACE, idempotencyKey: undefined } as const;
+
+/** A member that is down must not use up the request's timeout. */
+const MEMBER_TIMEOUT_MS = 1_000;
+
+type Context = Parameters<Handler<'Compact'>>[1];
 
 export const retention: Handler<'Retention'> = async (_request, { client, timeoutMs }) =>
   retentionReply(await new QueryRun(client, LINEARIZABLE, timeoutMs).ask({ kind: 'retention' }));
@@ -39,19 +45,56 @@ export const setRetention: Handler<'SetRetention'> = async (request, context) =>
   return isFailure(outcome) ? outcome : retentionReply(outcome);
 };
 
-export const compact: Handler<'Compact'> = async (request, { kv, principal, timeoutMs }) => {
+export const compact: Handler<'Compact'> = async (request, context) => {
+  const { kv, principal, timeoutMs } = context;
   const revision =
     revisionOf(request.revision, 'revision') ??
     refuseField('revision is 0, but revisions start at 1');
+  // The log goes first, because a disk that it has filled may not take the command below.
+  const notReleased = request.discard_unarchived ? await discardUnarchived(context) : undefined;
+  if (notReleased !== undefined) return notReleased;
   const outcome = await kv.write(
     { kind: 'compact', ...UNUSED_WRITE_FIELDS, principal, revision },
     timeoutMs,
   );
-  if (isFailure(outcome)) return outcome;
+  if (isFailure(outcome)) {
+    return request.discard_unarchived
+      ? failedAfterChange('The members have given up the unarchived log', outcome)
+      : outcome;
+  }
   // The reply to `Compact` is that of `Retention` without the two limits.
   const { age_seconds: _, revisions: __, ...reply } = retentionReply(outcome);
-  return reply;
+  if (outcome.oldest >= revision) return reply;
+  return { ...reply, warning: await explainShortfall(context, outcome.oldest, revision) };
 };
+
+async function discardUnarchived({ client, timeoutMs }: Context): Promise<Failure | undefined> {
+  const nodes = await client.releaseBackupHold(Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS));
+  if (isFailure(nodes)) return nodes;
+  if (nodes.some(({ consensus }) => consensus?.space !== undefined)) return undefined;
+  return failure(
+    'UNAVAILABLE',
+    'no member has given up its unarchived log: none answers, or all run a version before 0.6.0',
+  );
+}
+
+/** Says why history was dropped only up to `oldest`. */
+async function explainShortfall(
+  { kv, timeoutMs }: Context,
+  oldest: number,
+  wanted: number,
+): Promise<string> {
+  const stopped = `Compaction stopped at revision ${oldest}, not ${wanted}.`;
+  const nodes = await kv.status(Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS));
+  const allHolds = isFailure(nodes) ? undefined : newestStorageOf(nodes)?.historyHolds;
+  const holds = allHolds?.filter(({ cursor }) => cursor < wanted);
+  const isStoppedByHold = holds?.some(({ cursor }) => cursor <= oldest) === true;
+  return [
+    stopped,
+    ...(isStoppedByHold ? [] : ['The last two minutes are always kept: run it again later.']),
+    ...(holds?.map(describeHold) ?? ['A sink may hold history too: see `kvstore sink list`.']),
+  ].join(' ');
+}
 
 function retentionReply(retained: RetentionStatus): Draft<RetentionResponse> {
   const { revision, oldest, oldestAt, ageMs, revisions } = retained;

@@ -2,6 +2,7 @@ import { isFailure } from '@kvstore/contract';
 import { clusterStatus } from '../../status/cluster-status.ts';
 import { clusterWarnings } from '../../status/cluster-warnings.ts';
 import { levelHold } from '../../status/level-hold.ts';
+import { spaceWarnings } from '../../status/space-warnings.ts';
 import { tuningStatus } from '../../status/tuning-status.ts';
 import { wrongClocks } from '../../status/wrong-clocks.ts';
 import type { Handler } from '../operation.ts';
@@ -41,6 +42,7 @@ export const status: Handler<'Status'> = async (_request, context) => {
     waiting_for_level: hold.waiting,
     open_gateways: openGateways,
     warnings: [
+      ...spaceWarnings(nodes),
       ...clusterWarnings(identity, nodes).map(({ names, text }) => `${names}: ${text}`),
       ...(unfinishedImport === undefined ? [] : [unfinishedImport]),
       ...wrongClocks(nodes),

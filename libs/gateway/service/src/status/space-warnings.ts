@@ -1,0 +1,17 @@
+/** The warning of the status about disks that are full. */
+import { fullStoreMessage, type NodeStatus, wayOut } from '@kvstore/cluster-client';
+import { SpaceLevel } from '@kvstore/contract';
+
+export function spaceWarnings(nodes: readonly NodeStatus[]): readonly string[] {
+  const refusal = fullStoreMessage(nodes);
+  if (refusal !== undefined) return [refusal];
+  const nearlyFull = nodes.filter(isNearlyFull).map(({ node }) => node);
+  if (nearlyFull.length === 0) return [];
+  return [
+    `${nearlyFull.join(', ')}: the disk is too full for more data, but a majority still has room. ${wayOut(nodes)}`,
+  ];
+}
+
+function isNearlyFull({ consensus }: NodeStatus): boolean {
+  return consensus?.space !== undefined && consensus.space.level >= SpaceLevel.low;
+}

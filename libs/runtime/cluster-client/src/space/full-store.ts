@@ -1,0 +1,95 @@
+/**
+ * What a gateway knows about a store that refuses writes for lack of disk space (ADR 48). A refusal
+ * carries only a code, so the gateway then asks the members for their status. That gives it the
+ * message for clients, and shows whether the leader accepts write classes.
+ *
+ * A store with enough space costs nothing: no status is requested, and no write is classified.
+ */
+import { type Failure, failure, WriteClass } from '@kvstore/contract';
+import type { DefinitionKinds } from '@kvstore/state-machine';
+import type { Clock } from '@kvstore/std';
+import type { NodeStatus } from '../kv-cluster.ts';
+import type { PendingWrite } from '../outstanding-batch.ts';
+import { fullStoreMessage, leaderOf } from './way-out.ts';
+import { writeClassOf } from './write-class.ts';
+
+export interface FullStoreOptions {
+  readonly definitionKinds: DefinitionKinds;
+  readonly term: () => number;
+  readonly requestStatuses: (timeoutMs: number) => Promise<readonly NodeStatus[]>;
+  readonly clock: Clock;
+  readonly onFatal: (error: unknown) => void;
+}
+
+interface Report {
+  readonly term: number;
+  readonly atMs: number;
+  readonly acceptsClasses: boolean;
+  readonly message: string | undefined;
+}
+
+const STATUS_TIMEOUT_MS = 500;
+/** A refusal renews a report of this age in the background. */
+const RENEW_MS = 1_000;
+/** An older report is not used, so a refused write waits for a new one. */
+const REPORT_MS_MAX = 3_000;
+const RETRY_AFTER_MS = 1_000;
+/** For a disk that has no room even for essential writes, and for a leader of an earlier release. */
+const NO_SPACE_LEFT =
+  'the disk of the leader is full: nothing was written. Free space on the disk, or enlarge it';
+
+export class FullStore {
+  readonly #options: FullStoreOptions;
+  #report: Report | undefined;
+  #isAsking = false;
+
+  constructor(options: FullStoreOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the current leader has recently refused a write, and the members have been asked why. */
+  get isKnown(): boolean {
+    if (this.#report === undefined) return false;
+    const { term, atMs } = this.#report;
+    const { clock, term: currentTerm } = this.#options;
+    return term === currentTerm() && clock.monotonicMs() - atMs < REPORT_MS_MAX;
+  }
+
+  /** The answer to a refused write. An essential one is refused only if no space at all is left. */
+  refusalOf(writeClass: WriteClass): Failure {
+    const isExplained = this.isKnown && writeClass !== WriteClass.essential;
+    const message = isExplained ? this.#report?.message : undefined;
+    const detail = message === undefined ? NO_SPACE_LEFT : `nothing was written: ${message}`;
+    return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+  }
+
+  /** The class to declare for a write, while `isKnown`. */
+  classOf({ command }: PendingWrite): WriteClass {
+    if (this.#report?.acceptsClasses !== true) return WriteClass.growing;
+    return writeClassOf(command, this.#options.definitionKinds);
+  }
+
+  onRefused(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const isRecent = this.isKnown && nowMs - (this.#report?.atMs ?? 0) < RENEW_MS;
+    if (!isRecent && !this.#isAsking) this.#ask().catch(this.#options.onFatal);
+  }
+
+  async #ask(): Promise<void> {
+    const { requestStatuses, clock } = this.#options;
+    const term = this.#options.term();
+    this.#isAsking = true;
+    const nodes = await requestStatuses(STATUS_TIMEOUT_MS);
+    this.#isAsking = false;
+    const leader = leaderOf(nodes);
+    const atMs = clock.monotonicMs();
+    // A busy leader may answer too late. What it said before still holds in the same term.
+    if (leader === undefined && this.#report?.term === term) {
+      this.#report = { ...this.#report, atMs };
+      return;
+    }
+    const acceptsClasses = leader?.term === term && leader.space !== undefined;
+    const message = fullStoreMessage(nodes);
+    this.#report = { term, atMs, acceptsClasses, message };
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Decides how short of space a disk is (ADR 48). Pure: a measurement in, a level out.
+ *
+ * From a full disk upwards, the free space is set aside for:
+ *   1. flushes and the largest merge;
+ *   2. essential writes, which get a quarter of the margin;
+ *   3. deletes, which get the rest of the margin, and more if merges are large.
+ * Growing writes get what is left.
+ */
+import { SpaceLevel } from '@kvstore/contract';
+
+export interface DiskSpace {
+  readonly sizeBytes: number;
+  readonly freeBytes: number;
+}
+
+/** The space that a storage may need without any further write. */
+export interface SpaceNeeds {
+  readonly flushBytes: number;
+  readonly mergeBytes: number;
+  /** The history that a compaction could drop. */
+  readonly historyBytes: number;
+}
+
+export const NO_NEEDS: SpaceNeeds = { flushBytes: 0, mergeBytes: 0, historyBytes: 0 };
+
+const MIB = 1024 ** 2;
+const MARGIN_FRACTION = 1 / 8;
+const MARGIN_BYTES_MAX = 512 * MIB;
+/** The log grows and shrinks by whole files, so three of them must not make writes resume. */
+const LOG_SWING_BYTES = 48 * MIB;
+const SWING_FRACTION_MAX = 1 / 5;
+
+/** How much more can be stored until growing writes are refused. Negative once they are. */
+export function roomBytes(disk: DiskSpace, { flushBytes, mergeBytes }: SpaceNeeds): number {
+  const forDeletes = mergeBytes / 4;
+  return disk.freeBytes - flushBytes - mergeBytes - forDeletes - marginBytes(disk);
+}
+
+export function spaceLevel(disk: DiskSpace, needs: SpaceNeeds, previous: SpaceLevel): SpaceLevel {
+  const margin = marginBytes(disk);
+  const forEssentials = margin / 4;
+  // Without history to drop, only deletes can free space. So they do not wait for room for a merge.
+  const forMerge = needs.historyBytes < forEssentials ? 0 : needs.mergeBytes;
+  const deleteRoom = disk.freeBytes - needs.flushBytes - forMerge - forEssentials;
+  if (deleteRoom < (previous === SpaceLevel.critical ? forEssentials : 0))
+    return SpaceLevel.critical;
+  const room = roomBytes(disk, needs);
+  const swing = Math.min(LOG_SWING_BYTES, disk.sizeBytes * SWING_FRACTION_MAX);
+  const resumeBytes = Math.max(margin / 2, swing);
+  if (room < (previous >= SpaceLevel.low ? resumeBytes : 0)) return SpaceLevel.low;
+  return room < 2 * resumeBytes + margin ? SpaceLevel.tight : SpaceLevel.ample;
+}
+
+function marginBytes({ sizeBytes }: DiskSpace): number {
+  return Math.min(sizeBytes * MARGIN_FRACTION, MARGIN_BYTES_MAX);
+}
