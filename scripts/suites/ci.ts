@@ -9,6 +9,7 @@ export const CI_SUITES = [
   'libs/storage/sqlite/src/snapshot',
   'test/safety/in-process/forced-faults',
   'test/safety/{disk-full,durability,older-copy}',
+  'test/safety/full-store/full-store',
   'test/chaos/short',
   'test/chaos/model/model',
   // Heavy requests against a capped node.
