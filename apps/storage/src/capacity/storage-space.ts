@@ -71,8 +71,11 @@ export class StorageSpace {
       level >= SpaceLevel.low &&
       garbage !== this.#flushed.garbage &&
       atMs - this.#flushed.atMs >= FLUSH_PAUSE_MS;
-    const isMemtableLarge = store.spaceNeeds.flushBytes >= sizeBytes * MEMTABLE_DISK_FRACTION;
+    const { flushBytes } = store.spaceNeeds;
+    const isMemtableLarge = flushBytes >= sizeBytes * MEMTABLE_DISK_FRACTION;
     if (!hasNewGarbage && !isMemtableLarge) return;
+    // A flush that fails makes the leader refuse essential writes too.
+    if (flushBytes >= (this.gauge.disk?.freeBytes ?? 0)) return;
     this.#isFlushing = true;
     this.#flushed = { garbage, atMs };
     // A rejection means that the engine was closed, or has reported its failure already.

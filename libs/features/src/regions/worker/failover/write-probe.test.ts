@@ -22,7 +22,7 @@ test.each([
     title: 'a store that admits only deletes',
     written: REJECTED,
     member: LOW,
-    problem: 'too full',
+    problem: 'is full',
   },
 ])('the probe judges $title', async ({ written, entries = 0, member, problem }) => {
   let appliedIndex = 1;

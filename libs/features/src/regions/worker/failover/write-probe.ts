@@ -58,8 +58,8 @@ function leaderProblem(nodes: readonly NodeStatus[]): string | undefined {
   const leader = nodes.find(({ consensus }) => consensus?.role === 'leader')?.consensus;
   if (isDirectoryFault(leader?.diskFault)) return 'the leader has lost its data directory';
   const { admission = SpaceLevel.ample } = leader?.space ?? {};
-  if (admission >= SpaceLevel.low) return 'the disks are too full for writes that add data';
-  return leader?.spaceError === undefined ? undefined : 'the disk of the leader is full';
+  const isFull = admission >= SpaceLevel.low || leader?.spaceError !== undefined;
+  return isFull ? 'the disk of the leader is full' : undefined;
 }
 
 function problemOf({ code, detail }: Failure, hasAdvanced: boolean): string | undefined {
