@@ -6,7 +6,7 @@ import { eventually } from '@kvstore/testing';
 import type { ProcessRegion } from '../../support/clusters/regions.ts';
 import { failoverOf, WitnessedRegions } from '../../support/clusters/witnessed-regions.ts';
 import { kvstore, runCli } from '../../support/command-line.ts';
-import { fillDisk, mountTmpfs } from '../../support/host/tmpfs.ts';
+import { exhaustInodes, fillDisk, mountTmpfs } from '../../support/host/tmpfs.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 
 const TIMES = { KVSTORE_FAILOVER_PROMISE: '12s', KVSTORE_FAILOVER_WAIT: '15s' };
@@ -22,10 +22,10 @@ afterEach(() => disk?.unmount());
 const folder = directoryForEachTest();
 
 /** Stops the standby, writes `megabytes` to the primary, and fills its disk. */
-async function fullPrimaryWithBacklog(megabytes: number) {
+async function fullPrimaryWithBacklog(megabytes: number, fill = fillDisk) {
   const dataDir = join(folder.path, 'east');
   mkdirSync(dataDir);
-  disk = mountTmpfs(dataDir, 'size=600m');
+  disk = mountTmpfs(dataDir, 'size=600m,nr_inodes=500');
   const { regions } = await WitnessedRegions.start(folder.path, () => ({ env: TIMES }));
   const [east, west] = regions;
   await west.kill();
@@ -44,7 +44,7 @@ async function fullPrimaryWithBacklog(megabytes: number) {
     async () => (await put()) && acknowledged.length * VALUE_BYTES >= megabytes * 1e6,
     120_000,
   );
-  await fillDisk(join(dataDir, 'ballast'));
+  await fill(join(dataDir, 'ballast'));
   await eventually(
     'the primary cannot write',
     async () => !(await put()) && (await failoverOf(east))['writes'] !== 'ok',
@@ -86,7 +86,8 @@ test('the standby says that it waits for its copy, and loses no acknowledged wri
 }, 600_000);
 
 test('failover.copy_limit ends the wait, and the full primary exports the missing writes', async () => {
-  const { east, west, acknowledged } = await fullPrimaryWithBacklog(50);
+  // A primary that sees its space run out keeps the room to demote itself. This one must not.
+  const { east, west, acknowledged } = await fullPrimaryWithBacklog(50, exhaustInodes);
   east.proxy.delay(3 * SLOW_LINK_DELAY_MS);
   await west.start({ KVSTORE_FAILOVER_COPY_LIMIT: '1s' });
   await untilServing(west);
