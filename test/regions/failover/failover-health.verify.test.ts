@@ -75,8 +75,10 @@ test('a full primary is replaced without loss, and stays fenced after a restart 
   await expectTakeoverWithoutLoss();
   await withFault(kill, target);
   await untilShown('primary', 'witness', 'ok');
-  expect(await regions.call('primary', 'GET', 'keys/large')).toMatchObject({
-    detail: expect.stringContaining('the other region has taken over'),
+  await eventually('the primary knows why it is fenced', async () => {
+    const { code, detail } = await regions.call('primary', 'GET', 'keys/large');
+    expect(code).toBe('NOT_PRIMARY');
+    return String(detail).includes('the other region has taken over');
   });
   await free();
   await untilShown('primary', 'role', 'demoted');
