@@ -358,12 +358,17 @@ export function replicaStoreConformance(
 function placedPairs(cursor: PairCursor, sharing: number): KeyValue[] {
   const pairs: KeyValue[] = [];
   for (let pair = cursor.next(0); pair !== undefined;) {
-    const first = pair.bytes[pair.valueOffset];
-    pair.loadSeparatedValue();
-    const value = pair.bytes.slice(pair.valueOffset, pair.valueOffset + pair.valueLength);
-    expect(value[0] ?? first).toBe(first);
-    pairs.push({ key: pair.key.slice(0, pair.keyLength), value });
+    const { bytes, valueOffset, valueLength } = pair;
+    const key = pair.key.slice(0, pair.keyLength);
+    const separated = pair.isSeparated ? pair.separatedValue() : undefined;
     pair = cursor.next(sharing);
+    const value = separated?.load().slice() ?? bytes.slice(valueOffset, valueOffset + valueLength);
+    if (separated !== undefined) {
+      expect(bytes[valueOffset]).toBe(value[0]);
+      expect(separated.length).toBe(value.length);
+      expect([...separated.head]).toEqual([...value.subarray(0, separated.head.length || 1)]);
+    }
+    pairs.push({ key, value });
   }
   return pairs;
 }

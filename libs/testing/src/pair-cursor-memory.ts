@@ -1,10 +1,10 @@
 /**
  * A `PairCursor` over a scan of a store in memory. It does everything inconvenient that the port
  * allows: other bytes follow a key and surround a value, a key is overwritten by the next step, and
- * every other value is separated.
+ * every other value is separated, with or without a head.
  */
 import { sharesPrefix } from '@kvstore/std';
-import type { KeyValue, PairCursor, PairView } from '@kvstore/state-machine';
+import { KEY_RULES, type KeyValue, type PairCursor, type PairView } from '@kvstore/state-machine';
 
 const OTHER = 0xee;
 
@@ -19,7 +19,7 @@ export function cursorOver(scan: Iterable<KeyValue>): PairCursor {
       for (let step = pairs.next(); step.done !== true; step = pairs.next()) {
         if (sharing > 0 && sharesPrefix(step.value.key, last, sharing)) continue;
         last = step.value.key;
-        return (placed = place(step.value, count++ % 2 === 0));
+        return (placed = place(step.value, count++));
       }
       return undefined;
     },
@@ -27,21 +27,22 @@ export function cursorOver(scan: Iterable<KeyValue>): PairCursor {
   };
 }
 
-function place({ key, value }: KeyValue, separates: boolean): PairView {
-  const isSeparated = separates && value.length > 0;
-  const pair = {
+function place({ key, value }: KeyValue, position: number): PairView {
+  const isSeparated = position % 2 === 0 && value.length > 0;
+  const headBytes = position % 4 === 0 ? KEY_RULES.valueHeads.bytes : 1;
+  return {
     key: padded(key, 0),
     keyLength: key.length,
     bytes: padded(isSeparated ? value.subarray(0, 1) : value, 2),
     valueOffset: 2,
     valueLength: isSeparated ? 1 : value.length,
     isSeparated,
-    loadSeparatedValue(): void {
-      Object.assign(pair, { bytes: value, valueOffset: 0, valueLength: value.length });
-      pair.isSeparated = false;
-    },
+    separatedValue: () => ({
+      head: value.slice(0, headBytes),
+      length: value.length,
+      load: () => value,
+    }),
   };
-  return pair;
 }
 
 function padded(bytes: Uint8Array, before: number): Uint8Array {

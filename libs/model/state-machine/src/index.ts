@@ -199,6 +199,7 @@ export type {
   OrderedStore,
   PairCursor,
   PairView,
+  SeparatedValue,
   ValueHead,
 } from './ordered-store.ts';
 export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
@@ -236,6 +237,7 @@ export type { DefinitionsResult } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export { ItemWriter } from './queries/item-writer.ts';
 export type { TrackedStore } from './dead-ranges/tracked-store.ts';
+export { LazyRecord, lookUpRecord } from './lazy-record.ts';
 export { KeyWalk } from './queries/key-walk.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';

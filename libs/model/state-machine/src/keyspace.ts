@@ -51,6 +51,7 @@ import {
   tagBytesOf,
 } from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
+import { LazyRecord } from './lazy-record.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { after } from './log-time.ts';
 import {
@@ -76,7 +77,6 @@ import { Retention } from './retention.ts';
 import { Scratch } from './scratch.ts';
 import { Slab } from './slab.ts';
 import {
-  coversLiveVersion,
   decodeRecord,
   encodeTombstone,
   encodeValueRecord,
@@ -202,26 +202,31 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const probe = newestVersionKey(namespace, key, this.#versionKeyScratch);
     const head = this.#store.newestHead(probe, versionPrefixLength(probe));
     if (head === undefined || head.bytes.length === head.length)
-      return this.loadFromRecord(namespace, key, head?.bytes);
-    const readRecord = () => this.#newestRecord(namespace, key) as Uint8Array;
-    const isHeadEnough = head.length > HELD_RECORD_BYTES_MAX && coversLiveVersion(head.bytes);
-    const live = isHeadEnough ? readLiveVersion(head.bytes) : undefined;
-    if (live === undefined) return this.loadFromRecord(namespace, key, readRecord());
-    const derived = this.features.lookUpDerived(namespace, key, live, readRecord);
-    const metering = this.#meteringOf(namespace, key, live, readRecord);
+      return this.#loadFromBytes(namespace, key, head?.bytes);
+    const load = () => this.#newestRecord(namespace, key) as Uint8Array;
+    const record = new LazyRecord({ head: head.bytes, length: head.length, load });
+    return this.loadFromRecord(namespace, key, record);
+  }
+
+  /** Like `lookUp`, for a key whose newest record the caller has found. */
+  loadFromRecord(namespace: string, key: Uint8Array, newest: LazyRecord | undefined): LoadedKey {
+    if (newest === undefined || newest.length <= HELD_RECORD_BYTES_MAX)
+      return this.#loadFromBytes(namespace, key, newest?.whole);
+    // A tombstone is never this large.
+    const live = readLiveVersion(newest.head);
+    const readRecord = () => newest.whole;
     return {
       namespace,
       key,
       live,
       smallRecord: undefined,
-      recordBytes: head.length,
-      derived,
-      metering,
+      recordBytes: newest.length,
+      derived: this.features.lookUpDerived(namespace, key, live, readRecord),
+      metering: this.#meteringOf(namespace, key, live, readRecord),
     };
   }
 
-  /** Like `peek`, for a key whose newest record the caller has read. */
-  loadFromRecord(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
+  #loadFromBytes(namespace: string, key: Uint8Array, newest: Uint8Array | undefined): LoadedKey {
     // `live` and `record` are both undefined if the key has no record, or the newest is a
     // tombstone.
     const live = newest && readLiveVersion(newest);
@@ -435,16 +440,18 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const walk = new KeyWalk(this.#store, bounds, this.#state, slice);
     try {
       while (walk.nextStored()) {
-        const isRemoved = walk.recordLength === 0 || !isValueRecord(walk.bytes, walk.recordOffset);
+        const { isLive, record } = walk;
+        const isRemoved = record?.isValue !== true;
         if (isRemoved && !includesRemoved) continue;
-        const { isLive, versionKey, record } = walk;
+        const { versionKey } = walk;
         // The two revisions differ for a record from before a restore. A walk that skips removed
         // keys may have either one in `versionKey`, depending on the replica.
         const modRevision = includesRemoved
           ? revisionOf(versionKey)
-          : readModRevision(record as Uint8Array);
+          : readModRevision((record as LazyRecord).head);
         // Some replicas may have compacted away a key that was removed at or before the watermark.
         if (isRemoved && modRevision <= this.#state.watermark) continue;
+        // The whole record is charged, loaded or not, because replicas differ in what they load.
         this.work.spend(PAIR_WORK + readWork(versionKey.length + (record?.length ?? 0)));
         yield { key: userKeyOf(versionKey, keyOffset), modRevision, isLive, record };
       }
@@ -647,6 +654,6 @@ export interface StoredKey {
   readonly key: Uint8Array;
   readonly modRevision: Revision;
   readonly isLive: boolean;
-  /** A view of the record of the key's newest version. */
-  readonly record: Uint8Array | undefined;
+  /** The record of the key's newest version. */
+  readonly record: LazyRecord | undefined;
 }

@@ -130,7 +130,7 @@ export const KEY_RULES = {
       levelOfEncryption: 9,
     },
   },
-  // Enough for `readLiveVersion`, unless a record has an unusually long content encoding.
+  // Enough for `coversAttributes`, unless a record has an unusually long content encoding.
   valueHeads: { bytes: 88, level: 28 },
 } as const;
 

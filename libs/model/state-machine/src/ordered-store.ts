@@ -21,6 +21,16 @@ export interface ValueHead {
   readonly length: number;
 }
 
+/** A value in a separate value file. Valid until the next write. */
+export interface SeparatedValue {
+  /** The leading bytes that are known without that file: a head, or only the first byte. */
+  readonly head: Uint8Array;
+  /** The length of the whole value. */
+  readonly length: number;
+  /** Reads the whole value. */
+  load(): Uint8Array;
+}
+
 export interface KeyBounds {
   /** Inclusive. */
   readonly from: Uint8Array;
@@ -49,11 +59,12 @@ export interface PairView {
   readonly valueOffset: number;
   readonly valueLength: number;
   /**
-   * Whether the value is in a separate value file. If so, `bytes` holds only the value's first byte
-   * until `loadSeparatedValue` is called.
+   * Whether the value is in a separate value file. If so, `bytes` holds only the value's first
+   * byte, and `valueLength` has no meaning.
    */
   readonly isSeparated: boolean;
-  loadSeparatedValue(): void;
+  /** Allowed only if `isSeparated`. Reads no file, and the result outlasts a move of the cursor. */
+  separatedValue(): SeparatedValue;
 }
 
 /** A scan that allocates no object per pair. */

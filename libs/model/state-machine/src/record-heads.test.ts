@@ -1,6 +1,6 @@
 import { logTimeMs, revision } from '@kvstore/std';
 import { KEY_RULES } from './ordered-keys.ts';
-import { coversLiveVersion, encodeValueRecord, readLiveVersion } from './stored-record.ts';
+import { coversAttributes, encodeValueRecord, readLiveVersion } from './stored-record.ts';
 
 const PLAIN = {
   modRevision: revision(9),
@@ -26,11 +26,11 @@ test.each([
 ])('the head of a record with %s has the fields that a write needs', (_, attributes) => {
   const record = encodeValueRecord({ ...PLAIN, ...attributes });
   const head = record.slice(0, KEY_RULES.valueHeads.bytes);
-  expect(coversLiveVersion(head)).toBe(true);
+  expect(coversAttributes(head)).toBe(true);
   expect(readLiveVersion(head)).toEqual(readLiveVersion(record));
 });
 
 test('a head is not used if a long content encoding pushes the lease beyond it', () => {
   const record = encodeValueRecord({ ...PLAIN, lease: 12, contentEncoding: 'x'.repeat(40) });
-  expect(coversLiveVersion(record.slice(0, KEY_RULES.valueHeads.bytes))).toBe(false);
+  expect(coversAttributes(record.slice(0, KEY_RULES.valueHeads.bytes))).toBe(false);
 });

@@ -27,13 +27,8 @@
 import { assert, ByteReader, ByteWriter, type LogTimeMs, type Revision } from '@kvstore/std';
 import { EXTRA_REVISION_LEVEL } from './feature-level.ts';
 import { after } from './log-time.ts';
-import {
-  changeKey,
-  newestVersionKeyOf,
-  RETENTION_KEY,
-  setRevision,
-  versionPrefixLength,
-} from './ordered-keys.ts';
+import { lookUpRecord } from './lazy-record.ts';
+import { changeKey, newestVersionKeyOf, RETENTION_KEY, setRevision } from './ordered-keys.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import { readWrittenAt } from './stored-record.ts';
 import type { SystemState } from './system-state.ts';
@@ -246,9 +241,9 @@ export class Retention {
     // Build the stored key of that version: take the key of the newest one, and set its revision.
     const versionKey = newestVersionKeyOf(change.value);
     setRevision(versionKey, revision);
-    const record = this.#store.newest(versionKey, versionPrefixLength(versionKey));
+    const record = lookUpRecord(this.#store, versionKey);
     assert(record !== undefined, 'a change must have a stored version');
-    return readWrittenAt(record);
+    return readWrittenAt(record.head);
   }
 
   #save(): void {

@@ -63,8 +63,6 @@ const WORD_BYTES = 4;
  * `extended` has its flags.
  */
 const FIXED_FIELDS_END = 53;
-/** The lease, the checksum and the chunks of a record of kind `extended`. */
-const LEASE_TO_CHUNKS_BYTES_MAX = 8 + 4 + 12;
 const TOMBSTONE_BYTES = 17;
 const MOD_REVISION_OFFSET = 1;
 const REMOVED_AT_OFFSET = 9;
@@ -141,6 +139,7 @@ export interface LiveVersion {
   readonly expiresAt: LogTimeMs | undefined;
   /** The key expires with this lease. */
   readonly lease: number | undefined;
+  readonly leaseAlias: bigint | undefined;
   readonly valueLength: number;
   /** The value consists of these chunks. */
   readonly chunks: Chunks | undefined;
@@ -149,7 +148,7 @@ export interface LiveVersion {
 /** Undefined for a tombstone. Throws `DecodeError`. */
 export function readLiveVersion(record: Uint8Array): LiveVersion | undefined {
   if (!isValueRecord(record)) return undefined;
-  const { lease, chunks } =
+  const { lease, leaseAlias, chunks } =
     record[0] === RecordKind.extended ? readLeaseAndChunks(record) : NO_LEASE_OR_CHUNKS;
   return {
     modRevision: readU64(record, MOD_REVISION_OFFSET) as Revision,
@@ -158,17 +157,32 @@ export function readLiveVersion(record: Uint8Array): LiveVersion | undefined {
     createdAt: readU64(record, CREATED_AT_OFFSET) as LogTimeMs,
     expiresAt: readExpiresAt(record),
     lease,
+    leaseAlias,
     valueLength: readValueLength(record),
     chunks,
   };
 }
 
-/** Whether these leading bytes of a record are enough for `readLiveVersion`. */
-export function coversLiveVersion(head: Uint8Array): boolean {
+/**
+ * Whether these leading bytes of a record have its fixed fields and optional attributes. That is
+ * enough for every `read…` function here, and for `withoutContent`.
+ */
+export function coversAttributes(head: Uint8Array): boolean {
   if (head[0] !== RecordKind.extended) return head.length >= FIXED_FIELDS_END;
-  const hasEncoding = ((head[FIXED_FIELDS_END] ?? 0) & AttributeFlag.contentEncoding) !== 0;
-  const encodingBytes = hasEncoding ? 1 + (head[FIXED_FIELDS_END + 1] ?? 0) : 0;
-  return head.length >= FIXED_FIELDS_END + 1 + encodingBytes + LEASE_TO_CHUNKS_BYTES_MAX;
+  return head.length >= attributeOffset(head, ALL_ATTRIBUTE_FLAGS + 1);
+}
+
+/** Where the attribute of `flag` begins in a record of kind `extended`: after those of lower flags. */
+function attributeOffset(record: Uint8Array, flag: number): number {
+  const preceding = (record[FIXED_FIELDS_END] ?? 0) & (flag - 1);
+  let at = FIXED_FIELDS_END + 1;
+  if (preceding & AttributeFlag.contentEncoding) at += 1 + (record[at] ?? 0);
+  if (preceding & AttributeFlag.lease) at += 8;
+  if (preceding & AttributeFlag.checksum) at += 4;
+  if (preceding & AttributeFlag.chunks) at += 12;
+  if (preceding & AttributeFlag.leaseAlias) at += 8;
+  if (preceding & AttributeFlag.restoredAt) at += 8;
+  return at;
 }
 
 /**
@@ -187,9 +201,10 @@ export function writtenAt(record: StoredRecord): LogTimeMs {
   return record.kind === 'value' ? (record.restoredAt ?? record.updatedAt) : record.removedAt;
 }
 
-/** Like `writtenAt`, for a record that is not decoded. */
+/** Like `writtenAt`, for a record that is not decoded. Its head is enough. */
 export function readWrittenAt(record: Uint8Array): LogTimeMs {
-  if (isRestored(record)) return writtenAt(decodeRecord(record));
+  if (isRestored(record))
+    return readU64(record, attributeOffset(record, AttributeFlag.restoredAt)) as LogTimeMs;
   return readU64(
     record,
     isValueRecord(record) ? UPDATED_AT_OFFSET : REMOVED_AT_OFFSET,
@@ -243,23 +258,32 @@ export function readValueLength(record: Uint8Array, at = 0): number {
   return readU32(record, at + VALUE_LENGTH_OFFSET);
 }
 
-const NO_LEASE_OR_CHUNKS: Pick<LiveVersion, 'lease' | 'chunks'> = {
+type LeaseAndChunks = Pick<LiveVersion, 'lease' | 'leaseAlias' | 'chunks'>;
+
+const NO_LEASE_OR_CHUNKS: LeaseAndChunks = {
   lease: undefined,
+  leaseAlias: undefined,
   chunks: undefined,
 };
 
 /** Reads the fields that have no fixed offset. The record must be of kind `extended`. */
-function readLeaseAndChunks(record: Uint8Array): Pick<LiveVersion, 'lease' | 'chunks'> {
+function readLeaseAndChunks(record: Uint8Array): LeaseAndChunks {
   const flags = record[FIXED_FIELDS_END] ?? 0;
-  const has = (flag: number): boolean => (flags & flag) !== 0;
-  let at = FIXED_FIELDS_END + 1;
-  if (has(AttributeFlag.contentEncoding)) at += 1 + (record[at] ?? 0);
-  const lease = has(AttributeFlag.lease) ? readU64(record, at) : undefined;
-  if (!has(AttributeFlag.chunks)) return { lease, chunks: undefined };
-  if (has(AttributeFlag.lease)) at += 8;
-  if (has(AttributeFlag.checksum)) at += 4;
-  const chunks = { upload: readU64(record, at), count: readU32(record, at + 8) };
-  return { lease, chunks: { ...chunks, bytes: readU32(record, VALUE_LENGTH_OFFSET) } };
+  const read = <Field>(flag: number, readAt: (bytes: Uint8Array, at: number) => Field) =>
+    flags & flag ? readAt(record, attributeOffset(record, flag)) : undefined;
+  return {
+    lease: read(AttributeFlag.lease, readU64),
+    leaseAlias: read(AttributeFlag.leaseAlias, wideIdAt),
+    chunks: read(AttributeFlag.chunks, readChunks),
+  };
+}
+
+function readChunks(record: Uint8Array, at: number): Chunks {
+  return {
+    upload: readU64(record, at),
+    count: readU32(record, at + 8),
+    bytes: readValueLength(record),
+  };
 }
 
 /**
@@ -371,19 +395,12 @@ export function withExpiry(
   return bytes;
 }
 
-/** A value's record with only its revisions, times and lease. */
-export function withoutContent(record: Uint8Array): Uint8Array {
-  const view = new RecordView().read(record, 0, record.length);
-  const {
-    modRevision,
-    createRevision,
-    version,
-    createdAt,
-    updatedAt,
-    expiresAt,
-    lease,
-    leaseAlias,
-  } = view;
+/** A value's record with only its revisions, times and lease. The record's head is enough. */
+export function withoutContent(head: Uint8Array): Uint8Array {
+  const live = readLiveVersion(head);
+  if (live === undefined) throw new DecodeError('a removal among live keys');
+  const { modRevision, createRevision, version, createdAt, expiresAt, lease, leaseAlias } = live;
+  const updatedAt = readU64(head, UPDATED_AT_OFFSET) as LogTimeMs;
   return encodeValueRecord({
     modRevision,
     createRevision,

@@ -4,12 +4,21 @@
  */
 import { assert } from '@kvstore/std';
 import type { PlacedEntry } from './segment/placed-entry.ts';
-import { readReference } from './segment/value-reference.ts';
+import { readHead, readReference } from './segment/value-reference.ts';
 import { type Placed, SeparatedValue, type Stored, TOMBSTONE } from './stored.ts';
 
 /** The segment that refers to a value in a value file. */
 export interface ReferringSegment {
   valueOf(key: Uint8Array, value: SeparatedValue): Uint8Array;
+}
+
+/** A value in a value file, which is not read yet. Valid until the next write to the store. */
+export interface UnloadedValue {
+  /** The head of its reference, or else only its first byte. */
+  readonly head: Uint8Array;
+  readonly length: number;
+  /** Throws `SegmentError` if the file is damaged. */
+  load(): Uint8Array;
 }
 
 const EMPTY_BYTES = new Uint8Array(0);
@@ -78,23 +87,28 @@ export class CursorEntry implements PlacedEntry {
     return bytes.subarray(valueOffset, valueOffset + valueLength);
   }
 
-  /** Like `valueOrReference`, but loads a separated value first. */
+  /** Like `valueOrReference`, but reads a separated value from its file. */
   loadedValue(): Stored {
-    this.loadSeparatedValue();
-    return this.valueOrReference() as Stored;
+    const value = this.valueOrReference();
+    return value instanceof SeparatedValue
+      ? this.#referringSegment().valueOf(this.copyKey(), value)
+      : value;
   }
 
-  /** Reads a separated value from its file. Throws `SegmentError` if the file is damaged. */
-  loadSeparatedValue(): void {
-    if (!this.isSeparated) return;
-    const reference = this.valueOrReference();
-    assert(
-      reference instanceof SeparatedValue && this.referrer !== undefined,
-      'a separated value must have a reference and a referring segment',
-    );
-    this.bytes = this.referrer.valueOf(this.copyKey(), reference);
-    this.valueOffset = 0;
-    this.valueLength = this.bytes.length;
-    this.isSeparated = false;
+  /** Allowed only if `isSeparated`. The result outlasts a move of the cursor. */
+  separatedValue(): UnloadedValue {
+    const { bytes, valueOffset, valueLength } = this;
+    const reference = readReference(bytes, valueOffset, valueLength);
+    const head =
+      readHead(bytes, valueOffset, valueLength)?.bytes ??
+      bytes.subarray(valueOffset, valueOffset + 1);
+    const key = this.copyKey();
+    const segment = this.#referringSegment();
+    return { head, length: reference.length, load: () => segment.valueOf(key, reference) };
+  }
+
+  #referringSegment(): ReferringSegment {
+    assert(this.referrer !== undefined, 'a separated value must have a referring segment');
+    return this.referrer;
   }
 }

@@ -65,7 +65,7 @@ function writeGroups(walk: KeyWalk, query: UsageQuery, writer: ByteWriter): void
     // decoded from it is shorter, so a buffer of the same capacity is enough.
     if (walk.keyLength > keyBuffer.length) keyBuffer = new Uint8Array(walk.key.length);
     const userKeyLength = copyUserKey(walk.key, walk.keyLength, userKeyOffset, keyBuffer);
-    groups.addKey(keyBuffer, userKeyLength, readValueLength(walk.bytes, walk.recordOffset));
+    groups.addKey(keyBuffer, userKeyLength, readValueLength(walk.headBytes, walk.recordOffset));
   }
   groups.endGroup();
   writer.patchU32(groupCountOffset, groups.count);

@@ -20,6 +20,7 @@ import {
   encodeBareRecord,
   encodeTombstone,
   KeyWalk,
+  type LazyRecord,
   namespacePrefix,
   newestVersionKey,
   RESERVED_NAMESPACE_PREFIX,
@@ -299,7 +300,7 @@ export class RowWalk {
 
   /** A copy of the user's key that the current row points to. */
   get key(): Uint8Array {
-    const record = decodeRecord(this.#walk.record as Uint8Array);
+    const record = decodeRecord((this.#walk.record as LazyRecord).whole);
     assert(record.kind === 'value', 'the walk must not stop at a removed row');
     return keyOfRow(this.rowKey, record.value);
   }

@@ -183,7 +183,7 @@ function readPage(keyspace: Keyspace, index: Index): Page {
     const isOutOfWork = page.leased.length > 0 && keyspace.work.mustDeferFurtherWork;
     if (keysLeft <= 0 || isOutOfWork) return { ...page, next: key };
     keysLeft -= 1 + Math.floor((stored.record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
-    const record = stored.record && decodeRecord(stored.record);
+    const record = stored.record && decodeRecord(stored.record.whole);
     if (record?.kind !== 'value') continue;
     if (!stored.isLive) {
       page.expired.push(key);

@@ -11,7 +11,8 @@
  */
 import {
   decodeRecord,
-  isValueRecord,
+  type LazyRecord,
+  lookUpRecord,
   newestVersionKey,
   readExpiresAt,
   type ReadPoint,
@@ -19,7 +20,6 @@ import {
   type Slice,
   type TrackedStore,
   type ValueRecord,
-  versionPrefixLength,
 } from '@kvstore/state-machine';
 import { assert, compareBytes, type Revision, sharesPrefix } from '@kvstore/std';
 import type { FirstTerms } from './first-terms.ts';
@@ -87,7 +87,7 @@ export class MatchWalk {
   }
 
   /** Returns undefined at the end, or when the slice's work budget is used up. */
-  next(): { readonly key: Uint8Array; readonly record: Uint8Array } | undefined {
+  next(): { readonly key: Uint8Array; readonly record: LazyRecord } | undefined {
     const { prefix, mayRepeat, at } = this.#selection;
     while (this.rows.next()) {
       const { key } = this.rows;
@@ -95,26 +95,26 @@ export class MatchWalk {
       const record = mayRepeat ? this.#readAtFirstRow(key) : this.#read(key);
       if (record === undefined) continue;
       // If the read point has no log time, no key counts as expired.
-      const hasExpired = (readExpiresAt(record) ?? Infinity) <= (at.logTime ?? 0);
+      const hasExpired = (readExpiresAt(record.head) ?? Infinity) <= (at.logTime ?? 0);
       if (!hasExpired) return { key, record };
     }
     return undefined;
   }
 
-  #read(key: Uint8Array): Uint8Array {
+  #read(key: Uint8Array): LazyRecord {
     const record = recordAt(this.#store, this.#index.namespace, key, this.#selection.at.revision);
     this.#slice.spend(readSteps(record.length));
     return record;
   }
 
   /** Returns undefined unless the current row is the key's first one in the whole query (invariant 2). */
-  #readAtFirstRow(key: Uint8Array): Uint8Array | undefined {
+  #readAtFirstRow(key: Uint8Array): LazyRecord | undefined {
     const keyText = bytesToMapKey(key);
     const rowText = bytesToMapKey(this.rows.rowKey);
     const known = this.#firstTerms.get(this.#queryId, keyText);
     if (known !== undefined) return rowText.startsWith(known) ? this.#read(key) : undefined;
     const record = this.#read(key);
-    const value = decodeRecord(record) as ValueRecord;
+    const value = decodeRecord(record.whole) as ValueRecord;
     const terms = this.#index.termReader.termsOf(value, value.createRevision);
     // `termsOf` returns a string if the value cannot be indexed.
     assert(typeof terms !== 'string', 'an index has a row for a value that it cannot read');
@@ -165,7 +165,7 @@ function remainingBounds({ bounds, resumeAt }: Selection): RowBounds {
 function recordAt(store: TrackedStore, namespace: string, key: Uint8Array, at: Revision) {
   const probe = newestVersionKey(namespace, key);
   setRevision(probe, at);
-  const record = store.newest(probe, versionPrefixLength(probe));
-  assert(record !== undefined && isValueRecord(record), 'an index has a row without its key');
+  const record = lookUpRecord(store, probe);
+  assert(record?.isValue === true, 'an index has a row without its key');
   return record;
 }

@@ -127,8 +127,8 @@ function writeMatches(
       room -= ITEM_BYTES + key.length + (keysOnly ? 0 : record.length);
       // The first item is written whatever its size, so that paging makes progress.
       if (count > 0 && room < 0) break;
-      if (keysOnly) items.writeKey(key, key.length, record, 0);
-      else items.writeEntry(key, key.length, record, 0, record.length);
+      if (keysOnly) items.writeKey(key, key.length, record.head, 0);
+      else items.writeEntry(key, key.length, record.whole, 0, record.length);
     }
     count += 1;
     match = walk.next();

@@ -3,15 +3,15 @@
  * small batch, so that no command waits long. The leader appends clock entries (entries without
  * commands) until all keys are counted.
  */
-import { type Keyspace, readLiveVersion } from '@kvstore/state-machine';
+import { type Keyspace, type LazyRecord, readLiveVersion } from '@kvstore/state-machine';
 import { QuotaTable } from './quota-table.ts';
 import type { QuotaLimits } from './quota.ts';
 
 /** How many keys one step counts. */
 export const KeysPerStepMax = { entryWithCommands: 100, otherwise: 1_000 } as const;
 /**
- * Against the limit of a step, a record counts as one extra key per this many bytes, because its
- * bytes are read along with the key.
+ * Against the limit of a step, a record counts as one extra key per this many bytes, because a
+ * replica may have to read them along with the key.
  */
 const BYTES_PER_EXTRA_KEY = 4_096;
 
@@ -39,7 +39,7 @@ export function countUsage(keyspace: Keyspace, quotas: QuotaTable, hasCommands: 
 }
 
 /** The number of keys as which a record counts against the limit of a step. */
-export function countingWeightOf(record: Uint8Array | undefined): number {
+export function countingWeightOf(record: LazyRecord | undefined): number {
   return 1 + Math.floor((record?.length ?? 0) / BYTES_PER_EXTRA_KEY);
 }
 
@@ -60,7 +60,7 @@ function countNextKeys(
       break;
     }
     work += countingWeightOf(record);
-    const version = record && readLiveVersion(record);
+    const version = record && readLiveVersion(record.head);
     // A removed key takes work to read, but uses no quota.
     if (version === undefined) continue;
     keys += 1;

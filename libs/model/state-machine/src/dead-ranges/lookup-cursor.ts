@@ -3,9 +3,10 @@
  * block in every layer of the store.
  */
 import type { Revision } from '@kvstore/std';
-import { setRevision, versionPrefixLength } from '../ordered-keys.ts';
-import type { OrderedStore, PairCursor, PairView } from '../ordered-store.ts';
-import { isValueRecord, readModRevision } from '../stored-record.ts';
+import { LazyRecord, lookUpVersion } from '../lazy-record.ts';
+import { setRevision } from '../ordered-keys.ts';
+import type { OrderedStore, PairCursor, PairView, SeparatedValue } from '../ordered-store.ts';
+import { readModRevision } from '../stored-record.ts';
 import { boundaryBefore } from './key-boundary.ts';
 
 /**
@@ -18,12 +19,15 @@ export function lookupCursor(
   at: Revision,
 ): PairCursor | undefined {
   const versionKey = boundaryBefore(boundary);
-  const record = store.newest(versionKey, versionPrefixLength(versionKey));
-  if (record === undefined || !isValueRecord(record)) return undefined;
-  const writtenAt = readModRevision(record);
+  const version = lookUpVersion(store, versionKey);
+  if (version === undefined) return undefined;
+  const record = new LazyRecord(version);
+  if (!record.isValue) return undefined;
+  const writtenAt = readModRevision(record.head);
   if (writtenAt > at) return undefined;
-  setRevision(versionKey, writtenAt);
-  return new OnePair(versionKey, record);
+  const key = versionKey.slice();
+  setRevision(key, writtenAt);
+  return new OnePair(key, version);
 }
 
 class OnePair implements PairCursor, PairView {
@@ -32,13 +36,16 @@ class OnePair implements PairCursor, PairView {
   readonly bytes: Uint8Array;
   readonly valueOffset = 0;
   readonly valueLength: number;
-  readonly isSeparated = false;
+  readonly isSeparated: boolean;
+  readonly #value: Uint8Array | SeparatedValue;
   #isRead = false;
 
-  constructor(key: Uint8Array, value: Uint8Array) {
+  constructor(key: Uint8Array, value: Uint8Array | SeparatedValue) {
     this.key = key;
     this.keyLength = key.length;
-    this.bytes = value;
+    this.#value = value;
+    this.isSeparated = !(value instanceof Uint8Array);
+    this.bytes = value instanceof Uint8Array ? value : value.head;
     this.valueLength = value.length;
   }
 
@@ -48,7 +55,9 @@ class OnePair implements PairCursor, PairView {
     return this;
   }
 
-  loadSeparatedValue(): void {}
+  separatedValue(): SeparatedValue {
+    return this.#value as SeparatedValue;
+  }
 
   close(): void {}
 }

@@ -173,7 +173,7 @@ class Member {
     const found: string[] = [];
     for (const walk of this.#pages(read)) {
       while (walk.nextLive()) {
-        found.push(`${positionOf(read, walk.versionKey)}@${readModRevision(walk.record!)}`);
+        found.push(`${positionOf(read, walk.versionKey)}@${readModRevision(walk.record!.head)}`);
         if (found.length === limit) return found;
       }
     }

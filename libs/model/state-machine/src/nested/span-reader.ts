@@ -8,7 +8,8 @@
  */
 import { assert, compareBytes } from '@kvstore/std';
 import type { Keyspace } from '../keyspace.ts';
-import { decodeRecord, type StoredRecord } from '../stored-record.ts';
+import type { LazyRecord } from '../lazy-record.ts';
+import { decodeRecord, readLiveVersion, type StoredRecord } from '../stored-record.ts';
 import { readWork } from '../work/prices.ts';
 import { NestedLimits, type Span, type SpanCompare } from './branch.ts';
 import { spanCompareHolds } from './span-compare.ts';
@@ -20,8 +21,7 @@ const readNoValue = (): Uint8Array => EMPTY;
 
 interface LiveKey {
   readonly key: Uint8Array;
-  /** A view into the store's memory. */
-  readonly record: Uint8Array;
+  readonly record: LazyRecord;
 }
 
 export class SpanReader {
@@ -48,9 +48,8 @@ export class SpanReader {
     // `loadForWrite` removes the key if it has expired, so that it is compared as missing.
     const loadedKey = this.#keyspace.loadForWrite(this.#namespace, compare.key);
     const { live, smallRecord } = loadedKey;
-    // `live` has the key's version and revisions. Only the value and the lease need the record.
-    const needsRecord = compare.target === 'value' || compare.target === 'lease';
-    if (live === undefined || !needsRecord) return spanCompareHolds(compare, live, readNoValue);
+    if (live === undefined || compare.target !== 'value')
+      return spanCompareHolds(compare, live, readNoValue);
     // A small record was loaded with the key. A large one must be read separately.
     const record = smallRecord ? decodeRecord(smallRecord) : this.#keyspace.recordOf(loadedKey);
     return this.#holdsForRecord(compare, record);
@@ -60,7 +59,11 @@ export class SpanReader {
   #holdsForRange(compare: SpanCompare): boolean {
     let isEmpty = true;
     for (const { record } of this.liveKeys(compare)) {
-      if (!this.#holdsForRecord(compare, decodeRecord(record))) return false;
+      const holds =
+        compare.target === 'value'
+          ? this.#holdsForRecord(compare, decodeRecord(record.whole))
+          : spanCompareHolds(compare, readLiveVersion(record.head), readNoValue);
+      if (!holds) return false;
       isEmpty = false;
     }
     return !isEmpty || spanCompareHolds(compare, undefined, readNoValue);
@@ -76,7 +79,7 @@ export class SpanReader {
     for (const { key, isLive, record } of this.#keyspace.storedKeys(this.#namespace, from, to)) {
       this.#spendScanBudget(record?.length ?? 0);
       if (this.isLimitExceeded) return;
-      if (isLive) yield { key, record: record as Uint8Array };
+      if (isLive) yield { key, record: record as LazyRecord };
     }
   }
 

@@ -19,6 +19,7 @@ import {
   encodeUtf8,
   type Revision,
 } from '@kvstore/std';
+import { type LazyRecord, lookUpRecord } from '../lazy-record.ts';
 import {
   CHANGES_END,
   changeKey,
@@ -30,7 +31,6 @@ import {
   newestVersionKeyOf,
   RESERVED_START,
   setRevision,
-  versionPrefixLength,
 } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
 import { readRecord32, type StoredRecord } from '../stored-record.ts';
@@ -172,7 +172,7 @@ export function runChanges(
         next = position;
         break;
       }
-      writer.bytes16(identity).bytes32(record);
+      writer.bytes16(identity).bytes32(record.whole);
       count += 1;
     }
     slice.recordProgress();
@@ -182,10 +182,10 @@ export function runChanges(
 }
 
 /** Looks up the stored record of a change: the key's version at the change's revision. */
-function recordAt(store: OrderedStore, identity: Uint8Array, revision: Revision): Uint8Array {
+function recordAt(store: OrderedStore, identity: Uint8Array, revision: Revision): LazyRecord {
   const versionKey = newestVersionKeyOf(identity);
   setRevision(versionKey, revision);
-  const record = store.newest(versionKey, versionPrefixLength(versionKey));
+  const record = lookUpRecord(store, versionKey);
   assert(record !== undefined, 'every change must have a stored version');
   return record;
 }

@@ -1,6 +1,6 @@
 /**
  * Visits the keys of a range as they were at a read point (a revision and a log time), ascending or
- * descending. The walk allocates no object per key: its own fields describe the current key.
+ * descending. The walk's own fields describe the current key, so a small record needs no object.
  *
  * The store holds each version of a key as a separate pair under a "version key". The versions of
  * one key are adjacent, newest first. A version is "visible" if it is at or below the read point's
@@ -10,6 +10,9 @@
  * version directly, and seeks past the rest. When ascending, the store itself skips the versions
  * older than the wanted one. So a key with many versions costs little extra.
  *
+ * A record in a value file is read only when `wholeBytes` is asked for, or if its reference has no
+ * head. The current key and its record are valid until the walk moves or the store is written.
+ *
  * The walk may skip keys whose newest version is a visible tombstone (`RangeSkipper`). Which of them
  * it skips differs between replicas, so no outcome of apply may depend on those that it visits.
  */
@@ -17,9 +20,15 @@ import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { boundaryAfter, boundaryBefore } from '../dead-ranges/key-boundary.ts';
 import { RangeSkipper, type WalkBounds } from '../dead-ranges/range-skipper.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
+import { LazyRecord, lookUpRecord, lookUpVersion } from '../lazy-record.ts';
 import { isSameUserKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
-import type { PairCursor, PairView } from '../ordered-store.ts';
-import { isValueRecord, readExpiresAt, readModRevision } from '../stored-record.ts';
+import type { PairCursor, PairView, SeparatedValue } from '../ordered-store.ts';
+import {
+  coversAttributes,
+  isValueRecord,
+  readExpiresAt,
+  readModRevision,
+} from '../stored-record.ts';
 import type { ReadPoint } from './read-point.ts';
 import type { Slice } from './slice.ts';
 
@@ -44,13 +53,9 @@ export class KeyWalk {
    */
   key = new Uint8Array(64);
   keyLength = 0;
-  /**
-   * A buffer that holds the key's record as of the read point, in the `recordLength` bytes from
-   * offset `recordOffset`. Valid until the next write to the store.
-   */
-  bytes: Uint8Array = NOTHING;
+  /** The offset of the key's record as of the read point, in `headBytes` and in `wholeBytes`. */
   recordOffset = 0;
-  /** 0 if the key did not exist yet. */
+  /** The length of the whole record. 0 if the key did not exist yet. */
   recordLength = 0;
   /** False if the key was removed, has expired, or did not exist yet. */
   isLive = false;
@@ -61,6 +66,10 @@ export class KeyWalk {
   readonly #logTime: LogTimeMs | undefined;
   readonly #bounds: WalkBounds;
   readonly #skipper: RangeSkipper | undefined;
+  /** Holds at least the record's first byte. */
+  #bytes: Uint8Array = NOTHING;
+  /** Set while `#bytes` lacks the rest of the record. */
+  #unloaded: SeparatedValue | undefined;
   /** The revision of the current key's newest version, if that is known to be a tombstone. */
   #removedAt: Revision | undefined;
   #cursor: PairCursor | undefined;
@@ -84,14 +93,28 @@ export class KeyWalk {
     return this.key.slice(0, this.keyLength);
   }
 
+  /** A buffer with at least the fields of the current record that precede its value. */
+  get headBytes(): Uint8Array {
+    const isCovered = this.#unloaded === undefined || coversAttributes(this.#bytes);
+    return isCovered ? this.#bytes : this.wholeBytes;
+  }
+
+  /** A buffer with the whole current record. May read a value file. */
+  get wholeBytes(): Uint8Array {
+    if (this.#unloaded !== undefined) this.#setRecord(this.#unloaded.load(), 0, this.recordLength);
+    return this.#bytes;
+  }
+
   /**
-   * A view of the current record, which may be a tombstone. Undefined if the key did not exist yet.
+   * The current record, which may be a tombstone, and outlasts a move of the walk. Undefined if the
+   * key did not exist yet. What it loads is not charged to the work budget.
    */
-  get record(): Uint8Array | undefined {
-    const { bytes, recordOffset, recordLength } = this;
-    return recordLength === 0
-      ? undefined
-      : bytes.subarray(recordOffset, recordOffset + recordLength);
+  get record(): LazyRecord | undefined {
+    const { recordOffset, recordLength } = this;
+    if (recordLength === 0) return undefined;
+    return new LazyRecord(
+      this.#unloaded ?? this.#bytes.subarray(recordOffset, recordOffset + recordLength),
+    );
   }
 
   /** A copy of a version key of the next key, live or not. Undefined at the end. */
@@ -191,9 +214,7 @@ export class KeyWalk {
     this.#removedAt = removalRevisionOf(newest);
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       if (this.#isVisible(pair)) {
-        // A large ("separated") value is stored in another file.
-        if (pair.isSeparated) pair.loadSeparatedValue();
-        this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
+        this.#takeRecord(pair);
         this.#skipOlderVersions(pair);
         return;
       }
@@ -209,19 +230,11 @@ export class KeyWalk {
    */
   #readVersionsDescending(oldest: PairView): void {
     let pair: PairView | undefined = oldest;
-    let needsLookup = false;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       this.#removedAt = removalRevisionOf(pair);
-      if (this.#isVisible(pair)) {
-        // A newer version may still replace this one, so a large value is loaded only at the end.
-        needsLookup = pair.isSeparated;
-        this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
-      }
+      if (this.#isVisible(pair)) this.#takeRecord(pair);
       pair = this.#nextVersion();
-      if (pair === undefined) {
-        if (needsLookup) this.#lookUpRecord();
-        return;
-      }
+      if (pair === undefined) return;
     }
     this.#lookUpRecord();
     this.#removedAt = this.#hasLiveRecord() ? undefined : this.#lookUpRemoval();
@@ -230,8 +243,8 @@ export class KeyWalk {
 
   #lookUpRemoval(): Revision | undefined {
     const probe = boundaryBefore(this.key, this.keyLength);
-    const newest = this.#store.newest(probe, versionPrefixLength(probe));
-    return newest === undefined || isValueRecord(newest) ? undefined : readModRevision(newest);
+    const newest = lookUpRecord(this.#store, probe);
+    return newest === undefined || newest.isValue ? undefined : readModRevision(newest.head);
   }
 
   #isVisible(pair: PairView): boolean {
@@ -259,22 +272,36 @@ export class KeyWalk {
   #lookUpRecord(): void {
     const probe = this.versionKey;
     setRevision(probe, this.#revision);
-    const record = this.#store.newest(probe, versionPrefixLength(probe)) ?? NOTHING;
-    this.#setRecord(record, 0, record.length);
+    const record = lookUpVersion(this.#store, probe) ?? NOTHING;
+    if (record instanceof Uint8Array) this.#setRecord(record, 0, record.length);
+    else this.#setSeparatedRecord(record);
     this.#workBudget.spend(STEPS_MAX);
   }
 
+  #takeRecord(pair: PairView): void {
+    if (pair.isSeparated) this.#setSeparatedRecord(pair.separatedValue());
+    else this.#setRecord(pair.bytes, pair.valueOffset, pair.valueLength);
+  }
+
+  #setSeparatedRecord(record: SeparatedValue): void {
+    this.#bytes = record.head;
+    this.#unloaded = record;
+    this.recordOffset = 0;
+    this.recordLength = record.length;
+  }
+
   #setRecord(bytes: Uint8Array, at: number, length: number): void {
-    this.bytes = bytes;
+    this.#bytes = bytes;
+    this.#unloaded = undefined;
     this.recordOffset = at;
     this.recordLength = length;
     if (length >= BYTES_PER_STEP) this.#workBudget.spend(Math.floor(length / BYTES_PER_STEP));
   }
 
   #hasLiveRecord(): boolean {
-    if (this.recordLength === 0 || !isValueRecord(this.bytes, this.recordOffset)) return false;
+    if (this.recordLength === 0 || !isValueRecord(this.#bytes, this.recordOffset)) return false;
     if (this.#logTime === undefined) return true;
-    const expiresAt = readExpiresAt(this.bytes, this.recordOffset);
+    const expiresAt = readExpiresAt(this.headBytes, this.recordOffset);
     return expiresAt === undefined || expiresAt > this.#logTime;
   }
 

@@ -92,7 +92,7 @@ export function countFrom(
     while (walk.nextLive()) {
       keys += 1;
       bytes += userKeyLength(walk.key, walk.keyLength, keyOffset);
-      bytes += readValueLength(walk.bytes, walk.recordOffset);
+      bytes += readValueLength(walk.headBytes, walk.recordOffset);
     }
     // `nextVersionKey` is undefined if the walk has reached the end of the namespace.
     const { nextVersionKey } = walk;

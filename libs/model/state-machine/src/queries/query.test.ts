@@ -110,8 +110,10 @@ class CountingStore extends MemoryStore {
       next: (sharing) => {
         this.scanned += 1;
         const pair = cursor.next(sharing);
-        const load = pair?.loadSeparatedValue.bind(pair);
-        return pair && Object.assign(pair, { loadSeparatedValue: () => (this.loaded++, load?.()) });
+        if (pair?.isSeparated !== true) return pair;
+        const value = pair.separatedValue();
+        const load = () => (this.loaded++, value.load());
+        return { ...pair, separatedValue: () => ({ ...value, load }) };
       },
       close: () => cursor.close(),
     };

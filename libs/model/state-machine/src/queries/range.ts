@@ -334,17 +334,14 @@ class RangePage {
    * Adds the current key to the page, or only its common prefix if `commonPrefixLength` is not 0.
    * Returns false, and adds nothing, if the page has no room.
    */
-  #tryAdd(
-    { bytes, recordOffset, recordLength }: KeyWalk,
-    keyLength: number,
-    commonPrefixLength: number,
-  ): boolean {
+  #tryAdd(walk: KeyWalk, keyLength: number, commonPrefixLength: number): boolean {
     const { give, limit } = this.#query;
     if (give === 'count') {
       this.#count += 1;
       return true;
     }
     if (this.#count >= Math.max(1, limit)) return false;
+    const { recordOffset, recordLength } = walk;
     const items = this.#itemWriter;
     const key = this.#keyBuffer;
     if (commonPrefixLength > 0) {
@@ -352,14 +349,14 @@ class RangePage {
       items.writePrefix(key, commonPrefixLength);
     } else if (give === 'entries') {
       if (!this.#tryReserveItem(keyLength + recordLength)) return false;
-      items.writeEntry(key, keyLength, bytes, recordOffset, recordLength);
+      items.writeEntry(key, keyLength, walk.wholeBytes, recordOffset, recordLength);
     } else if (give === 'attributes') {
-      const record = withoutContent(bytes.subarray(recordOffset, recordOffset + recordLength));
+      const record = withoutContent(walk.headBytes.subarray(recordOffset));
       if (!this.#tryReserveItem(keyLength + record.length)) return false;
       items.writeEntry(key, keyLength, record, 0, record.length);
     } else {
       if (!this.#tryReserveItem(keyLength)) return false;
-      items.writeKey(key, keyLength, bytes, recordOffset);
+      items.writeKey(key, keyLength, walk.headBytes, recordOffset);
     }
     this.#count += 1;
     return true;

@@ -45,10 +45,16 @@ import type {
   OrderedStore,
   PairCursor,
   PairView,
+  SeparatedValue,
   ValueHead,
 } from '../ordered-store.ts';
 import { Slab } from '../slab.ts';
-import { isValueRecord, readModRevision, withRevisions } from '../stored-record.ts';
+import {
+  coversAttributes,
+  isValueRecord,
+  readModRevision,
+  withRevisions,
+} from '../stored-record.ts';
 
 interface Restore {
   /** The revision of the restore, which is higher than that of every restored record. */
@@ -63,6 +69,8 @@ interface Restore {
 }
 
 const NOTHING = new Uint8Array(0);
+/** All that `adjustRecord` needs of the key of a version. */
+const ANY_VERSION_KEY = Uint8Array.of(Space.versions);
 
 export function markRestored(
   store: OrderedStore,
@@ -195,9 +203,25 @@ class RestoredRecords implements OrderedStore {
 
   #adjustPair(pair: KeyValue): KeyValue {
     const { key } = pair;
-    return this.predatesRestore(key, key.length)
-      ? { key, value: this.adjustRecord(key, pair.value) }
-      : pair;
+    return this.predatesRestore(key, key.length) ? new RestoredPair(pair, this) : pair;
+  }
+}
+
+/** Adjusts the value on first access, so that a scan of keys reads no value file. */
+class RestoredPair implements KeyValue {
+  readonly key: Uint8Array;
+  readonly #pair: KeyValue;
+  readonly #records: RestoredRecords;
+  #value: Uint8Array | undefined;
+
+  constructor(pair: KeyValue, records: RestoredRecords) {
+    this.key = pair.key;
+    this.#pair = pair;
+    this.#records = records;
+  }
+
+  get value(): Uint8Array {
+    return (this.#value ??= this.#records.adjustRecord(this.key, this.#pair.value));
   }
 }
 
@@ -211,10 +235,6 @@ class RestoredCursor implements PairCursor, PairView {
   bytes: Uint8Array = NOTHING;
   readonly valueOffset = 0;
   valueLength = 0;
-  /**
-   * Whether the value is in a separate value file. Only its first byte is available until
-   * `loadSeparatedValue`.
-   */
   isSeparated = false;
   readonly #innerCursor: PairCursor;
   readonly #records: RestoredRecords;
@@ -233,10 +253,12 @@ class RestoredCursor implements PairCursor, PairView {
     return this;
   }
 
-  loadSeparatedValue(): void {
-    if (this.#unadjustedPair?.isSeparated !== true) return;
-    this.#unadjustedPair.loadSeparatedValue();
-    this.#setCurrent(this.#unadjustedPair);
+  separatedValue(): SeparatedValue {
+    const stored = (this.#unadjustedPair as PairView).separatedValue();
+    const adjust = (bytes: Uint8Array) => this.#records.adjustRecord(ANY_VERSION_KEY, bytes);
+    // The first byte needs no adjustment.
+    const head = coversAttributes(stored.head) ? adjust(stored.head) : stored.head.subarray(0, 1);
+    return { head, length: stored.length, load: () => adjust(stored.load()) };
   }
 
   close(): void {
@@ -247,7 +269,7 @@ class RestoredCursor implements PairCursor, PairView {
     const stored = bytes.subarray(valueOffset, valueOffset + valueLength);
     this.key = key;
     this.keyLength = keyLength;
-    // A separated value is adjusted later, once `loadSeparatedValue` has read it.
+    // A separated value is adjusted by `separatedValue`.
     this.bytes = isSeparated ? stored : this.#records.adjustRecord(key, stored);
     this.valueLength = valueLength;
     this.isSeparated = isSeparated;

@@ -68,7 +68,8 @@ function countNextKeys(
       break;
     }
     keysLeft -= countingWeightOf(record);
-    const version = record && decodeRecord(record);
+    // A folder's size includes the tags, which are stored after the value.
+    const version = record && decodeRecord(record.whole);
     if (version?.kind !== 'value') continue;
     const [folder, bytes, last] = [
       folderOf(quota, key),

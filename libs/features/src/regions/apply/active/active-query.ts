@@ -125,8 +125,9 @@ class Page {
     let resumeKey: Uint8Array | undefined;
     try {
       while (resumeKey === undefined && walk.nextLive()) {
-        const { versionKey, record = NOTHING } = walk;
-        if (readModRevision(record) > since) continue;
+        const { versionKey, recordOffset, recordLength } = walk;
+        if (readModRevision(walk.headBytes.subarray(recordOffset)) > since) continue;
+        const record = walk.wholeBytes.subarray(recordOffset, recordOffset + recordLength);
         const key = userKeyOf(versionKey, userKeyOffset);
         const wasAdded = this.#tryAdd({ stamp: COPY_STAMP, key, record });
         if (!wasAdded) resumeKey = versionKey;
