@@ -13,7 +13,7 @@
  * Reads of all kinds are gathered for a few turns of the event loop, so that they travel together.
  * A single client would gain nothing from that, so its rounds start at once (`LONE_READS_MIN`).
  *
- * The `ReadSink`, which sends reads to the storage, keeps only a few range queries in flight, and
+ * The `ReadSink`, which sends reads to the storage, keeps only a few queries in flight, and
  * queues the rest. If all reads of a new round would just join that queue, the round is put off
  * until the queue is sent. By then the round covers more reads.
  *

@@ -28,6 +28,7 @@ const SWEEP_MS = 10;
 export class Reader {
   readonly #options: ReaderOptions;
   readonly #rounds: ReadRounds;
+  readonly #storages: StorageReads;
   /** All unanswered reads, tracked to enforce their deadlines and `waitingReadsMax`. */
   readonly #pending = new Set<WaitingRead>();
   #pendingQueryCount = 0;
@@ -36,11 +37,11 @@ export class Reader {
 
   constructor(options: ReaderOptions) {
     this.#options = options;
-    const storages = new StorageReads(options, {
+    this.#storages = new StorageReads(options, {
       retryLater: (reads, minIndex) => this.#rounds.retryLater(reads, minIndex),
       onBacklogSent: () => this.#rounds.resume(),
     });
-    this.#rounds = new ReadRounds(options, storages);
+    this.#rounds = new ReadRounds(options, this.#storages);
     // Sweep every `SWEEP_MS` while reads are waiting, and never while there are none.
     this.#sweeper = new Sweeper(options.timers, SWEEP_MS, NEVER, () => this.#sweep());
   }
@@ -123,6 +124,7 @@ export class Reader {
       // Reads are in order of arrival, but have different time-outs, so all are checked.
       if (read.deadlineMs <= now) failRead(read, this.#timeoutFailure());
     }
+    this.#storages.sweep();
     this.#rounds.sweep();
     return this.#pending.size > 0;
   }

@@ -1,4 +1,4 @@
-/** Tests the limit on range reads in flight to storages. The test decides when each request is answered. */
+/** Tests how queries take turns at storages. The test decides when each request is answered. */
 import { setImmediate } from 'node:timers/promises';
 import {
   type Bus,
@@ -18,7 +18,7 @@ import type { AccessView } from './access-view.ts';
 import { Reader, type ReaderOptions } from './reader.ts';
 import type { Routing } from './routing.ts';
 import { StorageReads, type StorageReadsOptions } from './storage-reads.ts';
-import { waitingQuery } from './waiting-read.ts';
+import { waitingQuery, type WaitingRead } from './waiting-read.ts';
 
 const [home, other] = [nodeId('node-1'), nodeId('node-2')];
 const subjects = new Subjects('test', 'g0');
@@ -33,9 +33,13 @@ const codec = (role: 'gateway' | 'storage' | 'consensus'): FrameCodec =>
 const FUTURE = Uint8Array.of(5);
 
 function startBus() {
-  const sent: { readonly subject: string; answer(status: ReadStatus): void }[] = [];
+  const sent: {
+    readonly subject: string;
+    readonly timeoutMs: number;
+    answer(status: ReadStatus): void;
+  }[] = [];
   const rounds = { count: 0 };
-  const request = (subject: string) =>
+  const request = (subject: string, _frame: unknown, timeoutMs: number) =>
     new Promise((resolve) => {
       if (subject === subjects.consensus(home, ConsensusOperation.readIndex)) {
         rounds.count += 1;
@@ -47,7 +51,7 @@ function startBus() {
         const body = encodeQueryReply({ status, revision: revision(1), result: FUTURE });
         resolve(codec('storage').seal(FrameKind.queryReply, term(0), body));
       };
-      sent.push({ subject, answer });
+      sent.push({ subject, timeoutMs, answer });
     });
   const routing = {
     term: term(1),
@@ -74,35 +78,81 @@ function startBus() {
 }
 
 function start({ sent, options } = startBus()) {
-  const reads = new StorageReads(options, { retryLater() {}, onBacklogSent() {} });
+  const retries: WaitingRead[] = [];
+  const retryLater = (reads: readonly WaitingRead[]) => void retries.push(...reads);
+  const reads = new StorageReads(options, { retryLater, onBacklogSent() {} });
+  const sweepAfter = (ms: number) => {
+    (options.clock as VirtualTime).goTo(options.clock.monotonicMs() + ms);
+    reads.sweep();
+    reads.send(retries.splice(0), logIndex(0));
+  };
   const ask = (query: Query, count = 1) => {
     const how = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
     const waiting = Array.from({ length: count }, () => waitingQuery(query, how, 5_000, () => {}));
     reads.send(waiting, logIndex(0));
     return waiting;
   };
-  return { sent, ask };
+  return { sent, ask, sweepAfter };
 }
 
-test('32 ranges are sent at a time, and each answer makes room for one that still waits', async () => {
+const NAMESPACES: Query = { kind: 'namespaces', at: undefined, resumeAt: undefined };
+
+test.each([range(), NAMESPACES, { kind: 'retention' } as const])(
+  '32 queries of the kind $kind are sent at a time, and each answer makes room for another',
+  async (query) => {
+    const { sent, ask } = start();
+    const ranges = ask(query, 40);
+    expect(sent).toHaveLength(32);
+    for (const late of ranges.slice(32, 35)) late.settled = true;
+    for (let n = 0; n < 37; n++) {
+      await eventually('a range is sent', () => sent.length === Math.min(37, 32 + n));
+      sent[n]!.answer(ReadStatus.served);
+    }
+    await eventually('all are answered', () => ranges.every(({ settled }) => settled));
+    expect(sent).toHaveLength(37);
+  },
+);
+
+const rangeAt = (at: number) => range({ at: { revision: revision(at), logTime: undefined } });
+
+test('lookups, access rules and queries for a future revision do not wait behind scans', () => {
   const { sent, ask } = start();
-  const ranges = ask(range(), 40);
-  expect(sent).toHaveLength(32);
-  for (const late of ranges.slice(32, 35)) late.settled = true;
-  for (let n = 0; n < 37; n++) {
-    await eventually('a range is sent', () => sent.length === Math.min(37, 32 + n));
-    sent[n]!.answer(ReadStatus.served);
-  }
-  await eventually('all are answered', () => ranges.every(({ settled }) => settled));
-  expect(sent).toHaveLength(37);
+  ask(range(), 40);
+  ask({ kind: 'retention' });
+  ask({ kind: 'access' });
+  ask(rangeAt(9));
+  expect(sent).toHaveLength(32 + 3);
 });
 
-test('other queries, and a range that waits for a future revision, do not wait for their turn', () => {
+test('queries for an unseen revision wait for the first of them, but not for a higher one', async () => {
   const { sent, ask } = start();
-  ask(range({ at: { revision: revision(9), logTime: undefined } }), 40);
-  ask(range(), 40);
-  ask({ kind: 'access' });
-  expect(sent).toHaveLength(40 + 32 + 1);
+  ask(rangeAt(9), 40);
+  ask(rangeAt(1), 40);
+  expect(sent).toHaveLength(2);
+  sent[1]!.answer(ReadStatus.served);
+  await setImmediate();
+  expect(sent).toHaveLength(2 + 32);
+});
+
+test('a late query goes to each storage once, and a late answer counts', async () => {
+  const { sent, ask, sweepAfter } = start();
+  const [read] = ask(range());
+  for (let sweeps = 0; sweeps < 3; sweeps++) sweepAfter(300);
+  expect(sent.map(({ subject, timeoutMs }) => [subject, timeoutMs])).toEqual([
+    [subjects.storage(home, 'read'), 5_000],
+    [subjects.storage(other, 'read'), 1_000],
+  ]);
+  sent[0]!.answer(ReadStatus.served);
+  await eventually('the query is answered', () => read!.settled);
+});
+
+test('the only storage gets neither copies nor further queries while it is busy', () => {
+  const started = startBus();
+  started.options.routing.storagesByPreference = () => [home];
+  const { sent, ask, sweepAfter } = start(started);
+  ask(range(), 900);
+  for (let sweeps = 0; sweeps < 10; sweeps++) sweepAfter(300);
+  expect(sent).toHaveLength(32);
 });
 
 test('ranges that wait are not sent to a storage that lagged on another range', async () => {

@@ -4,20 +4,21 @@
  * reply that shows newer access rules than the gateway has is held until the gateway has fetched
  * them.
  *
- * Only a few range queries are in flight at a time. The rest wait in a queue here. Without that
- * limit, a busy gateway would send its home so many queries that some time out. The gateway would
- * take the timeouts for a failure of its home, and switch to a remote storage. A range query that
- * may have to wait for its revision is exempt from the limit.
+ * Queries take turns (`QueryTurns`). A query whose answer is overdue is also sent to another storage,
+ * if there is one, and the first answer counts.
  *
  * A ReadIndex round is one `read-index` request to the leader, shared by several linearizable
- * reads. The "backlog" consists of the queued range queries whose round is complete. While there is
- * a backlog, a round for further range queries is postponed, because they could not be sent anyway.
+ * reads. The "backlog" consists of the queued scans whose round is complete. While there is a
+ * backlog, a round for further scans is postponed, because they could not be sent anyway.
+ *
+ * Invariant: a storage gets no second copy of a query until the first is answered, or counts as lost.
  */
 import {
   type Bus,
   BusError,
   decodeQueryReply,
   encodeQueryRequest,
+  type Failure,
   type FrameCodec,
   FrameKind,
   Limits,
@@ -31,6 +32,7 @@ import {
   type Subjects,
   unwrapReadReply,
 } from '@kvstore/contract';
+import type { Query } from '@kvstore/state-machine';
 import {
   type Clock,
   DecodeError,
@@ -41,6 +43,8 @@ import {
 } from '@kvstore/std';
 import type { AccessView } from './access-view.ts';
 import type { BatchLimits } from './batch-limits.ts';
+import type { QueryAnswer } from './kv-cluster.ts';
+import { QueryTurns, type Turn } from './query-turns.ts';
 import { getResultOf, overloaded, queryAnswerOf, readFailed } from './read-results.ts';
 import type { Routing } from './routing.ts';
 import {
@@ -49,7 +53,6 @@ import {
   settleGet,
   settleQuery,
   type WaitingGet,
-  type WaitingQuery,
   type WaitingRead,
 } from './waiting-read.ts';
 
@@ -84,31 +87,20 @@ interface Reply {
   readonly revision: Revision;
 }
 
-/** How one kind of read is sent and answered. */
-interface Exchange<Answer extends Reply> {
-  /**
-   * True for a read that fetches the access rules. Other replies are held until the gateway's rules
-   * are current, but holding this reply would deadlock.
-   */
-  readonly fetchesAccessRules?: boolean;
-  /** Whether the read is a range query that takes one of the `RANGES_IN_FLIGHT_MAX` slots. */
-  readonly holdsRangeSlot?: boolean;
-  frame(waitCondition: WaitCondition): Payload;
-  /** Decodes the storage's reply. Returns undefined if its frame is refused. Throws `DecodeError`. */
-  open(payload: Payload): OpenedAnswer<Answer> | undefined;
-  /** Handles the answer of a storage that served the read. */
-  resolve(answer: Answer): void;
+/** A query that was sent to one storage. */
+interface Copy {
+  readonly turn: Turn;
+  readonly storage: NodeId;
+  readonly storageCount: number;
+  overdueAtMs: number;
 }
 
 /** Timeout of one attempt, after which another storage is asked. */
 const ATTEMPT_MS_MAX = 250;
 /** Allowance for the reply's transit, added to the storage's wait time. */
 const REPLY_MS = 20;
-/**
- * Limit on range queries in flight: enough to keep a storage busy, and few enough that the slowest
- * pages are all read within an attempt.
- */
-const RANGES_IN_FLIGHT_MAX = 32;
+/** A query to another process counts as lost after this time, or after half of its remaining time. */
+const LOST_MS = 1_000;
 /**
  * A batch of key reads ends when its keys reach this size. The rest of a frame is for namespaces
  * and revisions.
@@ -118,11 +110,9 @@ const BATCH_KEY_BYTES = Limits.frameBytesMax / 2;
 export class StorageReads {
   readonly #options: StorageReadsOptions;
   readonly #source: ReadSource;
-  /** The newest revision that a storage has answered with. */
-  #newestSeenRevision: Revision = revision(0);
-  /** The queued range queries, in order. `Reader` limits their number and times them out. */
-  #queuedRanges: { readonly read: WaitingQuery; readonly minIndex: LogIndex }[] = [];
-  #rangesInFlight = 0;
+  readonly #turns = new QueryTurns((turn) => this.#sendQuery(turn));
+  /** The unanswered copies that still hold their turn. */
+  readonly #awaited = new Set<Copy>();
 
   constructor(options: StorageReadsOptions, source: ReadSource) {
     this.#options = options;
@@ -130,11 +120,11 @@ export class StorageReads {
   }
 
   /**
-   * Whether all these reads are range queries that would only queue up behind the backlog. If so,
-   * the caller postpones their ReadIndex round.
+   * Whether all these reads are scans that would only queue up behind the backlog. If so, the
+   * caller postpones their ReadIndex round.
    */
   wouldQueue(reads: readonly WaitingRead[]): boolean {
-    return this.#hasBacklog && reads.every((read) => this.#needsRangeSlot(read));
+    return this.#turns.hasBacklog && reads.every((read) => this.#turns.isScan(read));
   }
 
   /**
@@ -148,11 +138,10 @@ export class StorageReads {
     for (const read of reads) {
       if (read.settled) continue;
       if (read.kind === 'query') {
-        if (this.#needsRangeSlot(read)) this.#queuedRanges.push({ read, minIndex });
-        else this.#sendQuery(read, minIndex, /* holdsRangeSlot */ false);
+        this.#turns.add({ read, minIndex });
         continue;
       }
-      if (read.minRevision > this.#newestSeenRevision) {
+      if (read.minRevision > this.#turns.newestSeenRevision) {
         this.#sendGets([read], minIndex);
         continue;
       }
@@ -165,49 +154,49 @@ export class StorageReads {
       }
     }
     if (batch.length > 0) this.#sendGets(batch, minIndex);
-    // Drop the queries that have timed out in the queue. The queue is scanned only if its oldest
-    // query is one of them.
-    if (this.#queuedRanges[0]?.read.settled)
-      this.#queuedRanges = this.#queuedRanges.filter(({ read }) => !read.settled);
-    this.#sendQueuedRanges();
   }
 
   /**
-   * Whether range queries from a ReadIndex round are still queued. Queries that need no round, such
-   * as eventual and lease reads, do not count. Otherwise a steady stream of them could postpone the
-   * next round forever.
+   * Hands overdue queries back, for another storage. A query that has no other storage to go to
+   * keeps its turn, so that a busy storage is not given more.
    */
-  get #hasBacklog(): boolean {
-    return this.#queuedRanges.some(({ read }) => read.isLinearizable && !read.mayUseLease);
-  }
-
-  /**
-   * Whether the read takes one of the `RANGES_IN_FLIGHT_MAX` slots. Only range queries do. One
-   * that may have to wait for its revision takes none, because it would block the slot while idle.
-   */
-  #needsRangeSlot(read: WaitingRead): boolean {
-    const isRange = read.kind === 'query' && read.query.kind === 'range';
-    return isRange && read.minRevision <= this.#newestSeenRevision;
-  }
-
-  #sendQueuedRanges(): void {
-    while (this.#rangesInFlight < RANGES_IN_FLIGHT_MAX) {
-      const next = this.#queuedRanges.shift();
-      if (next === undefined) return;
-      if (next.read.settled) continue;
-      this.#sendQuery(next.read, next.minIndex, /* holdsRangeSlot */ true);
+  sweep(): void {
+    const { clock, routing } = this.#options;
+    const nowMs = clock.monotonicMs();
+    for (const copy of this.#awaited) {
+      if (copy.overdueAtMs > nowMs) continue;
+      const { heldBy } = copy.turn.read;
+      if (routing.storagesByPreference().every((storage) => heldBy.includes(storage))) continue;
+      this.#awaited.delete(copy);
+      this.#conclude(copy, undefined);
     }
   }
 
   #sendGets(gets: readonly WaitingGet[], minIndex: LogIndex): void {
-    const { frames, routing } = this.#options;
+    const { frames, routing, onFatal } = this.#options;
+    const storages = routing.storagesByPreference();
+    const storage = this.#storageFor(gets, storages);
+    if (storage === undefined) {
+      this.#source.retryLater(gets, minIndex);
+      return;
+    }
+    const { minRevision, waitMs } = this.#waitConditionOf(gets, minIndex);
     const reads = gets.map(({ request }) => request);
-    this.#attempt(gets, minIndex, {
-      frame: ({ minRevision, waitMs }) =>
-        frames.wrap(READ, routing.term, { minIndex, minRevision, waitMs, reads }),
-      open: (payload) => openNonEmptyReadReply(frames, payload),
-      resolve: (reply) => this.#resolveGets(gets, reply, minIndex),
-    });
+    const frame = frames.wrap(READ, routing.term, { minIndex, minRevision, waitMs, reads });
+    const open = (payload: Payload) => openNonEmptyReadReply(frames, payload);
+    this.#request(storage, frame, waitMs + REPLY_MS, open).then((reply) => {
+      if (reply === undefined) routing.recordFailure(storage);
+      else routing.recordSuccess(storage);
+      if (reply === undefined || reply.status === ReadStatus.behind) {
+        recordTried(gets, storage, storages.length);
+        this.#source.retryLater(gets, minIndex);
+      } else if (reply.status === ReadStatus.served) {
+        this.#recordRevision(reply);
+        this.#resolveGets(gets, reply, minIndex);
+      } else {
+        for (const get of gets) failRead(get, failureOf(reply.status));
+      }
+    }, onFatal);
   }
 
   /** A storage answers only as many reads as its time and one frame allow. The rest are sent again. */
@@ -219,91 +208,83 @@ export class StorageReads {
     if (reply.answers.length < gets.length) this.send(gets.slice(reply.answers.length), minIndex);
   }
 
-  #sendQuery(read: WaitingQuery, minIndex: LogIndex, holdsRangeSlot: boolean): void {
-    const { frames, routing } = this.#options;
-    const { query } = read;
-    this.#attempt([read], minIndex, {
-      fetchesAccessRules: query.kind === 'access',
-      holdsRangeSlot,
-      frame: (waitCondition) =>
-        frames.seal(FrameKind.query, routing.term, encodeQueryRequest({ ...waitCondition, query })),
-      open: (payload) => {
-        const opened = openQueryReply(frames, payload);
-        if (opened === undefined) return undefined;
-        const reply = decodeQueryReply(opened.body);
-        const { status, revision: replyRevision } = reply;
-        // `overloaded()` is only a placeholder: `resolve` is not called unless the query was
-        // served.
-        const answer = status === ReadStatus.served ? queryAnswerOf(query, reply) : overloaded();
-        return {
-          accessRevision: opened.accessRevision,
-          body: { status, revision: replyRevision, answer },
-        };
-      },
-      resolve: ({ answer }) => settleQuery(read, answer),
-    });
+  /** Returns false if no storage can be asked now. The query is then back at its source. */
+  #sendQuery(turn: Turn): boolean {
+    const { frames, routing, clock, onFatal } = this.#options;
+    const { read, minIndex } = turn;
+    const { query, heldBy } = read;
+    const storages = routing.storagesByPreference();
+    const candidates =
+      heldBy.length === 0 ? storages : storages.filter((each) => !heldBy.includes(each));
+    const storage = this.#storageFor([read], candidates);
+    if (storage === undefined || heldBy.includes(storage)) {
+      this.#source.retryLater([read], minIndex);
+      return false;
+    }
+    const condition = this.#waitConditionOf([read], minIndex);
+    const body = encodeQueryRequest({ ...condition, query });
+    const frame = frames.seal(FrameKind.query, routing.term, body);
+    const nowMs = clock.monotonicMs();
+    const attemptMs = condition.waitMs + REPLY_MS;
+    const leftMs = read.deadlineMs - nowMs;
+    // Nothing is lost within a process.
+    const lostMs = routing.isLocalStorage(storage) ? leftMs : Math.min(LOST_MS, leftMs / 2);
+    const copy = { turn, storage, storageCount: storages.length, overdueAtMs: nowMs + attemptMs };
+    read.heldBy = [...heldBy, storage];
+    this.#awaited.add(copy);
+    const open = (payload: Payload) => {
+      // An answer that waits for the access rules is not overdue.
+      copy.overdueAtMs = Infinity;
+      return openAnswerTo(query, frames, payload);
+    };
+    const timeoutMs = Math.max(attemptMs, Math.ceil(lostMs));
+    this.#request(storage, frame, timeoutMs, open, query.kind === 'access').then((reply) => {
+      read.heldBy = read.heldBy.filter((each) => each !== storage);
+      // A late answer counts too.
+      if (reply?.status === ReadStatus.served) {
+        this.#recordRevision(reply);
+        settleQuery(read, reply.answer);
+      }
+      if (this.#awaited.delete(copy)) this.#conclude(copy, reply?.status);
+    }, onFatal);
+    return true;
+  }
+
+  /** Ends a query's turn. `status` is undefined if the storage has not answered in time. */
+  #conclude({ turn, storage, storageCount }: Copy, status: ReadStatus | undefined): void {
+    const { routing } = this.#options;
+    const { read, minIndex } = turn;
+    // The local storage shares this thread, so a scan that is late there means that the thread is
+    // busy. Switching to a remote storage would only add to the thread's work.
+    const isThreadBusy = this.#turns.isScan(read) && routing.isLocalStorage(storage);
+    if (status !== undefined) routing.recordSuccess(storage);
+    else if (!isThreadBusy) routing.recordFailure(storage);
+    if (status === undefined || status === ReadStatus.behind) {
+      // The queued queries would fare no better at this storage, so they skip it too.
+      const queued = this.#turns.queuedBehind(turn).filter(({ tried }) => !tried.includes(storage));
+      recordTried([read, ...queued], storage, storageCount);
+      this.#source.retryLater([read], minIndex);
+    } else if (status !== ReadStatus.served) {
+      failRead(read, failureOf(status));
+    }
+    const hadBacklog = this.#turns.hasBacklog;
+    this.#turns.end(turn);
+    if (hadBacklog && !this.#turns.hasBacklog) this.#source.onBacklogSent();
   }
 
   /**
-   * Makes one attempt at one storage, and handles the result:
-   *   - No answer, or the storage is behind: the reads go back to their source for a retry.
-   *   - The storage is overloaded or could not read: the reads fail.
-   *   - Served: `exchange.resolve` gets the answer.
-   *
-   * In each case, a range query that holds a slot then frees it for the next one in the queue.
+   * Prefers a storage that none of these reads has tried yet. Their `tried` lists may differ,
+   * because a batch may mix retries from several attempts. The last resort, `fallbackStorage`, is
+   * the local storage of a node that is cut off from the cluster.
    */
-  #attempt<Answer extends Reply>(
-    reads: readonly WaitingRead[],
-    minIndex: LogIndex,
-    exchange: Exchange<Answer>,
-  ): void {
-    const { routing, onFatal } = this.#options;
-    const storages = routing.storagesByPreference();
-    // Prefer a storage that none of these reads has tried yet. Their `tried` lists may differ,
-    // because a batch may mix retries from several attempts. The last resort, `fallbackStorage`, is
-    // the local storage of a node that is cut off from the cluster.
+  #storageFor(reads: readonly WaitingRead[], storages: readonly NodeId[]): NodeId | undefined {
     const untried = storages.find((each) => !reads.some(({ tried }) => tried.includes(each)));
-    const storage = untried ?? storages[0] ?? routing.fallbackStorage;
-    if (storage === undefined) {
-      this.#source.retryLater(reads, minIndex);
-      return;
-    }
-    const { holdsRangeSlot = false } = exchange;
-    if (holdsRangeSlot) this.#rangesInFlight += 1;
-    this.#request(storage, this.#waitConditionOf(reads, minIndex), exchange).then((answer) => {
-      if (answer === undefined) this.#recordNoAnswer(storage, holdsRangeSlot);
-      else routing.recordSuccess(storage);
-      if (answer === undefined || answer.status === ReadStatus.behind) {
-        // The queued range queries would fare no better at this storage, so they skip it too.
-        const queued = holdsRangeSlot ? this.#queuedRanges.map(({ read }) => read) : [];
-        const notYetTried = queued.filter(({ tried }) => !tried.includes(storage));
-        recordTried([...reads, ...notYetTried], storage, storages.length);
-        this.#source.retryLater(reads, minIndex);
-      } else if (answer.status === ReadStatus.overloaded) {
-        for (const read of reads) failRead(read, overloaded());
-      } else if (answer.status === ReadStatus.failed) {
-        for (const read of reads) failRead(read, readFailed());
-      } else {
-        if (answer.revision > this.#newestSeenRevision) this.#newestSeenRevision = answer.revision;
-        exchange.resolve(answer);
-      }
-      if (holdsRangeSlot) this.#releaseRangeSlot();
-    }, onFatal);
+    return untried ?? storages[0] ?? this.#options.routing.fallbackStorage;
   }
 
-  #recordNoAnswer(storage: NodeId, holdsRangeSlot: boolean): void {
-    const { routing } = this.#options;
-    // The local storage shares this thread, so a range query that times out there means that the
-    // thread is busy. Switching to a remote storage would only add to the thread's work.
-    const isThreadBusy = holdsRangeSlot && routing.isLocalStorage(storage);
-    if (!isThreadBusy) routing.recordFailure(storage);
-  }
-
-  #releaseRangeSlot(): void {
-    this.#rangesInFlight -= 1;
-    if (this.#queuedRanges.length === 0) return;
-    this.#sendQueuedRanges();
-    if (!this.#hasBacklog) this.#source.onBacklogSent();
+  #recordRevision(reply: Reply): void {
+    const turns = this.#turns;
+    if (reply.revision > turns.newestSeenRevision) turns.newestSeenRevision = reply.revision;
   }
 
   /** The highest revision and the longest wait that any of the reads needs. */
@@ -318,23 +299,25 @@ export class StorageReads {
     return { minIndex, minRevision, waitMs: Math.max(1, Math.min(leftMs, ATTEMPT_MS_MAX)) };
   }
 
-  /** Returns undefined if the storage gives no valid reply in time. */
+  /**
+   * Returns undefined if the storage gives no valid reply in time. `open` returns undefined if the
+   * reply's frame is refused, and may throw `DecodeError`.
+   */
   async #request<Answer extends Reply>(
     storage: NodeId,
-    waitCondition: WaitCondition,
-    exchange: Exchange<Answer>,
+    frame: Payload,
+    timeoutMs: number,
+    open: (payload: Payload) => OpenedAnswer<Answer> | undefined,
+    fetchesAccessRules = false,
   ): Promise<Answer | undefined> {
     const { bus, subjects, access } = this.#options;
-    const frame = exchange.frame(waitCondition);
     try {
       const subject = subjects.storage(storage, StorageOperation.read);
-      const answer = exchange.open(
-        await bus.request(subject, frame, waitCondition.waitMs + REPLY_MS),
-      );
+      const answer = open(await bus.request(subject, frame, timeoutMs));
       if (answer === undefined) return undefined;
-      // Hold the reply until this gateway has the storage's access rules.
-      const hasNewerRules =
-        answer.accessRevision > access.revision && exchange.fetchesAccessRules !== true;
+      // Hold the reply until this gateway has the storage's access rules. Holding the rules
+      // themselves would deadlock.
+      const hasNewerRules = answer.accessRevision > access.revision && !fetchesAccessRules;
       if (hasNewerRules) await access.waitForRevision(answer.accessRevision);
       return answer.body;
     } catch (error) {
@@ -342,6 +325,25 @@ export class StorageReads {
       throw error;
     }
   }
+}
+
+function failureOf(status: ReadStatus): Failure {
+  return status === ReadStatus.overloaded ? overloaded() : readFailed();
+}
+
+/** Throws `DecodeError`. */
+function openAnswerTo(
+  query: Query,
+  frames: FrameCodec,
+  payload: Payload,
+): OpenedAnswer<Reply & { readonly answer: QueryAnswer<Query> }> | undefined {
+  const opened = openQueryReply(frames, payload);
+  if (opened === undefined) return undefined;
+  const reply = decodeQueryReply(opened.body);
+  const { status } = reply;
+  const answer = status === ReadStatus.served ? queryAnswerOf(query, reply) : failureOf(status);
+  const body = { status, revision: reply.revision, answer };
+  return { accessRevision: opened.accessRevision, body };
 }
 
 /**

@@ -35,6 +35,8 @@ export interface WaitingGet extends Waiting {
 export interface WaitingQuery extends Waiting {
   readonly kind: 'query';
   readonly query: Query;
+  /** The storages that have a copy of the query, and have not answered it yet. */
+  heldBy: readonly NodeId[];
   resolve: (answer: QueryAnswer<Query>) => void;
 }
 
@@ -72,6 +74,7 @@ export function waitingQuery(
   return {
     kind: 'query',
     query,
+    heldBy: [],
     isLinearizable: isLinearizable(consistency),
     mayUseLease: consistency.kind === 'lease',
     minRevision: minRevisionOf(consistency, minRevision, revisionNeededBy(query)),

@@ -232,13 +232,11 @@ export class Watching implements WatchSink {
    * one alive. Returns false if there is an outage and the watch should retry.
    */
   async #prepare(): Promise<boolean> {
-    const { client, timeoutMs, resolveLiveQuery, renewal, isCharged = false } = this.#dependencies;
+    const { timeoutMs, renewal, memory } = this.#dependencies;
     const { liveQuery, waitsForStore = false } = this.#target;
     try {
-      if (liveQuery !== undefined) {
-        assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
-        this.#queue.range = await resolveLiveQuery(liveQuery, client, { timeoutMs, isCharged });
-      }
+      if (liveQuery !== undefined)
+        await memory.indexLookups.run(() => this.#lookUpIndex(liveQuery));
       await renewal?.start(timeoutMs, (error) => this.#endWithError(error));
       return true;
     } catch (error) {
@@ -248,6 +246,14 @@ export class Watching implements WatchSink {
       if (isOutage(error.failure) && error.failure.code !== 'NOT_PRIMARY') return false;
       throw error;
     }
+  }
+
+  /** The time limit begins here, so that a burst of live queries is served however long it takes. */
+  async #lookUpIndex(liveQuery: NonNullable<WatchTarget['liveQuery']>): Promise<void> {
+    if (this.#queue.isClosed) return;
+    const { client, timeoutMs, resolveLiveQuery, isCharged = false } = this.#dependencies;
+    assert(resolveLiveQuery !== undefined, 'no feature resolves live queries');
+    this.#queue.range = await resolveLiveQuery(liveQuery, client, { timeoutMs, isCharged });
   }
 
   /**

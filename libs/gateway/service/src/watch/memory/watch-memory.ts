@@ -29,6 +29,7 @@ const ORDINARY_BYTES_MAX = 2.5 * MIB;
  */
 const MESSAGE_BYTES_BOUNDS = { min: 2 * ORDINARY_BYTES_MAX, max: 500 * MIB } as const;
 const CONCURRENT_READS_BOUNDS = { min: 4, max: 64 } as const;
+const INDEX_LOOKUPS_MAX = 64;
 
 export class WatchMemory {
   /** Memory for queued revisions. */
@@ -49,6 +50,8 @@ export class WatchMemory {
   readonly readsMax: number;
   /** Limits how many snapshot pages all watches together read at a time. */
   readonly snapshotReads: Semaphore;
+  /** Limits how many live queries look up their index at a time. The limit of watches bounds the queue. */
+  readonly indexLookups = new Semaphore(INDEX_LOOKUPS_MAX);
   /** Memory for the entries that are read to refill a window. Its holders wait for no other pool. */
   readonly refills: MemoryPool;
   /** Windows last as long as their watches, so they do not count against the `AnswerBudget`. */
