@@ -2,10 +2,14 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { lsmConfig, LsmStore } from '@kvstore/lsm';
 import {
+  type ChangesQuery,
   type Command,
   decodeResult,
+  encodeIndexSpec,
   FEATURE_LEVEL,
+  type IndexChangesQuery,
   type IndexQuery,
+  type IndexResult,
   KEY_RULES,
   type OrderedStore,
   type Outcome,
@@ -13,8 +17,25 @@ import {
   RejectCode,
   StateMachine,
 } from '@kvstore/state-machine';
-import { assert, encodeUtf8, logIndex, logTimeMs, term, xxh32 } from '@kvstore/std';
-import { amount, ManualTimers, MemoryEngineFiles, positionAt, range } from '@kvstore/testing';
+import {
+  assert,
+  encodeUtf8,
+  logIndex,
+  logTimeMs,
+  prefixEnd,
+  type Revision,
+  term,
+  xxh32,
+} from '@kvstore/std';
+import {
+  amount,
+  changes,
+  ManualTimers,
+  MemoryEngineFiles,
+  positionAt,
+  range,
+} from '@kvstore/testing';
+import { TermReader } from '../../libs/features/src/indexes/apply/terms.ts';
 import { addIndex, indexQuery } from '../../libs/model/state-machine/src/indexes.test-support.ts';
 import {
   applied,
@@ -216,3 +237,82 @@ test.each([false, true])(
     expect(rowsOf(count)).toBeLessThan(keys * (256 + 2));
   },
 );
+
+describe('watchers that resume before many changes of other keys', () => {
+  const UNRELATED = amount(6_000, 500_000);
+  const WATCHERS = 30;
+
+  function changesOf(prefix: string, after: Revision): ChangesQuery {
+    const from = encodeUtf8(prefix);
+    return changes(after, { namespace: 'default', from, to: prefixEnd(from, from.length) });
+  }
+
+  /** Each watcher reads one page in turn, as in a gateway. Returns the revisions that each has found. */
+  function catchUp(queries: readonly (ChangesQuery | IndexChangesQuery)[]): number[][] {
+    const found = queries.map((): number[] => []);
+    const waiting = [...queries.entries()];
+    for (const [n, query] of waiting) {
+      const result = decodeResult<typeof query>(
+        query.kind,
+        machine.query(query, () => false),
+      );
+      const page = 'page' in result ? result.page : result;
+      assert(page !== undefined && 'next' in page, 'the query was refused');
+      found[n]!.push(...page.changes.map(({ record }) => record.modRevision));
+      if (page.next.revision > machine.revision) continue;
+      const at = page.next;
+      if (query.kind === 'changes') waiting.push([n, { ...query, at }]);
+      else waiting.push([n, { ...query, changes: { ...query.changes, at } }]);
+    }
+    return found;
+  }
+
+  /** Writes the unrelated changes, with `command` after each third. Returns the revisions of those. */
+  function writeAround(command: Command, unrelated: (n: number) => Command): number[] {
+    return times(3, () => {
+      for (let n = 0; n < UNRELATED / 3; n += 100) run(...times(100, (m) => unrelated(n + m)));
+      run(command);
+      return machine.revision;
+    });
+  }
+
+  test('do not read them if their prefixes have few keys', async () => {
+    await start();
+    run(...times(WATCHERS, (n) => put(`user/${n}/name`, '')));
+    const queries = times(WATCHERS, (n) => changesOf(`user/${n}/`, machine.revision));
+    const revisions = writeAround(put('user/0/name', ''), (n) => put(`user/${n % 99}x`, ''));
+    const expected = [revisions, ...times(WATCHERS - 1, () => [])];
+    expect(rowsOf(() => expect(catchUp(queries)).toEqual(expected))).toBeLessThan(WATCHERS * 50);
+  }, 300_000);
+
+  test('share one visit of the keys of a large prefix', async () => {
+    const keys = UNRELATED / 6;
+    await start();
+    for (let n = 0; n < keys; n += 100) run(...times(100, (m) => put(`quiet/${n + m}`, '')));
+    const after = machine.revision;
+    const revisions = writeAround(put('quiet/7', ''), (n) => put(`busy/${n}`, ''));
+    const queries = times(WATCHERS, (n) => changesOf('quiet/', (after + n) as Revision));
+    const rows = rowsOf(() => expect(catchUp(queries)).toEqual(queries.map(() => revisions)));
+    expect(rows).toBeLessThan(4 * keys + WATCHERS * 50);
+  }, 300_000);
+
+  test('do not read them if their live query matches few keys', async () => {
+    const room = (key: string, name: string) => put(key, JSON.stringify({ room: name }));
+    const index = addIndex('room', ['/room']);
+    await start();
+    run(index);
+    run(room('mine', 'quiet'));
+    const { readyAt, spec } = decodeResult<IndexQuery>(
+      'index',
+      machine.query(indexQuery('room'), () => false),
+    ) as IndexResult;
+    assert(spec !== undefined, 'the index is not ready');
+    const terms = new TermReader(spec.fields).rangeOf(indexQuery('room', { equal: ['quiet'] }));
+    assert(typeof terms !== 'string', 'the query does not fit');
+    const build = { namespace: 'default', name: 'room', body: encodeIndexSpec(spec), readyAt };
+    const all = changes(machine.revision, { namespace: 'default' });
+    const revisions = writeAround(room('mine', 'quiet'), (n) => room(`other${n}`, 'busy'));
+    const query = { kind: 'index-changes', build, terms, changes: all } as const;
+    expect(rowsOf(() => expect(catchUp([query])).toEqual([revisions]))).toBeLessThan(100);
+  }, 300_000);
+});

@@ -230,6 +230,8 @@ export {
   type ChangePosition,
   type ChangesQuery,
   type ChangesResult,
+  type ChangeFilter,
+  type ChangeSource,
   runChanges,
 } from './queries/changes.ts';
 export type { ChunkQuery, ChunkResult } from './queries/chunk.ts';
@@ -238,6 +240,7 @@ export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export { ItemWriter } from './queries/item-writer.ts';
 export type { TrackedStore } from './dead-ranges/tracked-store.ts';
 export { LazyRecord, lookUpRecord } from './lazy-record.ts';
+export { surveyKeys } from './queries/range-surveys.ts';
 export { KeyWalk } from './queries/key-walk.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
 export type { FoundLease, LeaseQuery, LeaseResult } from './queries/lease.ts';

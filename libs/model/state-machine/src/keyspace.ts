@@ -72,6 +72,7 @@ import {
 import type { DeletedOutcome, PutOutcome } from './outcome.ts';
 import { CountCache } from './queries/count-cache.ts';
 import { KeyWalk } from './queries/key-walk.ts';
+import { RangeSurveys } from './queries/range-surveys.ts';
 import { Slice } from './queries/slice.ts';
 import { Retention } from './retention.ts';
 import { Scratch } from './scratch.ts';
@@ -123,6 +124,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
   readonly access: AccessRules;
   /** Caches the number of keys in ranges. */
   readonly countCache: CountCache;
+  readonly rangeSurveys: RangeSurveys;
   readonly definitions: DefinitionTable;
   readonly features: Features;
   /** The revision up to which etcd clients have compacted each namespace. */
@@ -156,6 +158,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     this.leases = leases;
     this.access = new AccessRules(store, state);
     this.countCache = new CountCache(store);
+    this.rangeSurveys = new RangeSurveys(store);
     this.definitions = new DefinitionTable(store, state);
     this.compactionMarks = new CompactionMarks(store, state);
     this.retention = new Retention(store, state, () => this.features);

@@ -24,7 +24,8 @@ export const indexes: ApplyFeature = {
       queries: {
         index: (query, { at, slice, writer }) =>
           runIndexQuery(source, table.find(query.namespace, query.name), query, at, slice, writer),
-        'index-changes': (query, run) => runIndexChanges(store, table, query, run),
+        'index-changes': (query, run) =>
+          runIndexChanges({ store, surveys: keyspace.rangeSurveys }, table, query, run),
         'index-terms': (query, run) => runIndexTerms(store, table, query, run),
       },
       beginEntry(hasCommands) {

@@ -10,6 +10,8 @@
  * of one page.
  */
 import {
+  type ChangeFilter,
+  type ChangeSource,
   decodeRecord,
   type IndexBuild,
   type IndexChangesQuery,
@@ -21,6 +23,7 @@ import {
   runChanges,
   setRevision,
   type Slice,
+  surveyKeys,
   type TermRange,
   type TrackedStore,
   versionPrefixLength,
@@ -38,13 +41,15 @@ import { readSteps } from './match-walk.ts';
  */
 const DIRECT_CHANGES = 8;
 const CANDIDATE_ROWS_MAX = 512;
+/** The candidates are surveyed once a page has passed over this many changes for each of them. */
+const STEPS_PER_CANDIDATE = 2;
 
 /**
  * Writes a page of the changes whose key had a term in the range `query.terms` before or after the
  * change.
  */
 export function runIndexChanges(
-  store: TrackedStore,
+  source: ChangeSource & { readonly store: TrackedStore },
   table: IndexTable,
   query: IndexChangesQuery,
   { at, slice, writer }: QueryRun,
@@ -53,12 +58,12 @@ export function runIndexChanges(
   writer.u8(index === undefined ? 0 : 1);
   if (index === undefined) return;
   runChanges(
-    store,
+    source,
     query.changes,
     at.revision,
     slice,
     writer,
-    changeFilter(store, index, query.terms, slice),
+    changeFilter(source.store, index, query.terms, slice),
   );
 }
 
@@ -100,30 +105,37 @@ function findBuild(
   return index.state.readyAt === readyAt && equalBytes(index.body, body) ? index : undefined;
 }
 
-/** Returns a test of whether a key had a term in `range` just before or after its change at a revision. */
+/** Selects the changes whose key had a term in `range` just before or after. */
 function changeFilter(
   store: TrackedStore,
   index: Index,
   range: TermRange,
   slice: Slice,
-): (key: Uint8Array, revision: Revision) => boolean {
+): ChangeFilter {
   const isInRange = (term: Uint8Array): boolean =>
     compareBytes(term, range.from) >= 0 && compareBytes(term, range.to) < 0;
   const hadTermInRange = (key: Uint8Array, revision: Revision): boolean =>
     termsAt(store, index, { key, revision }, slice).some(isInRange);
   let examined = 0;
-  let candidates: ReadonlySet<string> | undefined;
-  return (key, revision) => {
+  let candidates: ReadonlyMap<string, Uint8Array> | undefined;
+  const selects = (key: Uint8Array, revision: Revision): boolean => {
     const shouldLoadCandidates = examined === DIRECT_CHANGES;
     examined += 1;
     if (shouldLoadCandidates) {
       // The candidates are the keys that had a term in the range at any readable revision. `keys`
       // is undefined if the range has too many rows, and every change is then tested directly.
       const keys = keysEverIn(store, index.rowNamespace, range, CANDIDATE_ROWS_MAX);
-      candidates = keys && new Set(keys.map(bytesToMapKey));
+      candidates = keys && new Map(keys.map((each) => [bytesToMapKey(each), each]));
     }
     if (candidates?.has(bytesToMapKey(key)) === false) return false;
     return hadTermInRange(key, revision) || hadTermInRange(key, (revision - 1) as Revision);
+  };
+  return {
+    selects,
+    survey: (request) =>
+      candidates !== undefined && candidates.size * STEPS_PER_CANDIDATE <= request.steps
+        ? surveyKeys(store, index.namespace, [...candidates.values()], request)
+        : undefined,
   };
 }
 

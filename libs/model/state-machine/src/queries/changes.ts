@@ -4,7 +4,9 @@
  * with the position from the last answer.
  *
  * The query scans the change log: a part of the store that lists, for each revision, the identities
- * of the keys that it changed. An identity is a namespace and a key, encoded together.
+ * of the keys that it changed. An identity is a namespace and a key, encoded together. While it
+ * passes over the changes of other keys, it spends as much work on a survey of its own keys
+ * (`range-surveys.ts`). Once that is finished, the scan jumps from one of their revisions to the next.
  *
  *   query:    u8+namespace · u16+from · u16+to · u8 flag · position (if the flag is 1) · u32 bytesMax
  *   result:   u32 count · count × (u16+identity · u32+stored record) · position
@@ -32,9 +34,16 @@ import {
   RESERVED_START,
   setRevision,
 } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
+import type { KeyValue, OrderedStore } from '../ordered-store.ts';
 import { readRecord32, type StoredRecord } from '../stored-record.ts';
 import type { SystemState } from '../system-state.ts';
+import {
+  type ChangedRevisions,
+  nextOfInterest,
+  type RangeSurveys,
+  type SurveyRequest,
+  type VersionRange,
+} from './range-surveys.ts';
 import type { Unreadable } from './read-point.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 import type { Slice } from './slice.ts';
@@ -77,8 +86,24 @@ export interface ChangesResult {
   readonly changes: readonly Change[];
 }
 
+export interface ChangeSource {
+  readonly store: OrderedStore;
+  readonly surveys: RangeSurveys;
+}
+
+/** Selects some of the changes in a query's range. */
+export interface ChangeFilter {
+  selects(key: Uint8Array, revision: Revision): boolean;
+  /** The revisions in which it can select a change, if they can be found within the request's steps. */
+  survey(request: SurveyRequest): ChangedRevisions | undefined;
+}
+
 /** The bytes that a change adds to a result besides its key and record: their two length prefixes. */
 const CHANGE_OVERHEAD_BYTES = 6;
+/** A page first works on a survey after passing over this many changes, and again whenever that has doubled. */
+const FIRST_SURVEY_STEPS = 32;
+/** A seek takes about as long as reading this many changes. */
+const SEEK_STEPS = 16;
 const NO_BOUND = new Uint8Array(0);
 
 export function writeChangesQuery(writer: ByteWriter, query: ChangesQuery): void {
@@ -133,17 +158,14 @@ export function unreadableChanges(
   return lastSeenRevision > latestRevision ? { kind: 'future' } : undefined;
 }
 
-/**
- * Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget.
- * `selects` is an additional filter on the changes.
- */
+/** Runs the query, and appends the encoded result to `writer`. `slice` is the page's work budget. */
 export function runChanges(
-  store: OrderedStore,
+  { store, surveys }: ChangeSource,
   query: ChangesQuery,
-  currentRevision: Revision,
+  current: Revision,
   slice: Slice,
   writer: ByteWriter,
-  selects?: (key: Uint8Array, revision: Revision) => boolean,
+  filter?: ChangeFilter,
 ): void {
   const countOffset = writer.length;
   writer.u32(0);
@@ -151,22 +173,22 @@ export function runChanges(
   let bytes = 0;
   // Unless the page ends early, the next query continues after the current revision. A query
   // without a position also starts there, and so finds no changes.
-  let next: ChangePosition = { revision: (currentRevision + 1) as Revision, taken: 0 };
-  const startPosition = query.at ?? next;
+  let next: ChangePosition = { revision: (current + 1) as Revision, taken: 0 };
+  const range = query.namespace === '' ? undefined : versionRangeOf(query);
   const isInRange = rangeFilterOf(query);
-  const bounds = { from: changeKey(startPosition.revision, startPosition.taken), to: CHANGES_END };
-  for (const { key, value: identity } of store.scan(bounds)) {
-    const position = decodeChangeKey(key);
+  const log = new ChangeLogScan(store, slice);
+  let passedOver = 0;
+  let steps = FIRST_SURVEY_STEPS;
+  for (const { position, identity } of log.from(query.at ?? next)) {
     // `isSpent` stays false until `recordProgress`, so every page moves past at least one change.
     slice.spend(1);
     if (slice.isSpent) {
       next = position;
       break;
     }
-    const isSelected =
-      isInRange(identity) && (selects?.(decodeIdentity(identity).key, position.revision) ?? true);
-    if (isSelected) {
-      const record = recordAt(store, identity, position.revision);
+    const { revision } = position;
+    if (isInRange(identity) && (filter?.selects(decodeIdentity(identity).key, revision) ?? true)) {
+      const record = recordAt(store, identity, revision);
       bytes += CHANGE_OVERHEAD_BYTES + identity.length + record.length;
       if (bytes > Math.min(query.bytesMax, RESULT_BYTES_MAX) && count > 0) {
         next = position;
@@ -174,11 +196,49 @@ export function runChanges(
       }
       writer.bytes16(identity).bytes32(record.whole);
       count += 1;
+    } else if (range !== undefined && ++passedOver === steps) {
+      const request = { at: revision, current, steps };
+      log.changed = filter?.survey(request) ?? surveys.advance(range, request) ?? log.changed;
+      steps *= 2;
     }
     slice.recordProgress();
   }
   writer.patchU32(countOffset, count);
   writePosition(writer, next);
+}
+
+class ChangeLogScan {
+  /** Once this is set, the scan may leave out the revisions that it rules out. */
+  changed: ChangedRevisions | undefined;
+  readonly #store: OrderedStore;
+  readonly #slice: Slice;
+
+  constructor(store: OrderedStore, slice: Slice) {
+    this.#store = store;
+    this.#slice = slice;
+  }
+
+  *from(start: ChangePosition): Generator<{ position: ChangePosition; identity: Uint8Array }> {
+    let from: Uint8Array | undefined = changeKey(start.revision, start.taken);
+    while (from !== undefined) {
+      const pairs: Iterable<KeyValue> = this.#store.scan({ from, to: CHANGES_END });
+      from = undefined;
+      let needless = 0;
+      for (const { key, value: identity } of pairs) {
+        const position = decodeChangeKey(key);
+        const { revision } = position;
+        const wanted = this.changed ? nextOfInterest(this.changed, revision) : revision;
+        needless = wanted === revision ? 0 : needless + 1;
+        // Each revision has at least one change, but may have thousands.
+        if (needless + wanted - revision > SEEK_STEPS) {
+          from = changeKey(wanted as Revision, 0);
+          this.#slice.spend(SEEK_STEPS);
+          break;
+        }
+        yield { position, identity };
+      }
+    }
+  }
 }
 
 /** Looks up the stored record of a change: the key's version at the change's revision. */
@@ -199,9 +259,17 @@ function isInUserNamespace(identity: Uint8Array): boolean {
   return identity[0] !== tilde;
 }
 
+function versionRangeOf({ namespace, from, to }: ChangesQuery): VersionRange {
+  const hasNoUpperBound = to === undefined || to.length === 0;
+  return {
+    from: newestVersionKey(namespace, from),
+    to: hasNoUpperBound ? namespaceEnd(namespace) : newestVersionKey(namespace, to),
+  };
+}
+
 /**
- * Returns a test for whether a key is in the query's range. The test takes the key's identity (its
- * encoded namespace and key), which sorts like the key itself.
+ * Returns a test for whether a key is in the query's range. The test takes the key's identity (its encoded
+ * namespace and key), which sorts like the key itself.
  */
 function rangeFilterOf({ namespace, from, to }: ChangesQuery): (identity: Uint8Array) => boolean {
   if (namespace === '') return isInUserNamespace;

@@ -421,7 +421,13 @@ export function runQuery(
     case 'history':
       return runHistory(store, query, state.watermark, new Slice(isTimeUp), writer);
     case 'changes':
-      return runChanges(store, query, state.revision, new Slice(isTimeUp), writer);
+      return runChanges(
+        { store, surveys: keyspace.rangeSurveys },
+        query,
+        state.revision,
+        new Slice(isTimeUp),
+        writer,
+      );
     case 'lease':
       return runLease(source.leases, query, writer);
     case 'leases':

@@ -238,6 +238,20 @@ test('a watcher receives the changes after it opened, and another can replay ear
   await eventually('the mark moves on', () => now.watch?.delivered === 4);
 });
 
+test('a watcher with a backlog does not make the hub read it', async () => {
+  const source = new Replicas();
+  for (let n = 0; n < 20; n++) source.write(['a', String(n)]);
+  source.bytesMax = 1;
+  const polled: number[] = [];
+  hubOver({
+    query: (query, options) => source.query(query, options),
+    nextChanges: (at, waitMs) => (polled.push(at.revision), source.nextChanges(at, waitMs)),
+  });
+  const sink = watch(prefix('a'), 0);
+  await eventually('the hub polls', () => polled.length > 0);
+  expect([polled[0], sink.delivered.length]).toEqual([21, 20]);
+});
+
 test('a watch selects a key, a prefix or a bounded range within one namespace', async () => {
   const source = new Replicas();
   hubOver(source);

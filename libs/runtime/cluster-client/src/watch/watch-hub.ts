@@ -114,6 +114,10 @@ export class WatchHub {
     return this.#delivered;
   }
 
+  get hasPosition(): boolean {
+    return this.#isPolling && !this.#isPositionLost;
+  }
+
   get nowMs(): number {
     return this.#options.clock.monotonicMs();
   }
@@ -200,8 +204,7 @@ export class WatchHub {
    * revision.
    */
   join(range: WatchRange, listener: Listener, listenerRevision: Revision): boolean {
-    const hasPosition = this.#isPolling && !this.#isPositionLost;
-    if (!hasPosition) this.#delivered = listenerRevision;
+    if (!this.hasPosition) this.#delivered = listenerRevision;
     this.#isPositionLost = false;
     if (listenerRevision < this.#delivered) return false;
     if (range.kind === 'prefix' && range.match)

@@ -10,6 +10,7 @@ test('a watcher of a quiet range keeps its progress when the hub dismisses it', 
     get delivered() {
       return heard;
     },
+    hasPosition: true,
     nowMs: 0,
     largeRevisions: new LargeRevisions((query) => hub.read(query, undefined)),
     read: async ({ at }) => {

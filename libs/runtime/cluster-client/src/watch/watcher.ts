@@ -25,6 +25,8 @@ import type { Watch, WatchRequest, WatchSink } from './watch.ts';
 export interface WatcherHub {
   /** The revision up to which the hub has fed its listeners. */
   readonly delivered: Revision;
+  /** False while `delivered` has no meaning, and the next listener would set it. */
+  readonly hasPosition: boolean;
   readonly nowMs: number;
   readonly largeRevisions: LargeRevisions;
   /** Reads one page of history. The read is linearizable if `timeoutMs` is set. */
@@ -197,13 +199,17 @@ export class Watcher implements Watch, Listener {
     // Nothing has to be read again then, but the hub can be joined only between two revisions.
     if (next.taken > 0) return { at: next };
     this.#delivered = Math.max(this.#delivered ?? 0, lastWholeRevision) as Revision;
+    // An idle hub would take over this position, and read the rest of the backlog with the values of
+    // all keys. Meanwhile the watchers that are up to date would get nothing.
+    if (lastWholeRevision < answer.revision && !this.#hub.hasPosition) return { at: next };
     if (this.#hub.join(range, this, this.#delivered)) {
       this.#state = 'listening';
       return undefined;
     }
-    // The hub has advanced meanwhile. Wait briefly after an empty answer, because an immediate
-    // retry would be empty too.
-    if (changes.length === 0) await this.#hub.pause(RETRY_MS);
+    // The hub is further ahead. If the storage had no more changes, wait briefly, because an
+    // immediate retry would be empty too.
+    if (changes.length === 0 && lastWholeRevision >= answer.revision)
+      await this.#hub.pause(RETRY_MS);
     return { at: next };
   }
 
