@@ -66,6 +66,8 @@ export class MemoryReplicaStore implements ReplicaStore {
       blockCache: NO_CACHE,
       blockCacheLimit: 0,
       indexCache: NO_CACHE,
+      indexCacheLimit: 0,
+      indexCacheNeeded: 0,
       levels: [],
       valueFiles: { segments: 0, bytes: 0, valueBytes: 0, neededBytes: 0 },
       flushedBytes: 0,

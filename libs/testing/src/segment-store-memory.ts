@@ -17,7 +17,8 @@ import {
   type MergeResult,
   type MergeTask,
   type SegmentMetadata,
-  type SegmentPart,
+  SegmentPart,
+  FILTER_PAGE_BYTES,
   type SegmentOptions,
   type SegmentProperties,
   type SegmentSink,
@@ -46,6 +47,8 @@ export class MemorySegmentStore implements SegmentStore {
   /** Number of blocks that were read. */
   blocksRead = 0;
   openSources = 0;
+  /** Bytes read of indexes, filters and properties. */
+  partBytesRead = 0;
   /** Number of calls of `skipPauses`. */
   hurries = 0;
 
@@ -139,7 +142,17 @@ export class MemorySegmentStore implements SegmentStore {
         this.blocksRead += 1;
         return rows().get(number);
       },
-      part: (part) => rows().get(part),
+      part: (part) => {
+        this.partBytesRead += rows().get(part)?.bytes.length ?? 0;
+        return rows().get(part);
+      },
+      filterPage: (number) => {
+        this.partBytesRead += FILTER_PAGE_BYTES;
+        const start = number * FILTER_PAGE_BYTES;
+        return rows()
+          .get(SegmentPart.filter)
+          ?.bytes.slice(start, start + FILTER_PAGE_BYTES);
+      },
       close: () => {
         if (!isClosed) this.openSources -= 1;
         isClosed = true;

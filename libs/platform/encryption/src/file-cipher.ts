@@ -17,6 +17,9 @@ export const NONCE_BYTES = 12;
 export const TAG_BYTES = 16;
 
 const ALGORITHM = 'aes-256-gcm';
+const AES_BLOCK_BYTES = 16;
+/** GCM encrypts in counter mode, and begins with this count (NIST SP 800-38D, 7.1). */
+const FIRST_COUNT = 2;
 
 export class FileCipher {
   readonly #key: KeyObject;
@@ -55,5 +58,17 @@ export class FileCipher {
       return undefined;
     }
     return plainBytes(plain);
+  }
+
+  /**
+   * Decrypts the part of a sealed text that begins at `offset`, a multiple of 16. Nothing is
+   * authenticated: the caller must know that `ciphertext` is part of a text that `open` has accepted.
+   */
+  decryptVerified(nonce: Uint8Array, offset: number, ciphertext: Uint8Array): Uint8Array {
+    assert(offset % AES_BLOCK_BYTES === 0, 'decryption must begin at a block');
+    const counter = Buffer.alloc(AES_BLOCK_BYTES);
+    counter.set(nonce);
+    counter.writeUInt32BE(FIRST_COUNT + offset / AES_BLOCK_BYTES, NONCE_BYTES);
+    return plainBytes(createDecipheriv('aes-256-ctr', this.#key, counter).update(ciphertext));
   }
 }

@@ -203,6 +203,8 @@ export class LsmEngine {
       blockCache: this.#caches.blocks.statistics,
       blockCacheLimit: this.#caches.blocks.bytesMax,
       indexCache: this.#caches.indexes.statistics,
+      indexCacheLimit: this.#caches.indexes.bytesMax,
+      indexCacheNeeded: this.#liveSegments.levels.neededCacheBytes,
       flushError: this.#flusher.error?.message,
       compactionError: this.#liveSegments.compactionError?.message,
       flushedBytes: this.#liveSegments.flushedBytes,

@@ -40,6 +40,9 @@ export interface LsmStatistics {
   /** The current size limit of the block cache, in bytes. */
   readonly blockCacheLimit: number;
   readonly indexCache: CacheStatistics;
+  readonly indexCacheLimit: number;
+  /** The size of the indexes and filters that reads have used since the store was opened. */
+  readonly indexCacheNeeded: number;
   /** The error that is causing a flush retry, or that has stopped flushing. */
   readonly flushError: string | undefined;
   /** The error that is causing a compaction retry, or that has stopped compaction. */

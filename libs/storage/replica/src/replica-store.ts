@@ -27,6 +27,9 @@ export interface ReplicaStoreStatistics {
   readonly blockCacheLimit: number;
   /** The cache of block indexes and filters. */
   readonly indexCache: CacheStatistics;
+  readonly indexCacheLimit: number;
+  /** The size of the indexes and filters that reads have used since the store was opened. */
+  readonly indexCacheNeeded: number;
   /** The segments of each level, from level 0 on. */
   readonly levels: readonly { readonly segments: number; readonly bytes: number }[];
   /**

@@ -3,14 +3,16 @@
  * database with one large blob, and is read without SQLite. Its "directory", the table of block
  * positions, stays in memory while the file is open, so each block takes one `pread`.
  */
+import { hash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { TAG_BYTES } from '@kvstore/encryption';
-import type {
-  ChecksummedBytes,
-  Compression,
-  SegmentMetadata,
+import {
+  type ChecksummedBytes,
+  type Compression,
+  FILTER_PAGE_BYTES,
+  type SegmentMetadata,
   SegmentPart,
-  SegmentSource,
+  type SegmentSource,
 } from '@kvstore/lsm';
 import { crc32c, DecodeError } from '@kvstore/std';
 import { decompress } from './block-codec.ts';
@@ -37,10 +39,17 @@ interface OpenFile {
   readonly cipher: SegmentCipher | undefined;
 }
 
+const DIGEST_BYTES = 16;
+
 export class SegmentBlobFile implements SegmentSource {
   readonly #handle: SegmentHandle<OpenFile>;
   /** Size of the file. No read goes beyond it. */
   readonly #fileBytes: number;
+  /**
+   * An encrypted filter has one tag. To authenticate a page alone, the digests of all its encrypted
+   * pages are kept, from the first time that the whole filter was authenticated.
+   */
+  #filterDigests: Buffer | undefined;
 
   /** `secret` is given if the manifest lists the file as encrypted. */
   constructor(
@@ -71,6 +80,21 @@ export class SegmentBlobFile implements SegmentSource {
     return this.#read(opened, opened.directory.part(part), 'part', part);
   }
 
+  filterPage(number: number): Uint8Array | undefined {
+    const { descriptor, directory, cipher } = this.#handle.ensureOpen();
+    const { place, storedLength, length } = directory.part(SegmentPart.filter);
+    const isCompressed = storedLength !== length;
+    if (isCompressed) return undefined;
+    const offset = number * FILTER_PAGE_BYTES;
+    const page = this.#handle.runRead('the filter', () =>
+      this.#readData(descriptor, place + offset, Math.min(FILTER_PAGE_BYTES, length - offset)),
+    );
+    if (cipher === undefined) return page;
+    const known = this.#filterDigests?.subarray(number * DIGEST_BYTES, (number + 1) * DIGEST_BYTES);
+    if (known?.equals(digestOf(page)) !== true) return undefined;
+    return cipher.decryptVerified(SegmentPart.filter, offset, page);
+  }
+
   close(): void {
     this.#handle.close();
   }
@@ -86,11 +110,22 @@ export class SegmentBlobFile implements SegmentSource {
       const found =
         cipher === undefined
           ? this.#readData(descriptor, place, storedLength)
-          : cipher.decrypt(number, this.#readData(descriptor, place, storedLength + TAG_BYTES));
+          : this.#decrypt(
+              cipher,
+              number,
+              this.#readData(descriptor, place, storedLength + TAG_BYTES),
+            );
       // Equal lengths mean that the bytes were stored uncompressed.
       return storedLength === length ? found : decompress(compression, found, length);
     });
     return { bytes, checksum };
+  }
+
+  #decrypt(cipher: SegmentCipher, number: number, sealed: Uint8Array): Uint8Array {
+    const plain = cipher.decrypt(number, sealed);
+    if (number === SegmentPart.filter)
+      this.#filterDigests ??= pageDigestsOf(sealed.subarray(0, plain.length));
+    return plain;
   }
 
   #open(path: string, secret: Uint8Array | undefined): OpenFile {
@@ -148,4 +183,19 @@ export class SegmentBlobFile implements SegmentSource {
     if (read < length) throw new DecodeError('the file is truncated');
     return bytes;
   }
+}
+
+function pageDigestsOf(bytes: Uint8Array): Buffer {
+  const pages = Math.ceil(bytes.length / FILTER_PAGE_BYTES);
+  // Not from Node's pool, of which a small buffer would keep a whole slab alive.
+  const digests = Buffer.allocUnsafeSlow(pages * DIGEST_BYTES);
+  for (let number = 0; number < pages; number++) {
+    const page = bytes.subarray(number * FILTER_PAGE_BYTES, (number + 1) * FILTER_PAGE_BYTES);
+    digests.set(digestOf(page), number * DIGEST_BYTES);
+  }
+  return digests;
+}
+
+function digestOf(page: Uint8Array): Uint8Array {
+  return hash('sha256', page, 'buffer').subarray(0, DIGEST_BYTES);
 }

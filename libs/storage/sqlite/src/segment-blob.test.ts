@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import {
   Compression,
+  FILTER_PAGE_BYTES,
   Memtable,
   SegmentPart,
   type SegmentFormat,
@@ -11,7 +12,8 @@ import {
   type SegmentSource,
 } from '@kvstore/lsm';
 import { encodeUtf8, SeededRandom } from '@kvstore/std';
-import { FaultyDisk, positionAt } from '@kvstore/testing';
+import { FaultyDisk, MemoryKeyring, positionAt } from '@kvstore/testing';
+import { DataKeys } from './data-keys.ts';
 import { openConnection } from './driver.ts';
 import { cleanUp, temporaryRoot } from './engine.test-support.ts';
 import { recordHeader } from './segment-blob-writer.ts';
@@ -21,6 +23,7 @@ import {
   encodeHeader,
   HEADER_AT,
   HEADER_BYTES,
+  LEADING_PAGES_BYTES,
   PAGE_BYTES,
 } from './segment-layout.ts';
 import { SegmentThread } from './segment-thread.ts';
@@ -196,4 +199,30 @@ test('a file of a later format is not reported as damaged', async () => {
     code: 'UNKNOWN_FORMAT',
     file: segment.file,
   });
+});
+
+test.each([false, true])('a filter can be read by pages (encrypted: %s)', async (mayEncrypt) => {
+  const keys = new DataKeys(new MemoryKeyring('a'));
+  const files = new SegmentDirectory(disk, root, 'segments', thread, Infinity, keys);
+  const [segment] = await files.write(memtableOf(60_000, 0).share(), {
+    formatVersion: 2,
+    compression: Compression.zstd,
+    id: ++lastId,
+    label: 'label',
+    level: 0,
+    position: positionAt(1),
+    blockBytes: 4_096,
+    mayEncrypt,
+  });
+  const source = await files.open(segment!);
+  const whole = source.part(SegmentPart.filter)!.bytes;
+  const length = Math.ceil(whole.length / FILTER_PAGE_BYTES);
+  const pages = Array.from({ length }, (_, number) => source.filterPage!(number)!);
+  expect(Buffer.compare(Buffer.concat(pages), whole)).toBe(0);
+  // The engine verifies the pages too, but its checksum would not stop a deliberate change.
+  const path = join(root, 'segments', segment!.file);
+  writeFileSync(path, readFileSync(path).fill(0, LEADING_PAGES_BYTES));
+  expect(source.filterPage!(1) === undefined).toBe(mayEncrypt);
+  source.close();
+  await files.close();
 });

@@ -41,4 +41,10 @@ export class SegmentCipher {
     if (plain === undefined) throw new DecodeError('authentication failed');
     return plain;
   }
+
+  /** See `FileCipher.decryptVerified`. */
+  decryptVerified(number: number, offset: number, ciphertext: Uint8Array): Uint8Array {
+    this.#nonce.writeUInt32BE(number);
+    return this.#cipher.decryptVerified(this.#nonce, offset, ciphertext);
+  }
 }

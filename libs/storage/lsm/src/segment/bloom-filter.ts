@@ -10,6 +10,7 @@ import { ByteReader, ByteWriter, DecodeError, xxh32 } from '@kvstore/std';
 
 const BITS_PER_PREFIX = 10;
 const PROBES = 7;
+const HEADER_BYTES = 5;
 const SEED = 0x626c_6f6f;
 const STEP_SEED = 0x7374_6570;
 
@@ -52,8 +53,13 @@ export class BloomFilterBuilder {
         hash = (hash + step) >>> 0;
       }
     }
-    return new ByteWriter(array.length + 5).u8(PROBES).u32(bits).raw(array).finish();
+    return new ByteWriter(array.length + HEADER_BYTES).u8(PROBES).u32(bits).raw(array).finish();
   }
+}
+
+export interface FilterShape {
+  readonly probes: number;
+  readonly bits: number;
 }
 
 export class BloomFilter {
@@ -71,6 +77,10 @@ export class BloomFilter {
     if (this.#bits === 0 || this.#probes === 0) throw new DecodeError('empty filter');
   }
 
+  get shape(): FilterShape {
+    return { probes: this.#probes, bits: this.#bits };
+  }
+
   /** Returns false only if no key of the segment has this prefix. */
   mayContain(hash: PrefixHash): boolean {
     let position = hash.start;
@@ -81,4 +91,24 @@ export class BloomFilter {
     }
     return true;
   }
+}
+
+/**
+ * Like `BloomFilter.mayContain`, for a filter that is not in memory. `byteAt` returns a byte of its
+ * encoding. The result is undefined if `byteAt` returns undefined.
+ */
+export function probeFilter(
+  { probes, bits }: FilterShape,
+  hash: PrefixHash,
+  byteAt: (offset: number) => number | undefined,
+): boolean | undefined {
+  let position = hash.start;
+  for (let probe = 0; probe < probes; probe++) {
+    const bit = position % bits;
+    const byte = byteAt(HEADER_BYTES + (bit >>> 3));
+    if (byte === undefined) return undefined;
+    if ((byte & (1 << (bit & 7))) === 0) return false;
+    position = (position + hash.step) >>> 0;
+  }
+  return true;
 }

@@ -154,7 +154,11 @@ describe('SegmentReader', () => {
         damaged[bit >>> 3] = (damaged[bit >>> 3] as number) ^ (1 << (bit & 7));
         rows.set(number, { ...row, bytes: damaged });
         await expect(
-          open().then((reopened) => Array.from(reopened.scan({ from: new Uint8Array(0) }))),
+          // A scan reads the index and all blocks, and a lookup the filter.
+          open().then((reopened) => [
+            ...reopened.scan({ from: new Uint8Array(0) }),
+            reopened.get(bytes('m/10/v')),
+          ]),
         ).rejects.toMatchObject({ code: 'SEGMENT_CORRUPT', file: '2.segment' });
       }
       rows.set(number, row);

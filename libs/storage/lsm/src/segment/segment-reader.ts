@@ -1,5 +1,5 @@
 /**
- * Reads one segment. Index and filter are cached in the index cache, blocks in the block cache.
+ * Reads one segment. Index and filter are cached separately in the index cache, blocks in the block cache.
  * When a part is read from the file, its checksum is verified. A damaged part throws
  * SEGMENT_CORRUPT and never gives a wrong answer.
  *
@@ -16,6 +16,7 @@ import { BlockIndex } from './block-index.ts';
 import { BlockSeparators } from './block-separators.ts';
 import { Block } from './block.ts';
 import { BloomFilter, type PrefixHash } from './bloom-filter.ts';
+import { PagedFilter } from './paged-filter.ts';
 import { SegmentError } from './segment-error.ts';
 import {
   decodeProperties,
@@ -43,10 +44,10 @@ const scratchEntry = new CursorEntry();
 export interface SegmentCaches {
   readonly blocks: ByteBoundedCache<Block>;
   /**
-   * Index and filter, by segment id. A value file is asked only for keys that it has, so the
+   * Indexes by segment id, and filters by its negative. A value file is asked only for keys that it has, so the
    * smaller `BlockSeparators` are enough for it.
    */
-  readonly indexes: ByteBoundedCache<SegmentIndex | BlockSeparators>;
+  readonly indexes: ByteBoundedCache<BlockIndex | BlockSeparators | BloomFilter>;
   /**
    * The readers of the open value files, by id. Such a reader registers itself with `opened`. Every
    * reader calls `closed`.
@@ -54,16 +55,13 @@ export interface SegmentCaches {
   readonly values: ValueFiles;
 }
 
-/** Index and filter, which decide whether a block must be read, and which one. */
-export interface SegmentIndex {
-  readonly index: BlockIndex;
-  readonly filter: BloomFilter;
-}
-
 export class SegmentReader implements Layer {
   #metadata: SegmentMetadata;
   readonly #source: SegmentSource;
   readonly #caches: SegmentCaches;
+  /** Both are set when the part is first read. */
+  #indexBytes = 0;
+  #pagedFilter: PagedFilter | undefined;
 
   /** Compares the file's properties with those in the manifest. Takes ownership of `source`. */
   constructor(metadata: SegmentMetadata, source: SegmentSource, caches: SegmentCaches) {
@@ -77,6 +75,11 @@ export class SegmentReader implements Layer {
 
   get metadata(): SegmentMetadata {
     return this.#metadata;
+  }
+
+  /** The room that index and filter need in their cache, as far as they have been used. */
+  get neededCacheBytes(): number {
+    return this.#indexBytes + (this.#pagedFilter?.byteLength ?? 0);
   }
 
   /**
@@ -107,7 +110,9 @@ export class SegmentReader implements Layer {
 
   /** Asks the Bloom filter, which holds key prefixes. False means that no key has this prefix. */
   mayContain(prefix: PrefixHash): boolean {
-    return this.#indexAndFilter().filter.mayContain(prefix);
+    const cached = this.#caches.indexes.get(-this.#metadata.id) as BloomFilter | undefined;
+    if (cached !== undefined) return cached.mayContain(prefix);
+    return this.#pagedFilter?.mayContain(prefix) ?? this.#loadFilter().mayContain(prefix);
   }
 
   find(key: Uint8Array): Stored | undefined {
@@ -133,7 +138,7 @@ export class SegmentReader implements Layer {
     prefixLength: number,
     acceptsHead = false,
   ): Stored | ValueHead | undefined {
-    const { index } = this.#indexAndFilter();
+    const index = this.#blockIndex();
     const block = index.blockAtOrAfter(from);
     if (block === index.blockCount) return undefined;
     try {
@@ -164,14 +169,14 @@ export class SegmentReader implements Layer {
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
-    const { index } = this.#indexAndFilter();
+    const index = this.#blockIndex();
     const block = before === undefined ? index.blockCount - 1 : index.blockBelow(before);
     return new SegmentCursor(this, entry, /* reverse */ true, block, before);
   }
 
   /** The number of the first block that has a key at or after `key`. */
   blockNumberAtOrAfter(key: Uint8Array): number {
-    return this.#indexAndFilter().index.blockAtOrAfter(key);
+    return this.#blockIndex().blockAtOrAfter(key);
   }
 
   /**
@@ -181,6 +186,7 @@ export class SegmentReader implements Layer {
     const { values, indexes, blocks } = this.#caches;
     values.closed(this);
     indexes.remove(this.metadata.id);
+    indexes.remove(-this.metadata.id);
     // The blocks have consecutive cache keys: pass the first key and their count.
     blocks.remove(this.metadata.id * BLOCKS_MAX, this.metadata.blocks);
     this.#source.close();
@@ -219,38 +225,44 @@ export class SegmentReader implements Layer {
 
   /** The number of the only block that may have `key`. */
   #blockNumberOf(key: Uint8Array): number | undefined {
-    const cached = this.#getOrLoadIndex();
-    if (cached instanceof BlockSeparators) return cached.blockOf(key);
-    const { index } = cached;
+    const index = this.#getOrLoadIndex();
+    if (index instanceof BlockSeparators) return index.blockOf(key);
     const block = index.blockAtOrAfter(key);
     return block < index.blockCount && index.covers(block, key) ? block : undefined;
   }
 
-  #indexAndFilter(): SegmentIndex {
+  #blockIndex(): BlockIndex {
     const cached = this.#getOrLoadIndex();
     assert(!(cached instanceof BlockSeparators), 'a value file must only be read by key');
     return cached;
   }
 
-  #getOrLoadIndex(): SegmentIndex | BlockSeparators {
+  #getOrLoadIndex(): BlockIndex | BlockSeparators {
     const { id, level, blocks } = this.#metadata;
     const { indexes } = this.#caches;
-    const cached = indexes.get(id);
+    const cached = indexes.get(id) as BlockIndex | BlockSeparators | undefined;
     if (cached !== undefined) return cached;
     try {
       const index = new BlockIndex(this.#readPart(SegmentPart.index, PART_NAMES.index));
       if (index.blockCount !== blocks) throw new DecodeError('block count');
-      if (level === VALUE_LEVEL) {
-        const separators = new BlockSeparators(index);
-        indexes.add(id, separators, separators.byteLength);
-        return separators;
-      }
-      const filterBytes = this.#readPart(SegmentPart.filter, PART_NAMES.filter);
-      const loaded = { index, filter: new BloomFilter(filterBytes) };
-      indexes.add(id, loaded, index.byteLength + filterBytes.length);
+      const loaded = level === VALUE_LEVEL ? new BlockSeparators(index) : index;
+      this.#indexBytes = loaded.byteLength;
+      indexes.add(id, loaded, loaded.byteLength);
       return loaded;
     } catch (error) {
       throw this.toCorruptionError(error, PART_NAMES.index);
+    }
+  }
+
+  #loadFilter(): BloomFilter {
+    try {
+      const bytes = this.#readPart(SegmentPart.filter, PART_NAMES.filter);
+      const filter = new BloomFilter(bytes);
+      this.#pagedFilter ??= new PagedFilter(this.#source, filter, bytes);
+      this.#caches.indexes.add(-this.#metadata.id, filter, bytes.length);
+      return filter;
+    } catch (error) {
+      throw this.toCorruptionError(error, PART_NAMES.filter);
     }
   }
 

@@ -4,6 +4,8 @@ import type { SharedMemtable } from '../memtable/memtable.ts';
 import type { SegmentMetadata, SegmentPart } from './segment-metadata.ts';
 import type { SegmentOptions } from './segment-writer.ts';
 
+export const FILTER_PAGE_BYTES = 4_096;
+
 export interface ChecksummedBytes {
   /** The caller owns these bytes. */
   readonly bytes: Uint8Array;
@@ -21,6 +23,11 @@ export interface SegmentSource {
   block(number: number): ChecksummedBytes | undefined;
   /** Reads the segment's index, filter or properties. */
   part(part: SegmentPart): ChecksummedBytes | undefined;
+  /**
+   * Reads one page of a filter that `part` has returned before. The caller must verify it. Undefined
+   * if this filter can only be read whole.
+   */
+  filterPage?(number: number): Uint8Array | undefined;
   close(): void;
 }
 

@@ -51,6 +51,13 @@ export class Levels {
     return this.levelZero.length === 0 && this.runs.length === 0;
   }
 
+  /** The room that the indexes and filters in use need in their cache. */
+  get neededCacheBytes(): number {
+    let bytes = 0;
+    for (const segment of this.all()) bytes += segment.neededCacheBytes;
+    return bytes;
+  }
+
   *all(): Iterable<SegmentReader> {
     yield* this.levelZero;
     for (const run of this.runs) yield* run;
