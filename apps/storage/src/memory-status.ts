@@ -13,6 +13,7 @@ export function memoryStatus(budget: MemoryBudget, store: ReplicaStoreStatistics
     cacheSizedBy,
     cacheLimitBytes: store.blockCacheLimit,
     cacheBytes: store.blockCache.bytes,
+    indexCache: { limitBytes: store.indexCacheLimit, neededBytes: store.indexCacheNeeded },
     gatewayThreads: { used: budget.gatewayThreads, auto: budget.autoThreads },
   };
 }
@@ -32,6 +33,18 @@ export function observeMemory(
     'kvstore_storage_block_cache_limit_bytes',
     'Bytes that the block cache may hold now.',
     () => read().cacheLimitBytes,
+    labels,
+  );
+  metrics.gauge(
+    'kvstore_storage_index_cache_limit_bytes',
+    'Bytes that the cache of block indexes and filters may hold: index_cache_size.',
+    () => read().indexCache?.limitBytes ?? 0,
+    labels,
+  );
+  metrics.gauge(
+    'kvstore_storage_index_cache_needed_bytes',
+    'Bytes of the block indexes and filters that were used since the start. Keep index_cache_size above it.',
+    () => read().indexCache?.neededBytes ?? 0,
     labels,
   );
 }

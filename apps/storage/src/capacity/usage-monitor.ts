@@ -31,7 +31,7 @@ export class UsageMonitor {
   readonly #options: UsageMonitorOptions;
   readonly #dailyHistory: UsageHistory;
   readonly #lastMinute: MinuteWindow<
-    'writes' | 'reads' | 'hits' | 'misses' | 'compactions' | 'cpuUs'
+    'writes' | 'reads' | 'hits' | 'misses' | 'indexMisses' | 'compactions' | 'cpuUs'
   >;
   readonly #lastHour: HourHistory<Pick<StorageUsage, 'reads' | 'writes'>>;
   #isRecording = false;
@@ -44,13 +44,14 @@ export class UsageMonitor {
     // Returns running totals. `recentCommands` counts the commands that were applied within a
     // minute of their timestamp, so a replay of the log does not count as load.
     const counters = () => {
-      const { blockCache, compaction } = replica.storeStatistics;
+      const { blockCache, indexCache, compaction } = replica.storeStatistics;
       const { user, system } = process.threadCpuUsage();
       return {
         writes: replica.counters.recentCommands,
         reads: replica.readsServed,
         hits: blockCache.hits,
         misses: blockCache.misses,
+        indexMisses: indexCache.misses,
         compactions: compaction.count,
         cpuUs: user + system,
       };
@@ -80,7 +81,7 @@ export class UsageMonitor {
   usage(): StorageUsage {
     // `of` holds the increase of each counter over the last minute.
     const { of, process } = this.#lastMinute.growth();
-    const { writes, reads, hits, misses, compactions, cpuUs } = of;
+    const { writes, reads, hits, misses, indexMisses, compactions, cpuUs } = of;
     const cacheHitPercent =
       hits + misses === 0 ? undefined : Math.round((100 * hits) / (hits + misses));
     return {
@@ -89,6 +90,7 @@ export class UsageMonitor {
       reads,
       cacheHitPercent,
       cacheMisses: misses,
+      indexCacheMisses: indexMisses,
       compactions,
       threadCpuPercent: Math.round((100 * cpuUs) / 1e6 / MINUTE_SECONDS),
       minutes: this.#lastHour.minutes,

@@ -14771,7 +14771,7 @@ type Finding struct {
 	unknownFields protoimpl.UnknownFields
 
 	// The rule that produced this finding: "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread",
-	// "cache-misses", "history-size", "hot-key" or "work-limit".
+	// "index-cache", "cache-misses", "history-size", "hot-key" or "work-limit".
 	Rule string `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
 	// The affected node. Unset if the finding concerns the whole cluster.
 	Node *string `protobuf:"bytes,2,opt,name=node,proto3,oneof" json:"node,omitempty"`

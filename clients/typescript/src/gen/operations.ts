@@ -2144,7 +2144,7 @@ export interface AdviceRequest {}
 export interface Finding {
   /**
    * The rule that produced this finding: "other-store", "second-store", "memory-limit", "slow-fsync", "busy-thread",
-   * "cache-misses", "history-size", "hot-key" or "work-limit".
+   * "index-cache", "cache-misses", "history-size", "hot-key" or "work-limit".
    */
   readonly rule?: string;
   /** The affected node. Unset if the finding concerns the whole cluster. */

@@ -47,6 +47,8 @@ export interface StorageUsage {
   readonly cacheHitPercent: number | undefined;
   /** Block cache misses. Absent in older versions. */
   readonly cacheMisses?: number;
+  /** Misses of the cache of indexes and filters. Absent in version 0.5.0 and older. */
+  readonly indexCacheMisses?: number;
   readonly compactions: number;
   /** CPU time of the storage's thread, as a percentage of the minute. Absent in version 0.3.0 and older. */
   readonly threadCpuPercent?: number;
@@ -67,6 +69,8 @@ export interface StorageMemory {
   readonly cacheSizedBy: 'option' | 'limit' | 'default';
   readonly cacheLimitBytes: number;
   readonly cacheBytes: number;
+  /** The size of the index cache, and of the indexes and filters in use. Absent in version 0.5.0 and older. */
+  readonly indexCache?: { readonly limitBytes: number; readonly neededBytes: number };
   /** The gateway threads in use, and how many `auto` would choose. Absent in version 0.3.0 and older. */
   readonly gatewayThreads?: { readonly used: number; readonly auto: number };
 }

@@ -612,7 +612,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "StorageStatus.host": "The host name of the machine that runs the storage replica.",
     "AdviceResponse.findings": "The recommendations, most urgent first.",
     "AdviceResponse.unchecked": "The services that were not fully checked because they did not respond or are too old for some rules, one sentence each.",
-    "Finding.rule": "The rule that produced this finding: \"other-store\", \"second-store\", \"memory-limit\", \"slow-fsync\", \"busy-thread\", \"cache-misses\", \"history-size\", \"hot-key\" or \"work-limit\".",
+    "Finding.rule": "The rule that produced this finding: \"other-store\", \"second-store\", \"memory-limit\", \"slow-fsync\", \"busy-thread\", \"index-cache\", \"cache-misses\", \"history-size\", \"hot-key\" or \"work-limit\".",
     "Finding.node": "The affected node. Unset if the finding concerns the whole cluster.",
     "Finding.evidence": "The measurements that support the finding.",
     "Finding.option": "The setting to change, usually a configuration option.",

@@ -52,6 +52,10 @@ const busy = (threadCpuPercent: number, used: number, auto: number): Changes => 
   usage: { threadCpuPercent },
   memory: { gatewayThreads: { used, auto } },
 });
+const indexCache = (neededMib: number, indexCacheMisses: number): Changes => ({
+  usage: { indexCacheMisses },
+  memory: { indexCache: { limitBytes: 20 * MIB, neededBytes: neededMib * MIB } },
+});
 const pooled = { poolBytes: 150 * MIB };
 
 test.each<[string, Changes, string | undefined]>([
@@ -68,6 +72,9 @@ test.each<[string, Changes, string | undefined]>([
   ['a thread with time to spare', busy(60, 1, 3), undefined],
   ['a saturated thread on a small machine', busy(90, 1, 1), undefined],
   ['a saturated storage behind several threads', busy(90, 2, 3), undefined],
+  ['an index cache that is too small', indexCache(50, 5_000), 'index_cache_size 75MB'],
+  ['a small index cache that is seldom missed', indexCache(50, 20), undefined],
+  ['an index cache that is still filling', indexCache(10, 5_000), undefined],
   ['misses without tuning', missing, 'tuning auto'],
   ['misses with tuning', { ...missing, memory: pooled }, 'memory_limit 1024MB'],
   [

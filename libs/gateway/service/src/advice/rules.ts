@@ -35,6 +35,8 @@ export type Finding = Advice & { readonly rule: string };
 const MIB = 1024 ** 2;
 /** Fewer cache misses than this cost little, whatever the hit rate. */
 const MISSES_PER_MINUTE_MIN = 6_000;
+/** A miss of the index cache may read a whole block index, so fewer of them matter. */
+const INDEX_MISSES_PER_MINUTE_MIN = 1_000;
 const HIT_PERCENT_GOOD = 90;
 /**
  * Below this fraction of its size limit, a cache is still filling. The fraction is less than 1
@@ -73,6 +75,7 @@ const RULES: Readonly<Record<string, (observed: ClusterObservations) => readonly
   'work-limit': unsafeWorkLimit,
   'slow-fsync': perNode(slowFsync),
   'busy-thread': perNode(busyThread),
+  'index-cache': perNode(smallIndexCache),
   'cache-misses': perNode(cacheMisses),
   'history-size': largeHistory,
   'hot-key': hotKeyAdvice,
@@ -193,6 +196,23 @@ function busyThread({ storage }: NodeStatus): Advice | undefined {
     value: 'auto',
     remedy:
       "Set it and restart the node. The node's log says whether this requires a newer Node.js.",
+  };
+}
+
+function smallIndexCache({ storage }: NodeStatus): Advice | undefined {
+  if (storage?.memory?.indexCache === undefined) return undefined;
+  const { indexCache, limitBytes, neededBytes } = storage.memory;
+  const misses = storage.usage?.indexCacheMisses ?? 0;
+  if (limitBytes < neededBytes || indexCache.neededBytes <= indexCache.limitBytes) return undefined;
+  if (misses < INDEX_MISSES_PER_MINUTE_MIN) return undefined;
+  const wanted = HEADROOM * indexCache.neededBytes;
+  const requiredLimitBytes = HEADROOM * (neededBytes + wanted);
+  const raise = `, raise the node's memory and memory_limit to ${sizeOptionValue(requiredLimitBytes)}`;
+  return {
+    evidence: `block indexes and filters take ${sizeText(indexCache.neededBytes)}, and ${misses} lookups missed their cache of ${sizeText(indexCache.limitBytes)} in the last minute`,
+    option: 'index_cache_size',
+    value: sizeOptionValue(wanted),
+    remedy: `Set it in badger_config${requiredLimitBytes > limitBytes ? raise : ''} and restart the node.`,
   };
 }
 
