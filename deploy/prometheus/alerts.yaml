@@ -223,6 +223,15 @@ groups:
           summary: 'The nats-server at {{ $labels.server }} fails the probe of a member.'
           runbook: docs/operate/runbook.md#kvstorenatsserverfails
 
+      - alert: KVStoreJetStreamFails
+        expr: |
+          max by (job, cluster) (kvstore_event_log_unavailable) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The leader cannot archive its log in JetStream.'
+          runbook: docs/operate/runbook.md#kvstorejetstreamfails
+
       - alert: KVStoreFollowerLags
         expr: |
           max by (job, cluster, follower) (kvstore_raft_follower_lag_entries) > 1000

@@ -6,6 +6,7 @@ import type { Fault } from '../fault.ts';
 import { DAY_MS } from '../inject/clocks.ts';
 import { portOf, replaceFile } from '../inject/dependencies.ts';
 import { shutDown } from '../inject/processes.ts';
+import { fill, smallDisk } from '../inject/resources.ts';
 import type { Need } from '../site.ts';
 import { every, oneOf } from '../victims.ts';
 
@@ -19,6 +20,8 @@ const clientCertificate: Need = ({ folder, setClientVariables }) => {
   });
 };
 
+const diskOfNats = smallDisk('data/nats-1', 32);
+
 export const natsServers: readonly Fault[] = [
   {
     name: 'unrouted-nats-of-3',
@@ -29,6 +32,12 @@ export const natsServers: readonly Fault[] = [
       const other = await NatsServer.start({ port: portOf(own?.url) });
       return () => other.end().then(startOwn);
     },
+  },
+  {
+    name: 'full-nats-disk',
+    needs: [diskOfNats],
+    inject: ({ site }) => fill(site.provided(diskOfNats)),
+    alerts: { fires: ['JetStreamFails'], flags: ['--nodes', '1'], minutes: 5 },
   },
   {
     name: 'old-nats-certificate',
