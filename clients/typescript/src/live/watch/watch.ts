@@ -33,8 +33,8 @@ import { KvError } from '../../model/errors.ts';
 import { checkSignal } from '../../model/options.ts';
 import type { JsonPage } from '../../model/page.ts';
 import { deferred } from '../../runtime/deferred.ts';
-import { rethrow } from '../../runtime/rethrow.ts';
 import { sleep } from '../../runtime/timer.ts';
+import { EventQueue } from './event-queue.ts';
 import {
   eventOf,
   hasAllValues,
@@ -45,6 +45,7 @@ import {
 } from './events.ts';
 import { KnownKeys } from './known-keys.ts';
 import { LIVE_QUERY_RULES, liveQueryFields, type LiveQueryOptions } from './live-query.ts';
+import { SnapshotListing } from './snapshot-listing.ts';
 import type { Subscriber } from './subscriber.ts';
 import type { SnapshotPageFlags, Subscription } from './subscription.ts';
 import type { KeySelector } from './watched-keys.ts';
@@ -108,14 +109,8 @@ const RULES: Rules = {
 /** Marks the place in the queue at which `onReset` is called. */
 const RESET = { type: 'reset', revision: 0 } as const;
 
-const QUEUED_EVENTS_MAX = 10_000;
-/** The delay before retrying the read of a large value or a listing. */
+/** The delay before retrying the read of a large value. */
 const RETRY_DELAY_MS = 200;
-/**
- * The time that is added to each page's timeout after a listing has failed. It doubles with each
- * further failure: on a slow link a page would otherwise never arrive.
- */
-const EXTRA_TIMEOUT_MS = { first: 30_000, max: 480_000 };
 
 export class Watch<Value = unknown>
   implements AsyncIterableIterator<WatchEvent<Value>, undefined>, AsyncDisposable
@@ -151,7 +146,6 @@ export class Watch<Value = unknown>
    * the store's revisions have gone back.
    */
   #lastSocketRevision = 0;
-  #extraTimeoutMs = 0;
   /**
    * Whether a rejection of the subscription as invalid points to a different or restored store. It
    * does if the store has accepted the subscription before, or if the revision is the caller's.
@@ -160,31 +154,17 @@ export class Watch<Value = unknown>
   #convert: ((event: WatchEvent) => Promise<WatchEvent<Value>>) | undefined;
   #onConnection: ((isConnected: boolean) => void) | undefined;
   #subscriptionId: number | undefined;
-  #queue: (WatchEvent<Value> | typeof RESET)[] = [];
-  /** Events before this index have been read. They stay in `#queue` until all are read. */
-  #nextEventIndex = 0;
+  readonly #queue = new EventQueue<WatchEvent<Value> | typeof RESET>(() => this.#resumeIfPaused());
+  readonly #listing: SnapshotListing;
   /**
-   * The index in `#queue` after the last event of a snapshot. 0 if the queue holds no snapshot
-   * events.
-   */
-  #snapshotEndIndex = 0;
-  /**
-   * The revision that the `revision` getter reports while snapshot events are still waiting in the
-   * queue.
-   */
-  #revisionBeforeSnapshot = 0;
-  /**
-   * The revision of the last change or whole snapshot that was queued. Used only to compute
-   * `#revisionBeforeSnapshot`.
+   * The revision of the last change or whole snapshot that was queued. Used only for the revision
+   * that is reported while a snapshot is read.
    */
   #queuedRevision: number;
   #error: unknown;
   #isDone = false;
   /** Whether the watch has unsubscribed because the queue was full. An empty queue resumes it. */
   #isPaused = false;
-  #waitingReaders: (() => void)[] = [];
-  /** Set while a listing waits for room in the queue. */
-  #onQueueSpace: (() => void) | undefined;
 
   constructor(source: WatchSource, options: WatchOptions) {
     checkOptions(options, RULES);
@@ -224,6 +204,16 @@ export class Watch<Value = unknown>
       onInterrupted: () => this.#onConnection?.(false),
       onFailure: (error) => this.#onSubscriptionFailed(error),
     };
+    this.#listing = new SnapshotListing({
+      subscription: this.#subscription,
+      list: source.list,
+      isDone: () => this.#isDone,
+      subscribe: (probe) => this.#replaceSubscription(probe),
+      onStart: (isOtherStore) => this.#onListingStart(isOtherStore),
+      onPage: (page, isFirst) => this.#onListedPage(page, isFirst),
+      onEnd: (revision) => this.#onListingEnd(revision),
+      onFailure: (error) => this.#fail(error),
+    });
     const stopSignals = [source.closing, source.borrowerClosing, options.signal];
     for (const signal of stopSignals)
       signal?.addEventListener('abort', this.#abort, { once: true });
@@ -231,7 +221,7 @@ export class Watch<Value = unknown>
     const aborted = stopSignals.find((signal) => signal?.aborted);
     if (options.signal?.aborted === true) this.close();
     else if (aborted !== undefined) this.#fail(aborted.reason);
-    else if (needsListing) this.#beginListing();
+    else if (needsListing) this.#listing.begin();
     else this.#subscribe();
   }
 
@@ -255,20 +245,13 @@ export class Watch<Value = unknown>
 
   /** All changes up to this revision have been delivered. */
   get revision(): number {
-    // The entries of a snapshot do not come in revision order. After an entry of revision 9, one of
-    // revision 3 may still follow. So the reported revision does not advance within a snapshot.
-    if (this.#nextEventIndex < this.#snapshotEndIndex) return this.#revisionBeforeSnapshot;
-    const nextEvent = this.#queue[this.#nextEventIndex];
-    if (nextEvent !== undefined) return nextEvent.revision - 1;
-    return this.#resumesFrom ?? this.#subscription.fromRevision ?? 0;
+    return this.#queue.revision ?? this.#resumesFrom ?? this.#subscription.fromRevision ?? 0;
   }
 
   async next(): Promise<IteratorResult<WatchEvent<Value>, undefined>> {
     for (;;) {
-      const event = this.#queue[this.#nextEventIndex];
+      const event = this.#queue.take();
       if (event !== undefined) {
-        this.#nextEventIndex++;
-        if (this.#nextEventIndex === this.#queue.length) this.#resetQueueAndResume();
         if (event.type === 'reset') {
           await this.#resetReader();
           continue;
@@ -278,7 +261,7 @@ export class Watch<Value = unknown>
       }
       if (this.#error !== undefined) throw this.#error;
       if (this.#isDone) return { value: undefined, done: true };
-      await new Promise<void>((resolve) => this.#waitingReaders.push(resolve));
+      await this.#queue.waitForEvents();
     }
   }
 
@@ -296,9 +279,8 @@ export class Watch<Value = unknown>
       for (;;) {
         // Each pass moves the queued events to `events`, and yields them unless a snapshot is still
         // arriving. If there is nothing to move or yield, the pass waits for more events.
-        const arrived = this.#queue.slice(this.#nextEventIndex);
         const isSnapshotComplete = this.#knownKeys?.isSnapshotPending !== true;
-        this.#resetQueueAndResume();
+        const arrived = this.#queue.takeAll();
         const { revision } = this;
         for (const event of arrived) {
           if (event.type === 'reset') mustReset = true;
@@ -313,7 +295,7 @@ export class Watch<Value = unknown>
         } else if (arrived.length === 0) {
           if (this.#error !== undefined) throw this.#error;
           if (this.#isDone) return;
-          await new Promise<void>((resolve) => this.#waitingReaders.push(resolve));
+          await this.#queue.waitForEvents();
         }
       }
     } finally {
@@ -327,7 +309,7 @@ export class Watch<Value = unknown>
       await this.#options.onReset?.();
     } catch (error) {
       this.#fail(error);
-      this.#resetQueueAndResume();
+      this.#queue.clear();
       this.#subscription.fromRevision = undefined;
       throw error;
     }
@@ -375,8 +357,7 @@ export class Watch<Value = unknown>
     if (this.#subscriptionId !== undefined) this.#source.subscriber.remove(this.#subscriptionId);
     // This has no effect if `ready` is already settled.
     this.#readyDeferred.reject(new KvError('UNAVAILABLE', 'the watch was closed'));
-    this.#onQueueSpace?.();
-    this.#wakeReaders();
+    this.#queue.wakeAll();
   }
 
   [Symbol.asyncIterator](): this {
@@ -403,18 +384,13 @@ export class Watch<Value = unknown>
    * buffering more events.
    */
   #pauseIfFull(): void {
-    const unreadCount = this.#queue.length - this.#nextEventIndex;
-    if (unreadCount < QUEUED_EVENTS_MAX || this.#subscriptionId === undefined) return;
+    if (!this.#queue.isFull || this.#subscriptionId === undefined) return;
     this.#source.subscriber.remove(this.#subscriptionId);
     this.#subscriptionId = undefined;
     this.#isPaused = true;
   }
 
-  #resetQueueAndResume(): void {
-    this.#queue = [];
-    this.#nextEventIndex = 0;
-    this.#snapshotEndIndex = 0;
-    this.#onQueueSpace?.();
+  #resumeIfPaused(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.#subscribe();
@@ -428,7 +404,7 @@ export class Watch<Value = unknown>
     if (this.#isSnapshotOnSocket && revision === 0) return this.#beginSnapshot();
     this.#advanceTo(revision);
     this.#readyDeferred.resolve(revision);
-    this.#wakeReaders();
+    this.#queue.wakeReaders();
   }
 
   /** The store reports revision 0 during a snapshot. */
@@ -441,7 +417,7 @@ export class Watch<Value = unknown>
     this.#queuedRevision = revision;
     for (const event of events) this.#knownKeys?.recordChange(event);
     this.#advanceTo(revision);
-    this.#enqueue(events.map((event) => eventOf(event, revision)));
+    this.#queue.push(events.map((event) => eventOf(event, revision) as WatchEvent<Value>));
     this.#pauseIfFull();
   }
 
@@ -510,20 +486,10 @@ export class Watch<Value = unknown>
   #enqueueSnapshot(events: readonly (WatchEvent | typeof RESET)[]): void {
     // Freeze the reported revision until the snapshot has been read. `#queuedRevision` caps it,
     // because the socket may already have advanced `fromRevision` to the snapshot's revision.
-    this.#revisionBeforeSnapshot = Math.min(this.revision, this.#queuedRevision);
-    this.#enqueue(events);
-    this.#snapshotEndIndex = this.#queue.length;
-  }
-
-  #enqueue(events: readonly (WatchEvent | typeof RESET)[]): void {
-    for (const event of events) this.#queue.push(event as WatchEvent<Value>);
-    this.#wakeReaders();
-  }
-
-  #wakeReaders(): void {
-    const waiting = this.#waitingReaders;
-    this.#waitingReaders = [];
-    for (const wake of waiting) wake();
+    this.#queue.pushSnapshot(
+      events as readonly WatchEvent<Value>[],
+      Math.min(this.revision, this.#queuedRevision),
+    );
   }
 
   /**
@@ -536,13 +502,13 @@ export class Watch<Value = unknown>
     const hasGap = KvError.is(error, 'REVISION_COMPACTED');
     if (hasGap) this.#onConnection?.(false);
     if (this.#isSnapshotOnSocket) return hasGap ? this.#restartFromSnapshot() : this.#fail(error);
-    if (hasGap) return this.#beginListing();
+    if (hasGap) return this.#listing.begin();
     if (!KvError.is(error, 'INVALID_ARGUMENT') || !this.#mayBeOtherStore) return this.#fail(error);
     // The invalid argument is the start revision, which comes from a different or restored store.
     // Start over with a new listing. If the cause is another one, the probe fails too.
     this.#mayBeOtherStore = false;
     this.#forgetPosition();
-    return this.#beginListing();
+    return this.#listing.begin();
   }
 
   #fail(error: unknown): void {
@@ -551,85 +517,25 @@ export class Watch<Value = unknown>
     this.close();
   }
 
-  /**
-   * Takes a snapshot by listing the range. The listing starts only once the store has accepted a
-   * temporary subscription, the probe. The probe has three purposes:
-   *   - During an outage, it delays the listing until the store is back.
-   *   - It gets the store's id, which shows whether this is still the same store.
-   *   - It keeps the socket open to the same gateway during the listing.
-   */
-  #beginListing(): void {
-    if (this.#isDone) return;
-    let isListing = false;
-    const probe: Subscription = {
-      ...this.#subscription,
-      includesPrevious: false,
-      fromRevision: undefined,
-      storeId: undefined,
-      onSubscribed: () => {
-        // The socket calls `onSubscribed` again after each reconnect, but the listing must start
-        // only once.
-        if (isListing) return;
-        isListing = true;
-        const isOtherStore = probe.storeId !== this.#subscription.storeId;
-        if (isOtherStore && this.#resumesFrom === undefined) this.#forgetPosition();
-        this.#subscription.storeId = probe.storeId;
-        // The real subscription replaces the accepted probe, so the socket must treat it as a
-        // resumed watch.
-        this.#subscription.hasBegun = true;
-        this.#listThenSubscribe().catch(rethrow);
-      },
-      onChange: () => undefined,
-      onProgress: () => undefined,
-      onFailure: (error) => {
-        // Ignore a failure of the probe during the listing. If the cause persists, the real
-        // subscription fails in the same way afterwards.
-        if (!isListing) this.#fail(error);
-      },
-    };
-    this.#replaceSubscription(probe);
-  }
-
-  async #listAgain(): Promise<void> {
-    this.#extraTimeoutMs =
-      this.#extraTimeoutMs === 0
-        ? EXTRA_TIMEOUT_MS.first
-        : Math.min(2 * this.#extraTimeoutMs, EXTRA_TIMEOUT_MS.max);
-    await sleep(RETRY_DELAY_MS);
-    this.#beginListing();
-  }
-
-  /**
-   * Lists the range, queues the differences from the known keys, and subscribes from the listing's
-   * revision. Each page gives puts for new or changed keys. Deletes for the keys that are gone
-   * follow at the end.
-   */
-  async #listThenSubscribe(): Promise<void> {
-    const known = this.#knownKeys as KnownKeys;
+  #onListingStart(isOtherStore: boolean): void {
+    if (isOtherStore && this.#resumesFrom === undefined) this.#forgetPosition();
     this.#beginSnapshot();
-    let snapshotRevision: number | undefined;
-    try {
-      for await (const { revision, entries } of this.#source.list(this.#extraTimeoutMs)) {
-        if (this.#resumesFrom === undefined)
-          this.#enqueueSnapshot(known.recordSnapshotPage(entries));
-        else known.learn(entries, revision, snapshotRevision === undefined);
-        snapshotRevision = revision;
-        if (this.#queue.length >= QUEUED_EVENTS_MAX && !this.#isDone) {
-          await new Promise<void>((resolve) => (this.#onQueueSpace = resolve));
-        }
-        if (this.#isDone) return;
-      }
-    } catch (thrown) {
-      const isTransient =
-        KvError.is(thrown) && (thrown.retryable || thrown.code === 'REVISION_COMPACTED');
-      return isTransient ? this.#listAgain() : this.#fail(thrown);
-    }
-    this.#extraTimeoutMs = 0;
+  }
+
+  /** Queues puts for the keys that are new or changed. */
+  #onListedPage({ revision, entries }: JsonPage, isFirst: boolean): Promise<void> | undefined {
+    const known = this.#knownKeys as KnownKeys;
+    if (this.#resumesFrom === undefined) this.#enqueueSnapshot(known.recordSnapshotPage(entries));
+    else known.learn(entries, revision, isFirst);
+    return this.#queue.waitForRoom();
+  }
+
+  /** Queues deletes for the keys that are gone, and subscribes from the listing's revision. */
+  #onListingEnd(revision: number): void {
     if (this.#resumesFrom !== undefined) return this.#resume();
-    snapshotRevision ??= 0;
-    this.#enqueueSnapshot(known.endSnapshot(snapshotRevision));
-    this.#queuedRevision = snapshotRevision;
-    this.#subscription.fromRevision = snapshotRevision;
+    this.#enqueueSnapshot((this.#knownKeys as KnownKeys).endSnapshot(revision));
+    this.#queuedRevision = revision;
+    this.#subscription.fromRevision = revision;
     this.#subscribe();
   }
 }
