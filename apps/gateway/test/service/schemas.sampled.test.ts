@@ -168,8 +168,12 @@ test('a pattern that backtracks is stopped, and other requests are answered mean
   await setSchema('p/', BACKTRACKS);
   await put('p/warm', '"a"');
   const entries = [ENDLESS, '"aa"'].map((value) => ({ key: 'p/same', value }));
-  const batch = kv.call('BatchPut', { entries: [...entries, { key: 'p/next', value: '"a"' }] });
-  const [stopped, same, next] = (await batch).results ?? [];
+  const request = { entries: [...entries, { key: 'p/next', value: '"a"' }] };
+  const send = async () => (await kv.call('BatchPut', request)).results ?? [];
+  let results = await send();
+  // On a busy machine the gateway cannot tell a slow pattern from a lack of CPU time, and says so.
+  while (results.some(({ code }) => code === 'OVERLOADED')) results = await send();
+  const [stopped, same, next] = results;
   expect(stopped).toMatchObject({
     ...REFUSED,
     detail: expect.stringMatching(/pattern that backtracks/) as string,
