@@ -5,12 +5,27 @@
  */
 import { execFileSync } from 'node:child_process';
 import type { Layout } from '../apps/supervisor/src/cli/arguments.ts';
-import { layoutOption, parseOptions, positiveInteger, profileDirectory } from './options.ts';
+import {
+  layoutOption,
+  parseOptions,
+  positiveInteger,
+  profileDirectory,
+  UsageError,
+} from './options.ts';
 import { startPeer } from './peers.ts';
-import { figuresOf, tableOf, type WorkFigures } from './programs/figures.ts';
+import {
+  CALLERS,
+  figuresOf,
+  type ProgramsResult,
+  tableOf,
+  titleOf,
+  type WorkFigures,
+} from './programs/figures.ts';
 import { NATS_BUCKET, type Operation, type Sample, type Target } from './programs/messages.ts';
+import { writeProgramPages } from './programs/pages.ts';
 import { buildProgram, RunningProgram } from './programs/running-program.ts';
-import { type Machine, machine } from './report/machine.ts';
+import { machine } from './report/machine.ts';
+import { describeCommit } from './report/pages.ts';
 import { progress, warn } from './report/table.ts';
 import { startKvstoreCluster } from './systems/kvstore-cluster.ts';
 import { NATS_KV_VERSION_MIN, startNatsKv } from './systems/nats-kv.ts';
@@ -27,22 +42,14 @@ const OPTIONS = {
   /** Also measures our client through `fetch`. */
   'with-fetch': { type: 'boolean', default: false },
   'cpu-prof': { type: 'string' },
+  /** Runs the variants of the manual, and replaces their figures there. */
+  publish: { type: 'boolean', default: false },
 } as const;
 
 type Options = ReturnType<typeof parseOptions<typeof OPTIONS>>;
 
 const OPERATIONS: readonly Operation[] = ['get', 'lease get', 'put'];
-const CALLERS = [1, 4, 64];
 const WARM_UP_ROUNDS = 1;
-
-export interface ProgramsResult {
-  readonly layout: Layout;
-  readonly tls: boolean;
-  /** The version that runs the program. */
-  readonly node: string;
-  readonly machine: Machine;
-  readonly works: readonly WorkFigures[];
-}
 
 interface Contender {
   readonly title: string;
@@ -51,11 +58,26 @@ interface Contender {
 
 export async function benchPrograms(args: readonly string[]): Promise<ProgramsResult[]> {
   const given = parseOptions(args, OPTIONS);
+  await buildProgram();
+  if (given.publish) return publish(given);
   const layouts: Layout[] =
     given.layout === 'both' ? ['nodes', 'services'] : [layoutOption(given.layout)];
-  await buildProgram();
   const results = [];
   for (const layout of layouts) results.push(await measureLayout(layout, given));
+  return results;
+}
+
+async function publish(given: Options): Promise<ProgramsResult[]> {
+  const node20 = process.env['KV_NODE_20'];
+  if (node20 === undefined) throw new UsageError('--publish also runs Node.js 20: set KV_NODE_20');
+  const commit = describeCommit();
+  const results = [
+    await measureLayout('nodes', given),
+    await measureLayout('nodes', { ...given, node: node20 }),
+    await measureLayout('nodes', { ...given, tls: true }),
+    await measureLayout('services', given),
+  ];
+  writeProgramPages(commit, results);
   return results;
 }
 
@@ -76,9 +98,9 @@ async function measureLayout(layout: Layout, given: Options): Promise<ProgramsRe
     for (const contender of contenders)
       programs.set(contender, await RunningProgram.start(contender.target, runtime, teardown));
     const works = await runRounds(programs, rounds, seconds);
-    const title = `The layout ${layout}, Node.js ${node}${given.tls ? ', TLS and a login' : ''}`;
-    process.stderr.write(`${title}\n\n${tableOf(works)}\n\n`);
-    return { layout, tls: given.tls, node, machine: machine(directory), works };
+    const result = { layout, tls: given.tls, node, machine: machine(directory), works };
+    process.stderr.write(`${titleOf(result)}\n\n${tableOf(works)}\n\n`);
+    return result;
   } finally {
     await teardown.run();
   }

@@ -1,7 +1,11 @@
 /** The rounds of `bench programs`, reduced to medians and to ratios within each round. */
+import type { Layout } from '../../apps/supervisor/src/cli/arguments.ts';
 import { median, round } from '../measure/statistics.ts';
+import type { Machine } from '../report/machine.ts';
 import { cell, markdownTable } from '../report/table.ts';
 import type { Operation, Sample } from './messages.ts';
+
+export const CALLERS = [1, 4, 64];
 
 /** The samples of one work, for each client by its title. Ours is first. */
 export interface Rounds {
@@ -20,6 +24,19 @@ export interface WorkFigures {
   readonly operation: Operation;
   readonly callers: number;
   readonly clients: readonly ClientFigures[];
+}
+
+export interface ProgramsResult {
+  readonly layout: Layout;
+  readonly tls: boolean;
+  /** The version that runs the program. */
+  readonly node: string;
+  readonly machine: Machine;
+  readonly works: readonly WorkFigures[];
+}
+
+export function titleOf({ layout, node, tls }: ProgramsResult): string {
+  return `\`${layout}\`, Node.js ${/\d+/.exec(node)?.[0]}${tls ? ', TLS and a login' : ''}`;
 }
 
 export function figuresOf({ operation, callers, samples }: Rounds): WorkFigures {

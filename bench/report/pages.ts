@@ -13,7 +13,6 @@ import type { Row, Side } from './pair-summary.ts';
 import { cell, markdownTable, ratioCell } from './table.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const BLOCK = /(?<=<!-- figures -->\n)[^]*?(?=<!-- \/figures -->)/;
 
 /** The rows of the README. They are fixed, so that it cannot quote only the wins of a run. */
 const HEADLINES = [
@@ -51,16 +50,26 @@ export function describeCommit(): string {
   return execFileSync('git', describe, { cwd: ROOT, encoding: 'utf8' }).trim();
 }
 
-/** Changes both pages or none. */
 export function writePages(figures: Figures, root = ROOT): void {
   const blocks = {
     'docs/internals/benchmarks.md': allFigures(figures),
     'README.md': headline(figures),
   };
+  replaceBlocks('figures', blocks, root);
+}
+
+/** Replaces the text between the markers of each page. Changes all pages or none. */
+export function replaceBlocks(
+  marker: string,
+  blocks: Readonly<Record<string, string>>,
+  root = ROOT,
+): void {
+  const [open, close] = [`<!-- ${marker} -->`, `<!-- /${marker} -->`];
+  const block = new RegExp(`(?<=${open}\n)[^]*?(?=${close})`);
   const pages = Object.entries(blocks).map(([name, text]) => {
     const page = readFileSync(join(root, name), 'utf8');
-    if (!BLOCK.test(page)) throw new Error(`${name} lacks <!-- figures --> … <!-- /figures -->`);
-    return [name, page.replace(BLOCK, () => `\n${text}\n\n`)] as const;
+    if (!block.test(page)) throw new Error(`${name} lacks ${open} … ${close}`);
+    return [name, page.replace(block, () => `\n${text}\n\n`)] as const;
   });
   for (const [name, page] of pages) writeFileSync(join(root, name), page);
 }
@@ -139,7 +148,7 @@ function headline({ runs }: Figures): string {
   });
   const { machine, systems } = firstOf(runs);
   return [
-    `Requests a second over REST, as a multiple of etcd's, so below 1 is slower. Both have three nodes on one machine with ${machine.cpus} cores ([method, and other protocols and layouts](docs/internals/benchmarks.md)).`,
+    `Requests a second of the server over REST, as a multiple of etcd's. Both have three nodes on one machine with ${machine.cpus} cores ([method, and other protocols and layouts](docs/internals/benchmarks.md)).`,
     markdownTable(['work', 'times etcd'], lines),
     `An idle cluster uses ${systems[0]?.idleMB} MB of memory, and one of etcd ${systems[1]?.idleMB} MB.`,
   ].join('\n\n');
