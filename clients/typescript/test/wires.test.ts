@@ -163,7 +163,9 @@ describe.each(['sockets', 'fetch'])('through %s', (wire) => {
       socket.on('close', closed.resolve).write(`${OK}content-length: 9\r\n\r\n{`);
       controller.abort('enough');
     });
-    await expect(connect(server.url).get('k', { signal: controller.signal })).rejects.toBe('enough');
+    await expect(connect(server.url).get('k', { signal: controller.signal })).rejects.toBe(
+      'enough',
+    );
     await closed.promise;
   });
 
