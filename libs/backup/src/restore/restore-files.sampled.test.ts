@@ -87,12 +87,15 @@ async function fromFiles(
     expect(store.applied).toEqual(restored.position);
     expect(machine.appliedIndex).toBe(restored.position.index);
     expect([machine.leaseCount, machine.liveSessionIds(1)]).toEqual([0, []]);
-    const first = { modRevision: restored.newRevision, createRevision: restored.newRevision };
+    const first = { modRevision: restored.newRevision };
     const ask: ScratchStore['query'] = (query) => {
       const answer = machine.query(query, () => false);
       const result: object = decodeResult(query.kind, answer);
       const { entries = [] } = result as Partial<RangeResult>;
-      for (const { record } of entries) expect(record).toMatchObject(first);
+      for (const { record } of entries) {
+        expect(record).toMatchObject(first);
+        expect(record?.createRevision).toBeLessThanOrEqual(restored.source.revision);
+      }
       return result as never;
     };
     const keys = new LiveKeys({ machine, query: ask } as ScratchStore, restored.newRevision);
