@@ -49,7 +49,8 @@ const OPTIONS = {
 type Options = ReturnType<typeof parseOptions<typeof OPTIONS>>;
 
 const OPERATIONS: readonly Operation[] = ['get', 'lease get', 'put'];
-const WARM_UP_ROUNDS = 1;
+/** A new node compiles its code for about ten seconds of load. */
+const WARM_UP_ROUNDS = 3;
 
 interface Contender {
   readonly title: string;
