@@ -17,7 +17,7 @@ export function writeProgramPages(commit: string, results: readonly ProgramsResu
   assert(main !== undefined, 'there is no run to write');
   replaceBlocks('programs', {
     'docs/internals/benchmarks.md': allFigures(commit, main, results),
-    'README.md': headline(main),
+    'README.md': headline(results.filter(({ node, tls }) => node === main.node && !tls)),
   });
 }
 
@@ -48,15 +48,18 @@ function allFigures(commit: string, main: ProgramsResult, all: readonly Programs
   ].join('\n\n');
 }
 
-function headline(main: ProgramsResult): string {
-  const rows = HEADLINES.map(([words, operation]) => [
-    words,
-    ...CALLERS.map((callers) => cell(peerIn(main, operation, callers, 'etcd3').ours.rate, 1)),
-  ]);
+function headline(layouts: readonly ProgramsResult[]): string {
+  const rows = layouts.flatMap((result) =>
+    HEADLINES.map(([words, operation]) => [
+      words,
+      `\`${result.layout}\``,
+      ...CALLERS.map((callers) => cell(peerIn(result, operation, callers, 'etcd3').ours.rate, 1)),
+    ]),
+  );
   const header = CALLERS.map((callers) => (callers === 1 ? '1 caller' : `${callers} callers`));
   return [
     'Calls a second of one Node.js program, as a multiple of etcd with `etcd3`, so below 1 is slower. Documents have 500 bytes ([method, and NATS KV](docs/internals/benchmarks.md#what-a-program-gets)).',
-    markdownTable(['call', ...header], rows),
+    markdownTable(['call', 'layout', ...header], rows),
   ].join('\n\n');
 }
 
