@@ -210,9 +210,11 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
     return this.nodes;
   }
 
+  /** One member agrees, unless the test has set `nodes`. */
   async releaseBackupHold(timeoutMs: number): Promise<readonly NodeStatus[]> {
     const space = { level: SpaceLevel.ample, isHeldForBackup: false };
     const nodes = await this.status(timeoutMs);
+    if (nodes.length === 0) return [{ consensus: { space } } as unknown as NodeStatus];
     return nodes.map((node) => ({
       ...node,
       consensus: node.consensus && { ...node.consensus, space },
