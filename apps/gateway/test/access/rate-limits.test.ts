@@ -168,6 +168,16 @@ test('a holder notices that a batch beyond the limit has deleted its lock', asyn
   await expect(kv.get('a')).rejects.toMatchObject(LIMITED);
 });
 
+test('a batch in order stops at the limit, and leaves no debt', async () => {
+  await limit({ requests_per_second: 5 });
+  const entries = Array.from({ length: 100 }, () => ({ key: 'a', value: 'v' }));
+  const { results = [] } = await kv.call('BatchPut', { entries, in_order: true });
+  expect(results.length).toBeLessThan(20);
+  expect([results[0], results.at(-1)]).toMatchObject([{ status: 'ok' }, LIMITED]);
+  nowMs += 1_000;
+  expect(await kv.get('a')).toBeDefined();
+});
+
 test('a batch that begins with an empty value is held to the byte rate', async () => {
   await limit({ bytes_per_second: 100 });
   const entries = [{ key: 'a', value: '' }, ...entriesOf(MANY)];

@@ -55,9 +55,11 @@ export const batchPut: Handler<'BatchPut'> = async (request, context) => {
   // `summary` doubles as `partOf`: an object by which the gateway groups the writes of a request.
   const writes = entries.map((entry, n) => {
     const ownKey = partKey(idempotencyKey, n);
-    if (!entry.delete) return putOf(entry, namespace, principal, ownKey, summary);
+    // Writes in order can stop anywhere, so a rate limit admits each by itself, and no debt arises.
+    const partOf = isInOrder ? {} : summary;
+    if (!entry.delete) return putOf(entry, namespace, principal, ownKey, partOf);
     checkDeleteEntry(entry, n, isInOrder);
-    return deleteOf(entry.key, namespace, principal, ownKey, summary);
+    return deleteOf(entry.key, namespace, principal, ownKey, partOf);
   });
   const write = (n: number, ms: number): Promise<ItemResult> => {
     const { key } = entries[n] as BatchPutEntry;
