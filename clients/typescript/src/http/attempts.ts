@@ -90,7 +90,16 @@ export class Attempts {
     const deadline = new Deadline(limitMs, signal);
     endpoint.inFlight++;
     try {
-      const request = { method, baseUrl: endpoint.url, path, headers, body, isStreamed };
+      const isLongPoll = call.lane === 'long-poll';
+      const request = {
+        method,
+        baseUrl: endpoint.url,
+        path,
+        headers,
+        body,
+        isStreamed,
+        isLongPoll,
+      };
       const answer = await this.#wire(request, deadline);
       if (answer.status >= 400 && !hasCode(answer, expectedCode))
         throw errorFromAnswer(answer, endpoint, isWrite);

@@ -12,6 +12,8 @@ export interface WireRequest {
   readonly body?: string | Uint8Array | undefined;
   /** The caller reads the body of a successful answer, part by part. */
   readonly isStreamed?: boolean | undefined;
+  /** The request may hold its connection for long. */
+  readonly isLongPoll?: boolean;
 }
 
 /** Resolves with an answer of any status. Rejects if there is none, or when the deadline ends. */

@@ -5,6 +5,8 @@
  * Invariants
  *   1. a connection carries one request at a time, and is reused only after a complete response
  *   2. no connection keeps the process alive: the deadline of its request does
+ *   3. long polls have a pool of their own, so that other requests keep their connections when
+ *      long polls have taken all file descriptors
  */
 import { clearTimeout, nowMs, setTimeout } from '../../runtime/clock.ts';
 import { unref } from '../../runtime/timer.ts';
@@ -28,22 +30,23 @@ const READ_BUFFER_BYTES = 64 * 1_024;
 
 /** All sockets read into this buffer, because each chunk is parsed before the next read. */
 let readBuffer: Bytes | undefined;
-/** Has only the origins with an idle connection. The one that was used last comes last. */
-const idleByOrigin = new Map<string, PooledConnection[]>();
+/** Has only the pools with an idle connection. The one that was used last comes last. */
+const idleByPool = new Map<string, PooledConnection[]>();
 
-export function connectionTo(origin: string): PooledConnection {
-  const idle = idleByOrigin.get(origin);
+export function connectionTo(origin: string, isLongPoll: boolean): PooledConnection {
+  const pool = isLongPoll ? `${origin} long polls` : origin;
+  const idle = idleByPool.get(pool);
   for (let connection = idle?.pop(); connection !== undefined; connection = idle?.pop()) {
     // The idle timer does not run while a process is frozen or its event loop is blocked.
     if (connection.idleUntil > nowMs()) return connection;
     connection.close();
   }
-  return new PooledConnection(origin);
+  return new PooledConnection(origin, pool);
 }
 
 export class PooledConnection {
   idleUntil = 0;
-  readonly #origin: string;
+  readonly #pool: string;
   readonly #socket: Socket;
   /** The request that waits for the connection to open. */
   #unsent: readonly (string | Uint8Array)[] | undefined = [];
@@ -52,8 +55,8 @@ export class PooledConnection {
   /** Limits the time to connect, and later the idle time. */
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(origin: string) {
-    this.#origin = origin;
+  constructor(origin: string, pool: string) {
+    this.#pool = pool;
     const buffer = (readBuffer ??= builtin('buffer').Buffer.allocUnsafe(READ_BUFFER_BYTES));
     const callback = (length: number): void => this.#onChunk(buffer.subarray(0, length));
     this.#socket = openSocket(new URL(origin), { buffer, callback }, () => this.#onOpen())
@@ -72,10 +75,17 @@ export class PooledConnection {
     else for (const part of parts) this.#socket.write(part);
   }
 
-  /** Closes the connection, and fails its request. The error says if that was never sent. */
-  fail(error: Error): void {
+  /**
+   * Closes the connection, and fails its request. The error says if that was never sent. After a fault
+   * of the network, the idle connections are closed too: if a NAT has forgotten them all, each would
+   * cost another attempt.
+   */
+  fail(error: Error, isNetworkFault = true): void {
     const exchange = this.#exchange;
     this.close();
+    const wasInUse = exchange !== undefined && this.#unsent === undefined;
+    if (wasInUse && isNetworkFault)
+      for (const idle of idleByPool.get(this.#pool) ?? []) idle.close();
     exchange?.onFailure(Object.assign(error, { isUnsent: this.#unsent !== undefined }));
   }
 
@@ -84,9 +94,9 @@ export class PooledConnection {
     this.#parser = undefined;
     clearTimeout(this.#timer);
     this.#socket.destroy();
-    const others = idleByOrigin.get(this.#origin)?.filter((each) => each !== this) ?? [];
-    if (others.length === 0) idleByOrigin.delete(this.#origin);
-    else idleByOrigin.set(this.#origin, others);
+    const others = idleByPool.get(this.#pool)?.filter((each) => each !== this) ?? [];
+    if (others.length === 0) idleByPool.delete(this.#pool);
+    else idleByPool.set(this.#pool, others);
   }
 
   #onOpen(): void {
@@ -127,9 +137,9 @@ export class PooledConnection {
   }
 
   #keep(idleMs: number): void {
-    const idle = idleByOrigin.get(this.#origin);
+    const idle = idleByPool.get(this.#pool);
     if (idleMs <= 0 || idle?.length === REQUESTS_IN_FLIGHT_MAX) return this.close();
-    if (idle === undefined) idleByOrigin.set(this.#origin, [this]);
+    if (idle === undefined) idleByPool.set(this.#pool, [this]);
     else idle.push(this);
     this.idleUntil = nowMs() + idleMs;
     if (this.#timer === undefined) this.#closeWhenIdle();

@@ -15,8 +15,18 @@ const DISPATCHER_KEYS = [3, 2, 1].map((version) =>
   Symbol.for(`undici.globalDispatcher.${version}`),
 );
 
+/** Tracers and error reporters subscribe to these diagnostics channels. */
+const CHANNEL_NAMES = [
+  'undici:request:create',
+  'undici:client:sendHeaders',
+  'undici:request:bodySent',
+  'undici:request:headers',
+  'undici:request:trailers',
+  'undici:request:error',
+];
+
 const verdicts = new WeakMap<object, boolean>();
-let requestChannel: { readonly hasSubscribers: boolean } | undefined;
+let channels: readonly { readonly hasSubscribers: boolean }[] | undefined;
 
 /**
  * Whether this is the `fetch` of Node.js itself. In the sandbox of Jest it is a function of another
@@ -30,9 +40,8 @@ export function isBuiltinFetch(fetch: object): boolean {
 
 /** Asked for each request, because `fetch` also looks up its dispatcher each time. */
 export function isDefaultRoute(): boolean {
-  // Tracers and error reporters subscribe to this channel.
-  requestChannel ??= builtin('diagnostics_channel').channel('undici:request:create');
-  if (requestChannel.hasSubscribers) return false;
+  channels ??= CHANNEL_NAMES.map((name) => builtin('diagnostics_channel').channel(name));
+  if (channels.some((channel) => channel.hasSubscribers)) return false;
   let hasNewer = false;
   for (const key of DISPATCHER_KEYS) {
     const dispatcher = (globalThis as Readonly<Record<symbol, object | undefined>>)[key];

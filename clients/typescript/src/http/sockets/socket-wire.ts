@@ -34,9 +34,10 @@ function socketWire(byFetch: Wire): Wire {
       addresses.set(request.baseUrl, (address = addressOf(request.baseUrl)));
     const bytes = requestBytes(address, request);
     if (bytes === undefined) return byFetch(request, deadline);
-    const connection = connectionTo(address.origin);
+    const connection = connectionTo(address.origin, request.isLongPoll === true);
     return new Promise((resolve, reject) => {
-      deadline.onEnd = () => connection.fail(new Error('the request was cancelled'));
+      deadline.onEnd = () =>
+        connection.fail(new Error('the request was cancelled'), deadline.isOver);
       connection.send(bytes, {
         onFailure: reject,
         onResponse(response) {
