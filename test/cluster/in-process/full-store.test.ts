@@ -56,7 +56,9 @@ async function readyClient(): Promise<ClusterClient> {
 
 async function answerTo(request: WriteRequest, through = client): Promise<string> {
   const result = await through.write(request, TIMEOUT_MS);
-  return isFailure(result) ? `${result.code}: ${result.detail}` : 'admitted';
+  return isFailure(result)
+    ? `${result.code}: ${result.operatorDetail ?? result.detail}`
+    : 'admitted';
 }
 
 async function setLevel(level: SpaceLevel, nodes = cluster.nodes): Promise<void> {

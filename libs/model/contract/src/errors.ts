@@ -268,6 +268,8 @@ export interface Failure {
   readonly code: ErrorCode;
   /** One sentence that says exactly what was wrong with this request. */
   readonly detail: string;
+  /** Replaces `detail` for a caller who may read the cluster's status. No other caller may see it. */
+  readonly operatorDetail?: string;
   readonly retryAfterMs?: number;
   /** Further members of the problem document (the JSON body of an HTTP error), e.g. the actual revision. */
   readonly extra?: Readonly<Record<string, JsonValue>>;

@@ -327,7 +327,8 @@ export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
       // The gate may resend the write, for example after validating it against newer schemas.
       const retried = this.#writeGate.retry?.(command, result, deadlineMs, revision);
       if (retried !== undefined) result = await retried;
-      if (result.kind === 'decided' && result.outcome.kind === 'access-set') {
+      if (isFailure(result)) return this.#withPermittedDetail(result);
+      if (result.outcome.kind === 'access-set') {
         // This write changed the rules, and `outcome.access` is their new revision. Answer only
         // when they are in force at this gateway too.
         await this.#access.loadRevisionOnAllThreads(result.outcome.access);
@@ -340,6 +341,11 @@ export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
     }
     const detail = 'The access rules kept changing. Nothing was written. Try again.';
     return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+  }
+
+  #withPermittedDetail({ operatorDetail, ...refusal }: Failure): Failure {
+    const isShown = operatorDetail !== undefined && this.refusalOfStatus === undefined;
+    return isShown ? { ...refusal, detail: operatorDetail } : refusal;
   }
 
   /**

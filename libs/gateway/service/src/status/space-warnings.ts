@@ -4,7 +4,7 @@ import { SpaceLevel } from '@kvstore/contract';
 
 export function spaceWarnings(nodes: readonly NodeStatus[]): readonly string[] {
   const refusal = fullStoreMessage(nodes);
-  if (refusal !== undefined) return [refusal];
+  if (refusal !== undefined) return [`${refusal.cause} ${refusal.remedy}`];
   const nearlyFull = nodes.filter(isNearlyFull).map(({ node }) => node);
   if (nearlyFull.length === 0) return [];
   return [

@@ -49,10 +49,13 @@ test('declares no class to a leader of an earlier release, which would drop the 
   expect(store.classOf({ command: { kind: 'keep-alive' } } as PendingWrite)).toBe(growing);
 });
 
-test('a refusal names the standby that holds history, and the command that releases it', async () => {
+test('a refusal tells only operators which standby holds history, and how to release it', async () => {
   const historyHolds = [{ sink: 'mirror-1', cursor: 7, isStandby: true }];
   const store = await refusedBy({ space: SPACE }, { historyHolds });
-  expect(store.refusalOf(growing).detail).toMatch(
+  expect(store.refusalOf(growing).operatorDetail).toMatch(
     /A standby holds the history after revision 7.*kvstore sink remove mirror-1/,
+  );
+  expect(store.refusalOf(growing).detail).toBe(
+    'nothing was written: the disk is full: writes that add data are refused, but deletes and compaction work. Ask an operator to run `kvstore status`.',
   );
 });

@@ -10,7 +10,7 @@ import type { DefinitionKinds } from '@kvstore/state-machine';
 import type { Clock } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 import type { PendingWrite } from '../outstanding-batch.ts';
-import { fullStoreMessage, leaderOf } from './way-out.ts';
+import { type FullStoreMessage, fullStoreMessage, leaderOf } from './way-out.ts';
 import { writeClassOf } from './write-class.ts';
 
 export interface FullStoreOptions {
@@ -25,7 +25,7 @@ interface Report {
   readonly term: number;
   readonly atMs: number;
   readonly acceptsClasses: boolean;
-  readonly message: string | undefined;
+  readonly message: FullStoreMessage | undefined;
 }
 
 const STATUS_TIMEOUT_MS = 500;
@@ -37,6 +37,7 @@ const RETRY_AFTER_MS = 1_000;
 /** For a disk that has no room even for essential writes, and for a leader of an earlier release. */
 const NO_SPACE_LEFT =
   'the disk of the leader is full: nothing was written. Free space on the disk, or enlarge it';
+const ASK_OPERATOR = 'Ask an operator to run `kvstore status`.';
 
 export class FullStore {
   readonly #options: FullStoreOptions;
@@ -59,8 +60,11 @@ export class FullStore {
   refusalOf(writeClass: WriteClass): Failure {
     const isExplained = this.isKnown && writeClass !== WriteClass.essential;
     const message = isExplained ? this.#report?.message : undefined;
-    const detail = message === undefined ? NO_SPACE_LEFT : `nothing was written: ${message}`;
-    return failure('UNAVAILABLE', detail, { retryAfterMs: RETRY_AFTER_MS });
+    const retry = { retryAfterMs: RETRY_AFTER_MS };
+    if (message === undefined) return failure('UNAVAILABLE', NO_SPACE_LEFT, retry);
+    const cause = `nothing was written: ${message.cause}`;
+    const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, retry);
+    return { ...refusal, operatorDetail: `${cause} ${message.remedy}` };
   }
 
   /** The class to declare for a write, while `isKnown`. */

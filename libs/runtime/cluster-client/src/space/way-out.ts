@@ -15,15 +15,22 @@ export function newestStorageOf(nodes: readonly NodeStatus[]): NodeStatus['stora
   return storages.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0];
 }
 
-/** Says what is refused, what takes the space, and how to free it. Undefined if nothing is refused. */
-export function fullStoreMessage(nodes: readonly NodeStatus[]): string | undefined {
+export interface FullStoreMessage {
+  /** What is refused. Any caller may see it. */
+  readonly cause: string;
+  /** What takes the space, and how to free it. Only for callers who may read the status. */
+  readonly remedy: string;
+}
+
+/** Undefined if nothing is refused. */
+export function fullStoreMessage(nodes: readonly NodeStatus[]): FullStoreMessage | undefined {
   const { admission = SpaceLevel.ample } = leaderOf(nodes)?.space ?? {};
   if (admission < SpaceLevel.low) return undefined;
-  const refused =
+  const cause =
     admission === SpaceLevel.low
       ? 'the disk is full: writes that add data are refused, but deletes and compaction work.'
       : 'the disk is full: writes are refused, and deletes too until history is compacted.';
-  return `${refused} ${wayOut(nodes)}`;
+  return { cause, remedy: wayOut(nodes) };
 }
 
 export function wayOut(nodes: readonly NodeStatus[]): string {

@@ -1,0 +1,41 @@
+import 'reflect-metadata';
+import { KvClient } from '@kvstore/client';
+import { failure } from '@kvstore/contract';
+import { encodeDocument, type User } from '@kvstore/service';
+import { GatewayHarness } from '../../test-support/gateway-harness.ts';
+import { userAuthenticator } from '../../test-support/user-authenticator.ts';
+
+const gateway = new GatewayHarness();
+const roles = [
+  { name: 'operator', permissions: ['kvstore:*', 'cluster:read'] },
+  { name: 'shop', permissions: ['kvstore:*'] },
+];
+
+beforeAll(async () => {
+  await gateway.start({}, [], userAuthenticator(gateway));
+  const users = roles.map(({ name }): User => ({
+    username: name,
+    roles: [name],
+    auth_method: 'password',
+    password_hash: 'pw',
+  }));
+  const write = { namespace: 'default', principal: 'test', idempotencyKey: undefined };
+  const document = encodeDocument({ roles, users });
+  await gateway.client.write({ kind: 'set-access', ...write, replaces: 0, document }, 1_000);
+  gateway.client.write = async () => ({
+    ...failure('UNAVAILABLE', 'the disk is full'),
+    operatorDetail: 'the sink secret fills the disk',
+  });
+});
+afterAll(() => gateway.close());
+
+test.each([
+  ['operator', true],
+  ['shop', false],
+])('a refusal has the details for operators only with cluster:read: %s', async (username, sees) => {
+  const address = `127.0.0.1:${gateway.gateway.httpPort}`;
+  const kv = new KvClient(address, { user: { username, password: 'pw' }, retry: false });
+  const refusal = await kv.put('a', 'x').catch((error: unknown) => error);
+  expect(refusal).toMatchObject({ code: 'UNAVAILABLE' });
+  expect(String(refusal).includes('secret')).toBe(sees);
+});
