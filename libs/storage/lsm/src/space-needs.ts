@@ -1,5 +1,4 @@
 /** Estimates the disk space that the engine needs for its own work, from the metadata of its files. */
-import { WORN_SHARE_SHORT_OF_SPACE } from './compaction/value-wear.ts';
 import { type SegmentMetadata, VALUE_LEVEL } from './segment/segment-metadata.ts';
 
 export interface FileNeeds {
@@ -28,8 +27,7 @@ export function fileNeeds(
       if (file.newestRevision > watermark) historyBytes += file.historyBytes;
     }
   }
-  // A merge copies no values, except the live ones of a worn file. Short of space, it takes one file.
-  const copiedValueBytes = WORN_SHARE_SHORT_OF_SPACE * valueFileBytesMax;
-  const mergeBytes = Math.min(keyBytes, MERGED_SEGMENTS_MAX * segmentBytes) + copiedValueBytes;
+  // A merge copies no values, except the live ones of a worn file. Short of space, one file at a time is copied.
+  const mergeBytes = Math.min(keyBytes, MERGED_SEGMENTS_MAX * segmentBytes) + valueFileBytesMax;
   return { mergeBytes, historyBytes };
 }

@@ -127,19 +127,20 @@ const LOW_URGENCY = 0.5;
  */
 export function pickCompaction(state: PickerState, config: LsmConfig): Compaction | undefined {
   const levels = new LevelMetadata(state.levels, state.keys);
-  const wear = new ValueWear(state.valueFiles, state.levels.flat(), state.isShortOfSpace);
+  const { isShortOfSpace = false } = state;
+  const wear = new ValueWear(state.valueFiles, state.levels.flat(), isShortOfSpace);
   const choice =
     pickObsoleteChanges(state) ??
     mostUrgent([pickLevelZero(levels, config), ...pickOversizedLevels(levels, state, config)]) ??
     pickUnencrypted(levels, state, config) ??
     pickObsoleteHistory(levels, state) ??
     pickHiddenByTombstones(levels, state, config) ??
-    pickWornValues(levels, wear) ??
-    pickForSweep(levels, state, config);
-  if (choice === undefined) return undefined;
+    pickForSweep(levels, state, config) ??
+    (isShortOfSpace ? undefined : pickWornValues(levels, wear));
+  if (choice === undefined) return isShortOfSpace ? pickMostWornFile(levels, wear) : undefined;
   if (choice.kind !== 'merge') return { ...choice, worn: [] };
   const inputs = [...choice.upper, ...choice.lower];
-  const worn = wear.filesToRewrite(inputs, config.valueFileBytes);
+  const worn = isShortOfSpace ? [] : wear.filesToRewrite(inputs, config.valueFileBytes);
   const encryptsValues = choice.from === choice.to && state.rewritesPlain === true;
   if (!encryptsValues) return { ...choice, worn };
   // A rewrite within one level also treats its unencrypted value files as worn, so that their
@@ -414,6 +415,24 @@ function pickWornValues(levels: LevelMetadata, wear: ValueWear): Choice | undefi
       (segment) => wear.reclaimableBytesOf(segment) > levels.mergeBytesOf([segment]),
     );
     if (n !== -1) return planRewrite(levels, level, n, n + 1);
+  }
+  return undefined;
+}
+
+/**
+ * Replaces `pickWornValues` while space is short. A value file is freed only when all segments that
+ * refer to it have been rewritten, so copying from several files at once could fill the disk. Each
+ * step makes the most worn file more worn, so it is emptied before the next one is begun.
+ */
+function pickMostWornFile(levels: LevelMetadata, wear: ValueWear): Compaction | undefined {
+  if (pickWornValues(levels, wear) === undefined) return undefined;
+  const file = wear.mostWornFileOf(levels.mergeable.slice(1).flat());
+  if (file === undefined) return undefined;
+  for (let level = LOWEST_LEVEL; level > 0; level--) {
+    const n = (levels.mergeable[level] ?? []).findIndex(({ values }) =>
+      values.some((reference) => reference.file === file.id),
+    );
+    if (n !== -1) return { ...planRewrite(levels, level, n, n + 1), worn: [file] };
   }
   return undefined;
 }

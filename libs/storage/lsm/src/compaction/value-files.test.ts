@@ -165,3 +165,24 @@ test('a damaged value file is named, and so is one that does not have the value'
   expect(() => Array.from(engine.scan(FROM_START), ({ value }) => value)).toThrow(damaged);
   await engine.close();
 });
+
+test('short of space, thinly spread garbage is freed, and then rewriting stops', async () => {
+  const bench = new Bench();
+  const engine = await bench.open({ levelZeroSegments: 1, segmentBytes: 5_000 });
+  await write(engine, 1, all);
+  await write(
+    engine,
+    2,
+    all.filter((n) => n % 5 === 0),
+  );
+  const liveBytes = KEYS * VALUE_BYTES;
+  expect(engine.statistics.valueFiles.valueBytes).toBeGreaterThan(liveBytes);
+  engine.setShortOfSpace(true);
+  await settle();
+  expect(engine.statistics.valueFiles.valueBytes).toBe(liveBytes);
+  const { count } = engine.statistics.compaction;
+  await settle();
+  expect(engine.statistics.compaction.count).toBe(count);
+  for (const n of all) expect(engine.get(keyOf(n))).toEqual(valueOf(n, n % 5 === 0 ? 2 : 1));
+  await engine.close();
+});

@@ -20,7 +20,7 @@ type Segments = readonly SegmentMetadata[];
  * them to a new file, within the limit below.
  */
 const WORN_SHARE = 0.5;
-export const WORN_SHARE_SHORT_OF_SPACE = 0.75;
+const WORN_SHARE_SHORT_OF_SPACE = 0.98;
 /**
  * The maximum data that one compaction copies out of worn or small value files, in multiples of a
  * full value file.
@@ -73,11 +73,9 @@ export class ValueWear {
   readonly #files: ReadonlyMap<number, SegmentMetadata>;
   /** The worn value files, by id, the most worn first. */
   readonly #worn: ReadonlyMap<number, FileUsage>;
-  readonly #isShortOfSpace: boolean;
 
-  /** Short of space, a file is worn sooner, and a merge rewrites only one. */
+  /** Short of space, a file is worn sooner. */
   constructor(files: Segments, segments: Iterable<SegmentMetadata>, isShortOfSpace = false) {
-    this.#isShortOfSpace = isShortOfSpace;
     const wornShare = isShortOfSpace ? WORN_SHARE_SHORT_OF_SPACE : WORN_SHARE;
     const referenced = referencedBytes(segments);
     this.#files = new Map(files.map((file) => [file.id, file]));
@@ -97,7 +95,7 @@ export class ValueWear {
     const referenced = referencedBytes(segments);
     const worn = [...this.#worn.values()].map(({ file }) => file);
     const small = this.#smallFiles(referenced, SMALL_FILE_FRACTION * valueFileBytes);
-    const rewrittenBytesMax = this.#isShortOfSpace ? 0 : REWRITTEN_FULL_FILES_MAX * valueFileBytes;
+    const rewrittenBytesMax = REWRITTEN_FULL_FILES_MAX * valueFileBytes;
     const chosen: SegmentMetadata[] = [];
     let rewrittenBytes = 0;
     for (const file of new Set([...worn, ...small])) {
@@ -108,6 +106,12 @@ export class ValueWear {
       chosen.push(file);
     }
     return chosen;
+  }
+
+  /** The most worn of the files to which `segments` refer. */
+  mostWornFileOf(segments: Segments): SegmentMetadata | undefined {
+    const referenced = referencedBytes(segments);
+    return [...this.#worn.values()].find(({ file }) => referenced.has(file.id))?.file;
   }
 
   #smallFiles(referenced: ReadonlyMap<number, number>, bytesMax: number): Segments {
