@@ -36,6 +36,7 @@ export class StorageService {
   readonly warnings = () => processWarnings(this.#start.log, this.#parts.context.keyring);
   readonly diskFault = () => this.#parts.context.probe?.fault;
   readonly historyBytes = () => this.#parts.space.historyBytes;
+  readonly shortDisk = () => this.#parts.space.gauge.shortDisk;
   readonly #start: ServiceStart;
   readonly #parts: StorageParts;
 

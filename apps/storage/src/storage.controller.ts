@@ -55,6 +55,7 @@ export class StorageController {
       memory: this.#storage.memoryStatus(),
       warnings: this.#storage.warnings(),
       historyBytes: this.#storage.historyBytes(),
+      shortDisk: this.#storage.shortDisk(),
       capacity: monitor.capacity(),
     };
     for (const feature of STORAGE_FEATURES) Object.assign(status, feature.status?.(replica));

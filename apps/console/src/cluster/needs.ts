@@ -107,7 +107,7 @@ function capacityAlert({
 }: Capacity): Alert | undefined {
   const [what, remedy] =
     resource === 'storage'
-      ? ['its disk', 'Enlarge it, or keep less history.']
+      ? ['its disk', 'Enlarge it, or free space on it. Files of other programs count too.']
       : ['its request capacity', 'Give it more CPU, or spread reads over more nodes.'];
   if (level === 'warning' || level === 'critical') {
     return { level, text: `${node} uses ${used} % of ${what}. ${remedy}` };

@@ -171,7 +171,7 @@ export {
   RefusalReason,
 } from './propose.ts';
 export { admitsWrite, SpaceLevel, WriteClass } from './space.ts';
-export type { ConsensusSpace, HistoryHold } from './space.ts';
+export type { ConsensusSpace, HistoryHold, ShortDisk } from './space.ts';
 export type { OutcomeRoute, Propose, ProposeReply } from './propose.ts';
 export {
   beginQueryReply,

@@ -37,6 +37,16 @@ export interface ConsensusSpace {
   readonly isHeldForBackup: boolean;
 }
 
+/** The disk of a storage that has no room for more data. */
+export interface ShortDisk {
+  readonly sizeBytes: number;
+  readonly usedBytes: number;
+  /** The free space that even an empty store needs in order to resume writes. */
+  readonly freeBytesMin: number;
+  /** Less history than this is not worth a compaction. */
+  readonly historyBytesMin: number;
+}
+
 /** A sink that keeps history from being compacted. */
 export interface HistoryHold {
   readonly sink: string;

@@ -11,7 +11,7 @@
 import type { WorkLimit } from '@kvstore/state-machine';
 import type { EncryptionRequest, EncryptionState } from './encryption.ts';
 import type { DiskFault } from './member-faults.ts';
-import type { ConsensusSpace, HistoryHold } from './space.ts';
+import type { ConsensusSpace, HistoryHold, ShortDisk } from './space.ts';
 import type {
   ApplyTimes,
   Capacity,
@@ -220,6 +220,7 @@ export interface StorageStatus {
   readonly history?: HistoryStatus;
   /** An estimate of the bytes that history takes in the storage's files. */
   readonly historyBytes?: number;
+  readonly shortDisk?: ShortDisk | undefined;
   /** The sinks that hold the oldest history, oldest first. */
   readonly historyHolds?: readonly HistoryHold[];
   readonly workLimit?: WorkLimit | undefined;

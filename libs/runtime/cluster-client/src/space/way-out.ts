@@ -3,6 +3,9 @@ import { type HistoryHold, SpaceLevel } from '@kvstore/contract';
 import { sizeText } from '@kvstore/std';
 import type { NodeStatus } from '../kv-cluster.ts';
 
+/** Other files are mentioned from this fraction of the disk on. */
+const OTHER_FILES_SHARE = 0.25;
+
 /** The status of the leader's consensus. A deposed leader may not know that it is one. */
 export function leaderOf(nodes: readonly NodeStatus[]): NodeStatus['consensus'] {
   const leaders = nodes.flatMap(({ consensus }) => (consensus?.role === 'leader' ? consensus : []));
@@ -26,32 +29,90 @@ export interface FullStoreMessage {
 export function fullStoreMessage(nodes: readonly NodeStatus[]): FullStoreMessage | undefined {
   const { admission = SpaceLevel.ample } = leaderOf(nodes)?.space ?? {};
   if (admission < SpaceLevel.low) return undefined;
-  const cause =
-    admission === SpaceLevel.low
-      ? 'the disk is full: writes that add data are refused, but deletes and compaction work.'
-      : 'the disk is full: writes are refused, and deletes too until history is compacted.';
-  return { cause, remedy: wayOut(nodes) };
+  return { cause: `the disk is full: ${refusedAt(admission, nodes)}.`, remedy: wayOut(nodes) };
 }
 
+function refusedAt(admission: SpaceLevel, nodes: readonly NodeStatus[]): string {
+  if (admission === SpaceLevel.low)
+    return 'writes that add data are refused, but deletes and compaction work';
+  return hasHistory(nodes)
+    ? 'writes are refused, and deletes too until history is compacted'
+    : 'writes are refused, and deletes too';
+}
+
+/** Says what takes the space, and lists only the steps that can free enough of it. */
 export function wayOut(nodes: readonly NodeStatus[]): string {
-  const storage = newestStorageOf(nodes);
-  const { bytes = 0, historyBytes, historyHolds = [], revision = 'REVISION' } = storage ?? {};
-  const heldLogBytes = Math.max(
-    0,
-    ...nodes.map(({ consensus }) => (consensus?.space?.isHeldForBackup ? consensus.logBytes : 0)),
-  );
+  const { bytes = 0, historyBytes } = newestStorageOf(nodes) ?? {};
+  const others = nodes.flatMap((node) => otherFilesOf(node) ?? []);
+  const shown = others.toSorted((a, b) => b.bytes - a.bytes)[0];
+  const isCrowdedOut = others.length > 0 && others.every(({ leavesRoom }) => !leavesRoom);
+  const steps = isCrowdedOut ? [] : [...stepsInStore(nodes), ...stepsForLog(nodes)];
+  const namesOthers =
+    shown !== undefined &&
+    (!shown.leavesRoom || shown.bytes >= OTHER_FILES_SHARE * shown.diskBytes);
+  const outside = namesOthers ? 'remove other files, or enlarge the disk' : 'enlarge the disk';
   return [
     historyBytes !== undefined &&
       `Keys take ${sizeText(bytes)}, and history about ${sizeText(historyBytes)}.`,
-    'Find the largest prefixes with `kvstore du`, and remove one with `kvstore del --prefix`.',
-    `Two minutes later, \`kvstore compact\` with the current revision (now ${revision}) frees the space.`,
-    ...historyHolds.map(describeHold),
-    heldLogBytes > 0 &&
-      `The log (${sizeText(heldLogBytes)}) is kept until the backup service archives it: get backups running, or add \`--discard-unarchived\` to \`kvstore compact\`.`,
-    'Or enlarge the disk. Writes resume automatically.',
+    namesOthers &&
+      `Other files take about ${sizeText(shown.bytes)} of the ${sizeText(shown.diskBytes)} disk of ${shown.node}.`,
+    ...steps,
+    steps.length > 0 ? `Or ${outside}.` : `The store cannot free enough by itself: ${outside}.`,
+    'Writes resume automatically.',
   ]
     .filter((sentence) => sentence !== false)
     .join(' ');
+}
+
+interface OtherFiles {
+  readonly node: string;
+  readonly bytes: number;
+  readonly diskBytes: number;
+  /** Whether writes would resume if the store were emptied. */
+  readonly leavesRoom: boolean;
+}
+
+/** What is on a full disk besides the member's segments and log. Undefined if the disk has room. */
+function otherFilesOf({ node, consensus, storage }: NodeStatus): OtherFiles | undefined {
+  if (storage?.shortDisk === undefined) return undefined;
+  const { sizeBytes, usedBytes, freeBytesMin } = storage.shortDisk;
+  const bytes = Math.max(0, usedBytes - storage.segmentBytes - (consensus?.logBytes ?? 0));
+  return { node, bytes, diskBytes: sizeBytes, leavesRoom: sizeBytes - bytes >= freeBytesMin };
+}
+
+/** Whether a compaction would free a useful amount. True if that is not known. */
+function hasHistory(nodes: readonly NodeStatus[]): boolean {
+  const { historyBytes = Infinity, segmentBytes = 0, bytes = 0 } = newestStorageOf(nodes) ?? {};
+  // `historyBytes` misses small values whose deletion has not been merged yet.
+  const droppableBytes = Math.max(historyBytes, segmentBytes - bytes);
+  return nodes.every(({ storage }) => droppableBytes >= (storage?.shortDisk?.historyBytesMin ?? 0));
+}
+
+function stepsInStore(nodes: readonly NodeStatus[]): readonly string[] {
+  const { historyHolds = [], revision = 'REVISION' } = newestStorageOf(nodes) ?? {};
+  const compact = `\`kvstore compact\` with the current revision (now ${revision})`;
+  const remove =
+    'the largest prefixes with `kvstore du`, and remove one with `kvstore del --prefix`.';
+  const holds = historyHolds.map(describeHold);
+  if (leaderOf(nodes)?.space?.admission !== SpaceLevel.critical)
+    return [`Find ${remove}`, `Two minutes later, ${compact} frees the space.`, ...holds];
+  if (!hasHistory(nodes)) return [];
+  return [
+    `Run ${compact}: it frees history that is two minutes old.`,
+    ...holds,
+    `Then find ${remove}`,
+  ];
+}
+
+function stepsForLog(nodes: readonly NodeStatus[]): readonly string[] {
+  const heldBytes = Math.max(
+    0,
+    ...nodes.map(({ consensus }) => (consensus?.space?.isHeldForBackup ? consensus.logBytes : 0)),
+  );
+  if (heldBytes === 0) return [];
+  return [
+    `The log (${sizeText(heldBytes)}) is kept until the backup service archives it: get backups running, or add \`--discard-unarchived\` to \`kvstore compact\`.`,
+  ];
 }
 
 export function describeHold({ sink, cursor, isStandby }: HistoryHold): string {

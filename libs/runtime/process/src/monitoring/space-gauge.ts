@@ -4,12 +4,13 @@
  */
 import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { SpaceLevel } from '@kvstore/contract';
+import { type ShortDisk, SpaceLevel } from '@kvstore/contract';
 import { crash } from '@kvstore/std';
 import {
   type DiskSpace,
   NO_NEEDS,
   roomBytes,
+  shortDiskOf,
   spaceLevel,
   type SpaceNeeds,
 } from './space-policy.ts';
@@ -41,6 +42,11 @@ export class SpaceGauge {
 
   get sizeBytes(): number {
     return this.disk?.sizeBytes ?? Infinity;
+  }
+
+  /** Undefined while the disk has room for more data. */
+  get shortDisk(): ShortDisk | undefined {
+    return this.disk && this.level >= SpaceLevel.low ? shortDiskOf(this.disk) : undefined;
   }
 
   stop(): void {

@@ -7,7 +7,7 @@
  *   3. deletes, which get the rest of the margin, and more if merges are large.
  * Growing writes get what is left.
  */
-import { SpaceLevel } from '@kvstore/contract';
+import { type ShortDisk, SpaceLevel } from '@kvstore/contract';
 
 export interface DiskSpace {
   readonly sizeBytes: number;
@@ -39,17 +39,35 @@ export function roomBytes(disk: DiskSpace, { flushBytes, mergeBytes }: SpaceNeed
 
 export function spaceLevel(disk: DiskSpace, needs: SpaceNeeds, previous: SpaceLevel): SpaceLevel {
   const margin = marginBytes(disk);
-  const forEssentials = margin / 4;
+  const forEssentials = essentialBytes(disk);
   // Without history to drop, only deletes can free space. So they do not wait for room for a merge.
   const forMerge = needs.historyBytes < forEssentials ? 0 : needs.mergeBytes;
   const deleteRoom = disk.freeBytes - needs.flushBytes - forMerge - forEssentials;
   if (deleteRoom < (previous === SpaceLevel.critical ? forEssentials : 0))
     return SpaceLevel.critical;
   const room = roomBytes(disk, needs);
-  const swing = Math.min(LOG_SWING_BYTES, disk.sizeBytes * SWING_FRACTION_MAX);
-  const resumeBytes = Math.max(margin / 2, swing);
+  const resumeBytes = roomToResume(disk);
   if (room < (previous >= SpaceLevel.low ? resumeBytes : 0)) return SpaceLevel.low;
   return room < 2 * resumeBytes + margin ? SpaceLevel.tight : SpaceLevel.ample;
+}
+
+export function shortDiskOf(disk: DiskSpace & { readonly usedBytes: number }): ShortDisk {
+  return {
+    // Blocks that are reserved for root are of no use to the store.
+    sizeBytes: disk.usedBytes + disk.freeBytes,
+    usedBytes: disk.usedBytes,
+    freeBytesMin: marginBytes(disk) + roomToResume(disk),
+    historyBytesMin: essentialBytes(disk),
+  };
+}
+
+function roomToResume(disk: DiskSpace): number {
+  const swing = Math.min(LOG_SWING_BYTES, disk.sizeBytes * SWING_FRACTION_MAX);
+  return Math.max(marginBytes(disk) / 2, swing);
+}
+
+function essentialBytes(disk: DiskSpace): number {
+  return marginBytes(disk) / 4;
 }
 
 function marginBytes({ sizeBytes }: DiskSpace): number {
