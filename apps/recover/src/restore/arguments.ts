@@ -19,6 +19,8 @@ Use the same settings as for the new node: in KVSTORE_ variables, in kvstore.yam
   --data-dir <folder>   --cluster <name>   --node-id <name>   --config <file>
   --backup-folder <folder>   --backup-bucket <name>   --backup-prefix <text>   --backup-endpoint <url>   --backup-region <name>
   --backup-key-file <file>   --backup-key-also-file <file>   --encryption-key-file <file>   --outbound-proxy <url>
+
+To hold the feature level, set KVSTORE_FEATURE_LEVEL_LIMIT, or feature_level_limit in kvstore.yaml.
 `;
 
 const NODE_FLAGS = [
