@@ -217,6 +217,7 @@ export class ClusterClient implements KvCluster, FeedSource {
       ownClaim: () => this.#statuses.ownClaim,
       requestStatuses: (timeoutMs) => this.#statuses.ofMembers(timeoutMs),
       raiseLevel: (level, sessions) => this.#proposeLevel(level, sessions),
+      diskRefusal: () => this.#writer.refusalWithoutSession,
       onLevelRaised: () => {
         this.#workLimitTracker?.recheck();
         this.onLevel?.(this.#featureLevels.level);

@@ -1,5 +1,5 @@
 /** Tests raising the feature level in a cluster whose processes the test upgrades. */
-import type { GatewayClaim } from '@kvstore/contract';
+import { failure, type GatewayClaim } from '@kvstore/contract';
 import { VirtualTime } from '@kvstore/testing';
 import { FeatureLevelTracker } from './features.ts';
 import type { NodeStatus } from './kv-cluster.ts';
@@ -325,3 +325,20 @@ test.each([true, false])(
     expect(cluster.raises.map(([level]) => level)).toEqual([3]);
   },
 );
+
+test('a lone process whose disk takes no session names the disk at once', async () => {
+  const time = new VirtualTime();
+  const refusal = failure('UNAVAILABLE', 'the disk of the leader is full');
+  const tracker = new FeatureLevelTracker({
+    buildLevel: 2,
+    isAlone: true,
+    ownClaim: () => undefined,
+    requestStatuses: async () => [],
+    raiseLevel: async () => false,
+    diskRefusal: () => refusal,
+    clock: time,
+    timers: time,
+    onFatal: (error) => expect(error).toBeUndefined(),
+  });
+  expect(await tracker.waitForLevel(2, 1_000)).toBe(refusal);
+});

@@ -52,6 +52,8 @@ export interface FeatureLevelTrackerOptions {
    * Resolves to whether the state has that level now.
    */
   readonly raiseLevel: (level: number, sessions: readonly number[] | 'any') => Promise<boolean>;
+  /** The answer to all writes, while the leader's disk takes not even a session. */
+  readonly diskRefusal?: () => Failure | undefined;
   /** Called whenever `level` has risen. */
   readonly onLevelRaised?: () => void;
   readonly clock: Clock;
@@ -279,6 +281,8 @@ export class FeatureLevelTracker {
    * none for longer than `STARTING_MS`.
    */
   #isWaitUseless(level: number): boolean {
+    // A lone process learns its level only by a write, whereas members report theirs.
+    if (this.#options.isAlone && this.#options.diskRefusal?.() !== undefined) return true;
     const blockers = this.#blockersOf(level);
     if (blockers.some(({ hasReported }) => hasReported)) return true;
     if (blockers.length === 0 || this.#blockedSinceMs === undefined) return false;
@@ -287,6 +291,8 @@ export class FeatureLevelTracker {
 
   #unavailableFailure(level: number): Failure {
     const blockers = this.#blockersOf(level);
+    const diskRefusal = blockers.length === 0 ? this.#options.diskRefusal?.() : undefined;
+    if (diskRefusal !== undefined) return diskRefusal;
     const detail =
       blockers.length === 0
         ? 'timed out checking whether every process of the cluster is new enough for this'

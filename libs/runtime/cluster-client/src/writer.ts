@@ -267,11 +267,17 @@ export class Writer {
     if (sentCount > 0) this.#queue = this.#queue.slice(sentCount);
   }
 
-  /** If the leader has no room even for a registration, writes fail at once, with that cause. */
+  /** If the leader has no room even for a registration, writes fail at once, with this cause. */
+  get refusalWithoutSession(): Failure | undefined {
+    const { current, leaderRefusal } = this.#sessions;
+    if (current !== undefined || leaderRefusal === undefined) return undefined;
+    if (this.#options.routing.leader === undefined) return undefined;
+    return this.#refusalOf(leaderRefusal, WriteClass.essential);
+  }
+
   #refuseQueueWithoutSession(): void {
-    const reason = this.#sessions.leaderRefusal;
-    if (reason === undefined || this.#options.routing.leader === undefined) return;
-    const refusal = this.#refusalOf(reason, WriteClass.essential);
+    const refusal = this.refusalWithoutSession;
+    if (refusal === undefined) return;
     for (const queued of this.#queue.splice(0)) {
       this.#heldBytes -= queued.bytesMax;
       queued.settle(refusal);
