@@ -53,6 +53,8 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     };
     const full = { cluster: 'ok', disk: expect.stringContaining('takes no more data') };
     expect(await checks(node)).toMatchObject(full);
+    // A periodic check writes this line, so it can come after the first refusal.
+    await eventually('the full disk is logged', () => node.output.includes('takes no more data'));
 
     // After a restart on the full disk, the node serves its data, even if it logs to the same disk.
     expect(await node.stop()).toBe(0);
