@@ -81,6 +81,7 @@ export function monitorDisk(options: DiskMonitorOptions): void {
     if (polls++ % MEASURE_EVERY === 0) space.measure();
   }, POLL_MS).unref();
   space.measure();
+  refusalReport.logIfChanged(refusal());
   probe?.tick();
   shutdown.add('disk watch', async () => {
     clearInterval(timer);
