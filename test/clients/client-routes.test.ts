@@ -90,14 +90,17 @@ for (const [title, node] of RUNTIMES) {
       expect(await output(store.url, program)).toEqual(['other by fetch']);
     });
 
-    test('an instrumentation of fetch sees the requests', async () => {
-      using store = await serve('store');
-      const code = `
+    test.each(['create', 'headers'])(
+      'a subscriber of undici:request:%s sees the requests',
+      async (channel) => {
+        using store = await serve('store');
+        const code = `
         const { subscribe } = await import('node:diagnostics_channel');
-        subscribe('undici:request:create', () => console.log('seen'));
+        subscribe('undici:request:${channel}', () => console.log('seen'));
         await show();`;
-      expect(await output(store.url, code)).toEqual(['seen', 'store by fetch']);
-    });
+        expect(await output(store.url, code)).toEqual(['seen', 'store by fetch']);
+      },
+    );
 
     test('the proxy variables have the effect that they have on fetch', async () => {
       using store = await serve('store');
