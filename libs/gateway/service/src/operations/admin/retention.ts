@@ -72,9 +72,16 @@ async function discardUnarchived({ client, timeoutMs }: Context): Promise<Failur
   const nodes = await client.releaseBackupHold(Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS));
   if (isFailure(nodes)) return nodes;
   if (nodes.some(({ consensus }) => consensus?.space !== undefined)) return undefined;
+  // A member may have acted without answering in time.
+  if (nodes.some(({ consensus }) => consensus === undefined)) {
+    return failure(
+      'COMMIT_UNKNOWN',
+      'No member has confirmed that it has given up its unarchived log, but some may have. Repeat the request, which is safe.',
+    );
+  }
   return failure(
     'UNAVAILABLE',
-    'no member has given up its unarchived log: none answers, or all run a version before 0.6.0',
+    'no member has given up its unarchived log: that needs version 0.6.0, so upgrade the members',
   );
 }
 
