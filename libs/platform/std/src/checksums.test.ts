@@ -27,15 +27,16 @@ describe('CRC-32C', () => {
     };
     const all = Uint8Array.from({ length: 3 * DATA_BYTES + 100 }, (_, i) => (i * i) >>> 3);
     const long = [DATA_BYTES - 1, DATA_BYTES, DATA_BYTES + 1, 2 * DATA_BYTES, 3 * DATA_BYTES + 17];
-    for (const length of [...Array(200).keys(), ...long]) {
+    for (const length of [...Array(700).keys(), ...long]) {
       const bytes = all.subarray(3, 3 + length);
       expect([length, crc32c(bytes)]).toEqual([length, remainder(bytes)]);
     }
   });
 
   test('continues over parts', () => {
+    const part = fc.uint8Array({ maxLength: 1_000, size: 'max' });
     fc.assert(
-      fc.property(fc.uint8Array(), fc.uint8Array(), (a, b) => {
+      fc.property(part, part, (a, b) => {
         expect(crc32c(b, crc32c(a))).toBe(crc32c(Buffer.concat([a, b])));
       }),
     );

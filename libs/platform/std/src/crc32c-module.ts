@@ -1,6 +1,6 @@
 /**
- * The loop of CRC-32C over many bytes as a WebAssembly module: three to four times as fast as in
- * JavaScript, from 64 bytes on.
+ * The loop of CRC-32C over many bytes as a WebAssembly module, which is several times as fast as
+ * JavaScript from 64 bytes on. Long data is first folded into a short remainder (`crc32c-fold.ts`).
  *
  * The usual algorithm looks up one byte at a time in a table, and each lookup needs the result of
  * the one before. "Slicing by 16" (Kounavis & Berry 2005) takes 16 bytes per step instead. Each of
@@ -9,6 +9,7 @@
  *
  * Helpers such as `binary`, `load` and `lookUp` compute no CRC: they return instructions (`Code`).
  */
+import { fold, FOLD_MARGIN_BYTES } from './crc32c-fold.ts';
 import {
   binary,
   type Code,
@@ -27,8 +28,8 @@ const SLICE_BYTES = 256 * Int32Array.BYTES_PER_ELEMENT;
 const PAGES = 2;
 
 /** Where the data begins. */
-export const DATA_AT = SLICES * SLICE_BYTES;
-export const DATA_BYTES = PAGES * WASM_PAGE_BYTES - DATA_AT;
+export const DATA_AT = SLICES * SLICE_BYTES + FOLD_MARGIN_BYTES;
+export const DATA_BYTES = PAGES * WASM_PAGE_BYTES - DATA_AT - FOLD_MARGIN_BYTES;
 
 /**
  * The WebAssembly function's locals: its three parameters, then the four 32-bit words of a step.
@@ -40,10 +41,11 @@ const WORDS = [3, 4, 5, 6].map(local);
 
 /**
  * Builds a function that continues a CRC over the bytes between two addresses, without the initial
- * and final inversion. `byteTable` is the standard lookup table for single bytes.
+ * and final inversion. The first address is `DATA_AT`, and the bytes are overwritten. `byteTable` is
+ * the standard lookup table for single bytes.
  */
 export function crc32cModule(byteTable: Int32Array): WasmFunction {
-  const body = [...stepLoop(), ...byteLoop(), ...CRC.get];
+  const body = [...fold(AT, END, CRC), ...stepLoop(), ...byteLoop(), ...CRC.get];
   const module = wasmFunction(PAGES, WORDS.length, body);
   const table = new Int32Array(module.memory.buffer, 0, SLICES * 256);
   table.set(byteTable);

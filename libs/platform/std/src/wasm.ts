@@ -1,6 +1,6 @@
 /**
  * Assembles WebAssembly modules with a single function that processes bytes in the module's memory.
- * They need no compiler and no binary file. All numbers are i32.
+ * They need no compiler and no binary file. All locals are i32.
  *
  * Core Specification 1.0, 5.4 (instructions) and 5.5 (modules).
  */
@@ -15,20 +15,25 @@ const HAS_MAXIMUM = 1;
 /** A module has one type, one function and one memory, so each of them has this index. */
 const ONLY_INDEX = 0;
 const I32 = 0x7f;
+const NO_RESULT = 0x40;
 export const WASM_PAGE_BYTES = 64 * 1024;
 
 export const Op = {
   block: 0x02,
   loop: 0x03,
+  if: 0x04,
   end: 0x0b,
   br: 0x0c,
   brIf: 0x0d,
   localGet: 0x20,
   localSet: 0x21,
   load: 0x28,
+  load64: 0x29,
   loadByte: 0x2d,
   store: 0x36,
+  store64: 0x37,
   const: 0x41,
+  const64: 0x42,
   isZero: 0x45,
   isLess: 0x49,
   isAtMost: 0x4d,
@@ -40,6 +45,7 @@ export const Op = {
   shiftLeft: 0x74,
   shiftRight: 0x76,
   rotateLeft: 0x77,
+  xor64: 0x85,
 } as const;
 
 export interface WasmFunction {
@@ -90,6 +96,14 @@ export function store(address: Code, value: Code): Code {
   return [...address, ...value, Op.store, /* alignment */ 0, /* offset */ 0];
 }
 
+export function load64(address: Code, offset: number): Code {
+  return [...address, Op.load64, /* alignment */ 0, ...unsignedLeb128(offset)];
+}
+
+export function store64(address: Code, offset: number, value: Code): Code {
+  return [...address, ...value, Op.store64, /* alignment */ 0, ...unsignedLeb128(offset)];
+}
+
 export function binary(operation: number, left: Code, right: Code): Code {
   return [...left, ...right, operation];
 }
@@ -98,11 +112,20 @@ export function constant(value: number): Code {
   return [Op.const, ...signedLeb128(value | 0)];
 }
 
-export function local(number: number) {
+export interface Local {
+  readonly get: Code;
+  readonly set: (value: Code) => Code;
+}
+
+export function local(number: number): Local {
   return {
-    get: [Op.localGet, number] as Code,
-    set: (value: Code): Code => [...value, Op.localSet, number],
+    get: [Op.localGet, number],
+    set: (value) => [...value, Op.localSet, number],
   };
+}
+
+export function ifThen(condition: Code, ...steps: readonly Code[]): Code {
+  return [...condition, Op.if, NO_RESULT, ...steps.flat(), Op.end];
 }
 
 /**
@@ -110,7 +133,6 @@ export function local(number: number) {
  * `brIf 1` leaves the outer block, and `br 0` jumps back to the start of the loop.
  */
 export function whileLoop(condition: Code, ...steps: readonly Code[]): Code {
-  const NO_RESULT = 0x40;
   const exitIfFalse = [...condition, Op.isZero, Op.brIf, 1];
   const repeatLoop = [Op.br, 0, Op.end, Op.end];
   return [Op.block, NO_RESULT, Op.loop, NO_RESULT, ...exitIfFalse, ...steps.flat(), ...repeatLoop];
