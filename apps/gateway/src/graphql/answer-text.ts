@@ -3,25 +3,21 @@
  * the text, and reports its size here.
  *
  * GraphQL aliases and JSON escapes can make the text far larger than the data that was read, so its
- * size is counted while it is written. Long stored values, after the first few KiB, are deferred:
- * the text holds only a placeholder, which is replaced with the value piece by piece while the
- * answer is sent.
+ * size is counted while it is written. Long stored values, after the first few KiB, and the entries
+ * of a listing are deferred: the text holds only a placeholder, which is replaced piece by piece
+ * while the answer is sent.
  *
  * Slow work on a large value (`runLongStep`) takes its temporary memory from the same budget.
  */
-import { SLICE_BYTES, stringParts } from '@kvstore/api';
+import { type Encoding, JsonWriter, SLICE_BYTES } from '@kvstore/api';
 import { type Failure, failure, FailureException } from '@kvstore/contract';
 import type { AnswerMemory } from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
 import { ownTurn } from '../http/own-turn.ts';
 import { RawJson, type TextMeter } from './execution/execute.ts';
+import { type DeferredJson, writeText, writeValue } from './deferred-json.ts';
 
-interface DeferredValue {
-  readonly bytes: Uint8Array;
-  readonly encoding: 'utf8' | 'base64';
-}
-
-/** Encloses the index of a deferred value. JSON text never has this character unescaped. */
+/** Encloses the index of a deferred part. JSON text never has this character unescaped. */
 const PLACEHOLDER_DELIMITER = '\0';
 /**
  * Values are copied into the text up to this total, and further ones are deferred. Values of at
@@ -37,6 +33,9 @@ const CHARACTER_BYTES = 3;
 /** Memory for the text is reserved in steps of at least this size. */
 const RESERVATION_BYTES_MIN = 96 * 1024;
 
+/** All answers share this writer, so its output must be taken before each `yield`. */
+const writer = new JsonWriter();
+
 export class AnswerText implements TextMeter {
   /** Whether the budget had no room for the text counted so far. `waitForRoom` resets it. */
   isFull = false;
@@ -47,7 +46,7 @@ export class AnswerText implements TextMeter {
   hasMutationBegun = false;
   readonly #memory: AnswerMemory;
   readonly #deadlineMs: number;
-  readonly #deferred: DeferredValue[] = [];
+  readonly #deferred: DeferredJson[] = [];
   #longValueBytes = 0;
   #unreservedBytes = 0;
   #longSteps: Semaphore | undefined;
@@ -84,12 +83,17 @@ export class AnswerText implements TextMeter {
   }
 
   /** Returns a placeholder, or undefined if the value should be copied into the text. */
-  defer(bytes: Uint8Array, encoding: DeferredValue['encoding']): RawJson | undefined {
+  defer(bytes: Uint8Array, encoding: Encoding): RawJson | undefined {
     if (bytes.length <= SHORT_BYTES_MAX) return undefined;
     this.#longValueBytes += bytes.length;
     if (this.#longValueBytes <= COPIED_BYTES_MAX) return undefined;
+    return this.placeholderFor((json) => writeValue(json, bytes, encoding));
+  }
+
+  /** `write` runs once or twice while the answer is sent. Its output is not charged to the budget. */
+  placeholderFor(write: DeferredJson): RawJson {
     const index = this.#deferred.length;
-    this.#deferred.push({ bytes, encoding });
+    this.#deferred.push(write);
     return new RawJson(`${PLACEHOLDER_DELIMITER}${index}${PLACEHOLDER_DELIMITER}`);
   }
 
@@ -111,40 +115,31 @@ export class AnswerText implements TextMeter {
     });
   }
 
-  /** `json` with its placeholders expanded, in short parts. */
-  parts(json: string): Iterable<string> {
-    return this.#deferred.length === 0 && json.length <= SLICE_BYTES ? [json] : this.#expand(json);
-  }
-
-  *#expand(json: string): Generator<string> {
+  /**
+   * Yields `json` with its placeholders expanded. Each piece but the last has at least
+   * `PIECE_BYTES_MIN` bytes.
+   */
+  *pieces(json: string): Generator<Buffer> {
+    if (this.#deferred.length === 0 && json.length <= SLICE_BYTES) return yield Buffer.from(json);
+    writer.clear();
     let at = 0;
     for (;;) {
       const opening = json.indexOf(PLACEHOLDER_DELIMITER, at);
       if (opening === -1) break;
-      yield* slicesOf(json.slice(at, opening));
+      yield* writeText(writer, json.slice(at, opening));
       const closing = json.indexOf(PLACEHOLDER_DELIMITER, opening + 1);
-      const index = Number(json.slice(opening + 1, closing));
-      const { bytes, encoding } = this.#deferred[index] as DeferredValue;
-      yield* stringParts(bytes, encoding);
+      const write = this.#deferred[Number(json.slice(opening + 1, closing))] as DeferredJson;
+      yield* write(writer);
       at = closing + 1;
     }
-    yield* slicesOf(json.slice(at));
+    yield* writeText(writer, json.slice(at));
+    yield writer.finish();
   }
 
   async #reserve(bytes: number): Promise<void> {
     const refusal = await this.#memory.reserve(bytes, this.#deadlineMs - performance.now());
     if (refusal !== undefined)
       throw new FailureException(this.hasMutationBegun ? asCommitUnknown(refusal) : refusal);
-  }
-}
-
-/** Splits `text` into slices of about `SLICE_BYTES` characters, without splitting a surrogate pair. */
-function* slicesOf(text: string): Generator<string> {
-  for (let start = 0; start < text.length;) {
-    let end = start + SLICE_BYTES;
-    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end += 1;
-    yield text.slice(start, end);
-    start = end;
   }
 }
 

@@ -154,6 +154,7 @@ export class GraphqlEdge {
       const { status, json } = outcome;
       if (json !== undefined)
         await respond(exchange, responseType, { status, json, text: context.text }, memory);
+      context.releasePages();
       return outcome;
     } catch (error) {
       if (exchange.hasBegun) throw error;

@@ -13,6 +13,7 @@ import {
   type Calls,
   type MessageEndpoint,
   messageEndpoint,
+  type StoredEntries,
 } from '@kvstore/service';
 import { Semaphore } from '@kvstore/std';
 import { AnswerText } from './answer-text.ts';
@@ -48,6 +49,7 @@ export class GraphqlContext {
   readonly #valueBudget = new ValueRoom();
   readonly #memory: AnswerMemory;
   readonly #concurrencyLimit = new Semaphore(CONCURRENT_FIELDS_MAX);
+  readonly #pages: StoredEntries[] = [];
 
   constructor(endpoints: Endpoints, document: Call, deadlineMs: number, memory: AnswerMemory) {
     this.text = new AnswerText(memory, deadlineMs);
@@ -95,9 +97,18 @@ export class GraphqlContext {
     return orThrow(answer);
   }
 
-  /** The size of the values that the answer has so far. */
-  get valueBytes(): number {
-    return this.#valueBudget.bytes;
+  /** Registers a page of a listing for `releasePages`. */
+  holdPage(page: StoredEntries): void {
+    this.#pages.push(page);
+  }
+
+  /** Drops the buffers of the listings (see `RangeResult.release`), once the answer has been sent. */
+  releasePages(): void {
+    for (const { parts } of this.#pages) for (const part of parts) part.release();
+  }
+
+  tryCountValues(bytes: number): boolean {
+    return this.#valueBudget.tryCountValues(bytes);
   }
 
   /**

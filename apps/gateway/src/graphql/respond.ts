@@ -1,5 +1,4 @@
 /** Sends the result of a GraphQL request, from either the hot route or the Nest controller. */
-import { piecesOf } from '@kvstore/api';
 import { REQUEST_ID_HEADER } from '@kvstore/nest-kit';
 import type { AnswerMemory } from '@kvstore/service';
 import { EVENT_STREAM } from '../http/accept.ts';
@@ -15,7 +14,7 @@ interface Result {
   readonly status: number;
   readonly json: string;
   /**
-   * Large values appear in `json` as placeholders, which this object expands while sending.
+   * Large values and listings appear in `json` as placeholders, which this object expands while sending.
    * Undefined if the request was refused.
    */
   readonly text: AnswerText | undefined;
@@ -40,7 +39,7 @@ export function respond(
   const body = isEventStream ? `event: next\ndata: ${json}\n\nevent: complete\ndata:\n\n` : json;
   const httpStatus = isEventStream ? 200 : status;
   if (text === undefined) return exchange.respond(httpStatus, headerLines, Buffer.from(body));
-  const pieces = () => piecesOf(text.parts(body));
+  const pieces = () => text.pieces(body);
   const answer = {
     status: httpStatus,
     fields: headerLines,

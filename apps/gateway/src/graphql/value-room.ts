@@ -6,8 +6,11 @@ const VALUE_BYTES_MAX = 16 * 1024 * 1024;
 export class ValueRoom {
   #bytes = 0;
 
-  get bytes(): number {
-    return this.#bytes;
+  /** Counts values that fit. Returns false, and counts nothing, if they do not. */
+  tryCountValues(bytes: number): boolean {
+    if (this.#bytes + bytes > VALUE_BYTES_MAX) return false;
+    this.#bytes += bytes;
+    return true;
   }
 
   /**

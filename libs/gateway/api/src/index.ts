@@ -11,6 +11,7 @@ export { fileDescriptors, standardDescriptors } from './gen/descriptors.ts';
 export type * from './gen/messages.ts';
 export { decodeJson } from './json/decode-json.ts';
 export { encodeJson, jsonParts } from './json/encode-json.ts';
+export type { Encoding } from './json/encoding.ts';
 export {
   PIECE_BYTES_MAX,
   PIECE_BYTES_MIN,
@@ -19,7 +20,7 @@ export {
   stringParts,
 } from './json/json-pieces.ts';
 export { isoTime } from './json/iso-time.ts';
-export { literal } from './literal.ts';
+export { type Literal, literal } from './literal.ts';
 export { JSON_CONTENT_TYPE, storedJson, takesJsonValue } from './json/json-value.ts';
 export { JsonSource } from './json/json-source.ts';
 export { checkJsonSyntax, itemCountUpperBound } from './json/json-syntax.ts';

@@ -8,7 +8,6 @@
  *      a mutation.
  *   3. Lists pause after `FIELDS_PER_TURN` fields, so that other requests are served.
  *   4. No field or item begins while the `TextMeter`, which limits the answer's memory, is full.
- *      The items of an `EncodableList` may be written in one step.
  */
 import { setImmediate as othersHadTheirTurn } from 'node:timers/promises';
 import { assertNever } from '@kvstore/std';
@@ -54,12 +53,11 @@ export class RawJson {
 
 /** A list of objects that can write some selections as JSON, without running their resolvers. */
 export abstract class EncodableList {
-  abstract readonly length: number;
   /**
-   * Returns the list as JSON, with the selected `fields` of each item. Returns undefined if the
-   * resolvers must run on `items` instead.
+   * Returns what stands for the list in the answer, with the selected `fields` of each item. Returns
+   * undefined if the resolvers must run on `items` instead.
    */
-  abstract encode(fields: readonly PlannedField[]): string | undefined;
+  abstract encode(fields: readonly PlannedField[]): RawJson | undefined;
   abstract items(): readonly unknown[];
 }
 
@@ -211,10 +209,8 @@ class Execution {
         return this.#executeObject(shape.fields, value, position);
       case 'list': {
         if (value instanceof EncodableList) {
-          return (
-            this.#tryEncodeList(value, shape.item) ??
-            this.#completeValue(value.items(), field, shape, position)
-          );
+          const json = shape.item.kind === 'object' ? value.encode(shape.item.fields) : undefined;
+          return json?.text ?? this.#completeValue(value.items(), field, shape, position);
         }
         const items = this.#completeItems(
           value as readonly unknown[],
@@ -230,22 +226,6 @@ class Execution {
       default:
         return assertNever(shape);
     }
-  }
-
-  /**
-   * The fast path for a list that can encode itself. That encoding cannot pause, so it is used only
-   * if all of the list's fields fit into this turn's budget. Returns undefined if the resolvers
-   * must run instead.
-   */
-  #tryEncodeList(list: EncodableList, itemShape: Shape): string | undefined {
-    if (itemShape.kind !== 'object') return undefined;
-    const fieldCount = list.length * itemShape.fields.length;
-    if (fieldCount > this.#fieldsLeftInTurn) return undefined;
-    const json = list.encode(itemShape.fields);
-    if (json === undefined) return undefined;
-    this.#fieldsLeftInTurn -= fieldCount;
-    this.#meter?.countCharacters(json.length);
-    return json;
   }
 
   /**

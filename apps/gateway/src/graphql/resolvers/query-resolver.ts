@@ -62,6 +62,7 @@ export class QueryResolver {
     }
     const keysOnly = entryFields.every((name) => WITHOUT_VALUE.has(name));
     const page: ListMessage = await context.run('List', { ...pageArgs, keysOnly });
+    if (page.stored !== undefined) context.holdPage(page.stored);
     const markPast = await createPastVersionMarker(page, args, entryFields, (keys) =>
       currentVersionsInRange(keys, args, context),
     );

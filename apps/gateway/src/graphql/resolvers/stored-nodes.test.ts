@@ -14,6 +14,7 @@ const INPUTS = [
   { key: 'b/é😀', value: Buffer.from([0x61, 0xff, 0]).toString('base64'), ttlSeconds: 3_600 },
   { key: 'c', text: 'x'.repeat(Limits.inlineBytesMax + 1) },
   { key: 'd', text: '\0'.repeat(30_000) },
+  { key: 'e', text: '"é'.repeat(40_000) },
 ];
 const RANGES = [
   'end: "d"',
@@ -55,3 +56,14 @@ test.each(RANGES)(
     }
   },
 );
+
+test('aliases of `nodes` and of its fields get the same entries', async () => {
+  const aliases = Array.from({ length: 20 }, (_, n) => `k${n}: key`).join(' ');
+  const query = `{ keys { a: nodes { key } b: nodes { key } } many: keys { nodes { ${aliases} } } }`;
+  const { data, errors } = await ask(gateway, query);
+  expect(errors).toEqual([]);
+  const { keys, many } = data as { keys: { a: object[]; b: object[] }; many: Page };
+  expect(keys.a).toHaveLength(INPUTS.length - 1);
+  expect(keys.b).toEqual(keys.a);
+  expect(many.nodes).toMatchObject(keys.a.map((node) => ({ k19: Object.values(node)[0] })));
+});
