@@ -4,7 +4,7 @@
  *
  * Invariants
  *   1. The newest version of every stored key in a range is a tombstone at or below its `since`.
- *   2. The ranges are sorted, and neither overlap nor touch.
+ *   2. The ranges are sorted, and do not overlap. Only those of `addApart` touch.
  *   3. Forgetting a range, or a part of it, costs only time.
  */
 import { compareBytes } from '@kvstore/std';
@@ -66,6 +66,20 @@ export class DeadRanges {
       joined = unionOf(joined, range);
     }
     this.#replace(first, end - first, [joined]);
+  }
+
+  /**
+   * Adds the range in place of those that it overlaps. It keeps its own `since`, so it may touch
+   * others. A cache that is filled in this way is not given removals.
+   */
+  addApart(added: DeadRange): void {
+    const first = this.#firstEndingAfter(added.from);
+    let end = first;
+    while (end < this.#ranges.length) {
+      if (compareBytes((this.#ranges[end] as DeadRange).from, added.to) >= 0) break;
+      end += 1;
+    }
+    this.#replace(first, end - first, [added]);
   }
 
   /** Must be called for every value that is written. */

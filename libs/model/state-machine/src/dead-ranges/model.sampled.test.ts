@@ -240,6 +240,50 @@ function positionOf({ namespace }: Read, versionKey: Uint8Array): number {
   return KEYS.indexOf(decodeUtf8(userKeyOf(versionKey, namespacePrefix(namespace).length)));
 }
 
+test.each([false, true])(
+  'reads of a distant past walk the keys that were dead then only once (reverse: %s)',
+  async (reverse) => {
+    const engine = await openEngine(new MemoryEngineFiles());
+    const state = SystemState.load(engine);
+    const store = new TrackedStore(engine, state, {
+      keysMin: 16,
+      bytesMax: 1e6,
+      removalBytesMax: 200,
+    });
+    const write = (namespace: string, key: number, isValue: boolean): number => {
+      const at = state.nextRevision();
+      const versionKey = boundaryOf(namespace, key);
+      setRevision(versionKey, at);
+      const value = encodeBareRecord(at, NO_TIME, new Uint8Array(1));
+      store.put(versionKey, isValue ? value : encodeTombstone(at, 'delete', NO_TIME));
+      return at;
+    };
+    const walkAt = (at: number) => {
+      const bounds = { from: boundaryOf('a', 0), to: boundaryOf('a', KEYS.length), reverse };
+      const point = { revision: revision(at), logTime: undefined };
+      const walk = new KeyWalk(store, bounds, point, new Slice(() => false, Infinity));
+      const seen = { visited: 0, live: 0 };
+      for (; walk.nextStored(); seen.visited++) if (walk.isLive) seen.live++;
+      walk.close();
+      return seen;
+    };
+    const removedLater = [0, 100, 239];
+    for (const key of KEYS.keys()) write('a', key, removedLater.includes(key));
+    const past = state.revision;
+    const removals = removedLater.map((key) => write('a', key, false));
+    for (const key of KEYS.keys()) write('b', key, false);
+    engine.endEntry(positionAt(1), 1);
+
+    expect(walkAt(past)).toEqual({ visited: KEYS.length, live: 3 });
+    for (const [removed, at] of [...[past, ...removals].entries(), [0, past] as const]) {
+      const { visited, live } = walkAt(at);
+      expect(live).toBe(3 - removed);
+      expect(visited).toBeLessThanOrEqual(5);
+    }
+    await engine.close();
+  },
+);
+
 /** Installs a snapshot in another store. Like a crash, that loses the writes since the last flush. */
 async function installSnapshot(source: LsmStore, target: LsmStore): Promise<void> {
   const snapshot = source.snapshot();

@@ -1,7 +1,7 @@
 /**
  * Leads one `KeyWalk` past the known dead ranges, and records those that the walk discovers. The
  * walk reports each key that it has read. A "run" is a series of removed keys outside the known
- * ranges. "Near", "far", "before" and "past" are meant in the direction of the walk.
+ * ranges.
  *
  * Invariants
  *   1. A key is skipped only if its newest version is a tombstone at or below the walk's revision.
@@ -9,26 +9,21 @@
  *      closed, so one that has failed leaves no wrong range.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
-import type { PairCursor, PairView } from '../ordered-store.ts';
+import type { PairCursor } from '../ordered-store.ts';
 import type { DeadRange } from './dead-ranges.ts';
-import { boundaryAfter, boundaryBefore, enclosesOneKey } from './key-boundary.ts';
+import { enclosesOneKey } from './key-boundary.ts';
 import { lookupCursor } from './lookup-cursor.ts';
+import { PastSkipper } from './past-skipper.ts';
 import type { TrackedStore } from './tracked-store.ts';
-
-export interface WalkBounds {
-  /** Boundaries (`key-boundary.ts`): they must not divide the versions of a key. */
-  readonly from: Uint8Array;
-  readonly to: Uint8Array;
-  readonly reverse: boolean;
-}
-
-type KeyView = Pick<PairView, 'key' | 'keyLength'>;
+import { type KeyView, type WalkBounds, WalkDirection } from './walk-direction.ts';
 
 export class RangeSkipper {
   readonly #store: TrackedStore;
   readonly #bounds: WalkBounds;
-  readonly #end: Uint8Array;
+  readonly #direction: WalkDirection;
   readonly #revision: Revision;
+  /** Set if the walk's revision is older than the list of recent removals. */
+  readonly #past: PastSkipper | undefined;
   /** The range that the walk was in or approaching when it last looked. */
   #range: DeadRange | undefined;
   /** Where the walk continues after a key that `lookUpLoneKey` has found. */
@@ -45,22 +40,26 @@ export class RangeSkipper {
   constructor(store: TrackedStore, bounds: WalkBounds, revision: Revision) {
     this.#store = store;
     this.#bounds = bounds;
-    this.#end = bounds.reverse ? bounds.from : bounds.to;
+    this.#direction = new WalkDirection(bounds);
     this.#revision = revision;
+    if (!store.recentRemovals.hasAllAfter(revision))
+      this.#past = new PastSkipper(store.pastRanges, this.#direction, revision);
   }
 
   /** While this is true, keys that are not removed need not be reported. */
   get isIdle(): boolean {
-    return this.#runStart === undefined;
+    return this.#runStart === undefined && this.#past?.isIdle !== false;
   }
 
   /** The walk jumps to `position`. Returns the boundary from which it has to read. */
   jumpTo(position: Uint8Array): Uint8Array {
     const range = this.#findRange(position);
-    const skips = range !== undefined && this.#hasReached(position, range) && this.#canSkip(range);
+    const skips =
+      range !== undefined && this.#direction.hasReached(position, range) && this.#canSkip(range);
     const start = skips ? this.#skip(position, range) : position;
     if (skips) this.#findRange(start);
     this.#pastLoneKey = undefined;
+    this.#past?.dropRun();
     this.#beginRun(start);
     this.#runExtendsRange = skips;
     return start;
@@ -72,9 +71,13 @@ export class RangeSkipper {
    */
   lookUpLoneKey(start: Uint8Array): PairCursor | undefined {
     if (this.#range === undefined) return undefined;
-    const near = this.#nearEnd(this.#range);
+    const near = this.#direction.nearEnd(this.#range);
     const isLone = this.#bounds.reverse ? enclosesOneKey(near, start) : enclosesOneKey(start, near);
-    if (!isLone || !this.#isBefore(start, near) || this.#isBefore(this.#end, near))
+    if (
+      !isLone ||
+      !this.#direction.isBefore(start, near) ||
+      this.#direction.isBefore(this.#direction.end, near)
+    )
       return undefined;
     const cursor = lookupCursor(this.#store, start, this.#revision);
     if (cursor !== undefined) this.#pastLoneKey = near;
@@ -87,42 +90,50 @@ export class RangeSkipper {
    */
   pass(key: KeyView, removedAt: Revision | undefined): Uint8Array | undefined {
     if (this.#pastLoneKey !== undefined) return this.#pastLoneKey;
-    if (removedAt !== undefined) return this.#passRemoved(key, removedAt);
+    if (removedAt !== undefined) {
+      const target = this.#passRemoved(key, removedAt);
+      if (target === undefined) return this.#past?.passRemoved(key, removedAt);
+      this.#past?.endRun(key);
+      return target;
+    }
     // After a range, the next run begins directly past this key, which makes it a lone key.
     const followsRange = this.#isRunWorthRecording;
     this.endRun(key);
-    if (followsRange) this.#beginRun(this.#boundaryPast(key));
+    if (followsRange) this.#beginRun(this.#direction.boundaryPast(key));
     return undefined;
   }
 
   /** Ends the run before the key `next`, or else at the end of the bounds. */
   endRun(next: KeyView | undefined): void {
-    if (this.#isRunWorthRecording) this.#recordRun(next ? this.#boundaryBefore(next) : this.#end);
+    if (this.#isRunWorthRecording)
+      this.#recordRun(next ? this.#direction.boundaryBefore(next) : this.#direction.end);
     this.#beginRun(undefined);
+    this.#past?.endRun(next);
   }
 
   #passRemoved(key: KeyView, removedAt: Revision): Uint8Array | undefined {
     const range = this.#rangeAround(key);
     if (range === undefined) {
-      this.#runStart ??= this.#boundaryBefore(key);
+      this.#runStart ??= this.#direction.boundaryBefore(key);
       this.#runKeys += 1;
       this.#runSince = Math.max(this.#runSince, removedAt);
       return undefined;
     }
-    this.#recordRun(this.#nearEnd(range));
+    this.#recordRun(this.#direction.nearEnd(range));
     this.#beginRun(undefined);
     // Keys that were removed later are often adjacent, and a step is cheaper than a jump.
     const shouldJump = removedAt <= this.#revision && this.#canSkip(range);
-    return shouldJump ? this.#boundaryPast(key) : undefined;
+    return shouldJump ? this.#direction.boundaryPast(key) : undefined;
   }
 
   #rangeAround({ key, keyLength }: KeyView): DeadRange | undefined {
     let range = this.#range;
     if (range === undefined) return undefined;
     const versionKey = key.subarray(0, keyLength);
-    if (!this.#hasReached(versionKey, range)) return undefined;
-    if (!this.#isBefore(versionKey, this.#farEnd(range))) range = this.#findRange(versionKey);
-    return range && this.#hasReached(versionKey, range) ? range : undefined;
+    if (!this.#direction.hasReached(versionKey, range)) return undefined;
+    if (!this.#direction.isBefore(versionKey, this.#direction.farEnd(range)))
+      range = this.#findRange(versionKey);
+    return range && this.#direction.hasReached(versionKey, range) ? range : undefined;
   }
 
   #findRange(position: Uint8Array): DeadRange | undefined {
@@ -136,10 +147,10 @@ export class RangeSkipper {
 
   /** Skips to the end of the range, or to its next key that was removed after the walk's revision. */
   #skip(position: Uint8Array, range: DeadRange): Uint8Array {
-    const far = this.#farEnd(range);
+    const far = this.#direction.farEnd(range);
     const key = range.since > this.#revision ? this.#nextRemovedLater(position) : undefined;
-    if (key === undefined || this.#isBefore(far, key)) return far;
-    return this.#boundaryBefore({ key, keyLength: key.length });
+    if (key === undefined || this.#direction.isBefore(far, key)) return far;
+    return this.#direction.boundaryBefore({ key, keyLength: key.length });
   }
 
   #nextRemovedLater(position: Uint8Array): Uint8Array | undefined {
@@ -147,7 +158,8 @@ export class RangeSkipper {
     const keys = (this.#removedLater ??= this.#store.recentRemovals
       .after(this.#revision, from, to)
       .sort((a, b) => (reverse ? compareBytes(a, b) : compareBytes(b, a))));
-    while (keys.length > 0 && this.#isBefore(keys.at(-1) as Uint8Array, position)) keys.pop();
+    while (keys.length > 0 && this.#direction.isBefore(keys.at(-1) as Uint8Array, position))
+      keys.pop();
     return keys.at(-1);
   }
 
@@ -164,38 +176,8 @@ export class RangeSkipper {
 
   #recordRun(end: Uint8Array): void {
     const start = this.#runStart;
-    if (start === undefined || !this.#isBefore(start, end)) return;
-    const [from, to] = this.#bounds.reverse ? [end, start] : [start, end];
-    // Either boundary may belong to the caller of the walk.
-    this.#store.deadRanges.add({
-      from: new Uint8Array(from),
-      to: new Uint8Array(to),
-      since: this.#runSince,
-      keys: this.#runKeys,
-    });
-  }
-
-  #hasReached(position: Uint8Array, range: DeadRange): boolean {
-    return !this.#isBefore(position, this.#nearEnd(range));
-  }
-
-  #isBefore(a: Uint8Array, b: Uint8Array): boolean {
-    return this.#bounds.reverse ? compareBytes(a, b) > 0 : compareBytes(a, b) < 0;
-  }
-
-  #nearEnd({ from, to }: DeadRange): Uint8Array {
-    return this.#bounds.reverse ? to : from;
-  }
-
-  #farEnd({ from, to }: DeadRange): Uint8Array {
-    return this.#bounds.reverse ? from : to;
-  }
-
-  #boundaryBefore({ key, keyLength }: KeyView): Uint8Array {
-    return this.#bounds.reverse ? boundaryAfter(key, keyLength) : boundaryBefore(key, keyLength);
-  }
-
-  #boundaryPast({ key, keyLength }: KeyView): Uint8Array {
-    return this.#bounds.reverse ? boundaryBefore(key, keyLength) : boundaryAfter(key, keyLength);
+    if (start === undefined || !this.#direction.isBefore(start, end)) return;
+    const { from, to } = this.#direction.between(start, end);
+    this.#store.deadRanges.add({ from, to, since: this.#runSince, keys: this.#runKeys });
   }
 }

@@ -23,6 +23,8 @@ const LIMITS: TrackingLimits = {
 
 export class TrackedStore implements OrderedStore {
   readonly deadRanges: DeadRanges;
+  /** The parts of dead ranges that were already dead at the revisions of far older reads. */
+  readonly pastRanges: DeadRanges;
   readonly recentRemovals: RecentRemovals;
   readonly #store: OrderedStore;
 
@@ -34,6 +36,7 @@ export class TrackedStore implements OrderedStore {
   ) {
     this.#store = store;
     this.deadRanges = new DeadRanges(store, state, limits);
+    this.pastRanges = new DeadRanges(store, state, { ...limits, bytesMax: limits.bytesMax / 4 });
     this.recentRemovals = new RecentRemovals(state.revision, limits.removalBytesMax);
   }
 
@@ -74,6 +77,7 @@ export class TrackedStore implements OrderedStore {
   #track(versionKey: Uint8Array, record: Uint8Array): void {
     if (isValueRecord(record)) {
       this.deadRanges.recordValue(versionKey);
+      this.pastRanges.recordValue(versionKey);
     } else {
       this.deadRanges.recordRemoval(versionKey);
       this.recentRemovals.add(versionKey);

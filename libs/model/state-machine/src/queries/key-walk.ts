@@ -18,8 +18,9 @@
  */
 import { compareBytes, type LogTimeMs, type Revision } from '@kvstore/std';
 import { boundaryAfter, boundaryBefore } from '../dead-ranges/key-boundary.ts';
-import { RangeSkipper, type WalkBounds } from '../dead-ranges/range-skipper.ts';
+import { RangeSkipper } from '../dead-ranges/range-skipper.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
+import type { WalkBounds } from '../dead-ranges/walk-direction.ts';
 import { LazyRecord, lookUpRecord, lookUpVersion } from '../lazy-record.ts';
 import { isSameUserKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
 import type { PairCursor, PairView, SeparatedValue } from '../ordered-store.ts';
