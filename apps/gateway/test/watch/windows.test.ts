@@ -95,6 +95,59 @@ test('equal watches share their window and its refill', async () => {
   expect(windowBytes()).toBe(bytesOfOne);
 });
 
+describe('a burst of removals', () => {
+  const keysOf = (prefix: string) => Array.from({ length: 14 }, (_, n) => `${prefix}${10 + n}`);
+
+  /** Counts the reads with which two watches in each protocol follow ten removals. */
+  async function readsOf(prefix: string, isBurst: boolean): Promise<number> {
+    const keys = keysOf(prefix);
+    for (const key of keys) await kv.put(key, 'text');
+    const watches = await Promise.all(
+      [...PROTOCOLS, ...PROTOCOLS].map((each) => watch(each, { prefix, limit: 4 })),
+    );
+    const plain = await watch('websocket', { prefix });
+    const read = gateway.client.query.bind(gateway.client);
+    const written = Promise.withResolvers<void>();
+    const query = jest.spyOn(gateway.client, 'query').mockImplementation(async (...request) => {
+      if (isBurst && request[0].kind === 'range') await written.promise;
+      return read(...request);
+    });
+    const expected: string[] = [];
+    const received = watches.map((): string[] => []);
+    const receive = async (count: number): Promise<void> => {
+      for (const [n, { take }] of watches.entries()) received[n]!.push(...(await take(count)));
+    };
+    for (const [n, key] of keys.slice(0, 10).entries()) {
+      const { revision } = await kv.atomic().delete(key).commit();
+      expected.push(`${revision}: delete ${key}, put ${keys[n + 4]}`);
+      if (!isBurst) await receive(1);
+    }
+    await plain.take(10);
+    written.resolve();
+    if (isBurst) await receive(10);
+    for (const messages of received) expect(messages).toEqual(expected);
+    expect(gateway.gateway.service.watches.memory.behindRefills.bytes).toBe(0);
+    // Only the hub's poll is eventual.
+    const reads = query.mock.calls.filter(([, { consistency }]) => consistency.kind !== 'eventual');
+    query.mockRestore();
+    return reads.length;
+  }
+
+  test('takes no more reads than the same removals one at a time', async () => {
+    expect(await readsOf('single/', false)).toBe(10);
+    expect(await readsOf('burst/', true)).toBe(10);
+  });
+
+  test('is read again where no memory is left to keep it', async () => {
+    const { behindRefills } = gateway.gateway.service.watches.memory;
+    const tryHold = behindRefills.tryHold.bind(behindRefills);
+    jest
+      .spyOn(behindRefills, 'tryHold')
+      .mockImplementation((watched) => watched.revision % 3 !== 0 && tryHold(watched));
+    expect(await readsOf('burst/', true)).toBeGreaterThan(10);
+  });
+});
+
 test('a watch without memory for its window is refused before its snapshot', async () => {
   const { windows } = gateway.gateway.service.watches.memory;
   jest.spyOn(windows, 'hold').mockReturnValue(failure('RATE_LIMITED', 'The share is used up.'));

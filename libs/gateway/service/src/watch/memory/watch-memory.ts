@@ -13,6 +13,7 @@ import { Semaphore } from '@kvstore/std';
 import type { AnswerBudget } from '../../answers/answer-budget.ts';
 import type { SharedMessage } from '../shared-message.ts';
 import type { WatchConnection } from '../watch-output.ts';
+import { WaitingMemory } from '../window/waiting-revisions.ts';
 import { WindowMemory } from '../window/window-memory.ts';
 import { Backlogs } from './backlogs.ts';
 import { type Hold, MemoryPool } from './memory-pool.ts';
@@ -54,6 +55,8 @@ export class WatchMemory {
   readonly indexLookups = new Semaphore(INDEX_LOOKUPS_MAX);
   /** Memory for the entries that are read to refill a window. Its holders wait for no other pool. */
   readonly refills: MemoryPool;
+  /** Memory for the revisions that wait behind a refill. Nothing waits for it. */
+  readonly behindRefills: WaitingMemory;
   /** Windows last as long as their watches, so they do not count against the `AnswerBudget`. */
   readonly windows: WindowMemory;
 
@@ -66,6 +69,7 @@ export class WatchMemory {
     this.largeMessages = new MemoryPool(budget, 4 * eighth);
     this.copies = new MemoryPool(budget, 2 * eighth);
     this.refills = new MemoryPool(budget, eighth);
+    this.behindRefills = new WaitingMemory(budget, eighth);
     this.windows = new WindowMemory(4 * eighth);
     this.messageBytesMax = clamp(MESSAGE_BYTES_BOUNDS, 4 * eighth);
     // The values that are read concurrently should fit in a sixteenth of the budget.

@@ -9,8 +9,8 @@
  * Invariants
  *   1. The window is that of the revision `delivered`. It advances only when the sink has accepted
  *      the events that lead there.
- *   2. A revision that cannot be handled now is declined, and not buffered. The exception is the
- *      revision of a refill, for which memory is reserved.
+ *   2. Revisions that arrive during a refill wait behind it, as far as there is memory for them. Any
+ *      other revision that cannot be handled now is declined, so a slow client pins none.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -26,6 +26,7 @@ import type { Revision, Share } from '@kvstore/std';
 import { LARGEST_ENTRY, sizesOf } from '../memory/event-sizes.ts';
 import type { Hold } from '../memory/memory-pool.ts';
 import type { WatchMemory } from '../memory/watch-memory.ts';
+import { WaitingRevisions } from './waiting-revisions.ts';
 import type { WindowHold } from './window-memory.ts';
 import { readMembers, refill, type Step, type WindowSource } from './window-reads.ts';
 import { Window, type WindowShape } from './window.ts';
@@ -55,13 +56,14 @@ export class WindowWatch implements Watch {
   readonly #sink: WatchSink;
   readonly #source: WindowSource;
   readonly #shapeName: string;
+  readonly #waiting: WaitingRevisions;
   #underlying: Watch;
   #held: WindowHold | undefined;
   #state: 'opening' | 'following' | 'closed' = 'opening';
   /** Set while the underlying watch may be ahead of the window, which is at this revision. */
   #waitsAt: Revision | undefined;
   #isSinkFull = false;
-  /** Memory for the refill of a declined revision, kept until that revision comes again. */
+  /** Memory for a refill that has had to wait for it, kept until its revision is handled. */
   #refillHold: Hold | undefined;
 
   constructor(parts: WindowParts, request: WatchRequest, shape: WindowShape, sink: WatchSink) {
@@ -71,6 +73,7 @@ export class WindowWatch implements Watch {
     this.#sink = sink;
     this.#source = { client: parts.client, range: request.range };
     this.#shapeName = `${shape.limit} ${shape.reverse}`;
+    this.#waiting = new WaitingRevisions(parts.memory.behindRefills);
     this.#underlying = this.#watch(request, (revision) => {
       this.#load(revision).catch(parts.onError);
     });
@@ -92,6 +95,7 @@ export class WindowWatch implements Watch {
     this.#underlying.close();
     this.#held?.release();
     this.#refillHold?.release();
+    this.#waiting.clear();
   }
 
   get #isClosed(): boolean {
@@ -99,7 +103,7 @@ export class WindowWatch implements Watch {
   }
 
   get #takesRevisions(): boolean {
-    return this.#state === 'following' && this.#waitsAt === undefined && !this.#isSinkFull;
+    return this.#state === 'following' && !this.#isSinkFull;
   }
 
   #watch(request: WatchRequest, open: (revision: Revision) => void): Watch {
@@ -111,7 +115,7 @@ export class WindowWatch implements Watch {
   }
 
   #resumeUnderlying(): void {
-    if (this.#takesRevisions) this.#underlying.resume();
+    if (this.#takesRevisions && this.#waitsAt === undefined) this.#underlying.resume();
   }
 
   /** Reads the window of the revision at which the underlying watch has opened. */
@@ -164,19 +168,29 @@ export class WindowWatch implements Watch {
 
   #deliver(watched: WatchedRevision): Delivered {
     if (!this.#takesRevisions) return 'declined';
-    const steps = watched.renderCached(stepsByShape);
-    const step = steps.get(this.#shapeName) ?? this.#beginStep(watched);
-    if (step === undefined) return 'declined';
-    steps.set(this.#shapeName, step);
-    this.#refillHold?.release();
-    this.#refillHold = undefined;
-    if (step.kind === 'step') return this.#take(step);
+    if (this.#waitsAt !== undefined) return this.#waiting.tryAdd(watched) || 'declined';
+    const step = this.#stepOf(watched);
+    if (step === undefined) {
+      this.#refillHold?.granted.then(() => this.#resumeUnderlying()).catch(this.#parts.onError);
+      return 'declined';
+    }
+    if (step.kind === 'step') return this.#take(step, watched);
     this.#waitsAt = (watched.revision - 1) as Revision;
-    this.#awaitRefill(step).catch(this.#parts.onError);
+    this.#workOff(step, watched).catch(this.#parts.onError);
     return true;
   }
 
-  /** Returns undefined if a refill has to wait for memory. The underlying watch is resumed then. */
+  /** Returns undefined if a refill has to wait until `#refillHold` is granted. */
+  #stepOf(watched: WatchedRevision): Step | Refill | undefined {
+    const steps = watched.renderCached(stepsByShape);
+    const step = steps.get(this.#shapeName) ?? this.#beginStep(watched);
+    if (step === undefined) return undefined;
+    steps.set(this.#shapeName, step);
+    this.#refillHold?.release();
+    this.#refillHold = undefined;
+    return step;
+  }
+
   #beginStep(watched: WatchedRevision): Step | Refill | undefined {
     const { window: before } = this.#held as WindowHold;
     const known = before.after(watched);
@@ -188,7 +202,7 @@ export class WindowWatch implements Watch {
     const hold =
       this.#refillHold ?? refills.hold(watched.renderCached(sizesOf).heapBytes + readBytes);
     if (!hold.isGranted) {
-      this.#resumeWhenGranted(hold).catch(this.#parts.onError);
+      this.#refillHold = hold;
       return undefined;
     }
     this.#refillHold = undefined;
@@ -198,40 +212,52 @@ export class WindowWatch implements Watch {
     return { kind: 'refill', result, reader: this };
   }
 
-  async #resumeWhenGranted(hold: Hold): Promise<void> {
-    this.#refillHold = hold;
-    await hold.granted;
+  /** Delivers the revision of a refill, and then those that have arrived meanwhile. */
+  async #workOff(first: Refill, firstRevision: WatchedRevision): Promise<void> {
+    let isTaken = await this.#takeWhenRead(first, firstRevision);
+    while (isTaken && this.#takesRevisions && this.#waiting.first !== undefined) {
+      const watched = this.#waiting.first;
+      const step = this.#stepOf(watched);
+      if (step === undefined) {
+        await this.#refillHold?.granted;
+        continue;
+      }
+      isTaken =
+        step.kind === 'step'
+          ? this.#take(step, watched) !== 'declined'
+          : await this.#takeWhenRead(step, watched);
+      this.#waiting.removeFirst();
+    }
+    if (!isTaken || this.#waiting.first !== undefined) return this.#rewind();
+    this.#waitsAt = undefined;
     this.#resumeUnderlying();
   }
 
-  async #awaitRefill({ result, reader }: Refill): Promise<void> {
+  /** Returns whether the sink has accepted the revision. */
+  async #takeWhenRead({ result, reader }: Refill, watched: WatchedRevision): Promise<boolean> {
     const step = await result;
-    if (this.#isClosed) return;
-    if (isFailure(step)) {
-      // A failure of another watch's read may be about that watch's permissions.
-      const isFinal = reader === this && !errorRow(step.code).retryable;
-      if (isFinal || step.code === 'REVISION_COMPACTED') return this.#end(step);
-      await sleep(RETRY_MS, undefined, { ref: false });
-      if (!this.#isClosed) this.#rewind();
-      return;
-    }
-    const waitedAt = this.#waitsAt;
-    this.#waitsAt = undefined;
-    if (this.#take(step) !== 'declined') return this.#resumeUnderlying();
-    this.#waitsAt = waitedAt;
-    if (!this.#isClosed) this.#rewind();
+    if (this.#isClosed) return false;
+    if (!isFailure(step)) return this.#take(step, watched) !== 'declined';
+    // A failure of another watch's read may be about that watch's permissions.
+    const isFinal = reader === this && !errorRow(step.code).retryable;
+    if (isFinal || step.code === 'REVISION_COMPACTED') this.#end(step);
+    else await sleep(RETRY_MS, undefined, { ref: false });
+    return false;
   }
 
-  #take({ next, events }: Step): Delivered {
+  #take({ next, events }: Step, { revision }: WatchedRevision): Delivered {
     const outcome = events === undefined || this.#sink.deliver(events);
     if (this.#isClosed) return false;
     if (outcome !== true) this.#isSinkFull = true;
     if (outcome === 'declined') return outcome;
+    if (this.#waitsAt !== undefined) this.#waitsAt = revision;
     return this.#hold(next) && outcome;
   }
 
-  /** Reads the revision of a refill again, which the underlying watch counts as delivered. */
+  /** Reads the revisions after `#waitsAt` again, which the underlying watch counts as delivered. */
   #rewind(): void {
+    if (this.#isClosed) return;
+    this.#waiting.clear();
     this.#underlying.close();
     const request = { ...this.#request, after: this.#waitsAt, waitsForStore: true };
     this.#underlying = this.#watch(request, () => (this.#waitsAt = undefined));
