@@ -48,6 +48,8 @@ export interface ConnectionOptions {
   readonly unknownOutcomeTimeout?: Duration;
   /** If false, calls are not retried. */
   readonly retry?: boolean;
+  /** If false, a write that a full store refuses fails at once, instead of waiting for space. */
+  readonly retryWhenFull?: boolean;
   /**
    * The access token for requests and watches, if the store requires one. If this is a function, it
    * is called for each call and watch, in the async context of their caller.
@@ -73,6 +75,7 @@ export const CONNECTION_RULES: Rules = {
   timeout: checkTimeout,
   unknownOutcomeTimeout: checkTimeout,
   retry: checkBoolean,
+  retryWhenFull: checkBoolean,
   token: (token) => typeof token === 'function' || checkedToken(token),
   user: checkedElsewhere,
   headers: checkHeaders,
@@ -123,6 +126,7 @@ export class Connection {
       timeoutMs: millisecondsOf(timeout),
       unknownOutcomeMs: millisecondsOf(options.unknownOutcomeTimeout ?? 0),
       retry,
+      retryWhenFull: options.retryWhenFull ?? true,
       headers,
       wire: options.fetch ? byFetch : preferSockets(byFetch, tracing),
       tracing,

@@ -70,6 +70,7 @@ const CONNECTION_OPTIONS = [
   'endpoints',
   'timeout',
   'retry',
+  'retryWhenFull',
   'token',
   'user',
   'headers',

@@ -7,13 +7,14 @@
  * Each call reads its own token, and only calls with the same token share a request.
  *
  * If a whole batch is rejected, and one item may be the cause, each half is retried separately.
+ * A full store admits deletes but no puts, so a batch with both is split into those two kinds.
  */
 import { Credentials } from '../http/credentials.ts';
 import type { Answer } from '../http/fetch.ts';
 import type { HttpCall } from '../http/http-call.ts';
 import type { InSpan } from '../http/tracing.ts';
 import type { Transport } from '../http/transport.ts';
-import { KvError } from '../model/errors.ts';
+import { isStoreFull, KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { rethrow } from '../runtime/rethrow.ts';
 import type { Slots } from '../runtime/slots.ts';
@@ -52,6 +53,8 @@ export interface BatchItem {
   readonly needsOwnRequest: boolean;
   /** Whether the item has a large value. Only a few such items are sent concurrently. */
   readonly isLarge?: boolean;
+  /** Whether the item is a delete, which a full store still admits. */
+  readonly freesSpace?: true;
 }
 
 interface PendingItem<Item> {
@@ -157,7 +160,8 @@ export class Batches<Item extends BatchItem> {
       const request = build();
       // Only the unanswered reads are retried. Under a rate limit, the first items would otherwise
       // use up the allowance each time. A write must be retried unchanged.
-      const call = request.isWrite ? request : { ...request, buildRetry: build };
+      let call = request.isWrite ? request : { ...request, buildRetry: build };
+      if (mixesDeletesAndPuts(batch)) call = { ...call, retryWhenFull: false };
       await this.#transport.run(call, credentials, options, (answer) => {
         const results = this.#kind.parseResults(answer);
         batch = settleFinal(batch, results);
@@ -175,6 +179,9 @@ export class Batches<Item extends BatchItem> {
         const half = batch.length >> 1;
         await this.#sendBatch(batch.slice(0, half));
         await this.#sendBatch(batch.slice(half));
+      } else if (isStoreFull(thrown) && mixesDeletesAndPuts(batch)) {
+        // The parts are sent concurrently, because the puts may wait for space until they time out.
+        for (const part of groupsOf(batch, (each) => each.item.freesSpace)) this.#startBatch(part);
       } else {
         for (const { reject } of batch) reject(batch.length === 1 ? thrown : copyOfError(thrown));
       }
@@ -194,6 +201,10 @@ function settleFinal<Item>(
     else resolve(result);
     return false;
   });
+}
+
+function mixesDeletesAndPuts(batch: readonly PendingItem<BatchItem>[]): boolean {
+  return batch.some(({ item }) => item.freesSpace !== batch[0]?.item.freesSpace);
 }
 
 function isRetryable(result: unknown): result is KvError {

@@ -239,6 +239,7 @@ export function buildDeleteItem(target: NamespacedKey, options: DeleteOptions): 
   return {
     ...baseItemOf(target, options),
     needsOwnRequest: needsOwnRequest(options),
+    freesSpace: true,
     idempotency,
     operation: { type: 'delete', key: target.key, ...transactionConditions(conditions) },
     // With `strict`, deleting a missing key fails with KEY_NOT_FOUND. So a success means that the

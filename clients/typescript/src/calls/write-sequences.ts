@@ -10,7 +10,7 @@
 import type { Credentials } from '../http/credentials.ts';
 import { buildHttpCall } from '../http/operation-call.ts';
 import { lacksField } from '../model/earlier-release.ts';
-import { KvError } from '../model/errors.ts';
+import { isStoreFull, KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { nowMs } from '../runtime/clock.ts';
 import { copyOfError } from './call-errors.ts';
@@ -99,6 +99,9 @@ export class SequencedWrite implements MergeableWrite {
     } catch (thrown) {
       const rest = writes.slice(applied.length);
       if (!KvError.is(thrown)) throw thrown;
+      // A full store still admits deletes, so only the writes before the next one fail.
+      const nextDelete = rest.findIndex((write, i) => i > 0 && write.#item.freesSpace);
+      if (isStoreFull(thrown) && nextDelete !== -1) rest.length = nextDelete;
       if (thrown.retryable || thrown.code === 'COMMIT_UNKNOWN')
         return [...applied, ...rest.map(() => copyOfError(thrown))];
       if (lacksField(thrown, 'in_order') || lacksField(thrown, 'delete'))

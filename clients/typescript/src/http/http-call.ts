@@ -22,6 +22,8 @@ export interface HttpCall {
   readonly expectedCode?: KvErrorCode;
   /** Builds the retry of a read that may have been answered in part. */
   readonly buildRetry?: () => HttpCall;
+  /** Overrides the client's option. */
+  readonly retryWhenFull?: boolean;
   /** The caller reads the body of the answer, part by part. */
   readonly isStreamed?: boolean;
   /** Default: `ordinary`. A streamed answer leaves its lane when its head has arrived. */

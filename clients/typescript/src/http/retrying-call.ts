@@ -6,7 +6,7 @@
  * prevent that, a retry carries the header `kv-retry-age`: the time since the first attempt whose
  * outcome is unknown. A region that has become primary within that time refuses the retry.
  */
-import { KvError } from '../model/errors.ts';
+import { isStoreFull, KvError } from '../model/errors.ts';
 import type { CallOptions } from '../model/options.ts';
 import { Backoff, withJitter } from '../runtime/backoff.ts';
 import { nowMs } from '../runtime/clock.ts';
@@ -29,6 +29,7 @@ export interface RetrySettings {
   /** Added to the timeout of a write that may have been applied. */
   readonly unknownOutcomeMs: number;
   readonly retry: boolean;
+  readonly retryWhenFull: boolean;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -182,9 +183,15 @@ export class RetryingCall {
     const ownPauseMs = withJitter((this.#backoff ??= new Backoff(RETRY)).nextMs());
     const pauseMs = Math.max(ownPauseMs, requestedDelayMs(error, this.#hasOtherEndpoints));
     const isOutOfTime = nowMs() + pauseMs >= this.#endsAt;
-    if (!this.#retries || isOutOfTime || isPermanent || isRefusedAfterFailover(error))
-      throw failed.errorOfCall(error);
+    const isFinal = isPermanent || isRefusedAfterFailover(error) || this.#endsAtFullStore(error);
+    if (!this.#retries || isOutOfTime || isFinal) throw failed.errorOfCall(error);
     return pauseMs;
+  }
+
+  /** A write that may have been applied is retried in any case, to learn its outcome. */
+  #endsAtFullStore(error: KvError): boolean {
+    const retryWhenFull = this.#call.retryWhenFull ?? this.#sender.settings.retryWhenFull;
+    return !retryWhenFull && isStoreFull(error) && this.#failed?.unknownSince === undefined;
   }
 
   /** Reads the token again, and leaves time to retry with the former one if that fails. */

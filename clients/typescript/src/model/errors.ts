@@ -61,7 +61,8 @@ export class KvError extends Error {
   readonly index: string | undefined;
   /**
    * The cause, if the code has several. `CONDITION_FAILED` has `mismatch` if a condition does not
-   * hold, and reasons such as `lease-full` or `lock-held` otherwise.
+   * hold, and reasons such as `lease-full` or `lock-held` otherwise. `UNAVAILABLE` has `store-full`
+   * if the store lacks disk space.
    */
   readonly reason: string | undefined;
   /** Further fields from the store, such as the actual `mod_revision` after a failed condition. */
@@ -100,6 +101,10 @@ export function errorFromProblem(problem: Problem): KvError {
     retryable: retryable === true,
     problem,
   });
+}
+
+export function isStoreFull(error: unknown): boolean {
+  return KvError.is(error, 'UNAVAILABLE') && error.reason === 'store-full';
 }
 
 /** Gateways up to 0.5.0 name these causes of `CONDITION_FAILED` only in their text. */

@@ -6,6 +6,7 @@
  * during the wait. With each lease, `LockWaiter` repeats its request until it gets the lock or time
  * runs out.
  */
+import { msUntil } from '../../http/deadline.ts';
 import type { Call } from '../../http/operation-call.ts';
 import {
   checkedElsewhere,
@@ -16,7 +17,7 @@ import {
 } from '../../model/checks.ts';
 import { checkDuration, type Duration } from '../../model/duration.ts';
 import type { Entry } from '../../model/entry.ts';
-import { KvError } from '../../model/errors.ts';
+import { isStoreFull, KvError } from '../../model/errors.ts';
 import { callOptionsOf, type ReadOptions } from '../../model/options.ts';
 import { encodeValue, type JsonBytes, jsonBytesOf } from '../../model/value.ts';
 import { nowMs } from '../../runtime/clock.ts';
@@ -59,6 +60,7 @@ const RULES: Rules = {
 /** The maximum duration of one waiting request. */
 const REQUEST_TIMEOUT_MS_MAX = 30_000;
 const TRY_ONCE_TIMEOUT_MS = 5_000;
+const FULL_STORE_PAUSE_MS = 1_000;
 /** The interval at which the holder reads the lock's key, to check that it still holds the lock. */
 const CHECK_INTERVAL_MS = 500;
 
@@ -250,6 +252,9 @@ class LockWaiter {
         if (thrown.reason === 'lock-held' || thrown.reason === 'not-a-lock') continue;
         const mayRetry = thrown.retryable || thrown.code === 'COMMIT_UNKNOWN';
         if (!mayRetry || options.retry === false) throw thrown;
+        // With `retryWhenFull: false`, the request has not paused.
+        if (isStoreFull(thrown))
+          await sleep(Math.min(FULL_STORE_PAUSE_MS, msUntil(deadline)), signal);
       }
     }
   }

@@ -59,3 +59,10 @@ test('a refusal tells only operators which standby holds history, and how to rel
     'nothing was written: the disk is full: writes that add data are refused, but deletes and compaction work. Ask an operator to run `kvstore status`.',
   );
 });
+
+test('a refusal has a reason only if another leader would refuse too', async () => {
+  const full = await refusedBy({ space: SPACE });
+  expect(full.refusalOf(growing).extra).toEqual({ reason: 'store-full' });
+  const onlyLeaderFull = await refusedBy({ space: { ...SPACE, admission: SpaceLevel.ample } });
+  expect(onlyLeaderFull.refusalOf(growing).extra).toBeUndefined();
+});

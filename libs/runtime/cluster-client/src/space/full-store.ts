@@ -56,14 +56,18 @@ export class FullStore {
     return term === currentTerm() && clock.monotonicMs() - atMs < REPORT_MS_MAX;
   }
 
-  /** The answer to a refused write. An essential one is refused only if no space at all is left. */
+  /**
+   * The answer to a refused write. An essential one is refused only if no space at all is left.
+   * The reason `store-full` means that a majority lacks space, so another leader would refuse too.
+   */
   refusalOf(writeClass: WriteClass): Failure {
     const isExplained = this.isKnown && writeClass !== WriteClass.essential;
     const message = isExplained ? this.#report?.message : undefined;
     const retry = { retryAfterMs: RETRY_AFTER_MS };
     if (message === undefined) return failure('UNAVAILABLE', NO_SPACE_LEFT, retry);
     const cause = `nothing was written: ${message.cause}`;
-    const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, retry);
+    const extra = { reason: 'store-full' };
+    const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, { ...retry, extra });
     return { ...refusal, operatorDetail: `${cause} ${message.remedy}` };
   }
 
