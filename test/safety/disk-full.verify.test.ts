@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '@kvstore/testing';
+import { kvstore } from '../support/command-line.ts';
 import { killLeftovers, NodeProcess, root } from '../support/node-process.ts';
 import { exhaustInodes, fillDisk, mountTmpfs } from '../support/host/tmpfs.ts';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
@@ -53,6 +54,10 @@ test('a disk that fills up refuses writes with 503 or 507, serves reads, loses n
     };
     const full = { cluster: 'ok', disk: expect.stringContaining('takes no more data') };
     expect(await checks(node)).toMatchObject(full);
+    expect(await kvstore(node.rest, 'put', 'late', 'x')).toEqual({
+      code: 1,
+      output: expect.stringContaining('the disk is full'),
+    });
     // A periodic check writes this line, so it can come after the first refusal.
     await eventually('the full disk is logged', () => node.output.includes('takes no more data'));
 

@@ -37,5 +37,8 @@ const BY_CODE: Partial<Record<KvErrorCode, number>> = {
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CommandError) return error.exitCode;
   if (error instanceof UsageError) return ExitCode.usage;
-  return error instanceof KvError ? (BY_CODE[error.code] ?? ExitCode.failed) : ExitCode.failed;
+  if (!(error instanceof KvError)) return ExitCode.failed;
+  // A full store is UNAVAILABLE for the write, but it has answered.
+  if (error.reason === 'store-full') return ExitCode.failed;
+  return BY_CODE[error.code] ?? ExitCode.failed;
 }

@@ -70,7 +70,8 @@ export class Session {
     promise.catch(() => undefined);
     this.rejectsIfUnreachable = promise;
     const baseFetch = httpFetch(security);
-    // With an explicit timeout, do not fail fast, because the store may still be starting.
+    // With an explicit timeout, do not fail fast, because the store may still be starting, or
+    // freeing space.
     const fetch = timeout === undefined ? failFast(baseFetch, endpoints.length, reject) : baseFetch;
     this.output = new Output(args.text('output'));
     this.namespace = args.text('namespace') ?? (process.env['KVSTORE_NAMESPACE'] || 'default');
@@ -82,6 +83,7 @@ export class Session {
       ...(webSocket && { WebSocket: webSocket }),
       namespace: this.namespace,
       ...(timeout !== undefined && { timeout: durationOf(timeout) }),
+      retryWhenFull: timeout !== undefined,
     };
     this.kv = new KvClient(endpoints, this.#options);
   }
@@ -100,7 +102,8 @@ export class Session {
 
   /**
    * Returns a client that repeats an unanswered write beyond `--timeout`. The writes of an import
-   * queue behind each other, and only the identical request can safely be sent again.
+   * queue behind each other, and only the identical request can safely be sent again. It also waits
+   * for space, which a merge may free while an import runs.
    */
   clientForImport(): KvClient {
     const timeoutMs = millisecondsOf(this.#options.timeout ?? DEFAULT_TIMEOUT);
@@ -108,6 +111,7 @@ export class Session {
     return new KvClient(this.#endpoints, {
       ...this.#options,
       unknownOutcomeTimeout: `${extraMs}ms`,
+      retryWhenFull: true,
     });
   }
 
