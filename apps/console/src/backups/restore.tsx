@@ -1,7 +1,7 @@
 /** The form that starts a restore, and the restore's progress display. */
 import type { ReplyOf, RequestOf } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { Field, Form, ActionOutcome, ConfirmDialog, Select } from '../parts/controls.tsx';
+import { ActionOutcome, ConfirmDialog, Field, Form, Message, Select } from '../parts/controls.tsx';
 import { plural, formatTime } from '../parts/format.ts';
 import { useAction } from '../parts/hooks.ts';
 import type { Session } from '../session.ts';
@@ -108,7 +108,9 @@ export function RestoreProgress({ of }: { of: NonNullable<Backups['restore']> })
         )}
       </p>
       {warnings.map((warning) => (
-        <p class="notice warning">{warning}</p>
+        <p class="notice warning">
+          <Message text={warning} />
+        </p>
       ))}
     </div>
   );

@@ -3,7 +3,7 @@
  * gateway's requests, capacity and quotas.
  */
 import type { ReplyOf } from '@kvstore/client';
-import { ErrorNotice, Table } from '../parts/controls.tsx';
+import { ErrorNotice, Message, Table } from '../parts/controls.tsx';
 import { byNode, formatBytes, formatCount, formatMicros, formatPercent } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { fieldsOf, viewLink } from '../parts/links.ts';
@@ -66,7 +66,9 @@ export function ClusterView({ session: { kv }, query }: { session: Session; quer
       <div class={error === undefined ? undefined : 'stale'}>
         <div role="status">
           {alertsOf(status).map(({ level, text }) => (
-            <p class={`notice ${level}`}>{text}</p>
+            <p class={`notice ${level}`}>
+              <Message text={text} />
+            </p>
           ))}
         </div>
         <Summary status={status} metrics={metrics} encryption={encryptionStatus?.encryption} />

@@ -2,13 +2,19 @@
 import { KvError } from '@kvstore/client';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { splitAtCommands } from './format.ts';
 import type { Action } from './hooks.ts';
+
+/** Shows a message of the store, with its commands as code. */
+export function Message({ text }: { text: string }) {
+  return <>{splitAtCommands(text).map((part, i) => (i % 2 === 1 ? <code>{part}</code> : part))}</>;
+}
 
 export function ErrorNotice({ of }: { of: unknown }) {
   if (of === undefined) return null;
   return (
     <p role="alert" class="notice critical">
-      {of instanceof Error ? of.message : 'Something went wrong.'}{' '}
+      <Message text={of instanceof Error ? of.message : 'Something went wrong.'} />{' '}
       {KvError.is(of) && <code>{of.code}</code>}
     </p>
   );

@@ -62,3 +62,11 @@ export function byNode<Row extends { readonly node?: string | undefined }>(
     a.localeCompare(b, 'en', { numeric: true }),
   );
 }
+
+/**
+ * Splits a message at the commands and options that it has in backticks, which get the odd indexes.
+ * Other backticks stay, because they may belong to the name of a key.
+ */
+export function splitAtCommands(message: string): readonly string[] {
+  return message.split(/`((?:kvstore |--)[^`]+)`/);
+}
