@@ -84,6 +84,20 @@ describe('one durable node', () => {
     expect(await (await fetch(node.url('a'))).text()).toBe('one');
   });
 
+  test('answers the reads that wait for a future revision when it stops', async () => {
+    const future = 'min_revision=1000000&timeout=60s';
+    const urls = [`${node.url('a')}?${future}`, `${node.rest}/api/v1/keys?${future}`];
+    const answers = urls.map(async (url) => (await fetch(url)).json());
+    await eventually('both reads wait', async () => {
+      const metrics = await (await fetch(node.metrics)).text();
+      return Number(/^kvstore_gateway_waiting_reads\S* (\d+)$/m.exec(metrics)?.[1]) >= 2;
+    });
+    expect(await node.stop()).toBe(0);
+    const stopping = { status: 503, detail: 'the gateway is stopping' };
+    expect(await Promise.all(answers)).toMatchObject([stopping, stopping]);
+    node = await NodeProcess.start({ dataDir: directory.path });
+  });
+
   test('is not ready after SIGUSR2, and still serves', async () => {
     process.kill(node.pid, 'SIGUSR2');
     const isLeaving = async () => (await fetch(`${node.rest}/readyz`)).status === 503;

@@ -183,6 +183,9 @@ export class MemoryKvCluster implements KvCluster, KvAdmin {
     return { kind: 'answered', result, revision: this.#machine.revision };
   }
 
+  /** No read waits here. */
+  endRevisionWaits(): void {}
+
   watch(request: WatchRequest, sink: WatchSink): Watch {
     return this.#hub.watch(request, sink);
   }

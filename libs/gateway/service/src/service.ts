@@ -2,7 +2,7 @@
  * Assembles the public API on top of one cluster client. `Service` provides everything that a
  * protocol needs.
  */
-import type { FeedSource, KvCluster } from '@kvstore/cluster-client';
+import type { FeedSource, KvCluster, RevisionWaits } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { assert, Instances } from '@kvstore/std';
@@ -27,7 +27,7 @@ export interface ServiceParts
   extends
     RestoreAccessParts,
     Pick<CallsParts, 'features' | 'identity' | 'monitor' | 'audit' | 'log'> {
-  readonly client: KvCluster & FeedSource;
+  readonly client: KvCluster & FeedSource & RevisionWaits;
   readonly metrics: MetricRegistry;
   /** `thread` and `shared` are both undefined if the gateway has only one thread. */
   readonly thread?: GatewayThread | undefined;
@@ -70,6 +70,7 @@ export class Service {
     if (monitor.tracer !== undefined) client.tracer = clusterTracer(monitor.tracer);
     const { shared, workers = [], answers = new AnswerBudget() } = parts;
     this.answers = answers;
+    this.#waits.onStop(() => client.endRevisionWaits());
     const featureContext = {
       client,
       identity,

@@ -46,6 +46,7 @@ import type {
   KvCluster,
   QueryAnswer,
   QueryOptions,
+  RevisionWaits,
   WriteResult,
 } from './kv-cluster.ts';
 import { FeatureLevelTracker, NO_LEVEL_NEEDED } from './features.ts';
@@ -136,7 +137,7 @@ const SESSION_TTL_MS = 60_000;
 const RAISE_LEVEL_TIMEOUT_MS = 2_000;
 const DEFAULT_BACKUP_NAME = 'backup-1';
 
-export class ClusterClient implements KvCluster, FeedSource {
+export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
   onWriteDecided?: NonNullable<KvCluster['onWriteDecided']>;
   /** Called with each new session, before its first batch is sent. */
   onSession?: (session: number) => void;
@@ -397,6 +398,10 @@ export class ClusterClient implements KvCluster, FeedSource {
   }
 
   /** Answers all waiting requests and stops listening. */
+  endRevisionWaits(): void {
+    this.#reader.endRevisionWaits();
+  }
+
   stop(): void {
     this.logClock.stop();
     this.#featureLevels.stop();

@@ -182,6 +182,12 @@ export interface KvCluster {
   readonly logTimeMs: number;
 }
 
+/** What a gateway needs to stop without delay. */
+export interface RevisionWaits {
+  /** After a short time, fails the reads that still wait for a future revision, as retryable. */
+  endRevisionWaits(): void;
+}
+
 export interface KvAdmin {
   /**
    * Returns the status of each known node. `consensus` or `storage` is undefined if that process

@@ -186,6 +186,16 @@ describe('a reader', () => {
     expect(cluster.largestBatch).toBe(3);
   });
 
+  test('for a stop, fails only the reads that wait for a future revision', async () => {
+    for (const node of nodes) cluster.silent.add(node);
+    const future = client.get({ ...get('a'), minRevision: revision(2) }, 600_000);
+    const present = client.get({ ...get('b'), minRevision: revision(1) }, 600_000);
+    client.endRevisionWaits();
+    expect(await future).toMatchObject({ code: 'UNAVAILABLE', detail: 'the gateway is stopping' });
+    cluster.silent.clear();
+    expect(await present).toMatchObject({ kind: 'not-found' });
+  });
+
   test('cuts a batch of long keys to fit a frame', async () => {
     const keys = Array.from({ length: 512 }, (_, n) => String(n).padEnd(1_024, 'k'));
     const answers = await Promise.all(keys.map((key) => client.get(get(key), 60_000)));

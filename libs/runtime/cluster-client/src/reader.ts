@@ -6,6 +6,7 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
+import type { Timer } from '@kvstore/std';
 import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-cluster.ts';
 import type { AccessView } from './access-view.ts';
 import type { BatchLimits } from './batch-limits.ts';
@@ -24,6 +25,8 @@ export interface ReaderOptions extends ReadRoundsOptions {
 }
 
 const SWEEP_MS = 10;
+/** The time that a stop leaves a storage to reach the revision of a read. */
+const CATCH_UP_MS = 1_000;
 
 export class Reader {
   readonly #options: ReaderOptions;
@@ -33,6 +36,7 @@ export class Reader {
   readonly #pending = new Set<WaitingRead>();
   #pendingQueryCount = 0;
   readonly #sweeper: Sweeper;
+  #endOfWaits: Timer | undefined;
   #stopped = false;
 
   constructor(options: ReaderOptions) {
@@ -58,8 +62,17 @@ export class Reader {
     this.#stopped = true;
     this.#rounds.stop();
     this.#sweeper.stop();
+    this.#endOfWaits?.cancel();
     for (const read of this.#pending) failRead(read, stoppingFailure());
     this.#pending.clear();
+  }
+
+  endRevisionWaits(): void {
+    this.#endOfWaits ??= this.#options.timers.after(CATCH_UP_MS, () => {
+      for (const read of this.#pending) {
+        if (this.#storages.awaitsRevision(read)) failRead(read, stoppingFailure());
+      }
+    });
   }
 
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {

@@ -127,6 +127,11 @@ export class StorageReads {
     return this.#turns.hasBacklog && reads.every((read) => this.#turns.isScan(read));
   }
 
+  /** Whether the read needs a revision that no storage has shown yet. */
+  awaitsRevision({ minRevision }: WaitingRead): boolean {
+    return minRevision > this.#turns.newestSeenRevision;
+  }
+
   /**
    * Sends or queues the reads. A storage answers them once it has applied `minIndex`. A read that
    * waits for a revision above any seen so far is sent separately, so that it does not delay other
@@ -141,7 +146,7 @@ export class StorageReads {
         this.#turns.add({ read, minIndex });
         continue;
       }
-      if (read.minRevision > this.#turns.newestSeenRevision) {
+      if (this.awaitsRevision(read)) {
         this.#sendGets([read], minIndex);
         continue;
       }
