@@ -46,13 +46,6 @@ test('indexes reach a standby, follow its keys, and are enforced after its promo
 test('a full copy keeps the order of creation, also on the way back to the former primary', async () => {
   const primary = await MemoryRegion.start();
   const standby = await MemoryRegion.start(primary);
-  const inOrder = async (region: MemoryRegion) => {
-    await until(
-      async () => (await region.call('GET', 'admin/indexes/created'))['state'] === 'ready',
-    );
-    const { entries } = await region.call('GET', 'indexes/created?keys_only=true');
-    return (entries as { key: string }[]).map(({ key }) => key).join('');
-  };
   await primary.call('PUT', 'admin/indexes/created', { fields: ['create_revision'] });
   for (const key of 'zlaz')
     await primary.call('PUT', `keys/${key}`, key === 'l' ? 'large'.repeat(80_000) : key);
@@ -70,6 +63,36 @@ test('a full copy keeps the order of creation, also on the way back to the forme
   await primary.catchUp(standby);
   expect(await inOrder(primary)).toBe('labyz');
 });
+
+test('a standby warns if its feature level loses the order of creation, and names the remedy', async () => {
+  const primary = await MemoryRegion.start();
+  const standby = await MemoryRegion.start(primary);
+  standby.client.featureLevel = 30;
+  await primary.call('PUT', 'admin/indexes/created', { fields: ['create_revision'] });
+  for (const key of 'zab') await primary.call('PUT', `keys/${key}`, key);
+  await standby.mirror('follow');
+  await standby.catchUp(primary);
+  expect(await inOrder(standby)).toBe('abz');
+  const warning = /level 30, a full copy loses the order.*index created.*follow --discard/;
+  expect(await standby.mirror()).toMatchObject({
+    state: 'following',
+    detail: expect.stringMatching(warning),
+  });
+  await until(async () => warning.test(standby.harness.logged.join('')));
+
+  standby.client.featureLevel = primary.client.featureLevel;
+  await standby.mirror('follow', { discard: true });
+  await standby.catchUp(primary);
+  expect(await inOrder(standby)).toBe('zab');
+  expect(await standby.mirror()).not.toHaveProperty('detail');
+});
+
+/** The keys in the order of the index `created`. */
+async function inOrder(region: MemoryRegion): Promise<string> {
+  await until(async () => (await region.call('GET', 'admin/indexes/created'))['state'] === 'ready');
+  const { entries } = await region.call('GET', 'indexes/created?keys_only=true');
+  return (entries as { key: string }[]).map(({ key }) => key).join('');
+}
 
 /** Writes more keys than the first step of a build indexes. Only `finishBuild` runs further steps. */
 async function beginBuild(region: MemoryRegion): Promise<void> {

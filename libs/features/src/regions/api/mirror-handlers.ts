@@ -42,6 +42,7 @@ import { holdName, isHoldName } from '../../feed/apply/index.ts';
 import { mirrorDocument, replacedDocument, withWarnings } from '../worker/mirror/document.ts';
 import { readKnownPeer } from '../worker/mirror/known-peer.ts';
 import type { MirrorLink } from '../worker/mirror/link.ts';
+import { roleWarnings } from '../worker/mirror/role-warnings.ts';
 import { demote, follow, readMirrorState, promote, ROLE_WAS_SET } from '../worker/mirror/roles.ts';
 import { sharedRevision } from '../worker/mirror/shared-revision.ts';
 import type { Status } from '../worker/mirror/status.ts';
@@ -49,7 +50,6 @@ import { catchFailure } from '../worker/mirror/store.ts';
 import { differingSettings, type Setting } from '../worker/mirror/uncopied.ts';
 import { PageReservation } from '../worker/source/page-room.ts';
 import { readPage } from '../worker/source/read-page.ts';
-import { standbyWarnings } from '../worker/source/standby-warnings.ts';
 import { planForced, planSwitch, undeliverableSinks } from '../worker/switch/plan.ts';
 import { switchOver } from '../worker/switch/switch-over.ts';
 import { regionOf } from './region-worker.ts';
@@ -251,8 +251,7 @@ async function mirrorReply(
   const lastCommonRevision = await sharedRevision(gateway.client, state);
   // Include an alarm or problem that only this gateway knows, and that the stored state lacks.
   const stateWithProblem = regionOf(context).mirror?.follower.withProblem(state) ?? state;
-  const warnings =
-    state.role === 'primary' ? await standbyWarnings(gateway.client, state.lineage) : [];
+  const warnings = await roleWarnings(gateway.client, state);
   const document = withWarnings(
     mirrorDocument(
       stateWithProblem,

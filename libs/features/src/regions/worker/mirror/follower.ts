@@ -28,12 +28,12 @@ import { MIRROR_ROLES, type MirrorState } from '@kvstore/state-machine';
 import { decodeUtf8, encodeUtf8, revision } from '@kvstore/std';
 import { lowestStandbyCursor } from '../../../feed/api/index.ts';
 import { Exchange } from '../active/exchange.ts';
-import { standbyWarnings } from '../source/standby-warnings.ts';
 import { commonRevisionOf } from './divergence.ts';
 import { ageMsOf, isMirror, lagOf, mirrorDocument, withWarnings } from './document.ts';
 import type { MirrorLink } from './link.ts';
 import { moveEdge } from './move-edge.ts';
 import { PeerMonitor } from './peer-monitor.ts';
+import { roleWarnings } from './role-warnings.ts';
 import { writeMirrorAction, follow, isIncomplete, readMirrorState } from './roles.ts';
 import { sharedRevision } from './shared-revision.ts';
 import { ask, catchFailure, TIMEOUT_MS } from './store.ts';
@@ -193,7 +193,7 @@ export class Follower {
         client.logTimeMs,
         lastSharedRevision,
       );
-      const warnings = state.role === 'primary' ? await standbyWarnings(client, state.lineage) : [];
+      const warnings = await roleWarnings(client, state);
       return { mirror: withWarnings(mirror, warnings), active };
     });
   }
