@@ -7,6 +7,10 @@ import { logIndex, type NodeId } from '@kvstore/std';
 import { eventually, type MemoryHardState, type MemoryLogStore } from '@kvstore/testing';
 import { ENTRY_BYTES, Group, n1, n2, n3, nodes } from '../sequencer-group.test-support.ts';
 import type { SequencerConfig } from '../sequencer-options.ts';
+import { steadyTime } from '../sequencer.test-support.ts';
+
+/** Measured in steady time, so that a busy machine does not shorten the wait. */
+const MANY_CUT_PERIODS_MS = 200;
 
 let group: Group;
 
@@ -159,6 +163,39 @@ test('short of space, a replica gives up its reserve, and unarchived log only on
   await group.commitTo(31);
   await group.expectFirstIndex(21);
   expect(group.leader?.status().space?.isHeldForBackup).toBe(false);
+});
+
+test('while writes stay refused, the log for a lagging member shrinks to a quarter of the disk', async () => {
+  let skippedMs = 0;
+  const clock = {
+    monotonicMs: () => steadyTime.monotonicMs() + skippedMs,
+    wallMs: () => steadyTime.wallMs() + skippedMs,
+  };
+  const space = { level: SpaceLevel.tight as SpaceLevel, sizeBytes: 4 * 15 * ENTRY_BYTES };
+  const expectLogKeptAfter = async (ms: number): Promise<void> => {
+    skippedMs += ms;
+    await steadyTime.pass(MANY_CUT_PERIODS_MS);
+    expect(group.firstIndexes()).toEqual([8, 8, 8]);
+    expect(overtaken()).toEqual([]);
+  };
+  group = new Group({}, { space, clock });
+  await group.startAll();
+  await group.commitTo(40);
+  group.tell(n1, 40);
+  group.tell(n2, 40);
+  group.tell(n3, 7);
+  await group.commitTo(41);
+  await group.expectFirstIndex(8);
+  await expectLogKeptAfter(60_000);
+
+  space.level = SpaceLevel.low;
+  await expectLogKeptAfter(0);
+  await expectLogKeptAfter(20_000);
+  skippedMs += 10_000;
+  await eventually('every log is cut', () => group.firstIndexes().every((index) => index > 8));
+  const { lastIndex, logFirstIndex } = group.of(n1).sequencer.status();
+  expect(lastIndex - logFirstIndex + 1).toBeGreaterThanOrEqual(15);
+  expect(overtaken()).toContainEqual(expect.objectContaining({ reader: 'storage', node: n3 }));
 });
 
 test('a replica that expects a backup service keeps its log until the service reports', async () => {
