@@ -82,6 +82,8 @@ const OPERATIONS: Readonly<Record<OperationName | 'Watch', Coverage>> = {
   SetRetention: ADMINISTRATION,
   WorkLimitGet: ADMINISTRATION,
   WorkLimitSet: ADMINISTRATION,
+  // `discard_unarchived` never reaches the state machine: it only ends the hold of backups on the
+  // log, so no key, revision or answer depends on it. See test/safety/full-store.
   Compact: CIRCUMSTANCE,
   AuditAnchors: ADMINISTRATION,
   QuotaSet: CIRCUMSTANCE,
