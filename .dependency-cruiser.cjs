@@ -256,7 +256,8 @@ module.exports = {
           `^(${PACKAGE})/src/index[.]ts$`,
           '^libs/features/src/([^/]+|[^/]+/(apply|api|worker)/index)[.]ts$',
           // Separate entry points, so that only their users load pino, the ASN.1 schemas, and the clients of JWT and LDAP.
-          '^libs/platform/(lifecycle/src/logs|system/src/ports|tls/src/authority)/index[.]ts$',
+          // `lifecycle/entry` runs before anything else is loaded.
+          '^libs/platform/(lifecycle/src/(logs|entry)|system/src/ports|tls/src/authority)/index[.]ts$',
           '^libs/gateway/identity/src/(password-hash|token-claims)[.]ts$',
           // A standby checks its destination without loading the backup service.
           '^libs/backup/src/identity/standby-check[.]ts$',

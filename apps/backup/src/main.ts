@@ -1,5 +1,5 @@
 /** The backup service of a cluster. */
-import { enableCompileCache } from 'node:module';
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 await import('./serve.ts');

@@ -1,8 +1,5 @@
-/**
- * `kvstore COMMAND …`, the program of the installed package. Compiled code is kept in Node's cache (NODE_COMPILE_CACHE, else the
- * temporary directory), which the next command reads instead of compiling again.
- */
-import { enableCompileCache } from 'node:module';
+/** `kvstore COMMAND …`, the program of the installed package. */
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 await import('./serve.ts');

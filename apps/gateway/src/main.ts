@@ -1,7 +1,7 @@
 /** A gateway process of a cluster, or a gateway thread of a node. */
-import { enableCompileCache } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 if (isMainThread) await import('./serve.ts');
 else await import('./threads/serve-in-thread.ts');

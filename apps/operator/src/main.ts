@@ -1,5 +1,5 @@
 /** `kvstore operator`: grows, shrinks, repairs and upgrades one cluster in Kubernetes. */
-import { enableCompileCache } from 'node:module';
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 await import('./serve.ts');

@@ -1,5 +1,5 @@
 /** `kvstore recover` turns the data of one surviving node into a new single-node cluster. */
-import { enableCompileCache } from 'node:module';
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 await import('./serve.ts');

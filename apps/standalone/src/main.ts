@@ -1,8 +1,5 @@
-/**
- * `npm start`: one durable node. Compiled code is kept in Node's cache (NODE_COMPILE_CACHE,
- * otherwise the temporary directory), so that the next start need not compile it again.
- */
-import { enableCompileCache } from 'node:module';
+/** `npm start`: one durable node. */
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 await import('./serve.ts');

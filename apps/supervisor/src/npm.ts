@@ -3,10 +3,10 @@
  * then: any other command leaves the checkout as it is.
  */
 import { spawnSync } from 'node:child_process';
-import { enableCompileCache } from 'node:module';
 import { join } from 'node:path';
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 const { parseCommand } = await import('./cli/arguments.ts');
 
 function needsBuild(): boolean {

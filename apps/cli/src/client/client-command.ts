@@ -153,8 +153,6 @@ export async function runClientCommand(
   }
   refuseUnusedCredentials(given);
   if (given.program.length > 0) warnOfInvalidVariables();
-  // Without a listener, Node.js would open its debugger on this signal.
-  if (process.listenerCount('SIGUSR1') === 0) process.on('SIGUSR1', () => undefined);
   const security = await securityOf(given);
   const session = new Session(given, security, await webSocketWith(security));
   await Promise.race([command.run(session, given), session.rejectsIfUnreachable]);

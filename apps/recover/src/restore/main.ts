@@ -1,5 +1,5 @@
 /** `kvstore restore` builds the data directory of a new single-node cluster from a backup. */
-import { enableCompileCache } from 'node:module';
+import { prepareProgram } from '@kvstore/lifecycle/entry';
 
-enableCompileCache();
+prepareProgram();
 await import('./serve.ts');
