@@ -1,6 +1,5 @@
 /** The client at a store that refuses every request with a put, and admits deletes. */
 import { KvClient, type KvClientOptions } from '@kvstore/client';
-import { eventually } from '@kvstore/testing';
 
 interface Body {
   readonly operations?: readonly { readonly type: string }[];
@@ -12,7 +11,8 @@ const FULL = { code: 'UNAVAILABLE', reason: 'store-full', retryable: true };
 class FullStore {
   /** The writes of each request, such as `put delete`. */
   readonly requests: string[] = [];
-  isFull = true;
+  /** How many requests are refused before there is space. */
+  refusalsLeft = Infinity;
   answersToLose = 0;
 
   client(options: KvClientOptions = {}): KvClient {
@@ -40,7 +40,7 @@ class FullStore {
   #answer(types: readonly string[]): Response {
     this.requests.push(types.join(' '));
     if (this.answersToLose-- > 0) throw new Error('the connection broke');
-    if (this.isFull && types.includes('put')) {
+    if (types.includes('put') && this.refusalsLeft-- > 0) {
       const headers = { 'content-type': 'application/problem+json' };
       return Response.json({ ...FULL, detail: 'the disk is full' }, { status: 503, headers });
     }
@@ -58,7 +58,7 @@ test('deletes pass while the puts of their batch wait for space', async () => {
   const kv = store.client();
   const puts = Promise.all([kv.put('a', 1), kv.put('b', 1)]);
   expect(await Promise.all([kv.delete('c'), kv.delete('d')])).toEqual([true, true]);
-  store.isFull = false;
+  store.refusalsLeft = 0;
   expect(await puts).toMatchObject([{ revision: 7 }, { revision: 7 }]);
   expect(store.requests.slice(0, 3)).toEqual(['put put delete delete', 'put put', 'delete delete']);
 });
@@ -70,12 +70,11 @@ test('with retryWhenFull: false, a put fails at its first refusal', async () => 
 
 test('a batch that may have been applied is repeated unchanged', async () => {
   store.answersToLose = 1;
+  store.refusalsLeft = 2;
   const kv = store.client({ retryWhenFull: false });
   const writes = Promise.all([kv.put('a', 1), kv.delete('b')]);
-  await eventually('the batch was refused twice', () => store.requests.length >= 3);
-  store.isFull = false;
   expect(await writes).toMatchObject([{ revision: 7 }, true]);
-  expect(new Set(store.requests)).toEqual(new Set(['put delete']));
+  expect(store.requests).toEqual(Array(4).fill('put delete'));
 });
 
 test('a delete passes behind refused puts of its key', async () => {
