@@ -16,6 +16,7 @@ export { assert, assertNever, InvariantError } from './assert.ts';
 export { crash, crashIfInvariant } from './crash.ts';
 export { Backoff, backoffMs } from './backoff.ts';
 export { type ByteParts, joinParts, partsLength, partsOf } from './byte-parts.ts';
+export { InFlightMap } from './in-flight-map.ts';
 export { ESCAPED_INPUT_BYTES_MAX, escapeForJson } from './json-escape.ts';
 export { copyFromShared } from './shared-copy.ts';
 export { pooledBytes, pooledCopy } from './byte-pool.ts';

@@ -6,7 +6,7 @@
  */
 import { type Failure, failure } from '@kvstore/contract';
 import type { Query } from '@kvstore/state-machine';
-import type { Timer } from '@kvstore/std';
+import { InFlightMap, type Timer } from '@kvstore/std';
 import type { GetRequest, GetResult, QueryAnswer, QueryOptions } from './kv-cluster.ts';
 import type { AccessView } from './access-view.ts';
 import type { BatchLimits } from './batch-limits.ts';
@@ -33,7 +33,8 @@ export class Reader {
   readonly #rounds: ReadRounds;
   readonly #storages: StorageReads;
   /** All unanswered reads, tracked to enforce their deadlines and `waitingReadsMax`. */
-  readonly #pending = new Set<WaitingRead>();
+  readonly #pending = new InFlightMap<number, WaitingRead>();
+  #lastId = 0;
   #pendingQueryCount = 0;
   readonly #sweeper: Sweeper;
   #endOfWaits: Timer | undefined;
@@ -63,13 +64,13 @@ export class Reader {
     this.#rounds.stop();
     this.#sweeper.stop();
     this.#endOfWaits?.cancel();
-    for (const read of this.#pending) failRead(read, stoppingFailure());
+    for (const read of this.#pending.values()) failRead(read, stoppingFailure());
     this.#pending.clear();
   }
 
   endRevisionWaits(): void {
     this.#endOfWaits ??= this.#options.timers.after(CATCH_UP_MS, () => {
-      for (const read of this.#pending) {
+      for (const read of this.#pending.values()) {
         if (this.#storages.awaitsRevision(read)) failRead(read, stoppingFailure());
       }
     });
@@ -78,12 +79,13 @@ export class Reader {
   get(request: GetRequest, timeoutMs: number): Promise<GetResult> {
     const refusal = this.#refusal();
     if (refusal !== undefined) return Promise.resolve(refusal);
+    const id = ++this.#lastId;
     return new Promise((resolve) => {
       const read = waitingGet(request, this.#deadlineMs(timeoutMs), (result) => {
-        this.#pending.delete(read);
+        this.#pending.delete(id);
         resolve(result);
       });
-      this.#add(read);
+      this.#add(id, read);
     });
   }
 
@@ -95,15 +97,16 @@ export class Reader {
     const isFull = this.#pendingQueryCount >= this.#options.waitingQueriesMax;
     const refusal = this.#refusal() ?? (isFull ? overloaded() : undefined);
     if (refusal !== undefined) return Promise.resolve(refusal);
+    const id = ++this.#lastId;
     return new Promise((resolve) => {
       const read = waitingQuery(query, options, this.#deadlineMs(timeoutMs), (answer) => {
-        this.#pending.delete(read);
+        this.#pending.delete(id);
         this.#pendingQueryCount -= 1;
         // The cast is safe, because `decodeResult` accepts only a result of the query's kind.
         resolve(answer as QueryAnswer<Asked>);
       });
       this.#pendingQueryCount += 1;
-      this.#add(read);
+      this.#add(id, read);
     });
   }
 
@@ -120,8 +123,8 @@ export class Reader {
     return this.#options.clock.monotonicMs() + timeoutMs;
   }
 
-  #add(read: WaitingRead): void {
-    this.#pending.add(read);
+  #add(id: number, read: WaitingRead): void {
+    this.#pending.set(id, read);
     this.#sweeper.wake();
     this.#rounds.add(read);
   }
@@ -133,7 +136,7 @@ export class Reader {
   #sweep(): boolean {
     if (this.#pending.size === 0) return false;
     const now = this.#options.clock.monotonicMs();
-    for (const read of this.#pending) {
+    for (const read of this.#pending.values()) {
       // Reads are in order of arrival, but have different time-outs, so all are checked.
       if (read.deadlineMs <= now) failRead(read, this.#timeoutFailure());
     }

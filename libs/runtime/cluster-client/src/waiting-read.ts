@@ -88,8 +88,8 @@ export function waitingQuery(
 
 /**
  * Replaces `resolve` once a read is answered, so that the answer can be garbage-collected before
- * the read is. A settled read can stay in memory until the next full collection: `Reader` keeps
- * reads in a `Set`, and the old hash table of a resized `Set` still references them until then.
+ * the read is. A read that has waited long is in V8's old generation, and stays in memory until the
+ * next full collection.
  */
 const ignore = (): void => undefined;
 

@@ -15,6 +15,7 @@
  * resets that the peer causes. The other limits useless frames: those that advance no request. Both
  * refill with time and with real requests, and an empty one is a connection error.
  */
+import { InFlightMap } from '@kvstore/std';
 import type { HeaderField } from '../hpack/static-table.ts';
 import { ClosedStreams } from './closed-streams.ts';
 import { HeaderBlock } from './header-block.ts';
@@ -58,7 +59,7 @@ export class Http2Connection<Request = unknown> implements SenderHost {
   /** Collects a header block that is split over HEADERS and CONTINUATION frames. */
   readonly #partialBlock: HeaderBlock;
   readonly #peerSettings = new PeerSettings();
-  readonly #streams = new Map<number, Http2Stream>();
+  readonly #streams = new InFlightMap<number, Http2Stream>();
   /**
    * Recent streams that this side ended while the peer was still sending. Late frames on them are
    * not an error.
