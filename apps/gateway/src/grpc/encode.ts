@@ -60,16 +60,7 @@ export function encodeDeleted({ revision, existed }: DeletedOutcome): Buffer {
 
 /** Writes created_at, updated_at and expires_at, which have consecutive field numbers. */
 function writeTimes(writer: ProtoWriter, fieldNumber: number, times: Times): ProtoWriter {
-  writeTimestamp(writer, fieldNumber, times.createdAt);
-  writeTimestamp(writer, fieldNumber + 1, times.updatedAt);
-  if (times.expiresAt !== undefined) writeTimestamp(writer, fieldNumber + 2, times.expiresAt);
+  writer.entryTime(fieldNumber, times.createdAt).entryTime(fieldNumber + 1, times.updatedAt);
+  if (times.expiresAt !== undefined) writer.entryTime(fieldNumber + 2, times.expiresAt);
   return writer;
-}
-
-/** Writes a `google.protobuf.Timestamp`. */
-function writeTimestamp(writer: ProtoWriter, fieldNumber: number, time: LogTimeMs): void {
-  const millis = time % 1_000;
-  writer.message(fieldNumber, (inner) =>
-    inner.uint(1, (time - millis) / 1_000).uint(2, millis * 1_000_000),
-  );
 }
