@@ -16,12 +16,12 @@ import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
 import { benchPrograms } from './programs.ts';
 import { benchPublished } from './published.ts';
-import { benchReadCapacity } from './read-capacity.ts';
 import { benchSeries } from './series.ts';
 import { benchSinks } from './sinks.ts';
 import { benchSoak } from './soak.ts';
 import { benchStart } from './start.ts';
 import { benchSubscriptions } from './subscriptions.ts';
+import { benchThroughput } from './throughput.ts';
 import { benchTraces } from './traces.ts';
 import { benchTuning } from './tuning.ts';
 import { benchUploads } from './uploads.ts';
@@ -32,7 +32,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   programs: benchPrograms,
   links: benchLinks,
   compare: benchCompare,
-  'read-capacity': benchReadCapacity,
+  throughput: benchThroughput,
   cores: benchCores,
   ageing: benchAgeing,
   jobs: benchJobs,

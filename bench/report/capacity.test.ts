@@ -1,6 +1,10 @@
 import { capacityOf, capacityTable, medianCapacity, pairTable } from './capacity.ts';
 
-const threads = ['main', 'main', 'consensus'].map((name, tid) => ({ name, tid }));
+const threads = ['main', 'main', 'consensus'].map((name, tid) => ({
+  name,
+  tid,
+  process: `node-${tid}`,
+}));
 
 /** Each node has one error. */
 function measured(requests: readonly number[], cpuMicros: readonly number[]) {
@@ -10,7 +14,7 @@ function measured(requests: readonly number[], cpuMicros: readonly number[]) {
     perSecond: succeeded,
     latencyMs: undefined,
   }));
-  return capacityOf(loads, threads, new Map(cpuMicros.entries()));
+  return capacityOf(loads, threads, new Map(cpuMicros.entries()), new Map([['node-2', 'leader']]));
 }
 
 test('the busiest single thread limits the requests of all nodes', () => {
@@ -20,19 +24,20 @@ test('the busiest single thread limits the requests of all nodes', () => {
     otherMicros: 5,
     totalMicros: 17,
   });
-  expect(measured([60, 40], [1000, 200, 2000]).capacity).toBe(50_000);
+  expect(measured([60, 40], [1000, 200, 2000])).toMatchObject({
+    capacity: 50_000,
+    limit: 'leader: consensus',
+  });
 });
 
 test('a round in which a node answered nothing is refused', () => {
   expect(() => measured([60, 0], [1, 1, 1])).toThrow('answered no request');
 });
 
-test('the table has medians, ratios to the first cluster, and the errors of all rounds', () => {
+test('the table has medians, and the errors of all rounds', () => {
   const one = medianCapacity([10, 20, 90].map((requests) => measured([requests], [1000])));
-  const table = capacityTable([one, measured([25, 25], [1000])]).replaceAll(/ +/g, ' ');
-  for (const cells of ['| 20,000 | 50,000 |', '| 1.00 | 2.50 |', '| errors | 3 | 2 |']) {
-    expect(table).toContain(cells);
-  }
+  const table = capacityTable({ reads: [one] }).replaceAll(/ +/g, ' ');
+  expect(table).toContain('| reads | 1 | 20 | - | 3 | 20,000 | node-0: main |');
 });
 
 test('the ratio of several threads to one is taken round by round', () => {

@@ -11,6 +11,8 @@ import { cell, markdownTable, ratioCell } from './table.ts';
 export interface Capacity {
   readonly nodes: number;
   readonly capacity: number;
+  /** The busiest thread, such as `leader: main`. */
+  readonly limit: string;
   /** CPU of the busiest main thread, for each request to the cluster. */
   readonly mainMicros: number;
   /** CPU of the busiest other thread, per request. */
@@ -23,19 +25,25 @@ export interface Capacity {
   readonly errors: number;
 }
 
-/** `loads` has one result for each node. Throws when a node has answered nothing. */
+/**
+ * `loads` has one result for each node, and `roles` the role of each process. Throws when a node has
+ * answered nothing.
+ */
 export function capacityOf(
   loads: readonly LoadResult[],
-  threads: readonly Pick<Thread, 'tid' | 'name'>[],
+  threads: readonly Pick<Thread, 'tid' | 'name' | 'process'>[],
   cpuMicros: ByThread,
+  roles?: ReadonlyMap<string, string>,
 ): Capacity {
   if (loads.some(({ succeeded }) => succeeded === 0)) throw new Error('a node answered no request');
   const requests = sum(loads.map(({ succeeded }) => succeeded));
-  const busiest = (among: typeof threads): number =>
-    Math.max(...among.map(({ tid }) => cpuMicros.get(tid) ?? 0)) / requests;
+  const microsOf = ({ tid }: Pick<Thread, 'tid'>): number => cpuMicros.get(tid) ?? 0;
+  const busiest = (among: typeof threads): number => Math.max(...among.map(microsOf)) / requests;
+  const limiting = threads.reduce((a, b) => (microsOf(b) > microsOf(a) ? b : a));
   return {
     nodes: loads.length,
     capacity: 1e6 / busiest(threads),
+    limit: `${roles?.get(limiting.process) ?? limiting.process}: ${limiting.name}`,
     mainMicros: busiest(threads.filter(({ name }) => name === 'main')),
     otherMicros: busiest(threads.filter(({ name }) => name !== 'main')),
     totalMicros: sum(cpuMicros.values()) / requests,
@@ -45,12 +53,14 @@ export function capacityOf(
   };
 }
 
-/** The median of each figure, and the errors of all rounds. */
+/** The median of each figure, the limit of the median round, and the errors of all rounds. */
 export function medianCapacity(rounds: readonly Capacity[]): Capacity {
-  const of = (figure: keyof Capacity): number[] => rounds.map((round) => round[figure]);
+  const of = (figure: Exclude<keyof Capacity, 'limit'>) => rounds.map((round) => round[figure]);
+  const middle = rounds.toSorted((a, b) => a.capacity - b.capacity)[rounds.length >> 1] as Capacity;
   return {
     nodes: median(of('nodes')),
     capacity: median(of('capacity')),
+    limit: middle.limit,
     mainMicros: median(of('mainMicros')),
     otherMicros: median(of('otherMicros')),
     totalMicros: median(of('totalMicros')),
@@ -60,21 +70,22 @@ export function medianCapacity(rounds: readonly Capacity[]): Capacity {
   };
 }
 
-/** A column for each cluster. Ratios are to the first one. */
-export function capacityTable(clusters: readonly Capacity[]): string {
-  const first = clusters[0] as Capacity;
-  const row = (title: string, of: (cluster: Capacity) => string) => [title, ...clusters.map(of)];
+/** A row for each kind of request and each cluster. */
+export function capacityTable(works: Readonly<Record<string, readonly Capacity[]>>): string {
+  const rows = Object.entries(works).flatMap(([work, clusters]) =>
+    clusters.map(({ nodes, perSecond, p50Ms, errors, capacity, limit }) => [
+      work,
+      cell(nodes),
+      rate(perSecond),
+      cell(p50Ms),
+      cell(errors),
+      rate(capacity),
+      limit,
+    ]),
+  );
   return markdownTable(
-    row('nodes', ({ nodes }) => cell(nodes)),
-    [
-      row('capacity, reads a second', ({ capacity }) => rate(capacity)),
-      row(`ratio to ${first.nodes} nodes`, ({ capacity }) => cell(capacity / first.capacity, 2)),
-      row('CPU µs a read: busiest main thread', ({ mainMicros }) => cell(mainMicros, 1)),
-      row('CPU µs a read: busiest other thread', ({ otherMicros }) => cell(otherMicros, 1)),
-      row('reads a second on the shared cores', ({ perSecond }) => rate(perSecond)),
-      row('p50 ms at the slowest node', ({ p50Ms }) => cell(p50Ms, 1)),
-      row('errors', ({ errors }) => cell(errors)),
-    ],
+    ['work', 'nodes', 'measured, a second', 'p50 ms', 'errors', 'capacity', 'busiest thread'],
+    rows,
   );
 }
 
