@@ -1,11 +1,12 @@
 /**
  * Compares our three nodes with three etcd members, on one machine in one run: REST, gRPC unary,
  * and one client alone. Both run all the time and one is loaded at a time. A peer that is absent is
- * reported as skipped.
+ * reported as skipped. With `--at-rest MB`, it reads that much data from single nodes instead.
  */
 import type { CertificateFiles } from '../libs/platform/tls/src/authority/index.ts';
+import { measureAtRest } from './at-rest.ts';
 import type { Values } from './load/values.ts';
-import { parseOptions, profileDirectory } from './options.ts';
+import { parseOptions, positiveInteger, profileDirectory } from './options.ts';
 import { PAIR_OPTIONS, readPairOptions, variablesOf } from './pair-options.ts';
 import { runPairs } from './pairs.ts';
 import type { Run } from './report/pages.ts';
@@ -22,17 +23,36 @@ const OPTIONS = {
   'no-etcd': { type: 'boolean', default: false },
   'cpu-prof': { type: 'string' },
 } as const;
+const AT_REST_OPTIONS = {
+  'at-rest': { type: 'string', default: '' },
+  seconds: PAIR_OPTIONS.seconds,
+  rounds: PAIR_OPTIONS.rounds,
+  'warm-up': PAIR_OPTIONS['warm-up'],
+  'cpu-prof': OPTIONS['cpu-prof'],
+} as const;
 
 export async function benchPeers(
   args: readonly string[],
   onFigures?: (figures: Run) => void,
 ): Promise<unknown> {
+  if (args.some((word) => word.startsWith('--at-rest'))) return benchAtRest(args);
   const given = parseOptions(args, OPTIONS);
   const reports = [];
   for (const layout of given.layout === 'both' ? ['nodes', 'services'] : [given.layout]) {
     reports.push(await measureLayout({ ...given, layout }, onFigures));
   }
   return reports.length === 1 ? reports[0] : reports;
+}
+
+export function benchAtRest(args: readonly string[]): ReturnType<typeof measureAtRest> {
+  const given = parseOptions(args, AT_REST_OPTIONS);
+  return measureAtRest({
+    megabytes: positiveInteger('at-rest', given['at-rest'], 5),
+    seconds: positiveInteger('seconds', given.seconds),
+    rounds: positiveInteger('rounds', given.rounds),
+    warmUpSeconds: positiveInteger('warm-up', given['warm-up']),
+    cpuProfiles: profileDirectory(given['cpu-prof']),
+  });
 }
 
 async function measureLayout(

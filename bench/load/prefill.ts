@@ -26,7 +26,7 @@ export async function prefill(system: System, operations: readonly Operation[]):
   await checkSample(system, operations);
 }
 
-async function putKeys(
+export async function putKeys(
   system: System,
   count: number,
   keyAt: (index: number) => string,

@@ -26,14 +26,31 @@ export function wrkScript(
   operations: readonly Operation[],
 ): string {
   const distinct = [...new Set(operations)];
-  const kinds = distinct.map((operation) => {
-    const requests = Array.from({ length: KEYS }, (_, at) => dialect.rest(operation, keyName(at)));
-    return writeKind(join(directory, `${name}-${operation}`), requests);
-  });
-  const turns = operations.map((operation) => distinct.indexOf(operation) + 1);
-  const script = join(directory, `${name}-${distinct.join('-')}.lua`);
-  writeFileSync(script, lua(kinds, turns));
-  return script;
+  const kinds = distinct.map((operation) =>
+    Array.from({ length: KEYS }, (_, at) => dialect.rest(operation, keyName(at))),
+  );
+  const turns = operations.map((operation) => distinct.indexOf(operation));
+  return wrkScriptOf(join(directory, `${name}-${distinct.join('-')}`), kinds, turns);
+}
+
+/**
+ * Writes a script that sends any request of one kind at each turn, and returns its path. `turns` are
+ * positions in `kinds`.
+ */
+export function wrkScriptOf(
+  stem: string,
+  kinds: readonly (readonly RestRequest[])[],
+  turns: readonly number[] = [0],
+): string {
+  const readers = kinds.map((requests, at) => writeKind(`${stem}-${at}`, requests));
+  writeFileSync(
+    `${stem}.lua`,
+    lua(
+      readers,
+      turns.map((at) => at + 1),
+    ),
+  );
+  return `${stem}.lua`;
 }
 
 /** Writes the files of one operation, and returns the Lua expression that reads them. */
@@ -122,6 +139,8 @@ local function kind(stem, method, contentType)
 end
 local kinds, turns, turn = {}, { ${turns.join(', ')} }, 0
 function init(args)
+  -- Otherwise each run would ask for the same keys, which the run before has brought into the cache.
+  math.randomseed(os.time())
   kinds = { ${kinds.join(', ')} }
 end
 function request()

@@ -62,6 +62,13 @@ export interface GrpcMethod {
   readonly values: (reply: Buffer) => readonly Buffer[];
 }
 
+export interface Listing {
+  readonly start: string;
+  /** Exclusive. */
+  readonly end: string;
+  readonly keysOnly: boolean;
+}
+
 export interface Dialect {
   readonly values: Values;
   readonly answers: AnswerSeries;
@@ -70,6 +77,10 @@ export interface Dialect {
   graphql?(operation: Operation, key: string): RestRequest;
   /** Puts values under at most a hundred keys. */
   putAll(keys: readonly string[]): RestRequest;
+  /** Lists at most `RANGE_KEYS` keys. */
+  listing(listing: Listing): RestRequest;
+  /** The keys in the body of its answer. */
+  listedKeys(body: Buffer): readonly string[];
   /** A request whose answer streams the changes below a prefix. */
   watch(prefix: string): RestRequest;
   /** How the key is spelt in that stream. */

@@ -16,7 +16,7 @@ import { loadService } from './proto-method.ts';
 const method = loadService('etcd.proto', import.meta.dirname, 'etcdserverpb.KV');
 
 interface Range<Bytes> {
-  readonly kvs?: readonly { readonly value: Bytes }[];
+  readonly kvs?: readonly { readonly key: Bytes; readonly value: Bytes }[];
 }
 
 interface Transaction<Bytes> {
@@ -109,6 +109,17 @@ export function etcdDialect(values = SMALL_VALUES): Dialect {
     rest: (operation, key) => post(PATHS[operation], json(operation, key)),
     putAll: (keys) =>
       post(PATHS.transaction, { success: keys.map((key) => ({ request_put: json('put', key) })) }),
+    listing: ({ start, end, keysOnly }) =>
+      post(PATHS.range, {
+        key: base64(Buffer.from(start)),
+        range_end: base64(Buffer.from(end)),
+        limit: RANGE_KEYS,
+        keys_only: keysOnly,
+      }),
+    listedKeys(body) {
+      const { kvs = [] } = JSON.parse(body.toString()) as Range<string>;
+      return kvs.map(({ key }) => Buffer.from(key, 'base64').toString());
+    },
     watch(prefix) {
       const key = Buffer.from(prefix);
       const range = { key: base64(key), range_end: base64(Buffer.concat([key, Buffer.of(0xff)])) };

@@ -110,21 +110,23 @@ export async function startSingleEtcd(
     title: `etcd3, etcd ${version}`,
     address: plain(client),
     process: () => child.process,
+    stop: () => child.stop(),
   };
 }
 
 /** Starts a single etcd member, for the loads and measurements that take a `System`. */
 export async function singleEtcdSystem(
   ...place: Parameters<typeof startSingleEtcd>
-): Promise<System> {
-  const { title, address, process: member } = await startSingleEtcd(...place);
+): Promise<System & { stop(): Promise<void> }> {
+  const { title, address, process: member, stop } = await startSingleEtcd(...place);
   return {
     name: 'etcd',
     title,
     dialect: etcdDialect(),
     processes: () => [member()],
     endpoints: () => Promise.resolve({ http: address, grpc: new URL(address).host }),
-    metricsUrls: () => [],
+    metricsUrls: () => [`${address}/metrics`],
+    stop,
   };
 }
 

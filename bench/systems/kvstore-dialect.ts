@@ -108,6 +108,10 @@ export function kvstoreDialect(values = SMALL_VALUES): Dialect {
     },
     graphql: graphqlRequests(values.kind === 'json' ? 'text' : 'value', fillings),
     putAll: (keys) => post('batch/put', { entries: keys.map((key) => ({ key, ...content })) }),
+    listing: ({ start, end, keysOnly }) =>
+      get(`keys?start=${start}&end=${end}&limit=${RANGE_KEYS}&keys_only=${keysOnly}`),
+    listedKeys: (body) =>
+      (JSON.parse(body.toString()) as { entries: { key: string }[] }).entries.map(({ key }) => key),
     watch: (prefix) => get(`watch/${prefix}`),
     watchedKey: (key) => key,
     leaseGet: (key) => get(`keys/${key}?consistency=lease`),
