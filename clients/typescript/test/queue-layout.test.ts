@@ -22,9 +22,9 @@ test('a job that returns under a full quota waits for its time, and leaves room 
   const job = { id: 'a', key: `q/running/${'f'.repeat(16)}/a`, revision: 1, record, bytes: 0 };
   const { key, value = '' } = layout.failure(job, { cause: 'worker-died' }, 2_000)
     .compactWrites![0]!;
-  const returned = { ...job, key, record: JSON.parse(value) as typeof record };
+  const returned = layout.waitingJobOf(new Entry({ key, value }));
   expect(key).toHaveLength(job.key.length);
-  expect(returned.record).toEqual({ data: 1, attempts: 8 });
+  expect(returned.stored?.record).toEqual({ data: 1, attempts: 8 });
   expect([1_999, 2_000].map((nowMs) => layout.isDue(returned, nowMs))).toEqual([false, true]);
 });
 
@@ -58,4 +58,17 @@ test.each([
   const value = JSON.stringify({ data: 1, attempts: 2, error, failure });
   const entry = new Entry({ namespace: 'default', key: layout.newWaitingKey('a'), value });
   expect(layout.jobOf(entry, layout.waiting).cause).toBe(cause);
+});
+
+test('the key of a waiting job says whether it is delayed, unless 0.5.0 has written it', () => {
+  const layout = new Layout('q/');
+  const keys = [
+    layout.newWaitingKey('a', 2_000),
+    layout.newWaitingKey('a', 2_000, true),
+    'q/waiting/0000000000002000-000000000007/a',
+  ];
+  for (const key of keys) expect(key).toMatch(/^q\/waiting\/\d{16}-\d{12}\/a$/);
+  const jobs = keys.map((key) => layout.listedJobOf(key, 1));
+  expect(jobs.map((job) => layout.isDue(job, 1_000))).toEqual([true, false, false]);
+  expect(jobs.map((job) => layout.needsRecord(job, 1_000))).toEqual([false, false, true]);
 });

@@ -49,3 +49,10 @@ test('one late look does not make a worker take the jobs of all others', () => {
     new Set([...shares[4]!.own(JOBS), ...share.own(JOBS)]),
   );
 });
+
+test('on a slow store, an idle worker leaves the owner of a job the time of two commits', () => {
+  const shares = sharesOf(2);
+  const due = shares[0]!.own(JOBS);
+  shares[1]!.recordCommit(100);
+  expect([0, 199, 200].map((atMs) => claimsAt(atMs, shares[1]!, due))).toEqual([[], [], due]);
+});

@@ -11,6 +11,7 @@ export const OUTAGE_LIKE_ERRORS = [
 ];
 
 export interface Clients {
+  readonly address: () => string;
   readonly connect: (options?: KvClientOptions) => KvClient;
   /** The first transaction that contains `text` is applied, but its answer is lost. */
   readonly connectLosingAnswerTo: (text: string) => KvClient;
@@ -38,6 +39,7 @@ export function useClients(): Clients {
     return kv;
   };
   return {
+    address: () => node.rest,
     connect,
     connectLosingAnswerTo: (text) => connect({ retry: false, fetch: losingAnswerTo(text) }),
   };

@@ -5,6 +5,7 @@ import { testElections } from './elections.ts';
 import { testNestJobs } from './nest-jobs.ts';
 import { testNestThrottler } from './nest-throttler.ts';
 import { testOnce } from './once.ts';
+import { testQueueBacklog } from './queue-backlog.ts';
 import { testQueues } from './queues.ts';
 import { testTransact } from './transact.ts';
 
@@ -15,5 +16,6 @@ describe('contention', () => testContention(clients));
 describe('elect', () => testElections(clients));
 describe('once', () => testOnce(clients));
 describe('queue', () => testQueues(clients));
+describe('the backlog of a queue', () => testQueueBacklog(clients));
 describe('jobs in NestJS', () => testNestJobs(clients));
 describe('the storage for @nestjs/throttler', () => testNestThrottler(clients));

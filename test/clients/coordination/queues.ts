@@ -3,12 +3,15 @@ import { eventually } from '@kvstore/testing';
 import { aborted, type Clients } from './clients.ts';
 import { increment } from './transact.ts';
 
-const OPTIONS = { ttl: '1h', backoff: '1ms', onError: () => undefined } as const;
-const NONE: JobCounts = { waiting: 0, delayed: 0, running: 0, dead: 0 };
+export const OPTIONS = { ttl: '1h', backoff: '1ms', onError: () => undefined } as const;
+export const NONE: JobCounts = { waiting: 0, delayed: 0, running: 0, dead: 0 };
 
-const numbers = (length: number) => Array.from({ length }, (_, n) => n);
+export const numbers = (length: number) => Array.from({ length }, (_, n) => n);
 
-function untilCounts<Data>(queue: Queue<Data>, counts?: Partial<JobCounts>): Promise<unknown> {
+export function untilCounts<Data>(
+  queue: Queue<Data>,
+  counts?: Partial<JobCounts>,
+): Promise<unknown> {
   const expected = JSON.stringify({ ...NONE, ...counts });
   return eventually(expected, async () => JSON.stringify(await queue.counts()) === expected);
 }
@@ -261,6 +264,35 @@ export function testQueues({ connect, connectLosingAnswerTo }: Clients): void {
     await untilCounts(queue, { waiting: 2, running: 2 });
     finish.resolve();
     await untilCounts(queue);
+  });
+
+  test('jobs that appear in running/ return, as after a restore, also in the folder of a living worker', async () => {
+    const kv = connect();
+    const queue = kv.queue<string>('q');
+    const started: string[] = [];
+    await queue.work(({ data }) => started.push(data), { ...OPTIONS, ttl: '2s' });
+    await queue.add('first');
+    await untilCounts(queue);
+    const [lock = ''] = await Array.fromAsync(kv.keys('queues/q/workers/'));
+    for (const folder of ['gone/', `${lock.split('/').at(-1)}/`, ''])
+      await kv.put(`queues/q/running/${folder}${folder.length}`, { data: 'restored', attempts: 1 });
+    await untilCounts(queue);
+    expect(started).toEqual(['first', 'restored', 'restored', 'restored']);
+  });
+
+  test('the outcomes of a lost and of a later attempt of one job are stored together', async () => {
+    const kv = connect();
+    const queue = kv.queue('q');
+    const [second, onError] = [Promise.withResolvers<void>(), jest.fn()];
+    const handle = async ({ attempt }: Job) => {
+      if (attempt === 1) await kv.deleteRange('queues/q/workers/');
+      else second.resolve();
+      await second.promise;
+    };
+    await queue.add(1, { id: 'a' });
+    await queue.work(handle, { ...OPTIONS, concurrency: 2, onError });
+    await untilCounts(queue);
+    expect(onError).not.toHaveBeenCalledWith(expect.objectContaining({ code: 'INVALID_ARGUMENT' }));
   });
 
   test.each([

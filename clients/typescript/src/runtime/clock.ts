@@ -22,3 +22,9 @@ export const clearTimeout: typeof globalThis.clearTimeout = timers.clearTimeout.
 export const setImmediate = timers.setImmediate;
 /** Monotonic, in milliseconds. */
 export const nowMs: () => number = performance.now.bind(performance);
+
+/** Unix milliseconds. The fake `Date` of Jest and Vitest has the member `clock`, and that of `node:test` has `isMock`. */
+export function wallClockMs(): number {
+  const isFake = 'clock' in Date || 'isMock' in Date;
+  return isFake ? Math.floor(performance.timeOrigin + nowMs()) : Date.now();
+}

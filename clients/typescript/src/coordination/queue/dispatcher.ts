@@ -3,6 +3,7 @@
  * all jobs that are ready, and only one is in flight.
  */
 import { putOperation } from '../../keys/atomic.ts';
+import { millisecondsOf } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
 import { nowMs } from '../../runtime/clock.ts';
 import type { Lock } from '../locks/lock.ts';
@@ -10,11 +11,12 @@ import { OutageBackoff } from '../outages.ts';
 import type { Alarm } from './alarm.ts';
 import { Backlog } from './backlog.ts';
 import type { Move, StoredJob } from './layout.ts';
-import { BATCH_JOBS_MAX, batchOf, commitMoves } from './moves.ts';
+import { BATCH_JOBS_MAX, batchOf, commitMoves, staleKeysOf } from './moves.ts';
 import { recoverJobs } from './recovery.ts';
 import { Roster } from './roster.ts';
 import type { RunningJobs, WorkContext } from './running-jobs.ts';
 import { Share } from './share.ts';
+import { WaitingKeys } from './waiting-keys.ts';
 
 interface Claim extends Move {
   /** The job after the move, without its new revision. */
@@ -28,6 +30,8 @@ export interface WorkerState extends WorkContext {
 
 /** Also the longest sleep, after which a changed wall clock is noticed. */
 const RECHECK_MS = 5_000;
+/** A restore can put jobs into `running/` at any time, so a worker looks there this often in its `ttl`. */
+const RECOVERIES_PER_TTL = 2;
 const RECOVERED_MS = 1_000;
 /** How often a stopping worker tries to store its outcomes. Those jobs then run again. */
 const FAILURES_AT_STOP_MAX = 3;
@@ -36,6 +40,7 @@ export class Dispatcher {
   readonly #worker: WorkerState;
   readonly #lock: Lock;
   readonly #ownFolder: string;
+  readonly #share: Share;
   readonly #backlog: Backlog;
   readonly #roster = new Roster();
   #recoverAtMs = 0;
@@ -52,8 +57,8 @@ export class Dispatcher {
     this.#worker = worker;
     this.#lock = lock;
     this.#ownFolder = layout.runningOf(lock.name.slice(layout.workers.length));
-    const share = new Share(() => this.#roster.placeOf(lock.name));
-    this.#backlog = new Backlog(host.kv, layout, share, signal, alarm.ring);
+    this.#share = new Share(() => this.#roster.placeOf(lock.name));
+    this.#backlog = new Backlog(new WaitingKeys(host.kv, layout, signal), this.#share, alarm.ring);
     signal.addEventListener('abort', alarm.ring, { once: true });
   }
 
@@ -107,8 +112,9 @@ export class Dispatcher {
     const outcomes = batchOf(jobs.outcomes.values());
     if (claims.length + outcomes.length === 0) {
       this.#hasFailed = false;
-      if (room > 0) return this.#backlog.waitMs;
-      return hasOthers ? jobs.reserveLeftMs : Infinity;
+      const recoveryMs = takesJobs ? this.#recoverAtMs - nowMs() : Infinity;
+      if (room > 0) return Math.min(recoveryMs, this.#backlog.waitMs);
+      return Math.min(recoveryMs, hasOthers ? jobs.reserveLeftMs : Infinity);
     }
     this.#hasFailed = !(await this.#commit(outcomes, claims));
     alarm.ring();
@@ -118,34 +124,37 @@ export class Dispatcher {
   /** A failure is only reported, so that it does not hold up the other jobs. */
   async #recoverIfDue(): Promise<void> {
     if (nowMs() < this.#recoverAtMs) return;
-    this.#recoverAtMs = this.#mayHaveUnknownJobs ? nowMs() + RECHECK_MS : Infinity;
+    const intervalMs = millisecondsOf(this.#worker.settings.ttl) / RECOVERIES_PER_TTL;
+    const soonMs = Math.min(intervalMs, RECHECK_MS);
+    this.#recoverAtMs = nowMs() + (this.#mayHaveUnknownJobs ? soonMs : intervalMs);
     try {
       const found = await recoverJobs(this.#worker, this.#lock, this.#worker.jobs.keys);
       if (found > 0) this.#backlog.forget();
     } catch (error) {
       this.#lock.lease.signal.throwIfAborted();
-      this.#recoverAtMs = nowMs() + RECHECK_MS;
+      this.#recoverAtMs = nowMs() + soonMs;
       this.#worker.settings.onError(error);
     }
   }
 
   async #chooseClaims(room: number): Promise<Claim[]> {
     const { jobs, settings } = this.#worker;
-    const due = await this.#backlog.dueJobs(Math.min(room + jobs.wantedReserve, BATCH_JOBS_MAX));
     const taken = jobs.keys;
+    // An id can return before the handler that has completed its last job ends.
+    const mayClaim = (job: StoredJob): boolean =>
+      !taken.has(this.#ownFolder + job.id) &&
+      !(taken.has(this.#suspectKey) && this.#isSuspect(job));
+    const wantedJobs = Math.min(room + jobs.wantedReserve, BATCH_JOBS_MAX);
+    const due = await this.#backlog.dueJobs(wantedJobs, mayClaim);
     const claims: Claim[] = [];
     for (const job of due) {
       // A crash costs the jobs of the reserve an attempt. That happens once, and never to the last one.
       const mayBeReserved = job.record.attempts === 0 && settings.attempts > 1;
       const wanted = mayBeReserved ? room + jobs.wantedReserve : room;
       if (claims.length >= Math.min(wanted, BATCH_JOBS_MAX)) break;
+      if (!mayClaim(job)) continue;
       const key = this.#ownFolder + job.id;
-      // An id can return before the handler that has completed its last job ends.
-      if (taken.has(key)) continue;
-      if (this.#isSuspect(job)) {
-        if (taken.has(this.#suspectKey)) continue;
-        this.#suspectKey = key;
-      }
+      if (this.#isSuspect(job)) this.#suspectKey = key;
       taken.add(key);
       const record = { ...job.record, attempts: job.record.attempts + 1, delayed: undefined };
       claims.push({ job, writes: [putOperation(key, record)], claimed: { ...job, key, record } });
@@ -164,21 +173,34 @@ export class Dispatcher {
   async #commit(outcomes: readonly Move[], claims: readonly Claim[]): Promise<boolean> {
     const { host, jobs } = this.#worker;
     const moves = [...outcomes, ...claims];
-    const { revision, stale } = await commitMoves(host.kv, this.#lock, moves).catch(
-      (error: unknown) => {
-        if (claims.length > 0 && KvError.is(error, 'COMMIT_UNKNOWN')) {
-          this.#mayHaveUnknownJobs = true;
-          this.#recoverAtMs = 0;
-        }
-        throw error;
-      },
-    );
-    const gone = stale ?? new Set(moves.map(({ job }) => job.key));
-    for (const key of gone) jobs.outcomes.delete(key);
-    this.#backlog.remove(gone);
-    if (claims.some(({ job }) => stale?.has(job.key))) this.#backlog.onCollision();
-    if (stale !== undefined) return false;
+    const beganMs = nowMs();
+    const revision = await commitMoves(host.kv, this.#lock, moves).catch((error: unknown) => {
+      if (claims.length > 0 && KvError.is(error, 'COMMIT_UNKNOWN')) {
+        this.#mayHaveUnknownJobs = true;
+        this.#recoverAtMs = 0;
+      }
+      throw error;
+    });
+    this.#share.recordCommit(nowMs() - beganMs);
+    if (revision === undefined) {
+      await this.#dropStale(outcomes, claims);
+      return false;
+    }
+    for (const { job } of outcomes) jobs.outcomes.delete(job.key);
+    this.#backlog.remove(new Set(claims.map(({ job }) => job.key)));
     for (const { claimed } of claims) jobs.add({ ...claimed, revision }, this.#lock.signal);
     return true;
+  }
+
+  /** Claims are the likely cause of a failed commit. The outcomes go alone next time, which settles it. */
+  async #dropStale(outcomes: readonly Move[], claims: readonly Claim[]): Promise<void> {
+    const { host, jobs } = this.#worker;
+    if (claims.length === 0) {
+      for (const key of await staleKeysOf(host.kv, this.#lock, outcomes)) jobs.outcomes.delete(key);
+    } else if (claims.length === 1 && outcomes.length === 0) {
+      this.#backlog.onCollision(claims.map(({ job }) => job.key));
+    } else {
+      this.#backlog.forget();
+    }
   }
 }

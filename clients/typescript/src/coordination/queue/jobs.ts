@@ -2,6 +2,7 @@
 import { putOperation } from '../../keys/atomic.ts';
 import { checkName } from '../../model/checks.ts';
 import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options.ts';
+import { wallClockMs } from '../../runtime/clock.ts';
 import type { Host } from '../host.ts';
 import { transact } from '../transact.ts';
 import type { Transaction } from '../transaction.ts';
@@ -51,7 +52,7 @@ export async function countJobs(
   const { count: dead = 0, revision = 0 } = await kv.call('List', request, options);
   // A store that was never written has revision 0, which in a request means the newest one.
   if (revision === 0) return { waiting: 0, delayed: 0, running: 0, dead };
-  const now = layout.waitingAt(Date.now() + 1);
+  const now = layout.waitingAt(wallClockMs() + 1);
   const at = { ...options, revision };
   const [waiting, delayed, running] = await Promise.all([
     kv.count({ prefix: layout.waiting, end: now }, at),

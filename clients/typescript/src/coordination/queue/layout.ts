@@ -9,6 +9,7 @@ import { putOperation } from '../../keys/atomic.ts';
 import type { Entry } from '../../model/entry.ts';
 import { toJson } from '../../model/json.ts';
 import { tryParseJson } from '../../model/value.ts';
+import { wallClockMs } from '../../runtime/clock.ts';
 
 /** The value of a job's key. */
 export interface JobRecord {
@@ -41,8 +42,20 @@ export interface StoredJob {
   readonly record: JobRecord;
   /** Why its last finished attempt failed. */
   readonly cause?: FailureCause | undefined;
-  /** The size of its key and value, roughly. */
+  /** The size of its move in a transaction, roughly. */
   readonly bytes: number;
+}
+
+/** A key of `waiting/`, with what its name says. */
+export interface WaitingJob {
+  readonly id: string;
+  readonly key: string;
+  readonly revision: number;
+  readonly timeMs: number;
+  /** Whether it waits for `timeMs`. Undefined if only its record says so, as for a job of 0.5.0. */
+  readonly isDelayed: boolean | undefined;
+  /** Undefined until its record has been read. */
+  stored: StoredJob | undefined;
 }
 
 /** Deletes the key of a job, and writes its next state. */
@@ -69,7 +82,9 @@ const RECORD_BYTES_MAX = 262_144;
 /** This much fits a record even if JSON escapes every character. */
 const FOREIGN_TEXT_LENGTH_MAX = 32_768;
 const TIME_DIGITS = 16;
-const SEQUENCE_DIGITS = 12;
+/** The first of the 12 digits of a sequence. The client of 0.5.0 writes 0, and reads none of them. */
+const KIND_DIGITS = { immediate: '1', delayed: '2' } as const;
+const COUNTER_DIGITS = 11;
 
 /** Orders the jobs that this process adds within one millisecond. */
 let nextSequence = 0;
@@ -94,34 +109,48 @@ export class Layout {
     return this.waiting + String(timeMs).padStart(TIME_DIGITS, '0');
   }
 
-  newWaitingKey(id: string, dueMs = Date.now()): string {
-    const sequence = String(nextSequence++).padStart(SEQUENCE_DIGITS, '0');
-    return `${this.waitingAt(dueMs)}-${sequence}/${id}`;
+  newWaitingKey(id: string, timeMs = wallClockMs(), isDelayed = false): string {
+    const kind = isDelayed ? KIND_DIGITS.delayed : KIND_DIGITS.immediate;
+    const counter = String(nextSequence++).padStart(COUNTER_DIGITS, '0');
+    return `${this.waitingAt(timeMs)}-${kind}${counter}/${id}`;
   }
 
-  timeMsOf({ key }: StoredJob): number {
-    return parseInt(key.slice(this.waiting.length), 10) || 0;
+  listedJobOf(key: string, revision: number): WaitingJob {
+    const timeAt = this.waiting.length;
+    const timeMs = parseInt(key.slice(timeAt, timeAt + TIME_DIGITS), 10) || 0;
+    const isDelayed = isDelayedByKey(key, timeAt + TIME_DIGITS);
+    return { id: idOf(key, this.waiting), key, revision, timeMs, isDelayed, stored: undefined };
   }
 
-  isDue(job: StoredJob, nowMs: number): boolean {
-    if (this.timeMsOf(job) <= nowMs) return true;
-    const isCompact = job.key[this.waiting.length + TIME_DIGITS] === '/';
-    return !isCompact && job.record.delayed !== true;
+  waitingJobOf(entry: Entry): WaitingJob {
+    const job = this.listedJobOf(entry.key, entry.revision);
+    job.stored = this.jobOf(entry, this.waiting);
+    return job;
+  }
+
+  /** Whether only its record can say if the job is due. */
+  needsRecord({ timeMs, isDelayed }: WaitingJob, nowMs: number): boolean {
+    return timeMs > nowMs && isDelayed === undefined;
+  }
+
+  isDue({ timeMs, isDelayed, stored }: WaitingJob, nowMs: number): boolean {
+    if (timeMs <= nowMs) return true;
+    return !(isDelayed ?? (stored === undefined || stored.record.delayed === true));
   }
 
   runningOf(worker: string): string {
     return `${this.running}${worker}/`;
   }
 
-  workerOf(runningKey: string): string {
-    return runningKey.slice(this.running.length).split('/', 1).join();
+  /** The lock of the worker in whose folder the key is. */
+  lockOf(runningKey: string): string {
+    return this.workers + runningKey.slice(this.running.length).split('/', 1).join();
   }
 
   /** Reads a key of `waiting/` or `running/`, whose id follows the next slash. */
   jobOf(entry: Entry, folder: string): StoredJob {
     const { key, revision } = entry;
-    const name = key.slice(folder.length);
-    const id = name.slice(name.indexOf('/') + 1);
+    const id = idOf(key, folder);
     const unfinishedAttempts = folder === this.running ? 1 : 0;
     let record: JobRecord | undefined;
     return {
@@ -130,7 +159,7 @@ export class Layout {
       revision,
       // These are lazy, because most jobs of a page are left to other workers.
       get bytes() {
-        return key.length + entry.size;
+        return 2 * key.length + entry.size;
       },
       get record() {
         return (record ??= recordOf(entry));
@@ -150,7 +179,7 @@ export class Layout {
 
   /** Returns a job that no handler has seen, with its attempt. */
   unclaim(job: StoredJob): Move {
-    const record = { ...job.record, attempts: job.record.attempts - 1 };
+    const record = { ...job.record, attempts: Math.max(job.record.attempts - 1, 0) };
     const writes = [putOperation(this.newWaitingKey(job.id, FRONT_MS), record)];
     return { job, writes, compactWrites: [this.#compactReturn(job.id, record, FRONT_MS)] };
   }
@@ -158,8 +187,8 @@ export class Layout {
   /** Without `dueMs`, the job is dead. */
   failure(job: StoredJob, why: JobError, dueMs: number | undefined): Move {
     const { id, record } = job;
-    const key = dueMs === undefined ? this.dead + id : this.newWaitingKey(id, dueMs);
     const delayed = dueMs ? true : undefined;
+    const key = dueMs === undefined ? this.dead + id : this.newWaitingKey(id, dueMs, delayed);
     const compact =
       dueMs === undefined
         ? putOperation(key, { ...record, error: record.error ?? NO_ROOM })
@@ -176,6 +205,17 @@ export class Layout {
     const attempts = record.attempts - Number(/^9+$/.test(String(record.attempts)));
     return putOperation(`${this.waitingAt(dueMs)}/${id}`, { ...record, attempts });
   }
+}
+
+function isDelayedByKey(key: string, timeEnd: number): boolean | undefined {
+  const isCompact = key[timeEnd] === '/';
+  const kind = key[timeEnd + 1];
+  if (isCompact || kind === KIND_DIGITS.delayed) return true;
+  return kind === KIND_DIGITS.immediate ? false : undefined;
+}
+
+function idOf(key: string, folder: string): string {
+  return key.slice(Math.max(key.indexOf('/', folder.length) + 1, folder.length));
 }
 
 /** Any program can write these keys. A value that is not a job is kept as the data of a dead one. */

@@ -7,6 +7,7 @@ import {
   wholeSeconds,
 } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
+import { wallClockMs } from '../../runtime/clock.ts';
 import { randomId } from '../../runtime/random-id.ts';
 import { DURATION_DAYS_MAX, type JobRecord, type Layout } from './layout.ts';
 
@@ -55,7 +56,7 @@ export function newJob(layout: Layout, data: unknown, options: AddOptions, more?
     ...(delayMs > 0 && { delayed: true }),
     ...(hasOwnId && { remember: wholeSeconds(remember) }),
   };
-  const key = layout.newWaitingKey(id, Date.now() + delayMs);
+  const key = layout.newWaitingKey(id, wallClockMs() + delayMs, delayMs > 0);
   return { id, key, record, idKey: hasOwnId ? layout.ids + id : undefined };
 }
 

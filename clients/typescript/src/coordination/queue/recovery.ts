@@ -1,12 +1,16 @@
 /** Returns the jobs in `running/` that nobody runs to the front of the queue. */
+import type { CallOptions } from '../../model/options.ts';
+import { PAGE_MAX } from '../../model/page.ts';
+import type { HostClient } from '../host.ts';
 import type { Lock } from '../locks/lock.ts';
-import { FRONT_MS, type Move, type StoredJob } from './layout.ts';
-import { batchOf, commitMoves } from './moves.ts';
+import { FRONT_MS, type Layout, type Move, type StoredJob } from './layout.ts';
+import { batchOf, commitMoves, staleKeysOf } from './moves.ts';
 import type { WorkContext } from './running-jobs.ts';
 
 /**
- * These are the jobs of dead workers, and those that this worker has claimed without getting the
- * answer. `ownKeys` are the ones that it knows of. Returns how many it found.
+ * These are the jobs of dead workers, and those in this worker's folder that it does not know: a claim
+ * had no answer, or a restore has brought them. `ownKeys` are the ones that it knows. Returns how many
+ * it found.
  */
 export async function recoverJobs(
   context: WorkContext,
@@ -16,29 +20,54 @@ export async function recoverJobs(
   const { host, layout } = context;
   const { kv } = host;
   const options = { signal: lock.lease.signal };
-  const lockOf = (key: string): string => layout.workers + layout.workerOf(key);
-  const isOwn = (key: string): boolean => lockOf(key) === lock.name && ownKeys.has(key);
-  // The workers are read last. One that had a job before and is missing now can never return.
-  const unknown: string[] = [];
-  for await (const key of kv.keys(layout.running, options)) if (!isOwn(key)) unknown.push(key);
-  if (unknown.length === 0) return 0;
-  const others = new Set<string>();
-  for await (const key of kv.keys(layout.workers, options)) if (key !== lock.name) others.add(key);
-  const abandoned = unknown.filter((key) => !others.has(lockOf(key)));
+  const keys = await keysOfNoOtherWorker(kv, layout, lock.name, options);
+  const abandoned = keys.filter((key) => !(layout.lockOf(key) === lock.name && ownKeys.has(key)));
+  if (abandoned.length === 0) return 0;
   let moves = (await kv.getMany(abandoned, options))
     .flatMap((entry) => (entry ? layout.jobOf(entry, layout.running) : []))
     .map((job) =>
-      lockOf(job.key) === lock.name ? layout.unclaim(job) : failAttempt(context, job),
+      layout.lockOf(job.key) === lock.name ? layout.unclaim(job) : failAttempt(context, job),
     );
   while (moves.length > 0) {
     const batch = batchOf(moves);
-    const { stale } = await commitMoves(kv, lock, batch);
-    moves =
-      stale === undefined
-        ? moves.slice(batch.length)
-        : moves.filter(({ job }) => !stale.has(job.key));
+    if ((await commitMoves(kv, lock, batch)) !== undefined) {
+      moves = moves.slice(batch.length);
+      continue;
+    }
+    const stale = await staleKeysOf(kv, lock, batch);
+    moves = moves.filter(({ job }) => !stale.has(job.key));
   }
   return abandoned.length;
+}
+
+async function keysOfNoOtherWorker(
+  kv: HostClient,
+  layout: Layout,
+  ownLock: string,
+  options: CallOptions,
+): Promise<string[]> {
+  const { folders, keys } = await listFolder(kv, layout.running, options);
+  // The workers are read last. One that had a job before and is missing now can never return.
+  const others = new Set<string>();
+  if (folders.some((folder) => layout.lockOf(folder) !== ownLock))
+    for await (const key of kv.keys(layout.workers, options)) if (key !== ownLock) others.add(key);
+  for (const folder of folders.filter((each) => !others.has(layout.lockOf(each))))
+    for await (const key of kv.keys(folder, options)) keys.push(key);
+  return keys;
+}
+
+/** The folders and the keys directly below `prefix`. */
+async function listFolder(kv: HostClient, prefix: string, options: CallOptions) {
+  const request = { prefix, delimiter: '/', keys_only: true, limit: PAGE_MAX };
+  const [folders, keys] = [[] as string[], [] as string[]];
+  let cursor: string | undefined;
+  do {
+    const page = await kv.call('List', { ...request, ...(cursor && { cursor }) }, options);
+    folders.push(...(page.prefixes ?? []));
+    keys.push(...(page.entries ?? []).map(({ key = '' }) => key));
+    cursor = page.next_cursor;
+  } while (cursor !== undefined);
+  return { folders, keys };
 }
 
 /** The attempt counts, because the job may have killed its worker. */

@@ -5,7 +5,7 @@
 import { describeValue } from '../../model/checks.ts';
 import { millisecondsOf } from '../../model/duration.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
-import { nowMs } from '../../runtime/clock.ts';
+import { nowMs, wallClockMs } from '../../runtime/clock.ts';
 import { Completion } from '../completion.ts';
 import type { Host } from '../host.ts';
 import { JobSignal } from '../job-signal.ts';
@@ -138,7 +138,7 @@ export class RunningJobs {
     if (attempt >= attempts) return undefined;
     const pauseMsMin = Math.max(millisecondsOf(backoff), 1);
     const pauseMsMax = Math.max(pauseMsMin, BACKOFF_MS_MAX);
-    return Date.now() + backoffMs({ pauseMsMin, pauseMsMax }, attempt - 1);
+    return wallClockMs() + backoffMs({ pauseMsMin, pauseMsMax }, attempt - 1);
   }
 }
 
