@@ -42,6 +42,15 @@ describe.each(RELEASES_WITH_JOBS)('the client of %s', (release) => {
       expect(await queue.add('a duplicate', { id })).toEqual({ id, isNew: false });
     }
 
+    const ids = ['remembered', 'dead', 'failed', 'failed under a full quota', 'welcome/ada'];
+    expect(await Promise.all(ids.map((id) => queue.get(id)))).toMatchObject([
+      { state: 'done' },
+      { state: 'dead', data: 'dead' },
+      { state: 'delayed', data: 'failed', attempts: 1 },
+      { state: 'delayed', data: 'failed under a full quota' },
+      { state: 'waiting', data: 'waiting with an id ✓' },
+    ]);
+
     /** Returns the data and the attempt of each job that a new worker runs, sorted by the data. */
     const workUntil = async (counts: Partial<JobCounts>): Promise<[string, number][]> => {
       const started: [string, number][] = [];
@@ -109,6 +118,40 @@ describe.each(RELEASES_WITH_JOBS)('the client of %s', (release) => {
     for (const queue of queues) await untilCounts(queue);
     expect(attempts.toSorted()).toEqual(numbers.flatMap((n) => [`${n}/1`, `${n}/2`]).toSorted());
     expect(await present.count('done/')).toBe(numbers.length);
+  });
+
+  test('moves jobs without their hints, and this client still finds and removes them', async () => {
+    const { rest } = await NodeProcess.start({ dataDir: directory.path });
+    await using present = new KvClient(rest, CLIENT);
+    await using released = new (releasedClient(release).KvClient)(rest, CLIENT);
+    const [queue, ofReleased] = [present.queue<string>(QUEUE), released.queue<string>(QUEUE)];
+    const finish = Promise.withResolvers<void>();
+    const started: string[] = [];
+    const handle = async ({ id, data }: Job<string>): Promise<void> => {
+      started.push(id);
+      if (data === 'fails') throw new Error('no such mailbox');
+      await finish.promise;
+    };
+    await queue.add('fails', { id: 'failed' });
+    await queue.add('runs', { id: 'running' });
+    await queue.add('waits', { id: 'moved', delay: '1h' });
+    await ofReleased.work(handle, { ...WORK, backoff: '1h' });
+    await untilCounts(queue, { delayed: 2, running: 1 });
+    await ofReleased.add('waits', { id: 'removed' });
+
+    expect(await queue.get('failed')).toMatchObject({ state: 'delayed', error: 'no such mailbox' });
+    for (const id of ['failed', 'running', 'removed'])
+      expect(await queue.add('a duplicate', { id })).toEqual({ id, isNew: false });
+    const removals = ['failed', 'running', 'removed'].map((id) => queue.remove(id));
+    expect(await Promise.all(removals)).toEqual([true, false, true]);
+    await present.transact(async (tx) => {
+      await tx.removeJob(queue, 'moved');
+      await tx.enqueue(queue, 'runs', { id: 'moved', delay: '10ms' });
+    });
+    finish.resolve();
+    await untilCounts(queue);
+    expect(started).toEqual(['failed', 'running', 'moved']);
+    expect(await queue.get('running')).toEqual({ state: 'done', id: 'running' });
   });
 
   test.each(['released', 'present'] as const)(

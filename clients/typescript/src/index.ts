@@ -16,6 +16,7 @@ export { Election } from './coordination/election.ts';
 export type { Leader, Leadership, LeadOptions } from './coordination/leadership.ts';
 export type { OnceOptions, OnceRun } from './coordination/once.ts';
 export type { DeadJob, JobCounts } from './coordination/queue/jobs.ts';
+export type { FoundJob, JobState } from './coordination/queue/lookup.ts';
 export type { AddedJob, AddOptions } from './coordination/queue/new-job.ts';
 export { Queue } from './coordination/queue/queue.ts';
 export type { QueueOptions } from './coordination/queue/queue.ts';

@@ -176,7 +176,8 @@ export function testContention({ connect }: Clients): void {
     expect(requests.length).toBeLessThanOrEqual(8);
     const halfKnown = numbers(200).map((n) => 1_900 + n);
     expect(await add(halfKnown)).toEqual(halfKnown.map((n) => n >= 2_000));
-    expect(requests).toHaveLength(3);
+    // One of them checks that the known jobs still exist.
+    expect(requests).toHaveLength(4);
     expect(await add(numbers(200).map(() => 5_000))).toEqual(numbers(200).map((n) => n === 0));
     expect(requests).toHaveLength(1);
     expect((await queue.counts()).waiting).toBe(2_101);

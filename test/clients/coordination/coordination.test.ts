@@ -6,6 +6,7 @@ import { testNestJobs } from './nest-jobs.ts';
 import { testNestThrottler } from './nest-throttler.ts';
 import { testOnce } from './once.ts';
 import { testQueueBacklog } from './queue-backlog.ts';
+import { testQueueIds } from './queue-ids.ts';
 import { testQueues } from './queues.ts';
 import { testTransact } from './transact.ts';
 
@@ -16,6 +17,7 @@ describe('contention', () => testContention(clients));
 describe('elect', () => testElections(clients));
 describe('once', () => testOnce(clients));
 describe('queue', () => testQueues(clients));
+describe('the ids of jobs', () => testQueueIds(clients));
 describe('the backlog of a queue', () => testQueueBacklog(clients));
 describe('jobs in NestJS', () => testNestJobs(clients));
 describe('the storage for @nestjs/throttler', () => testNestThrottler(clients));

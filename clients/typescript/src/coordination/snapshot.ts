@@ -70,6 +70,24 @@ export class Snapshot {
     return read;
   }
 
+  /** Like `get`, but the commit does not check the key. */
+  peek(key: string): Promise<Entry | undefined> {
+    return this.#reads.get(key) ?? this.#read(key);
+  }
+
+  /** Lists keys at the revision of the snapshot. The commit does not check them. */
+  async *keys(prefix: string): AsyncGenerator<string, void> {
+    if (this.revision === 0) await this.peek(prefix);
+    const { revision } = this;
+    if (revision === 0) return;
+    try {
+      yield* this.#kv.keys(prefix, { ...this.#options, revision });
+    } catch (thrown) {
+      if (KvError.is(thrown, 'REVISION_COMPACTED')) this.interruption = thrown;
+      throw thrown;
+    }
+  }
+
   /** Rejects if any read has failed, because that key could not be checked. */
   checks(): Promise<Check[]> {
     return Promise.all(

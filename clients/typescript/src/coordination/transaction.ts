@@ -9,11 +9,13 @@ import type { HostClient } from './host.ts';
 import type { Footprint } from './key-turns.ts';
 import { copyOfData } from './queue/job-data.ts';
 import { Layout } from './queue/layout.ts';
+import type { FoundJob } from './queue/lookup.ts';
 import { type AddedJob, type AddOptions, newJob } from './queue/new-job.ts';
+import { TransactionJobs } from './queue/transaction-jobs.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** The result of `kv.queue(name)`. */
-interface Queue<Data> {
+export interface QueueRef<Data> {
   readonly folder: string;
   readonly namespaceName: string;
   add(data: Data): Promise<AddedJob>;
@@ -28,7 +30,15 @@ export interface Transaction {
   put(key: string, value: unknown, options?: ContentOptions): void;
   delete(key: string): void;
   /** Adds a job with the commit. Await it only if you need the result. */
-  enqueue<Data>(queue: Queue<Data>, data: NoInfer<Data>, options?: AddOptions): Promise<AddedJob>;
+  enqueue<Data>(
+    queue: QueueRef<Data>,
+    data: NoInfer<Data>,
+    options?: AddOptions,
+  ): Promise<AddedJob>;
+  /** Like `queue.get`. The commit checks that the job is unchanged. */
+  getJob<Data>(queue: QueueRef<Data>, id: string): Promise<FoundJob<Data> | undefined>;
+  /** Like `queue.remove`, with the commit. A later `enqueue` can take the id, which moves the job. */
+  removeJob<Data>(queue: QueueRef<Data>, id: string): Promise<boolean>;
   /** Makes the commit fail with `LEASE_NOT_FOUND` unless this lock or leadership is still held. */
   holding(lock: Held): void;
 }
@@ -39,12 +49,13 @@ export class BufferedTransaction implements Transaction {
   /** Only the last write of a key counts. */
   readonly #writes = new Map<string, TransactionOperation>();
   readonly #fences: Compare[] = [];
-  readonly #additions: Promise<unknown>[] = [];
+  readonly #jobs: TransactionJobs;
   #hasEnded = false;
 
   constructor(kv: HostClient, snapshot: Snapshot) {
     this.#kv = kv;
     this.#snapshot = snapshot;
+    this.#jobs = new TransactionJobs(snapshot, this.#writes);
   }
 
   async get<Value>(key: string): Promise<Entry<Value> | undefined> {
@@ -72,24 +83,19 @@ export class BufferedTransaction implements Transaction {
     this.write({ type: 'delete', key });
   }
 
-  enqueue<Data>(queue: Queue<Data>, data: Data, options: AddOptions = {}): Promise<AddedJob> {
-    this.#checkOpen();
-    if (typeof queue?.folder !== 'string' || queue.namespaceName !== this.#kv.namespaceName)
-      throw invalid('enqueue needs a queue of kv.queue(name) in the namespace of the transaction');
-    const { id, key, record, idKey } = newJob(new Layout(queue.folder), copyOfData(data), options);
-    const add = async (): Promise<AddedJob> => {
-      if (idKey !== undefined) {
-        const isKnown = (await this.#snapshot.get(idKey)) !== undefined || this.#writes.has(idKey);
-        if (isKnown) return { id, isNew: false };
-        this.write(putOperation(idKey, ''));
-      }
-      this.write(putOperation(key, record));
-      return { id, isNew: true };
-    };
-    const addition = add();
-    // Only the read can fail, and `footprint` reports that.
-    this.#additions.push(addition.catch(() => undefined));
-    return addition;
+  enqueue<Data>(queue: QueueRef<Data>, data: Data, options: AddOptions = {}): Promise<AddedJob> {
+    const layout = this.#layoutOf(queue, 'enqueue');
+    return this.#jobs.add(layout, newJob(layout, copyOfData(data), options));
+  }
+
+  getJob<Data>(queue: QueueRef<Data>, id: string): Promise<FoundJob<Data> | undefined> {
+    checkName(id, 'the id');
+    return this.#jobs.get(this.#layoutOf(queue, 'getJob'), id);
+  }
+
+  removeJob<Data>(queue: QueueRef<Data>, id: string): Promise<boolean> {
+    checkName(id, 'the id');
+    return this.#jobs.remove(this.#layoutOf(queue, 'removeJob'), id);
   }
 
   holding(lock: Held): void {
@@ -112,7 +118,7 @@ export class BufferedTransaction implements Transaction {
 
   /** Waits for all reads. Returns undefined if there is nothing to commit. */
   async footprint(): Promise<Footprint | undefined> {
-    await Promise.all(this.#additions);
+    await this.#jobs.finished();
     const reads = Array.from(await this.#snapshot.checks(), ({ key }) => key);
     if (this.#writes.size + this.#fences.length === 0) return undefined;
     return { reads, writes: [...this.#writes.keys()] };
@@ -141,6 +147,13 @@ export class BufferedTransaction implements Transaction {
       'LEASE_NOT_FOUND',
       `nothing was changed: ${describeValue(lost.key)} is no longer held`,
     );
+  }
+
+  #layoutOf<Data>(queue: QueueRef<Data>, method: string): Layout {
+    this.#checkOpen();
+    if (typeof queue?.folder === 'string' && queue.namespaceName === this.#kv.namespaceName)
+      return new Layout(queue.folder);
+    throw invalid(`${method} needs a queue of kv.queue(name) in the namespace of the transaction`);
   }
 
   #checkOpen(): void {

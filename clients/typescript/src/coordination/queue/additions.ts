@@ -12,20 +12,29 @@ import type { Credentials } from '../../http/credentials.ts';
 import type { Answer } from '../../http/fetch.ts';
 import type { HttpCall } from '../../http/http-call.ts';
 import { buildHttpCall } from '../../http/operation-call.ts';
-import { putOperation } from '../../keys/atomic.ts';
+import type { Entry } from '../../model/entry.ts';
 import { KvError } from '../../model/errors.ts';
 import type { CallOptions } from '../../model/options.ts';
 import { Slots } from '../../runtime/slots.ts';
 
-interface Addition {
+interface JobWrites {
+  readonly putOfId: TransactionOperation;
+  readonly putOfJob: TransactionOperation;
+  /** The revision that the key of the id must have. 0 means that it is absent. */
+  readonly idRevision: number;
+}
+
+interface Addition extends JobWrites {
   readonly namespace: string;
   /** The key of the id. */
   readonly key: string;
-  readonly putOfJob: TransactionOperation;
 }
 
+/** Whether the job was added. If the id was known, its key instead, unless the caller may not read that. */
+type AdditionResult = boolean | Entry;
+
 /** The size of an addition in a transaction, apart from its keys and its job. */
-const FIELDS_BYTES = 400;
+const FIELDS_BYTES = 430;
 /** After this many shared transactions have failed, a job is sent alone. */
 const SHARED_ATTEMPTS_MAX = 2;
 
@@ -44,27 +53,26 @@ const ALL_ADDED = Array.from({ length: ADDITION_KIND.itemsMax }, () => true);
 
 const batchesByPipeline = new WeakMap<Pipeline, Batches<Addition & BatchItem>>();
 
-/** Returns false if the id is known. Of the waiting calls with one id, only the first is sent. */
+/** Of the waiting calls with one id, only the first is sent. */
 export function addUnlessKnown(
   context: CallContext,
-  idKey: string,
-  putOfJob: TransactionOperation,
+  job: JobWrites,
   options: CallOptions,
-): Promise<boolean> {
+): Promise<AdditionResult> {
   const { pipeline, namespace, credentials } = context;
   const write: MergeableWrite & Addition = {
+    ...job,
     namespace,
-    key: idKey,
-    putOfJob,
+    key: job.putOfId.key,
     scope: 'job',
     operation: 'AddJob',
     options,
     async send(writes, ...how) {
-      const isNew = await add(pipeline, writes[0] as Addition, ...how);
-      return writes.map((_write, i) => isNew && i === 0);
+      const result = await add(pipeline, writes[0] as Addition, ...how);
+      return writes.map((_write, i) => (result === true ? i === 0 : result));
     },
   };
-  const run = () => pipeline.mergedWrites.run(write, credentials) as Promise<boolean>;
+  const run = () => pipeline.mergedWrites.run(write, credentials) as Promise<AdditionResult>;
   return context.observe('Transaction', undefined, options, run);
 }
 
@@ -73,22 +81,28 @@ async function add(
   addition: Addition,
   credentials: Credentials,
   options: CallOptions,
-): Promise<boolean> {
-  const { namespace, key, putOfJob } = addition;
-  const singleKeyCall = { buildRequest: () => buildRequest([addition]), parseResult: hasSucceeded };
-  const item = { namespace, key, putOfJob, scope: namespace, options, singleKeyCall };
-  const send = (needsOwnRequest: boolean) =>
-    batchesOf(pipeline).run({ ...item, needsOwnRequest }, credentials);
+): Promise<AdditionResult> {
+  const { namespace, key, putOfId, putOfJob } = addition;
+  let { idRevision } = addition;
+  const send = (needsOwnRequest: boolean) => {
+    const sent = { namespace, key, putOfId, putOfJob, idRevision };
+    const singleKeyCall = { buildRequest: () => buildRequest([sent]), parseResult: hasSucceeded };
+    const item = { ...sent, scope: namespace, options, singleKeyCall, needsOwnRequest };
+    return batchesOf(pipeline).run(item, credentials);
+  };
   for (let attempt = 0; attempt < SHARED_ATTEMPTS_MAX; attempt++) {
     const isNew = await send(false);
-    if (isNew !== undefined) return isNew === true;
+    if (isNew === true) return true;
     try {
       const read = pipeline.gets.run(buildGetItem({ namespace, key }, options), credentials);
-      if ((await read) !== undefined) return false;
+      const known = (await read) as Entry | undefined;
+      if (known === undefined) idRevision = 0;
+      else if (known.revision !== idRevision) return known;
     } catch (thrown) {
       // A producer need not have the right to read.
-      if (KvError.is(thrown, 'PERMISSION_DENIED')) break;
-      throw thrown;
+      if (!KvError.is(thrown, 'PERMISSION_DENIED')) throw thrown;
+      if (isNew === false) return false;
+      break;
     }
   }
   return (await send(true)) === true;
@@ -104,8 +118,12 @@ function batchesOf(pipeline: Pipeline): Batches<Addition & BatchItem> {
 function buildRequest(additions: readonly Addition[]): HttpCall {
   return buildHttpCall('Transaction', {
     namespace: additions[0]?.namespace ?? '',
-    compare: additions.map(({ key }) => ({ key, target: 'mod_revision', number: 0 })),
-    success: additions.flatMap(({ key, putOfJob }) => [putOperation(key, ''), putOfJob]),
+    compare: additions.map(({ key, idRevision: number }) => ({
+      key,
+      target: 'mod_revision',
+      number,
+    })),
+    success: additions.flatMap(({ putOfId, putOfJob }) => [putOfId, putOfJob]),
   });
 }
 

@@ -5,9 +5,10 @@ import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options
 import { wallClockMs } from '../../runtime/clock.ts';
 import type { Host } from '../host.ts';
 import { transact } from '../transact.ts';
-import type { Transaction } from '../transaction.ts';
+import type { BufferedTransaction, QueueRef, Transaction } from '../transaction.ts';
 import { addUnlessKnown } from './additions.ts';
 import { type JobRecord, Layout, recordOf, revived } from './layout.ts';
+import { type FoundJob, isOrphan } from './lookup.ts';
 import { type AddedJob, type AddOptions, newJob } from './new-job.ts';
 
 export interface JobCounts {
@@ -28,18 +29,38 @@ export interface DeadJob<Data = unknown> {
 }
 
 export async function addJob(
-  { kv, context }: Host,
+  host: Host,
   folder: string,
   data: unknown,
   options: AddOptions & CallOptions,
 ): Promise<AddedJob> {
-  const { id, key, record, idKey } = newJob(new Layout(folder), data, options, CALL_RULES);
-  if (idKey === undefined) {
-    await kv.put(key, record, callOptionsOf(options));
+  const layout = new Layout(folder);
+  const { id, key, record, hasOwnId } = newJob(layout, data, options, CALL_RULES);
+  const callOptions = callOptionsOf(options);
+  if (!hasOwnId) {
+    await host.kv.put(key, record, callOptions);
     return { id, isNew: true };
   }
-  const putOfJob = putOperation(key, record);
-  return { id, isNew: await addUnlessKnown(context, idKey, putOfJob, callOptionsOf(options)) };
+  const puts = { putOfId: layout.putOfId(id, key), putOfJob: putOperation(key, record) };
+  const add = (idRevision: number) =>
+    addUnlessKnown(host.context, { ...puts, idRevision }, callOptions);
+  let result = await add(0);
+  if (typeof result !== 'boolean' && (await isOrphan(host, layout, result, callOptions)))
+    result = await add(result.revision);
+  return { id, isNew: result === true };
+}
+
+export function getJob<Data>(host: Host, queue: QueueRef<Data>, id: string, options?: CallOptions) {
+  return transact<FoundJob<Data> | undefined>(host, (tx) => tx.getJob(queue, id), options);
+}
+
+export function removeJob<Data>(
+  host: Host,
+  queue: QueueRef<Data>,
+  id: string,
+  options?: CallOptions,
+) {
+  return transact(host, (tx) => tx.removeJob(queue, id), options);
 }
 
 export async function countJobs(
@@ -77,10 +98,11 @@ export async function* listDeadJobs<Data>(
 
 export function retryDeadJob(host: Host, folder: string, id: string, options?: CallOptions) {
   const layout = new Layout(folder);
-  const retry = async (tx: Transaction): Promise<boolean> => {
+  const retry = async (tx: BufferedTransaction): Promise<boolean> => {
     const record = await takeDeadJob(tx, layout, id);
-    if (record !== undefined) tx.put(layout.newWaitingKey(id), revived(record));
-    return record !== undefined;
+    if (record === undefined) return false;
+    for (const operation of layout.requeue(id, revived(record))) tx.write(operation);
+    return true;
   };
   return transact(host, retry, options);
 }

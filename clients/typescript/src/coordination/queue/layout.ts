@@ -85,6 +85,7 @@ const TIME_DIGITS = 16;
 /** The first of the 12 digits of a sequence. The client of 0.5.0 writes 0, and reads none of them. */
 const KIND_DIGITS = { immediate: '1', delayed: '2' } as const;
 const COUNTER_DIGITS = 11;
+const HINT = /^\d{16}-\d{12}$/;
 
 /** Orders the jobs that this process adds within one millisecond. */
 let nextSequence = 0;
@@ -170,6 +171,30 @@ export class Layout {
     };
   }
 
+  /** The id in a key of `waiting/`, `running/` or `dead/`. */
+  idOf(key: string): string | undefined {
+    if (key.startsWith(this.dead)) return key.slice(this.dead.length);
+    const folder = [this.waiting, this.running].find((each) => key.startsWith(each));
+    return folder && idOf(key, folder);
+  }
+
+  /** Takes an id, with the `TIME-SEQUENCE` of its job as a hint. */
+  putOfId(id: string, waitingKey: string): TransactionOperation {
+    return putOperation(this.ids + id, waitingKey.slice(this.waiting.length, -id.length - 1));
+  }
+
+  /** The keys to try before a scan. `hint` is the value of the key in `ids/`. */
+  likelyKeysOf(id: string, hint: string): string[] {
+    return [...(HINT.test(hint) ? [`${this.waiting}${hint}/${id}`] : []), this.dead + id];
+  }
+
+  /** Puts a job into `waiting/` again. */
+  requeue(id: string, record: JobRecord, timeMs?: number): TransactionOperation[] {
+    const key = this.newWaitingKey(id, timeMs, record.delayed);
+    const put = putOperation(key, record);
+    return record.remember === undefined ? [put] : [put, this.putOfId(id, key)];
+  }
+
   completion(job: StoredJob): Move {
     const { remember: ttl } = job.record;
     const key = this.ids + job.id;
@@ -180,7 +205,7 @@ export class Layout {
   /** Returns a job that no handler has seen, with its attempt. */
   unclaim(job: StoredJob): Move {
     const record = { ...job.record, attempts: Math.max(job.record.attempts - 1, 0) };
-    const writes = [putOperation(this.newWaitingKey(job.id, FRONT_MS), record)];
+    const writes = this.requeue(job.id, record, FRONT_MS);
     return { job, writes, compactWrites: [this.#compactReturn(job.id, record, FRONT_MS)] };
   }
 
@@ -188,14 +213,17 @@ export class Layout {
   failure(job: StoredJob, why: JobError, dueMs: number | undefined): Move {
     const { id, record } = job;
     const delayed = dueMs ? true : undefined;
-    const key = dueMs === undefined ? this.dead + id : this.newWaitingKey(id, dueMs, delayed);
     const compact =
       dueMs === undefined
-        ? putOperation(key, { ...record, error: record.error ?? NO_ROOM })
+        ? putOperation(this.dead + id, { ...record, error: record.error ?? NO_ROOM })
         : this.#compactReturn(id, record, dueMs);
     const error = why.cause === 'handler-failed' ? why.message : ERROR_TEXTS[why.cause];
     const failure = { cause: why.cause, attempt: record.attempts };
-    const writes = [putOperation(key, { ...record, error, failure, delayed })];
+    const failed = { ...record, error, failure, delayed };
+    const writes =
+      dueMs === undefined
+        ? [putOperation(this.dead + id, failed)]
+        : this.requeue(id, failed, dueMs);
     return { job, writes, compactWrites: [compact] };
   }
 

@@ -26,20 +26,22 @@ export interface AddedJob {
   readonly isNew: boolean;
 }
 
-interface NewJob {
+export interface NewJob {
   readonly id: string;
   readonly key: string;
   readonly record: JobRecord;
-  /** Set if the caller chose the id. This key must be absent, and is written with the job. */
-  readonly idKey: string | undefined;
+  /** Whether the caller chose the id. Its key in `ids/` must then be absent, and is written with the job. */
+  readonly hasOwnId: boolean;
 }
 
+const ID_BYTES = 12;
+const GENERATED_ID = new RegExp(`^[\\da-f]{${2 * ID_BYTES}}$`);
 const DATA_BYTES_MAX = 65_536;
 const RULES: Rules = { delay: checkBounded, id: checkName, remember: checkBounded };
 
 export function newJob(layout: Layout, data: unknown, options: AddOptions, more?: Rules): NewJob {
   checkOptions(options, { ...RULES, ...more });
-  const { id = randomId(12), delay = 0, remember = '24h' } = options;
+  const { id = randomId(ID_BYTES), delay = 0, remember = '24h' } = options;
   const hasOwnId = options.id !== undefined;
   if (!hasOwnId && options.remember !== undefined) throw invalid('remember needs an id');
   const bytes = new TextEncoder().encode(JSON.stringify(data)).length;
@@ -57,7 +59,11 @@ export function newJob(layout: Layout, data: unknown, options: AddOptions, more?
     ...(hasOwnId && { remember: wholeSeconds(remember) }),
   };
   const key = layout.newWaitingKey(id, wallClockMs() + delayMs, delayMs > 0);
-  return { id, key, record, idKey: hasOwnId ? layout.ids + id : undefined };
+  return { id, key, record, hasOwnId };
+}
+
+export function isGeneratedId(id: string): boolean {
+  return GENERATED_ID.test(id);
 }
 
 function checkBounded(duration: unknown, name: string): void {

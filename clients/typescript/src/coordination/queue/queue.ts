@@ -7,6 +7,7 @@ import { folderOf } from '../names.ts';
 import { copyOfData } from './job-data.ts';
 import type { Job } from './job.ts';
 import type { DeadJob, JobCounts } from './jobs.ts';
+import type { FoundJob } from './lookup.ts';
 import type { AddedJob, AddOptions } from './new-job.ts';
 import type { WorkOptions } from './work-options.ts';
 import type { QueueWorker } from './worker.ts';
@@ -35,6 +36,19 @@ export class Queue<Data = unknown> {
       const copy = copyOfData(data);
       return (await load()).addJob(this.#host, this.folder, copy, options);
     });
+  }
+
+  /** The state and the data of a job. Undefined if the id is unknown. In a transaction, use `tx.getJob`. */
+  get(id: string, options?: CallOptions): Promise<FoundJob<Data> | undefined> {
+    return this.#host.track(async () => (await load()).getJob(this.#host, this, id, options));
+  }
+
+  /**
+   * Deletes a job that is waiting or delayed, and frees its id. Returns false for any other job. In a
+   * transaction, use `tx.removeJob`.
+   */
+  remove(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#host.track(async () => (await load()).removeJob(this.#host, this, id, options));
   }
 
   /** Starts a worker. A job is done when `handler` returns, and is retried if it throws. */
