@@ -199,6 +199,32 @@ export function testQueues({ connect, connectLosingAnswerTo }: Clients): void {
     expect(await queue.add([], { id: 'a' })).toMatchObject({ isNew: true });
   });
 
+  test('an attempt fails at its timeout, frees its place, and can no longer complete', async () => {
+    const kv = connect();
+    const queue = kv.queue('q');
+    const hung: Job[] = [];
+    const hang = (job: Job) => new Promise(() => hung.push(job));
+    await queue.work(hang, { ...OPTIONS, attempts: 2, timeout: '20ms' });
+    await queue.add(1, { id: 'a' });
+    await untilCounts(queue, { dead: 1 });
+    expect(await queue.get('a')).toMatchObject({ error: expect.stringContaining('timeout of 20') });
+    expect(hung).toHaveLength(2);
+    for (const { signal, complete } of hung) {
+      expect(signal.reason).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
+      await expect(complete(increment)).rejects.toMatchObject({ code: 'LEASE_NOT_FOUND' });
+    }
+  });
+
+  test('an error whose message cannot be read fails only its job', async () => {
+    const queue = connect().queue('q');
+    const error = Object.defineProperty(new Error(), 'message', {
+      get: () => JSON.parse('{') as never,
+    });
+    await queue.work(() => Promise.reject(error), { ...OPTIONS, attempts: 1 });
+    await Promise.all([queue.add(1), queue.add(2)]);
+    await untilCounts(queue, { dead: 2 });
+  });
+
   test('the job of a lost worker returns, and only its next worker can complete it', async () => {
     const kv = connect();
     const queue = kv.queue('q');
@@ -341,6 +367,7 @@ export function testQueues({ connect, connectLosingAnswerTo }: Clients): void {
     await expect(queue.add('x'.repeat(70_000))).rejects.toThrow('store it in a key');
     await expect(queue.add(1, { delay: Date.now() })).rejects.toThrow('seconds');
     await expect(queue.work(jest.fn(), { concurrency: 0 })).rejects.toThrow('concurrency');
+    await expect(queue.work(jest.fn(), { timeout: 0 })).rejects.toThrow('timeout');
     await expect(queue.work(jest.fn(), { ttl: '2d' })).rejects.toMatchObject({
       code: 'INVALID_ARGUMENT',
     });

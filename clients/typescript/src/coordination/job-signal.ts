@@ -24,6 +24,12 @@ export class JobSignal {
     return this.#controller.signal;
   }
 
+  /** Ends the job before its lock does. */
+  abort(reason: unknown): void {
+    (this.#controller ??= new AbortController()).abort(reason);
+    this.detach();
+  }
+
   /** A job that has looked at its signal, and returns after the abort, may have given up. */
   throwIfGivenUp(): void {
     this.#controller?.signal.throwIfAborted();

@@ -2,11 +2,12 @@
  * The jobs that a worker has claimed, until their outcome is stored. They outlast a lost lock, because
  * a handler that is still running counts for the concurrency.
  */
-import { describeValue } from '../../model/checks.ts';
 import { millisecondsOf } from '../../model/duration.ts';
+import { KvError } from '../../model/errors.ts';
 import { backoffMs } from '../../runtime/backoff.ts';
-import { nowMs, wallClockMs } from '../../runtime/clock.ts';
+import { clearTimeout, nowMs, setTimeout, wallClockMs } from '../../runtime/clock.ts';
 import { Completion } from '../completion.ts';
+import { messageOf } from '../error-message.ts';
 import type { Host } from '../host.ts';
 import { JobSignal } from '../job-signal.ts';
 import type { Job } from './job.ts';
@@ -125,12 +126,32 @@ export class RunningJobs {
     };
     try {
       const handle = () => host.tracing.outsideOfTrace(() => this.#handler(job));
-      return (await completion.run(handle, jobSignal)) ? undefined : done;
+      const hasCompleted = await this.#withTimeLimit(completion.run(handle, jobSignal), jobSignal);
+      return hasCompleted ? undefined : done;
     } catch (error) {
       settings.onError(error, job);
-      const why = { cause: 'handler-failed', message: messageOf(error) } as const;
+      const message = messageOf(error).slice(0, ERROR_LENGTH_MAX);
+      const why = { cause: 'handler-failed', message } as const;
       return layout.failure(stored, why, this.#nextAttemptAtMs(record.attempts));
     }
+  }
+
+  /** A handler that goes on after its time is abandoned. Once its failure is stored, its `complete` is fenced off. */
+  #withTimeLimit(run: Promise<boolean>, signal: JobSignal): Promise<boolean> {
+    const { timeout } = this.#context.settings;
+    if (timeout === undefined) return run;
+    const limitMs = millisecondsOf(timeout);
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        const error = new KvError(
+          'DEADLINE_EXCEEDED',
+          `the job has exceeded its timeout of ${limitMs} ms`,
+        );
+        reject(error);
+        signal.abort(error);
+      }, limitMs);
+      run.finally(() => clearTimeout(timer)).then(resolve, reject);
+    });
   }
 
   #nextAttemptAtMs(attempt: number): number | undefined {
@@ -140,14 +161,4 @@ export class RunningJobs {
     const pauseMsMax = Math.max(pauseMsMin, BACKOFF_MS_MAX);
     return wallClockMs() + backoffMs({ pauseMsMin, pauseMsMax }, attempt - 1);
   }
-}
-
-/** An `AggregateError`, as of a refused connection, may have no message of its own. */
-function messageOf(error: unknown): string {
-  const { message, errors, name } = (error ?? {}) as Partial<AggregateError>;
-  const inner = errors?.[0] as Partial<Error> | undefined;
-  const text = [error, message, inner?.message, name].find(
-    (each): each is string => typeof each === 'string' && each !== '',
-  );
-  return (text ?? describeValue(error)).slice(0, ERROR_LENGTH_MAX);
 }

@@ -6,7 +6,7 @@ import {
   rule,
   type Rules,
 } from '../../model/checks.ts';
-import { checkDuration, type Duration } from '../../model/duration.ts';
+import { checkDuration, checkTimeout, type Duration } from '../../model/duration.ts';
 import { errorListener } from '../error-listener.ts';
 import type { Job } from './job.ts';
 
@@ -19,11 +19,15 @@ export interface WorkOptions<Data = unknown> {
   readonly backoff?: Duration;
   /** How soon the jobs of this worker return if it dies. Default: 15 seconds. */
   readonly ttl?: Duration;
+  /** An attempt fails after this time, and its `signal` aborts. Default: no limit. */
+  readonly timeout?: Duration;
   /** Gets the errors of jobs, and without `job` those of the store. Default: `console.error`. */
   readonly onError?: (error: unknown, job?: Job<Data>) => void;
 }
 
-export type WorkSettings = Required<WorkOptions>;
+export type WorkSettings = Required<Omit<WorkOptions, 'timeout'>> & {
+  readonly timeout: Duration | undefined;
+};
 
 const COUNT_MAX = 10_000;
 const checkPositive = rule(
@@ -35,15 +39,16 @@ const RULES: Rules = {
   attempts: checkPositive,
   backoff: checkDuration,
   ttl: checkDuration,
+  timeout: checkTimeout,
   onError: checkFunction,
 };
 
 export function settingsOf(folder: string, options: WorkOptions): WorkSettings {
   checkOptions(options, RULES);
-  const { concurrency = 1, attempts = 5, backoff = '1s', ttl = '15s' } = options;
+  const { concurrency = 1, attempts = 5, backoff = '1s', ttl = '15s', timeout } = options;
   const onError = errorListener(options.onError, (job?: Job) => {
     const subject = job ? `attempt ${job.attempt} of job ${describeValue(job.id)}` : 'a request';
     return `${subject} in ${folder}`;
   });
-  return { concurrency, attempts, backoff, ttl, onError };
+  return { concurrency, attempts, backoff, ttl, timeout, onError };
 }
