@@ -1,5 +1,5 @@
 import 'reflect-metadata';
-import { type Job, KvClient, type Queue } from '@kvstore/client';
+import { type Job, KvClient, millisecondsOf, type Queue } from '@kvstore/client';
 import { KvModule, kvToken } from '@kvstore/client/nest';
 import {
   InjectQueue,
@@ -18,7 +18,7 @@ import {
 } from '@nestjs/common';
 import { Cron, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { Test } from '@nestjs/testing';
-import type { Clients } from './clients.ts';
+import { aborted, type Clients } from './clients.ts';
 
 /** No test crosses the end of this period, or loses its lock. */
 const ONE_TICK = { period: '3000d', ttl: '1h' } as const;
@@ -171,6 +171,114 @@ export function testNestJobs({ connect }: Clients): void {
     await app.get(Reports).make();
     finish();
     await report;
+  });
+
+  test('a job that ignores its signal is done, although its worker lost its lock meanwhile', async () => {
+    const kv = connect();
+    const queue = kv.queue('q');
+    const errors: unknown[] = [];
+    let runs = 0;
+    const onError = (error: unknown, job?: Job) => job && errors.push(error);
+    @Processor('q', { ttl: '1h', attempts: 1, onError })
+    class Mails {
+      async process() {
+        runs++;
+        await kv.deleteRange('queues/q/workers/');
+        await eventually(
+          'it has a new lock',
+          async () => (await kv.count('queues/q/workers/')) > 0,
+        );
+      }
+    }
+    await queue.add(1);
+    const app = await start([Mails]);
+    await eventually('the job runs', () => runs > 0);
+    await eventually('it has left running/', async () => (await queue.counts()).running === 0);
+    await app.close();
+    expect([runs, errors]).toEqual([1, []]);
+  });
+
+  describe('a replica that starts during a tick', () => {
+    /** `outcome` says how the job ends in this replica. */
+    async function startReplica(runs: string[], outcome: 'hangs' | 'throws' | 'completes') {
+      class Reports {
+        @Once('report', ONE_TICK)
+        async make(run?: ScheduledRun) {
+          runs.push(outcome);
+          if (outcome === 'throws') throw new Error('no such report');
+          if (outcome === 'hangs') await aborted(run!.signal);
+          else await run!.complete((tx) => tx.put('report', run!.tick));
+        }
+      }
+      const app = await start([Reports], jobModules('1ms'));
+      return { app, fire: () => app.get(Reports).make() };
+    }
+
+    /** Starts a replica that would complete the job, and waits until it has had the lock of the tick. */
+    async function expectNoTakeover(): Promise<void> {
+      const runs: string[] = [];
+      await using locks = connect().watch('once/report/running/');
+      await locks.ready;
+      await startReplica(runs, 'completes');
+      for await (const { type } of locks) if (type !== 'put') break;
+      expect(runs).toEqual([]);
+    }
+
+    test.each(['before', 'after'])(
+      'takes it over, if it starts %s the other one stops',
+      async (when) => {
+        const runs: string[] = [];
+        const old = await startReplica(runs, 'hangs');
+        const fired = old.fire().catch(() => undefined);
+        await eventually('the job runs', () => runs.length === 1);
+        if (when === 'after') await old.app.close();
+        await Promise.all([startReplica(runs, 'completes'), startReplica(runs, 'completes')]);
+        await Promise.all([old.app.close(), fired]);
+        await eventually(
+          'the report is written',
+          async () => (await connect().count('report')) > 0,
+        );
+        await Promise.all(apps.splice(0).map((app) => app.close()));
+        expect(runs).toEqual(['hangs', 'completes']);
+      },
+    );
+
+    test('does not repeat it after an error of the job', async () => {
+      await expect((await startReplica([], 'throws')).fire()).rejects.toThrow('no such report');
+      await expectNoTakeover();
+    });
+
+    test('gives up after three takeovers', async () => {
+      const runs: string[] = [];
+      for (let replica = 0; replica < 4; replica++) {
+        const { app, fire } = await startReplica(runs, 'hangs');
+        const fired = replica === 0 ? fire().catch(() => undefined) : undefined;
+        await eventually('the job runs', () => runs.length > replica);
+        await Promise.all([app.close(), fired]);
+      }
+      await expectNoTakeover();
+    });
+
+    test('does not take it over after its period', async () => {
+      const runs: string[] = [];
+      const old = await startReplica(runs, 'hangs');
+      const fired = old.fire().catch(() => undefined);
+      await eventually('the job runs', () => runs.length === 1);
+      await using locks = connect().watch('once/report/running/');
+      await locks.ready;
+      await startReplica(runs, 'completes');
+      const clock = jest
+        .spyOn(Date, 'now')
+        .mockReturnValue(Date.now() + millisecondsOf(ONE_TICK.period));
+      try {
+        await Promise.all([old.app.close(), fired]);
+        let releases = 0;
+        for await (const { type } of locks) if (type !== 'put' && ++releases === 2) break;
+      } finally {
+        clock.mockRestore();
+      }
+      expect(runs).toEqual(['hangs']);
+    });
   });
 
   test('a mistake fails the start, and leaves no worker', async () => {

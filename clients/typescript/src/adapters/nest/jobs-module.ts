@@ -21,7 +21,7 @@ import {
 import { checkTimeout, type Duration, millisecondsOf } from '../../model/duration.ts';
 import { kvToken } from '../nest.ts';
 import { JobRunner } from './job-runner.ts';
-import { checkOnceNames } from './once-decorator.ts';
+import { checkOnceNames, resumeTicks } from './once-decorator.ts';
 import { findProcessors, queueToken } from './queue-decorators.ts';
 
 export interface KvJobsOptions {
@@ -103,7 +103,7 @@ class JobsLifecycle implements OnApplicationBootstrap, OnModuleDestroy {
       await this.#runner.work(queue, (job) => processor.process(job), options);
     });
     const failure = (await Promise.allSettled(starts)).find((start) => start.status === 'rejected');
-    if (failure === undefined) return;
+    if (failure === undefined) return resumeTicks(this.#modules);
     // Nest does not shut down an application that has failed to start.
     await this.onModuleDestroy();
     throw failure.reason;

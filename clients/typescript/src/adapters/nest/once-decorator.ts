@@ -6,7 +6,7 @@
  */
 import { Inject } from '@nestjs/common';
 import type { ModulesContainer } from '@nestjs/core';
-import { checkFolderName } from '../../coordination/names.ts';
+import { folderOf } from '../../coordination/names.ts';
 import { ONCE_PREFIX, type OnceOptions, type OnceRun } from '../../coordination/once.ts';
 import type { KvClient } from '../../kv-client.ts';
 import {
@@ -19,7 +19,8 @@ import {
 } from '../../model/checks.ts';
 import { checkDuration, type Duration, millisecondsOf } from '../../model/duration.ts';
 import { kvToken } from '../nest.ts';
-import { JobRunner } from './job-runner.ts';
+import { extendRun } from './extend-run.ts';
+import { JobRunner, type ScheduledTick } from './job-runner.ts';
 
 export interface ScheduledOptions extends Pick<OnceOptions, 'ttl' | 'prefix'> {
   /** Calls within one period, counted in UTC, are one run. At most the shortest time between two runs. */
@@ -37,6 +38,8 @@ interface NamedJob {
   readonly name: string;
   /** Equal for jobs that share their keys. */
   readonly place: string;
+  /** Takes over the current tick if it is abandoned. */
+  readonly resume: (instance: object) => void;
 }
 
 type ScheduledMethod = (run: ScheduledRun) => unknown;
@@ -63,31 +66,41 @@ export function Once(name: string, options: ScheduledOptions): ScheduledDecorato
   checkOptions(options, RULES);
   const { period, connection, ...given } = options;
   checkSeconds(period, 'period');
-  checkFolderName(name);
+  const folder = folderOf(given.prefix ?? ONCE_PREFIX, name);
   const periodMs = millisecondsOf(period);
   const onceOptions: OnceOptions = { ...given, remember: `${periodMs + CLOCK_SKEW_MS_MAX}ms` };
 
   return (prototype, key, descriptor) => {
     const method = descriptor.value as ScheduledMethod;
-    const job = { name, place: JSON.stringify([connection, given.prefix ?? ONCE_PREFIX, name]) };
-    Reflect.defineMetadata(JOBS, { ...jobsOf(prototype), [key]: job }, prototype);
     // Nest names these properties in its error if a module is missing.
     const clientKey = Symbol('@Once needs KvModule.forRoot()');
     const runnerKey = Symbol('@Once needs KvJobsModule.forRoot()');
     Inject(kvToken(connection))(prototype, clientKey);
     Inject(JobRunner)(prototype, runnerKey);
 
-    async function runOnce(this: {
-      [clientKey]?: KvClient;
-      [runnerKey]?: JobRunner;
-    }): Promise<void> {
-      const { [clientKey]: kv, [runnerKey]: runner } = this;
+    const currentTickOf = (instance: object): [JobRunner, ScheduledTick] => {
+      const kv = Reflect.get(instance, clientKey) as KvClient | undefined;
+      const runner = Reflect.get(instance, runnerKey) as JobRunner | undefined;
       if (kv === undefined || runner === undefined)
         throw invalid(
           `@Once needs an instance that Nest has made: list the class ${prototype.constructor.name} in providers`,
         );
       const tick = currentTick(periodMs);
-      await runner.once(kv, name, tick, (run) => method.call(this, { ...run, tick }), onceOptions);
+      const job = (run: OnceRun) => method.call(instance, extendRun(run, { tick }));
+      return [runner, { kv, name, folder, tick, periodMs, options: onceOptions, job }];
+    };
+    const resume = (instance: object): void => {
+      // Nest has a placeholder without injected members for each scoped provider.
+      if (!(runnerKey in instance)) return;
+      const [runner, tick] = currentTickOf(instance);
+      runner.resume(tick);
+    };
+    const job: NamedJob = { name, place: JSON.stringify([connection, folder]), resume };
+    Reflect.defineMetadata(JOBS, { ...jobsOf(prototype), [key]: job }, prototype);
+
+    async function runOnce(this: object): Promise<void> {
+      const [runner, tick] = currentTickOf(this);
+      await runner.once(tick);
     }
     copyMetadata(method, runOnce);
     descriptor.value = runOnce;
@@ -97,20 +110,28 @@ export function Once(name: string, options: ScheduledOptions): ScheduledDecorato
 /** Throws if two methods have one name. Only one of them would run at each tick. */
 export function checkOnceNames(modules: ModulesContainer): void {
   const methodsByPlace = new Map<string, string>();
-  for (const { providers, controllers } of modules.values()) {
-    for (const { instance } of [...providers.values(), ...controllers.values()]) {
-      if (typeof instance !== 'object' || instance === null) continue;
-      for (const [key, { name, place }] of Object.entries(jobsOf(instance))) {
-        const method = `${instance.constructor.name}.${key}`;
-        const other = methodsByPlace.get(place) ?? method;
-        if (other !== method)
-          throw invalid(
-            `${other} and ${method} both have @Once(${describeValue(name)}): rename one`,
-          );
-        methodsByPlace.set(place, method);
-      }
+  for (const instance of instancesOf(modules)) {
+    for (const [key, { name, place }] of Object.entries(jobsOf(instance))) {
+      const method = `${instance.constructor.name}.${key}`;
+      const other = methodsByPlace.get(place) ?? method;
+      if (other !== method)
+        throw invalid(`${other} and ${method} both have @Once(${describeValue(name)}): rename one`);
+      methodsByPlace.set(place, method);
     }
   }
+}
+
+/** The timers of an application that has just started have missed the current ticks. */
+export function resumeTicks(modules: ModulesContainer): void {
+  for (const instance of instancesOf(modules))
+    for (const { resume } of Object.values(jobsOf(instance))) resume(instance);
+}
+
+function instancesOf(modules: ModulesContainer): Set<object> {
+  const instances = [...modules.values()]
+    .flatMap(({ providers, controllers }) => [...providers.values(), ...controllers.values()])
+    .map(({ instance }): unknown => instance);
+  return new Set(instances.filter((each) => typeof each === 'object' && each !== null));
 }
 
 /** The scheduled jobs of an instance or a prototype, by the names of their methods. */
