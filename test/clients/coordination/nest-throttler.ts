@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fetch } from '@kvstore/client';
 import { KvThrottlerStorage } from '@kvstore/client/nest';
 import { eventually } from '@kvstore/testing';
@@ -52,8 +53,27 @@ export function testNestThrottler({ connect, connectLosingAnswerTo }: Clients): 
     ]);
   });
 
-  test('a fraction of a second is refused', async () => {
+  test.each([0, 100])(
+    'a window of 100 ms with a block of %d ms ends before its key expires',
+    async (blockMs) => {
+      const storage = new KvThrottlerStorage(connect());
+      const hit = () => storage.increment('ada', 100, 1, blockMs, 'default');
+      const burst = await Promise.all([hit(), hit()]);
+      expect(burst.map(({ isBlocked }) => isBlocked)).toEqual([false, true]);
+      await sleep(150);
+      expect(await hit()).toMatchObject({ totalHits: 1, isBlocked: false, timeToExpire: 1 });
+    },
+  );
+
+  test('a window that is not a whole number of seconds lasts', async () => {
     const storage = new KvThrottlerStorage(connect());
-    await expect(storage.increment('ada', 60, 1, 0, 'default')).rejects.toThrow('multiple of 1000');
+    const hit = () => storage.increment('ada', hours(1) + 500, 1, hours(1) + 1, 'default');
+    const hits = [await hit(), await hit(), await hit()];
+    expect(hits.map(({ totalHits }) => totalHits)).toEqual([1, 2, 3]);
+  });
+
+  test('a window without a length is refused', async () => {
+    const storage = new KvThrottlerStorage(connect());
+    await expect(storage.increment('ada', 0, 1, 0, 'default')).rejects.toThrow('milliseconds');
   });
 }

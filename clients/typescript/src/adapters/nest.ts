@@ -20,6 +20,7 @@ import {
   checkOptions,
   type Rules,
 } from '../model/checks.ts';
+import { KvError } from '../model/errors.ts';
 
 export { KvThrottlerStorage } from './nest/throttler-storage.ts';
 export type { KvThrottlerOptions } from './nest/throttler-storage.ts';
@@ -125,10 +126,25 @@ export interface KvHealth {
 /** A health check for `HealthCheckService` of Terminus: `health.check([() => kvHealth(kv)])`. */
 export async function kvHealth(kv: KvClient, name = 'kvstore'): Promise<Record<string, KvHealth>> {
   try {
-    // The key need not exist: any answer shows that the store is up.
-    await kv.get('health', { timeout: '2s' });
+    await readAnyKey(kv);
     return { [name]: { status: 'up' } };
   } catch (thrown) {
     return { [name]: { status: 'down', message: (thrown as Error).message } };
   }
+}
+
+/** The key need not exist. A gateway can refuse a read while the store is down, so a refusal is the last resort. */
+async function readAnyKey(kv: KvClient): Promise<void> {
+  const options = { timeout: '2s' } as const;
+  const mayRead = (key: string): Promise<boolean> =>
+    kv.get(key, options).then(
+      () => true,
+      (thrown: unknown) => {
+        if (KvError.is(thrown, 'PERMISSION_DENIED')) return false;
+        throw thrown;
+      },
+    );
+  if (await mayRead('health')) return;
+  const { namespace_prefix: prefix } = await kv.call('WhoAmI', {}, options);
+  if (prefix) await mayRead(`${prefix}health`);
 }

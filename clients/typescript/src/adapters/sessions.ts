@@ -17,6 +17,7 @@ import {
   checkName,
   checkObject,
   checkOptions,
+  checkText,
   invalid,
 } from '../model/checks.ts';
 import { ConflictBackoff, isLostRace } from '../model/conflicts.ts';
@@ -37,6 +38,8 @@ export interface SessionStoreOptions<Store> extends AdapterCallOptions {
   readonly Store?: abstract new () => Store;
   /** The KVStore namespace. Default: `sessions`. */
   readonly namespace?: string;
+  /** The keys begin with this, as a user with a key prefix needs. Default: none. */
+  readonly prefix?: string;
   /**
    * The time to live of sessions whose cookie has no expiry. Default: one day. 0 means no expiry.
    */
@@ -75,18 +78,9 @@ const TRANSACTION_VALUE_BYTES_MAX = 320 * 1_024;
 const TOMBSTONE_TTL = '1h';
 /** In a check, the revision of a key that does not exist. */
 const ABSENT = 0;
-const SESSION_PREFIX = 'session/';
 const SESSIONS_PER_TRANSACTION = 100;
 /** Express computes `originalMaxAge` from the clock again in each request, so it drifts. */
 const MAX_AGE_DRIFT_MS = 1_000;
-
-function sessionKeyOf(id: string): string {
-  checkName(id, 'the session id');
-  return SESSION_PREFIX + id;
-}
-
-/** The tombstone key, which exists after a session was destroyed. */
-const tombstoneKeyOf = (id: string): string => `ended/${id}`;
 
 /** Creates a session store from the addresses of one or more gateways, or from a client. */
 export function sessionStore<Store = object>(
@@ -96,6 +90,7 @@ export function sessionStore<Store = object>(
   checkOptions(options, {
     ...ADAPTER_RULES,
     Store: checkFunction,
+    prefix: checkText,
     ttl: checkDuration,
     disableTouch: checkBoolean,
   });
@@ -104,6 +99,14 @@ export function sessionStore<Store = object>(
     addressesOrClient instanceof KvClient ? addressesOrClient : new KvClient(addressesOrClient);
   const kv = adapterClient(client, namespace, 'sessions');
   const call = callOptionsOf(options);
+  const { prefix = '' } = options;
+  const sessionPrefix = `${prefix}session/`;
+  const sessionKeyOf = (id: string): string => {
+    checkName(id, 'the session id');
+    return sessionPrefix + id;
+  };
+  /** The tombstone key, which exists after a session was destroyed. */
+  const tombstoneKeyOf = (id: string): string => `${prefix}ended/${id}`;
   /** Of the waiting calls of parallel requests, only the last save and the last extension are sent. */
   const callReplaceable = <Name extends OperationName>(
     name: Name,
@@ -181,8 +184,8 @@ export function sessionStore<Store = object>(
     const ids: string[] = [];
     let destroyed = 0;
     try {
-      for await (const key of kv.keys(SESSION_PREFIX, call)) {
-        ids.push(key.slice(SESSION_PREFIX.length));
+      for await (const key of kv.keys(sessionPrefix, call)) {
+        ids.push(key.slice(sessionPrefix.length));
         if (ids.length < SESSIONS_PER_TRANSACTION) continue;
         await destroy(...ids.splice(0));
         destroyed += SESSIONS_PER_TRANSACTION;
@@ -207,8 +210,8 @@ export function sessionStore<Store = object>(
   };
   const readAll = async () => {
     const sessions = [];
-    for await (const entry of kv.list<Session>(SESSION_PREFIX, call))
-      sessions.push({ ...sessionOf(entry), id: entry.key.slice(SESSION_PREFIX.length) });
+    for await (const entry of kv.list<Session>(sessionPrefix, call))
+      sessions.push({ ...sessionOf(entry), id: entry.key.slice(sessionPrefix.length) });
     return sessions;
   };
   const write = async (id: string, session: Session): Promise<unknown> => {
@@ -279,7 +282,7 @@ export function sessionStore<Store = object>(
     }
 
     length(done: (error: unknown, length?: number) => void): void {
-      runWithCallback(() => kv.count(SESSION_PREFIX, call), done);
+      runWithCallback(() => kv.count(sessionPrefix, call), done);
     }
 
     clear(done?: (error?: unknown) => void): void {

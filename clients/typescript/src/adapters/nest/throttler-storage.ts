@@ -1,7 +1,10 @@
 /**
  * A storage for `@nestjs/throttler` 6. A window is one counter, which expires with it. The hit that
  * exceeds the limit moves that expiry to the end of the block. Only the store's clock is used.
+ *
+ * Keys expire after whole seconds. A hit that finds a counter in the rest of its last second deletes it.
  */
+import type { TransactionOperation } from '../../gen/operations.ts';
 import { putOperation } from '../../keys/atomic.ts';
 import type { KvClient } from '../../kv-client.ts';
 import { checkBoolean, checkOptions, checkText, rule, type Rules } from '../../model/checks.ts';
@@ -25,8 +28,8 @@ interface HitRecord {
 interface Throttle {
   readonly key: string;
   readonly limit: number;
-  readonly windowSeconds: number;
-  readonly blockSeconds: number;
+  readonly windowMs: number;
+  readonly blockMs: number;
 }
 
 interface Count {
@@ -42,8 +45,12 @@ interface Batch {
 }
 
 const RULES: Rules = { prefix: checkText, timeout: checkTimeout, retry: checkBoolean };
-const isWholeSeconds = (ms: unknown) => Number(ms) > 0 && Number(ms) % 1_000 === 0;
-const checkWholeSeconds = rule('a positive multiple of 1000 milliseconds', isWholeSeconds);
+const checkMs = rule(
+  'a positive number of milliseconds',
+  (ms) => Number(ms) > 0 && Number(ms) < Infinity,
+);
+/** Only a window that is shorter than a request can have ended again. The hits then count for it. */
+const RESTARTS_MAX = 3;
 
 export class KvThrottlerStorage {
   readonly #kv: KvClient;
@@ -66,13 +73,13 @@ export class KvThrottlerStorage {
     blockMs: number,
     throttlerName: string,
   ): Promise<HitRecord> {
-    checkWholeSeconds(ttlMs, 'the ttl of a throttler');
-    if (blockMs !== 0) checkWholeSeconds(blockMs, 'the blockDuration of a throttler');
+    checkMs(ttlMs, 'the ttl of a throttler');
+    if (blockMs !== 0) checkMs(blockMs, 'the blockDuration of a throttler');
     const batch = this.#openBatch({
       key: `${this.#prefix}${throttlerName}/${key}`,
       limit,
-      windowSeconds: ttlMs / 1_000,
-      blockSeconds: blockMs / 1_000,
+      windowMs: ttlMs,
+      blockMs,
     });
     const position = ++batch.hits;
     const { earlierHits, secondsLeft } = await batch.count;
@@ -107,30 +114,50 @@ export class KvThrottlerStorage {
     return batch;
   }
 
-  /** Unlike `kv.increment`, a transaction also returns the expiry, which the guard's headers need. */
   async #count(throttle: Throttle, hits: number): Promise<Count> {
-    const { key, limit, windowSeconds, blockSeconds } = throttle;
-    const addition = this.#kv.atomic().add(key, hits, { ttl: windowSeconds }).get(key);
-    const committed = await addition.commit(this.#callOptions);
-    // A transaction without checks always succeeds.
-    const counter = (committed.ok && committed.results[1]?.entry) as Entry;
+    const { key, limit, blockMs } = throttle;
+    let counter = await this.#add(throttle, hits);
+    for (let restart = 0; restart < RESTARTS_MAX && leftMsOf(counter, throttle) <= 0; restart++) {
+      await this.#changeWindow(counter, { type: 'delete', key });
+      counter = await this.#add(throttle, hits);
+    }
     const totalHits = Number(counter.text());
     const earlierHits = totalHits - hits;
-    if (blockSeconds > 0 && earlierHits <= limit && totalHits > limit) {
-      await this.#block(counter, blockSeconds);
-      return { earlierHits, secondsLeft: blockSeconds };
+    if (blockMs > 0 && earlierHits <= limit && totalHits > limit) {
+      const ttl = secondsOf(blockMs);
+      await this.#changeWindow(counter, putOperation(key, counter.text(), { ttl }));
+      return { earlierHits, secondsLeft: ttl };
     }
-    const leftMs = Number(counter.expiresAt) - Number(counter.updatedAt);
-    return { earlierHits, secondsLeft: Math.max(Math.ceil(leftMs / 1_000), 1) };
+    return { earlierHits, secondsLeft: Math.max(secondsOf(leftMsOf(counter, throttle)), 1) };
+  }
+
+  /** Unlike `kv.increment`, a transaction also returns the expiry, which the guard's headers need. */
+  async #add({ key, windowMs }: Throttle, hits: number): Promise<Entry> {
+    const addition = this.#kv
+      .atomic()
+      .add(key, hits, { ttl: secondsOf(windowMs) })
+      .get(key);
+    const committed = await addition.commit(this.#callOptions);
+    // A transaction without checks always succeeds.
+    return (committed.ok && committed.results[1]?.entry) as Entry;
   }
 
   /** Does nothing if the window has ended in the meantime. */
-  async #block(counter: Entry, seconds: number): Promise<void> {
-    const { key, createRevision } = counter;
-    const request = {
-      compare: [{ key, target: 'create_revision', number: createRevision } as const],
-      success: [putOperation(key, counter.text(), { ttl: seconds })],
-    };
-    await this.#kv.call('Transaction', request, this.#callOptions);
+  async #changeWindow({ key, createRevision }: Entry, write: TransactionOperation): Promise<void> {
+    const compare = [{ key, target: 'create_revision', number: createRevision } as const];
+    await this.#kv.call('Transaction', { compare, success: [write] }, this.#callOptions);
   }
+}
+
+/** The time from the last hit until the end of the window, or of the block that has replaced it. */
+function leftMsOf({ createdAt, updatedAt, expiresAt }: Entry, throttle: Throttle): number {
+  const { windowMs, blockMs } = throttle;
+  const isBlocked = Number(expiresAt) - Number(createdAt) !== 1_000 * secondsOf(windowMs);
+  const lengthMs = isBlocked ? blockMs : windowMs;
+  const roundingMs = 1_000 * secondsOf(lengthMs) - lengthMs;
+  return Number(expiresAt) - roundingMs - Number(updatedAt);
+}
+
+function secondsOf(ms: number): number {
+  return Math.ceil(ms / 1_000);
 }

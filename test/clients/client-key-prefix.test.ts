@@ -1,0 +1,38 @@
+/** The adapters of the client, for a user whose keys have a prefix. */
+import 'reflect-metadata';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Fetch, KvClient } from '@kvstore/client';
+import { kvHealth } from '@kvstore/client/nest';
+import { sessionStore } from '@kvstore/client/sessions';
+import { NodeProcess } from '../support/node-process.ts';
+import { directoryForEachTest } from '../support/test-directory.ts';
+
+const directory = directoryForEachTest();
+const [TOKEN, PASSWORD] = ['the-token-of-the-administrator-0123456789', 'a password of the shop'];
+
+test('a user with a key prefix checks the health of the store, and keeps sessions', async () => {
+  const env = { KVSTORE_AUTH_TOKEN_FILE: join(directory.path, 'token') };
+  writeFileSync(env.KVSTORE_AUTH_TOKEN_FILE, TOKEN);
+  const { rest } = await NodeProcess.start({ dataDir: join(directory.path, 'data'), env });
+  await using admin = new KvClient(rest, { token: TOKEN, timeout: '1m' });
+  await admin.call('RoleSet', { role: 'admin', permissions: ['cluster:*'] });
+  await admin.call('UserSet', { username: 'admin', roles: ['admin'], password: PASSWORD });
+  await admin.call('RoleSet', { role: 'app', permissions: ['kvstore:*'] });
+  const user = { username: 'shop', password: PASSWORD };
+  await admin.call('UserSet', { ...user, roles: ['app'], namespace_prefix: 'app:' });
+  let areReadsLost = false;
+  const losingReads: Fetch = (url, request) =>
+    areReadsLost && url.includes('app') ? Promise.reject(new Error('gone')) : fetch(url, request);
+  await using kv = new KvClient(rest, { user, retry: false, fetch: losingReads });
+
+  const store = sessionStore(kv, { prefix: 'app:', timeout: '1m' });
+  for (const id of ['kept', 'ended']) await promisify(store.set)(id, { cookie: {} });
+  await promisify(store.destroy)('ended');
+  expect(await promisify(store.all)()).toEqual([{ id: 'kept', cookie: {} }]);
+
+  expect(await kvHealth(kv)).toEqual({ kvstore: { status: 'up' } });
+  areReadsLost = true;
+  expect(await kvHealth(kv)).toMatchObject({ kvstore: { status: 'down' } });
+});
