@@ -17,8 +17,8 @@ import {
   type MergeResult,
   type MergeTask,
   type SegmentMetadata,
-  SegmentPart,
-  FILTER_PAGE_BYTES,
+  type SegmentPart,
+  PART_PAGE_BYTES,
   type SegmentOptions,
   type SegmentProperties,
   type SegmentSink,
@@ -146,12 +146,12 @@ export class MemorySegmentStore implements SegmentStore {
         this.partBytesRead += rows().get(part)?.bytes.length ?? 0;
         return rows().get(part);
       },
-      filterPage: (number) => {
-        this.partBytesRead += FILTER_PAGE_BYTES;
-        const start = number * FILTER_PAGE_BYTES;
+      partPage: (part, number) => {
+        this.partBytesRead += PART_PAGE_BYTES;
+        const start = number * PART_PAGE_BYTES;
         return rows()
-          .get(SegmentPart.filter)
-          ?.bytes.slice(start, start + FILTER_PAGE_BYTES);
+          .get(part)
+          ?.bytes.slice(start, start + PART_PAGE_BYTES);
       },
       close: () => {
         if (!isClosed) this.openSources -= 1;

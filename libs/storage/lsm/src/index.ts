@@ -54,4 +54,4 @@ export {
   manifestFault,
 } from './version/manifest-edit.ts';
 export type { Manifest, ManifestEdit, ManifestFormat, ManifestState } from './version/manifest.ts';
-export { FILTER_PAGE_BYTES } from './segment/segment-store.ts';
+export { PART_PAGE_BYTES } from './segment/segment-store.ts';

@@ -9,7 +9,7 @@ import { TAG_BYTES } from '@kvstore/encryption';
 import {
   type ChecksummedBytes,
   type Compression,
-  FILTER_PAGE_BYTES,
+  PART_PAGE_BYTES,
   type SegmentMetadata,
   SegmentPart,
   type SegmentSource,
@@ -46,10 +46,10 @@ export class SegmentBlobFile implements SegmentSource {
   /** Size of the file. No read goes beyond it. */
   readonly #fileBytes: number;
   /**
-   * An encrypted filter has one tag. To authenticate a page alone, the digests of all its encrypted
-   * pages are kept, from the first time that the whole filter was authenticated.
+   * An encrypted part has one tag. To authenticate a page alone, the digests of all its encrypted
+   * pages are kept, from the first time that the whole part was authenticated.
    */
-  #filterDigests: Buffer | undefined;
+  readonly #pageDigests = new Map<number, Buffer>();
 
   /** `secret` is given if the manifest lists the file as encrypted. */
   constructor(
@@ -80,19 +80,21 @@ export class SegmentBlobFile implements SegmentSource {
     return this.#read(opened, opened.directory.part(part), 'part', part);
   }
 
-  filterPage(number: number): Uint8Array | undefined {
+  partPage(part: SegmentPart, number: number): Uint8Array | undefined {
     const { descriptor, directory, cipher } = this.#handle.ensureOpen();
-    const { place, storedLength, length } = directory.part(SegmentPart.filter);
+    const { place, storedLength, length } = directory.part(part);
     const isCompressed = storedLength !== length;
     if (isCompressed) return undefined;
-    const offset = number * FILTER_PAGE_BYTES;
-    const page = this.#handle.runRead('the filter', () =>
-      this.#readData(descriptor, place + offset, Math.min(FILTER_PAGE_BYTES, length - offset)),
+    const offset = number * PART_PAGE_BYTES;
+    const page = this.#handle.runRead(`part ${part}`, () =>
+      this.#readData(descriptor, place + offset, Math.min(PART_PAGE_BYTES, length - offset)),
     );
     if (cipher === undefined) return page;
-    const known = this.#filterDigests?.subarray(number * DIGEST_BYTES, (number + 1) * DIGEST_BYTES);
+    const known = this.#pageDigests
+      .get(part)
+      ?.subarray(number * DIGEST_BYTES, (number + 1) * DIGEST_BYTES);
     if (known?.equals(digestOf(page)) !== true) return undefined;
-    return cipher.decryptVerified(SegmentPart.filter, offset, page);
+    return cipher.decryptVerified(part, offset, page);
   }
 
   close(): void {
@@ -123,8 +125,9 @@ export class SegmentBlobFile implements SegmentSource {
 
   #decrypt(cipher: SegmentCipher, number: number, sealed: Uint8Array): Uint8Array {
     const plain = cipher.decrypt(number, sealed);
-    if (number === SegmentPart.filter)
-      this.#filterDigests ??= pageDigestsOf(sealed.subarray(0, plain.length));
+    const isPaged = number === SegmentPart.index || number === SegmentPart.filter;
+    if (isPaged && !this.#pageDigests.has(number))
+      this.#pageDigests.set(number, pageDigestsOf(sealed.subarray(0, plain.length)));
     return plain;
   }
 
@@ -186,11 +189,11 @@ export class SegmentBlobFile implements SegmentSource {
 }
 
 function pageDigestsOf(bytes: Uint8Array): Buffer {
-  const pages = Math.ceil(bytes.length / FILTER_PAGE_BYTES);
+  const pages = Math.ceil(bytes.length / PART_PAGE_BYTES);
   // Not from Node's pool, of which a small buffer would keep a whole slab alive.
   const digests = Buffer.allocUnsafeSlow(pages * DIGEST_BYTES);
   for (let number = 0; number < pages; number++) {
-    const page = bytes.subarray(number * FILTER_PAGE_BYTES, (number + 1) * FILTER_PAGE_BYTES);
+    const page = bytes.subarray(number * PART_PAGE_BYTES, (number + 1) * PART_PAGE_BYTES);
     digests.set(digestOf(page), number * DIGEST_BYTES);
   }
   return digests;

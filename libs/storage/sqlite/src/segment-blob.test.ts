@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { NodeDisk } from '@kvstore/disk';
 import {
   Compression,
-  FILTER_PAGE_BYTES,
+  PART_PAGE_BYTES,
   Memtable,
   SegmentPart,
   type SegmentFormat,
@@ -201,28 +201,34 @@ test('a file of a later format is not reported as damaged', async () => {
   });
 });
 
-test.each([false, true])('a filter can be read by pages (encrypted: %s)', async (mayEncrypt) => {
-  const keys = new DataKeys(new MemoryKeyring('a'));
-  const files = new SegmentDirectory(disk, root, 'segments', thread, Infinity, keys);
-  const [segment] = await files.write(memtableOf(60_000, 0).share(), {
-    formatVersion: 2,
-    compression: Compression.zstd,
-    id: ++lastId,
-    label: 'label',
-    level: 0,
-    position: positionAt(1),
-    blockBytes: 4_096,
-    mayEncrypt,
-  });
-  const source = await files.open(segment!);
-  const whole = source.part(SegmentPart.filter)!.bytes;
-  const length = Math.ceil(whole.length / FILTER_PAGE_BYTES);
-  const pages = Array.from({ length }, (_, number) => source.filterPage!(number)!);
-  expect(Buffer.compare(Buffer.concat(pages), whole)).toBe(0);
-  // The engine verifies the pages too, but its checksum would not stop a deliberate change.
-  const path = join(root, 'segments', segment!.file);
-  writeFileSync(path, readFileSync(path).fill(0, LEADING_PAGES_BYTES));
-  expect(source.filterPage!(1) === undefined).toBe(mayEncrypt);
-  source.close();
-  await files.close();
-});
+test.each([false, true])(
+  'index and filter can be read by pages (encrypted: %s)',
+  async (mayEncrypt) => {
+    const keys = new DataKeys(new MemoryKeyring('a'));
+    const files = new SegmentDirectory(disk, root, 'segments', thread, Infinity, keys);
+    const [segment] = await files.write(memtableOf(60_000, 0).share(), {
+      formatVersion: 2,
+      compression: Compression.zstd,
+      id: ++lastId,
+      label: 'label',
+      level: 0,
+      position: positionAt(1),
+      blockBytes: 512,
+      mayEncrypt,
+    });
+    const source = await files.open(segment!);
+    const parts = [SegmentPart.index, SegmentPart.filter];
+    for (const part of parts) {
+      const whole = source.part(part)!.bytes;
+      const length = Math.ceil(whole.length / PART_PAGE_BYTES);
+      const pages = Array.from({ length }, (_, number) => source.partPage!(part, number)!);
+      expect(Buffer.compare(Buffer.concat(pages), whole)).toBe(0);
+    }
+    // The engine verifies the pages too, but its checksum would not stop a deliberate change.
+    const path = join(root, 'segments', segment!.file);
+    writeFileSync(path, readFileSync(path).fill(0, LEADING_PAGES_BYTES));
+    for (const part of parts) expect(source.partPage!(part, 1) === undefined).toBe(mayEncrypt);
+    source.close();
+    await files.close();
+  },
+);

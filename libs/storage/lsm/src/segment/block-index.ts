@@ -23,7 +23,13 @@ export function encodeBlockIndex(blocks: readonly IndexedBlock[]): Uint8Array {
   return writer.finish();
 }
 
+/** Finds the block of a key. See the methods of `BlockIndex`. */
+export type BlockLocator = Pick<BlockIndex, 'blockAtOrAfter' | 'blockBelow' | 'covers'>;
+
+/** The block count that precedes the entries. */
+export const COUNT_BYTES = 4;
 const SIZE_AND_COUNT_BYTES = 8;
+const KEY_LENGTH_BYTES = 2;
 /** The size of a block's index entry if both of its keys are empty. */
 const BYTES_PER_BLOCK_MIN = 12;
 
@@ -87,6 +93,12 @@ export class BlockIndex {
     return (
       this.#compare(firstKeySlot(block), key) <= 0 && this.#compare(lastKeySlot(block), key) >= 0
     );
+  }
+
+  /** Where the block's entry begins in the encoded index. For `blockCount`, the end of the index. */
+  offsetOf(block: number): number {
+    if (block === this.blockCount) return this.#bytes.length;
+    return (this.#keysAt[firstKeySlot(block)] as number) - KEY_LENGTH_BYTES - SIZE_AND_COUNT_BYTES;
   }
 
   firstKey(block: number): Uint8Array {

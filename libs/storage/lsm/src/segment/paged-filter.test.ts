@@ -4,7 +4,7 @@ import { WHOLE_KEYS } from '../key-rules.ts';
 import { lsmConfig } from '../lsm-config.ts';
 import { LsmEngine } from '../lsm-engine.ts';
 import { SegmentPart } from './segment-metadata.ts';
-import { FILTER_PAGE_BYTES } from './segment-store.ts';
+import { PART_PAGE_BYTES } from './segment-store.ts';
 
 const KEYS = 60_000;
 const FILTER_BYTES = (KEYS * 10) / 8;
@@ -41,7 +41,7 @@ test('a filter that is not cached costs an absent key about two pages, and hides
   const lookups = 1_000;
   segments.partBytesRead = 0;
   for (let n = 0; n < lookups; n++) expect(engine.get(absentKey(n))).toBeUndefined();
-  expect(segments.partBytesRead / lookups).toBeLessThan(3 * FILTER_PAGE_BYTES);
+  expect(segments.partBytesRead / lookups).toBeLessThan(3 * PART_PAGE_BYTES);
   for (let n = 0; n < KEYS; n += 60) expect(engine.get(storedKey(n))).toEqual(Uint8Array.of(n));
   const { indexCacheNeeded, indexCache } = engine.statistics;
   expect(indexCacheNeeded / (FILTER_BYTES + indexCache.bytes)).toBeCloseTo(1, 1);

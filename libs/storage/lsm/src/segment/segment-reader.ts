@@ -12,11 +12,12 @@ import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor, Layer } from '../cursor.ts';
 import { SeparatedValue, type Stored, type ValueHead } from '../stored.ts';
 import type { ByteBoundedCache } from './byte-bounded-cache.ts';
-import { BlockIndex } from './block-index.ts';
+import { BlockIndex, type BlockLocator } from './block-index.ts';
 import { BlockSeparators } from './block-separators.ts';
 import { Block } from './block.ts';
 import { BloomFilter, type PrefixHash } from './bloom-filter.ts';
 import { PagedFilter } from './paged-filter.ts';
+import { PagedIndex } from './paged-index.ts';
 import { SegmentError } from './segment-error.ts';
 import {
   decodeProperties,
@@ -59,8 +60,9 @@ export class SegmentReader implements Layer {
   #metadata: SegmentMetadata;
   readonly #source: SegmentSource;
   readonly #caches: SegmentCaches;
-  /** Both are set when the part is first read. */
+  /** These are set when the part is first read. */
   #indexBytes = 0;
+  #pagedIndex: PagedIndex | undefined;
   #pagedFilter: PagedFilter | undefined;
 
   /** Compares the file's properties with those in the manifest. Takes ownership of `source`. */
@@ -138,9 +140,8 @@ export class SegmentReader implements Layer {
     prefixLength: number,
     acceptsHead = false,
   ): Stored | ValueHead | undefined {
-    const index = this.#blockIndex();
-    const block = index.blockAtOrAfter(from);
-    if (block === index.blockCount) return undefined;
+    const block = this.blockNumberAtOrAfter(from);
+    if (block === this.#metadata.blocks) return undefined;
     try {
       const entry = this.block(block).first(from, prefixLength, scratchEntry);
       if (entry === undefined) return undefined;
@@ -169,14 +170,16 @@ export class SegmentReader implements Layer {
   }
 
   descend(before: Uint8Array | undefined, entry = new CursorEntry()): Cursor {
-    const index = this.#blockIndex();
-    const block = before === undefined ? index.blockCount - 1 : index.blockBelow(before);
+    const block =
+      before === undefined
+        ? this.#metadata.blocks - 1
+        : this.#locatorFor(before).blockBelow(before);
     return new SegmentCursor(this, entry, /* reverse */ true, block, before);
   }
 
   /** The number of the first block that has a key at or after `key`. */
   blockNumberAtOrAfter(key: Uint8Array): number {
-    return this.#blockIndex().blockAtOrAfter(key);
+    return this.#locatorFor(key).blockAtOrAfter(key);
   }
 
   /**
@@ -225,29 +228,35 @@ export class SegmentReader implements Layer {
 
   /** The number of the only block that may have `key`. */
   #blockNumberOf(key: Uint8Array): number | undefined {
-    const index = this.#getOrLoadIndex();
+    const index = this.#indexFor(key);
     if (index instanceof BlockSeparators) return index.blockOf(key);
     const block = index.blockAtOrAfter(key);
-    return block < index.blockCount && index.covers(block, key) ? block : undefined;
+    return block < this.#metadata.blocks && index.covers(block, key) ? block : undefined;
   }
 
-  #blockIndex(): BlockIndex {
-    const cached = this.#getOrLoadIndex();
-    assert(!(cached instanceof BlockSeparators), 'a value file must only be read by key');
-    return cached;
+  #locatorFor(key: Uint8Array): BlockLocator {
+    const index = this.#indexFor(key);
+    assert(!(index instanceof BlockSeparators), 'a value file must only be read by key');
+    return index;
   }
 
-  #getOrLoadIndex(): BlockIndex | BlockSeparators {
+  /** The result may be valid only for this key. */
+  #indexFor(key: Uint8Array): BlockLocator | BlockSeparators {
+    const cached = this.#caches.indexes.get(this.#metadata.id) as
+      BlockIndex | BlockSeparators | undefined;
+    return cached ?? this.#pagedIndex?.around(key) ?? this.#loadIndex();
+  }
+
+  #loadIndex(): BlockIndex | BlockSeparators {
     const { id, level, blocks } = this.#metadata;
-    const { indexes } = this.#caches;
-    const cached = indexes.get(id) as BlockIndex | BlockSeparators | undefined;
-    if (cached !== undefined) return cached;
     try {
-      const index = new BlockIndex(this.#readPart(SegmentPart.index, PART_NAMES.index));
+      const bytes = this.#readPart(SegmentPart.index, PART_NAMES.index);
+      const index = new BlockIndex(bytes);
       if (index.blockCount !== blocks) throw new DecodeError('block count');
+      this.#pagedIndex ??= new PagedIndex(this.#source, index, bytes);
       const loaded = level === VALUE_LEVEL ? new BlockSeparators(index) : index;
       this.#indexBytes = loaded.byteLength;
-      indexes.add(id, loaded, loaded.byteLength);
+      this.#caches.indexes.add(id, loaded, loaded.byteLength);
       return loaded;
     } catch (error) {
       throw this.toCorruptionError(error, PART_NAMES.index);

@@ -4,7 +4,7 @@ import type { SharedMemtable } from '../memtable/memtable.ts';
 import type { SegmentMetadata, SegmentPart } from './segment-metadata.ts';
 import type { SegmentOptions } from './segment-writer.ts';
 
-export const FILTER_PAGE_BYTES = 4_096;
+export const PART_PAGE_BYTES = 4_096;
 
 export interface ChecksummedBytes {
   /** The caller owns these bytes. */
@@ -24,10 +24,10 @@ export interface SegmentSource {
   /** Reads the segment's index, filter or properties. */
   part(part: SegmentPart): ChecksummedBytes | undefined;
   /**
-   * Reads one page of a filter that `part` has returned before. The caller must verify it. Undefined
-   * if this filter can only be read whole.
+   * Reads one page of a part that `part` has returned before. The caller must verify it. Undefined
+   * if this part can only be read whole.
    */
-  filterPage?(number: number): Uint8Array | undefined;
+  partPage?(part: SegmentPart, number: number): Uint8Array | undefined;
   close(): void;
 }
 
