@@ -262,6 +262,8 @@ export {
 } from './queries/query.ts';
 export { RangeItemCursor, type RangeResult } from './queries/range-result.ts';
 export {
+  asksForOneKey,
+  keyAttributesQuery,
   boundsOf,
   offsetAfterDelimiter,
   type RangeProjection,

@@ -99,6 +99,8 @@ export interface QueryOptions extends RequestStep {
   readonly consistency: Consistency;
   /** Wait until the store has reached this revision, whatever the consistency. */
   readonly minRevision: Revision | undefined;
+  /** Set for a `keyAttributesQuery` that is to be authorized and limited like a get. */
+  readonly replacesGet?: boolean;
 }
 
 /** Options for a follow-up read of a request that has seen this revision. Needs no ReadIndex round. */

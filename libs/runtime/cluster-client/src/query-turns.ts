@@ -6,7 +6,7 @@
  * behind listings. A query that may have to wait for its revision would block a slot while idle.
  * It takes none, but stays here while a query for the same or a lower revision is waiting at a storage.
  */
-import type { Query } from '@kvstore/state-machine';
+import { asksForOneKey, type Query } from '@kvstore/state-machine';
 import { type LogIndex, revision, type Revision } from '@kvstore/std';
 import type { WaitingQuery, WaitingRead } from './waiting-read.ts';
 
@@ -112,7 +112,8 @@ export class QueryTurns {
   #laneOf({ query, minRevision }: WaitingQuery): Lane | undefined {
     if (query.kind === 'access') return undefined;
     if (minRevision > this.newestSeenRevision) return this.#early;
-    return LOOKUPS.has(query.kind) ? this.#lookups : this.#scans;
+    const isLookup = query.kind === 'range' ? asksForOneKey(query) : LOOKUPS.has(query.kind);
+    return isLookup ? this.#lookups : this.#scans;
   }
 
   #runningLaneOf(turn: Turn): Lane | undefined {

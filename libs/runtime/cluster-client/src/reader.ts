@@ -94,18 +94,20 @@ export class Reader {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Asked>> {
-    const isFull = this.#pendingQueryCount >= this.#options.waitingQueriesMax;
+    // A query that replaces a get is as small as one, and only `waitingReadsMax` limits it.
+    const weight = options.replacesGet === true ? 0 : 1;
+    const isFull = this.#pendingQueryCount + weight > this.#options.waitingQueriesMax;
     const refusal = this.#refusal() ?? (isFull ? overloaded() : undefined);
     if (refusal !== undefined) return Promise.resolve(refusal);
     const id = ++this.#lastId;
     return new Promise((resolve) => {
       const read = waitingQuery(query, options, this.#deadlineMs(timeoutMs), (answer) => {
         this.#pending.delete(id);
-        this.#pendingQueryCount -= 1;
+        this.#pendingQueryCount -= weight;
         // The cast is safe, because `decodeResult` accepts only a result of the query's kind.
         resolve(answer as QueryAnswer<Asked>);
       });
-      this.#pendingQueryCount += 1;
+      this.#pendingQueryCount += weight;
       this.#add(id, read);
     });
   }

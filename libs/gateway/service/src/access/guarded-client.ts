@@ -92,6 +92,7 @@ import {
   needsOfStatus,
   needsOfWatch,
   needsOfWrite,
+  replacedGetOf,
   putNeed,
 } from './need.ts';
 import type { Limits } from './limits.ts';
@@ -408,14 +409,17 @@ export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
     options: QueryOptions,
     timeoutMs: number,
   ): Promise<QueryAnswer<Subject>> {
-    const refusal = await this.#authorize(needsOfQuery, query);
+    const get = options.replacesGet === true ? replacedGetOf(query) : undefined;
+    const needsOf: NeedsOf<Query> = get === undefined ? needsOfQuery : () => needsOfGet(get);
+    const refusal = await this.#authorize(needsOf, query);
     if (refusal !== undefined) return refusal;
     const rateLimited =
       'namespace' in query ? this.#limits.chargeRead(query.namespace, options) : undefined;
     if (rateLimited !== undefined) return rateLimited;
+    if (get !== undefined) this.#keyMonitor.read(get.namespace, get.key);
     const answer = await this.#client.query(query, options, timeoutMs);
     // Authorize again, because the rules may have changed while the query ran.
-    const lateRefusal = await this.#authorize(needsOfQuery, query);
+    const lateRefusal = await this.#authorize(needsOf, query);
     if (lateRefusal !== undefined) return lateRefusal;
     if (isFailure(answer)) return answer;
     // An index query needs a further check. Its permissions depend on the prefix that the index

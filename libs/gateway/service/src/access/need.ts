@@ -20,6 +20,7 @@ import {
   SAMPLES_SEPARATOR,
 } from '@kvstore/contract';
 import {
+  asksForOneKey,
   type Branch,
   type Compare,
   type Condition,
@@ -95,7 +96,15 @@ function isCreation({ key, conditions }: Pick<UploadBeginCommand, 'key' | 'condi
   return conditions.every(isAbsent) && !isSeriesKey(key);
 }
 
-export function needsOfGet({ namespace, key }: GetRequest): readonly Need[] {
+type NamespacedKey = Pick<GetRequest, 'namespace' | 'key'>;
+
+/** The key of a query that tells no more than a get would. Undefined for any other query. */
+export function replacedGetOf(query: Query): NamespacedKey | undefined {
+  const isOneKey = query.kind === 'range' && asksForOneKey(query);
+  return isOneKey ? { namespace: query.namespace, key: query.from } : undefined;
+}
+
+export function needsOfGet({ namespace, key }: NamespacedKey): readonly Need[] {
   return [keyNeed('read', namespace, onlyKey(key))];
 }
 

@@ -25,16 +25,18 @@ import {
   prefixEnd,
   sharesPrefix,
 } from '@kvstore/std';
-import { isNamespace } from '../command-validity.ts';
+import { isKey, isNamespace } from '../command-validity.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
+import { lookUpRecord } from '../lazy-record.ts';
 import {
   copyUserKey,
   namespaceEnd,
   namespacePrefix,
   newestVersionKey,
+  setRevision,
   userKeyOf,
 } from '../ordered-keys.ts';
-import { withoutContent } from '../stored-record.ts';
+import { readExpiresAt, withoutContent } from '../stored-record.ts';
 import type { CountCache } from './count-cache.ts';
 import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';
@@ -203,6 +205,52 @@ function countsWholeNamespace({
   return give === 'count' && isWhole && at === undefined && resumeAt === undefined;
 }
 
+/** Asks for the attributes of one key. A storage answers that by a point lookup. */
+export function keyAttributesQuery(
+  namespace: string,
+  key: Uint8Array,
+  at: ReadPoint | undefined,
+): RangeQuery {
+  return {
+    kind: 'range',
+    namespace,
+    prefix: NONE,
+    from: key,
+    to: keyAfter(key),
+    reverse: false,
+    give: 'attributes',
+    delimiter: undefined,
+    limit: 1,
+    bytesMax: RESULT_BYTES_MAX,
+    at,
+    resumeAt: undefined,
+  };
+}
+
+/** Whether the query asks for the attributes of the key `from` alone. */
+export function asksForOneKey({
+  give,
+  prefix,
+  from,
+  to,
+  delimiter,
+  resumeAt,
+}: RangeQuery): boolean {
+  return (
+    give === 'attributes' &&
+    to?.length === from.length + 1 &&
+    to.at(-1) === 0 &&
+    sharesPrefix(to, from, from.length) &&
+    [prefix, delimiter, resumeAt].every((each) => (each ?? NONE).length === 0)
+  );
+}
+
+function keyAfter(key: Uint8Array): Uint8Array {
+  const successor = new Uint8Array(key.length + 1);
+  successor.set(key);
+  return successor;
+}
+
 class RangePage {
   readonly #query: RangeQuery;
   readonly #writer: ByteWriter;
@@ -252,6 +300,10 @@ class RangePage {
    */
   #read({ store, countCache }: RangeSource, slice: Slice): Uint8Array | undefined {
     const query = this.#query;
+    if (asksForOneKey(query)) {
+      this.#addByLookup(store, query.from);
+      return undefined;
+    }
     const { revision, logTime } = this.#readPoint;
     const usesCountCache = query.countsRest === true && logTime === undefined;
     if (!usesCountCache) return this.#walk(store, slice);
@@ -272,6 +324,21 @@ class RangePage {
     // A partial count is dropped: the result counts either the page alone, or all later keys too.
     if (firstUncounted === undefined) this.#count += count;
     return resumeAt;
+  }
+
+  /** A lookup opens one block, whereas a walk opens one in every layer of the store. */
+  #addByLookup(store: TrackedStore, key: Uint8Array): void {
+    if (!isKey(key)) return;
+    const { revision, logTime } = this.#readPoint;
+    const versionKey = newestVersionKey(this.#query.namespace, key);
+    setRevision(versionKey, revision);
+    const found = lookUpRecord(store, versionKey);
+    if (found?.isValue !== true) return;
+    const hasExpired = logTime !== undefined && (readExpiresAt(found.head) ?? Infinity) <= logTime;
+    if (hasExpired) return;
+    const record = withoutContent(found.head);
+    this.#itemWriter.writeEntry(key, key.length, record, 0, record.length);
+    this.#count = this.#itemCount = 1;
   }
 
   #walk(store: TrackedStore, slice: Slice): Uint8Array | undefined {
@@ -324,10 +391,7 @@ class RangePage {
    * is an exclusive bound, so a zero byte is appended.
    */
   #resumePointFor(key: Uint8Array): Uint8Array {
-    if (!this.#query.reverse) return key;
-    const successor = new Uint8Array(key.length + 1);
-    successor.set(key);
-    return successor;
+    return this.#query.reverse ? keyAfter(key) : key;
   }
 
   /**

@@ -28,6 +28,7 @@ import {
 import { type Failure, failure, FailureException, Limits, orThrow } from '@kvstore/contract';
 import { AnswerMemory, type OperationContext, sizeOf, TimeLeft } from '@kvstore/service';
 import {
+  keyAttributesQuery,
   RangeItemCursor,
   type RangeQuery,
   type RangeResult,
@@ -187,7 +188,7 @@ export class RequestReader {
   ): Promise<ScanResult | ReadPoint> {
     // A span without an end is a single key.
     if (span.end === undefined) {
-      const page = await this.#readKey(span.key, at);
+      const page = await this.#scanKey(span.key, at, scanOptions);
       const hasRowToSend = page.count > 0 && scanOptions.give !== 'count';
       if (this.#memory.bytes > bytesMax && hasRowToSend) return this.#abandonSmallScan([page]);
       return page;
@@ -283,7 +284,7 @@ export class RequestReader {
   async *pages(span: Span, at: ReadPoint, scanOptions: ScanOptions): AsyncGenerator<ScanResult> {
     const pages =
       span.end === undefined
-        ? [await this.#readKey(span.key, at)]
+        ? [await this.#scanKey(span.key, at, scanOptions)]
         : this.#rangePages(span, at, scanOptions);
     for await (const page of pages) {
       try {
@@ -351,6 +352,15 @@ export class RequestReader {
     return isRepeat ? { ...this.#queryOptions, isFollowUp: true } : this.#queryOptions;
   }
 
+  /** Reads one key, and its value only if the scan returns values. */
+  async #scanKey(key: Uint8Array, at: ReadPoint | undefined, { give }: ScanOptions): Promise<Page> {
+    if (give === 'entries') return this.#readKey(key, at);
+    const query = keyAttributesQuery(this.#namespace, key, at);
+    const page = await this.#readPage(query, { replacesGet: true });
+    if (at === undefined) this.revision = page.at.revision;
+    return page;
+  }
+
   /** Reads one key, and reserves memory for it. */
   async #readKey(key: Uint8Array, requestedPoint: ReadPoint | undefined): Promise<Page> {
     const get = (timeoutMs: number, isRepeat: boolean) => {
@@ -384,11 +394,13 @@ export class RequestReader {
   }
 
   /** Reads one page, and reserves memory for it. */
-  async #readPage(query: RangeQuery): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
+  async #readPage(
+    query: RangeQuery,
+    extraOptions?: Pick<QueryOptions, 'replacesGet'>,
+  ): Promise<Page & Pick<RangeResult, 'resumeAt'>> {
     const read = async (timeoutMs: number, isRepeat: boolean) => {
-      const { result } = orThrow(
-        await this.#context.client.query(query, this.#queryOptionsFor(isRepeat), timeoutMs),
-      );
+      const options = { ...this.#queryOptionsFor(isRepeat), ...extraOptions };
+      const { result } = orThrow(await this.#context.client.query(query, options, timeoutMs));
       const { at, count, resumeAt } = result;
       const rows = rowsOf(result);
       const bytes = result.items.length + rows.length * ROW_OVERHEAD_BYTES;
