@@ -9,14 +9,17 @@ import {
   decodeResult,
   FEATURE_LEVEL,
   KEY_RULES,
+  keyAttributesQuery,
   type Outcome,
   type Query,
   type RangeQuery,
+  type ReadPoint,
   StateMachine,
+  tagBytesOf,
 } from '@kvstore/state-machine';
 import { assert, encodeUtf8, logIndex, logTimeMs, revision, term, xxh32 } from '@kvstore/std';
 import { amount, ManualTimers, MemoryEngineFiles, positionAt, range } from '@kvstore/testing';
-import { quota } from '../../libs/model/state-machine/src/definitions.test-support.ts';
+import { folderQuota, quota } from '../../libs/model/state-machine/src/definitions.test-support.ts';
 import { addIndex, indexQuery } from '../../libs/model/state-machine/src/indexes.test-support.ts';
 import {
   applied,
@@ -38,6 +41,10 @@ const FOLDERS = 30;
 const TTL_MS = 1e6;
 const TIMEOUT_MS = 300_000;
 const DOCUMENT = JSON.stringify({ state: 'open', text: 'x'.repeat(2_000) });
+const TAGS = [
+  { name: 'owner', value: 'Zoë' },
+  { name: 'note', value: 'n'.repeat(200) },
+];
 const SLASH = encodeUtf8('/');
 const NONE = new Uint8Array(0);
 const FIRST_FOLDER = { from: encodeUtf8('f0/'), to: encodeUtf8('f00') };
@@ -102,7 +109,7 @@ function run(...commands: readonly Command[]): readonly Outcome[] {
   return applied(first!.outcomes);
 }
 
-/** Every third key has a time to live, and every third a lease. */
+/** Every third key has a time to live, and every third a lease. Every other key has tags. */
 async function grow(...definitions: readonly Command[]): Promise<void> {
   [withHeads, withoutHeads] = [await new Replica().open(true), await new Replica().open(false)];
   [session, nowMs] = [0, 0];
@@ -116,7 +123,8 @@ async function grow(...definitions: readonly Command[]): Promise<void> {
     const [granted] = run({ ...grant, wide: { id: BigInt(-1 - start) } });
     assert(granted?.kind === 'leased', 'the grant failed');
     const lifetimes = [{}, { ttlMs: TTL_MS }, { lease: granted.lease }];
-    run(...times(100, (n) => put(keyOf(start + n), DOCUMENT, lifetimes[n % 3])));
+    const optionsOf = (n: number) => ({ ...lifetimes[n % 3], tags: n % 2 === 0 ? [] : TAGS });
+    run(...times(100, (n) => put(keyOf(start + n), DOCUMENT, optionsOf(n))));
   }
   await flushAndRestart();
 }
@@ -180,6 +188,11 @@ describe.each(['written', 'restored'])('queries of %s records', (origin) => {
       expect(valuesReadFor(range({ ...options, reverse }))).toBe(returned);
   });
 
+  test('the attributes of one key read no value', () => {
+    for (const key of [keyOf(0), keyOf(1), keyOf(2), 'missing'])
+      expect(valuesReadFor(keyAttributesQuery('default', encodeUtf8(key), undefined))).toBe(0);
+  });
+
   test('namespaces and usage read no value', () => {
     const current = { at: undefined, resumeAt: undefined };
     const at = { revision: withHeads.machine.revision, logTime: withHeads.machine.logTime };
@@ -201,6 +214,51 @@ describe.each(['written', 'restored'])('queries of %s records', (origin) => {
     const at = { revision: revision(withHeads.machine.revision - 50), taken: 0 };
     const all = { namespace: 'default', from: NONE, to: undefined };
     expect(valuesReadFor({ kind: 'changes', ...all, at, bytesMax: 5_000 })).toBe(2);
+  });
+});
+
+describe('queries of keys with superseded versions', () => {
+  /** More than a walk steps over before it seeks. */
+  const MANY_VERSIONS = 40;
+  const points = new Map<string, ReadPoint>();
+  const pointNow = ({ machine } = withHeads) => ({
+    revision: machine.revision,
+    logTime: machine.logTime,
+  });
+
+  beforeAll(async () => {
+    await grow();
+    points.set('before the overwrites', pointNow());
+    for (let version = 0; version < MANY_VERSIONS; version++) {
+      run(...times(version < 3 ? 100 : 5, (n) => put(keyOf(n), DOCUMENT)));
+      if (version === 1) points.set('amid them', pointNow());
+    }
+    run(...times(10, (n) => del(keyOf(50 + n))));
+    points.set('after them', pointNow());
+    await flushAndRestart();
+  }, TIMEOUT_MS);
+  afterAll(close);
+
+  test.each(['before the overwrites', 'amid them', 'after them'])(
+    'a read %s loads only the values that it returns',
+    (moment) => {
+      const at = points.get(moment);
+      for (const reverse of [false, true]) {
+        for (const give of ['count', 'keys', 'attributes'] as const)
+          expect(valuesReadFor(range({ give, reverse, at }))).toBe(0);
+        expect(valuesReadFor(range({ limit: 10, countsRest: true, reverse, at }))).toBe(10);
+      }
+      expect(valuesReadFor(keyAttributesQuery('default', encodeUtf8(keyOf(0)), at))).toBe(0);
+      const all = { namespace: 'default', prefix: NONE, delimiter: SLASH, resumeAt: undefined };
+      expect(valuesReadFor({ kind: 'usage', ...all, at })).toBe(0);
+    },
+  );
+
+  test('a page of history reads only the values that it returns', () => {
+    const key = { namespace: 'default', key: encodeUtf8(keyOf(0)) };
+    expect(
+      valuesReadFor({ kind: 'history', ...key, below: undefined, limit: 3, bytesMax: 1e6 }),
+    ).toBe(3);
   });
 });
 
@@ -248,6 +306,32 @@ describe('apply', () => {
     };
     expect(valuesReadBy(count)).toBe(0);
     expect(run(put('another', ''))).toMatchObject([{ kind: 'rejected' }]);
+  });
+
+  test('keeps a quota for folders without the values of its keys', () => {
+    const usage = () => {
+      const folder = encodeUtf8(keyOf(1));
+      const query = { kind: 'folder-usage', namespace: 'default', prefix: 'f1/', folder } as const;
+      const [first, second] = [withHeads, withoutHeads].map(({ machine }) =>
+        decodeResult(
+          query.kind,
+          machine.query(query, () => false),
+        ),
+      );
+      expect(second).toEqual(first);
+      return first;
+    };
+    const bytes = keyOf(1).length + DOCUMENT.length + tagBytesOf(TAGS);
+    withHeads.valuesRead = 0;
+    for (const prefix of ['f0/', 'f1/', 'f2/', 'f3/']) run(folderQuota(prefix, { keys: 1 }));
+    settle();
+    expect(usage()).toMatchObject({ keys: 1, bytes });
+    run(put(keyOf(1), ''), del(keyOf(2)), del(keyOf(3)));
+    expect(usage()).toMatchObject({ keys: 1, bytes: keyOf(1).length });
+    run({ kind: 'delete-range', ...write, ...FIRST_FOLDER, notAfter: undefined });
+    nowMs += 2 * TTL_MS;
+    while (withHeads.machine.statistics.keys > 0.34 * KEYS) run();
+    expect(withHeads.valuesRead).toBe(0);
   });
 
   test('removes expired keys and leases without their values', () => {

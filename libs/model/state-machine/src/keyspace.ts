@@ -43,13 +43,7 @@ import { DefinitionTable } from './definition-table.ts';
 import type { ExpiryIndex } from './expiry-index.ts';
 import { ExpiryKind } from './expiry-keys.ts';
 import { LIVE_SCANS_LEVEL } from './feature-level.ts';
-import {
-  keyGrowthOf,
-  type KeyMetering,
-  type LoadedKey,
-  type NewValue,
-  tagBytesOf,
-} from './key-change.ts';
+import { keyGrowthOf, type KeyMetering, type LoadedKey, type NewValue } from './key-change.ts';
 import type { KeyspaceFeatures } from './keyspace-hooks.ts';
 import { LazyRecord } from './lazy-record.ts';
 import type { LeaseTable } from './lease-table.ts';
@@ -207,7 +201,12 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     if (head === undefined || head.bytes.length === head.length)
       return this.#loadFromBytes(namespace, key, head?.bytes);
     const load = () => this.#newestRecord(namespace, key) as Uint8Array;
-    const record = new LazyRecord({ head: head.bytes, length: head.length, load });
+    const record = new LazyRecord({
+      head: head.bytes,
+      trailer: head.trailer,
+      length: head.length,
+      load,
+    });
     return this.loadFromRecord(namespace, key, record);
   }
 
@@ -225,7 +224,7 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
       smallRecord: undefined,
       recordBytes: newest.length,
       derived: this.features.lookUpDerived(namespace, key, live, readRecord),
-      metering: this.#meteringOf(namespace, key, live, readRecord),
+      metering: this.#meteringOf(namespace, key, newest),
     };
   }
 
@@ -238,20 +237,19 @@ export class Keyspace<Features extends KeyspaceFeatures = KeyspaceFeatures> {
     const smallRecord = recordBytes <= HELD_RECORD_BYTES_MAX ? record : undefined;
     const readRecord = () => record as Uint8Array;
     const derived = this.features.lookUpDerived(namespace, key, live, readRecord);
-    const metering = this.#meteringOf(namespace, key, live, readRecord);
+    const metering = this.#meteringOf(namespace, key, record);
     return { namespace, key, live, smallRecord, recordBytes, derived, metering };
   }
 
   #meteringOf(
     namespace: string,
     key: Uint8Array,
-    live: LiveVersion | undefined,
-    readRecord: () => Uint8Array,
+    liveRecord: LazyRecord | Uint8Array | undefined,
   ): KeyMetering | undefined {
     const counters = this.features.countersOfKey(namespace, key);
     if (counters === undefined) return undefined;
-    const tags = live === undefined ? [] : (decodeRecord(readRecord()) as ValueRecord).tags;
-    return { counters, tagBytes: tagBytesOf(tags) };
+    const record = liveRecord instanceof Uint8Array ? new LazyRecord(liveRecord) : liveRecord;
+    return { counters, tagBytes: record?.tagBytes ?? 0 };
   }
 
   /**

@@ -1,13 +1,20 @@
 /**
  * A stored record whose value is read only on demand. A large record is in a value file, and its
- * reference repeats its first bytes, the head.
+ * reference repeats its first bytes, the head, and those after the value, the trailer.
  *
- * Whether a reference has a head differs between replicas. So this class does not show it: `head`
+ * Whether a reference has them differs between replicas. So this class does not show it: `head`
  * reads the file if it must, and `length` is always that of the whole record.
  */
+import { tagBytesOf } from './key-change.ts';
 import { versionPrefixLength } from './ordered-keys.ts';
-import type { OrderedStore, SeparatedValue } from './ordered-store.ts';
-import { coversAttributes, isValueRecord } from './stored-record.ts';
+import type { OrderedStore, PairView, SeparatedValue } from './ordered-store.ts';
+import {
+  coversAttributes,
+  decodeRecord,
+  isValueRecord,
+  readTagBytes,
+  type ValueRecord,
+} from './stored-record.ts';
 
 /** Valid until the next write to the store. */
 export class LazyRecord {
@@ -34,6 +41,14 @@ export class LazyRecord {
     return this.#unloaded === undefined || coversAttributes(this.#bytes) ? this.#bytes : this.whole;
   }
 
+  /** The bytes of the names and values of the tags. The record must not be a tombstone. */
+  get tagBytes(): number {
+    const { head } = this;
+    const trailer = this.#unloaded?.trailer;
+    const known = trailer && readTagBytes(head, trailer, this.length);
+    return known ?? tagBytesOf((decodeRecord(this.whole) as ValueRecord).tags);
+  }
+
   get whole(): Uint8Array {
     if (this.#unloaded !== undefined) this.#bytes = this.#unloaded.load();
     this.#unloaded = undefined;
@@ -53,7 +68,17 @@ export function lookUpVersion(
   const head = store.newestHead(versionKey, prefixLength);
   if (head === undefined || head.bytes.length === head.length) return head?.bytes;
   const load = () => store.newest(versionKey, prefixLength) as Uint8Array;
-  return { head: head.bytes, length: head.length, load };
+  return { head: head.bytes, trailer: head.trailer, length: head.length, load };
+}
+
+/** The record at a cursor. It outlasts a move of the cursor. */
+export function recordOfPair(pair: PairView): LazyRecord {
+  const { bytes, valueOffset, valueLength } = pair;
+  return new LazyRecord(
+    pair.isSeparated
+      ? pair.separatedValue()
+      : bytes.subarray(valueOffset, valueOffset + valueLength),
+  );
 }
 
 /** Like `lookUpVersion`, as a `LazyRecord`. */

@@ -132,6 +132,9 @@ export const KEY_RULES = {
   },
   // Enough for `coversAttributes`, unless a record has an unusually long content encoding.
   valueHeads: { bytes: 88, level: 28 },
+  // The offsets are those of `stored-record.ts`. Enough for `readTagBytes`, unless a record has an
+  // unusually long content type.
+  valueTrailers: { headerBytes: 53, payloadLengthAt: 49, bytesMax: 112, level: 31 },
 } as const;
 
 /**

@@ -14,9 +14,14 @@ export interface KeyValue {
   readonly value: Uint8Array;
 }
 
-/** The leading bytes of a value: at least `KEY_RULES.valueHeads.bytes` of them, or all. */
+/**
+ * The leading bytes of a value: at least `KEY_RULES.valueHeads.bytes` of them, or all. With a
+ * trailer, they may end anywhere within the payload.
+ */
 export interface ValueHead {
   readonly bytes: Uint8Array;
+  /** The bytes that `KEY_RULES.valueTrailers` describes, if they are known without a read. */
+  readonly trailer?: Uint8Array | undefined;
   /** The length of the whole value. */
   readonly length: number;
 }
@@ -25,6 +30,7 @@ export interface ValueHead {
 export interface SeparatedValue {
   /** The leading bytes that are known without that file: a head, or only the first byte. */
   readonly head: Uint8Array;
+  readonly trailer?: ValueHead['trailer'];
   /** The length of the whole value. */
   readonly length: number;
   /** Reads the whole value. */

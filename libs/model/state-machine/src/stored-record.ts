@@ -58,6 +58,8 @@ const NO_VIEW = new DataView(NOTHING.buffer);
 const NO_TAGS: readonly Tag[] = [];
 const NO_OFFSET = -1;
 const WORD_BYTES = 4;
+/** The two lengths that precede the name and the value of a tag. */
+const TAG_LENGTHS_BYTES = 3;
 /**
  * The end of the fixed fields. A record of kind `value` has its value here, and a record of kind
  * `extended` has its flags.
@@ -170,6 +172,28 @@ export function readLiveVersion(record: Uint8Array): LiveVersion | undefined {
 export function coversAttributes(head: Uint8Array): boolean {
   if (head[0] !== RecordKind.extended) return head.length >= FIXED_FIELDS_END;
   return head.length >= attributeOffset(head, ALL_ATTRIBUTE_FLAGS + 1);
+}
+
+/**
+ * The bytes of the names and values of a value record's tags. `head` must cover the attributes, and
+ * `trailer` is as in `KEY_RULES.valueTrailers`. Undefined if the trailer lacks the number of tags.
+ */
+export function readTagBytes(
+  head: Uint8Array,
+  trailer: Uint8Array,
+  recordLength: number,
+): number | undefined {
+  const isExtended = head[0] === RecordKind.extended;
+  if (isExtended && readLeaseAndChunks(head).chunks !== undefined) return undefined;
+  const valueStart = isExtended
+    ? attributeOffset(head, ALL_ATTRIBUTE_FLAGS + 1) + WORD_BYTES
+    : FIXED_FIELDS_END;
+  const typeAt = valueStart - FIXED_FIELDS_END;
+  const countAt = typeAt + 1 + (trailer[typeAt] ?? 0);
+  const count = trailer[countAt];
+  if (count === undefined) return undefined;
+  const tagsStart = FIXED_FIELDS_END + readValueLength(head) + countAt + 1;
+  return recordLength - tagsStart - count * TAG_LENGTHS_BYTES;
 }
 
 /** Where the attribute of `flag` begins in a record of kind `extended`: after those of lower flags. */
@@ -295,10 +319,10 @@ export function encodeValueRecord(record: RecordFields, scratch?: Scratch): Uint
   const attributeBytes = hasOptionalAttributes(record) ? encodeOptionalAttributes(record) : NOTHING;
   const valueOffset = FIXED_FIELDS_END + attributeBytes.length;
   const type = encodeName(contentType);
-  // The content type's length and the tag count take one byte each. The two lengths of a tag take
-  // three bytes.
+  // The content type's length and the tag count take one byte each.
   let length = valueOffset + value.length + 1 + type.length + 1;
-  for (const tag of tags) length += 3 + utf8Length(tag.name) + utf8Length(tag.value);
+  for (const tag of tags)
+    length += TAG_LENGTHS_BYTES + utf8Length(tag.name) + utf8Length(tag.value);
   const bytes = scratch?.take(length) ?? new Uint8Array(length);
   bytes[0] = attributeBytes.length === 0 ? RecordKind.value : RecordKind.extended;
   writeU64(bytes, MOD_REVISION_OFFSET, record.modRevision);

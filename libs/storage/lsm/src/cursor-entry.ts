@@ -16,6 +16,7 @@ export interface ReferringSegment {
 export interface UnloadedValue {
   /** The head of its reference, or else only its first byte. */
   readonly head: Uint8Array;
+  readonly trailer: Uint8Array | undefined;
   readonly length: number;
   /** Throws `SegmentError` if the file is damaged. */
   load(): Uint8Array;
@@ -99,12 +100,15 @@ export class CursorEntry implements PlacedEntry {
   separatedValue(): UnloadedValue {
     const { bytes, valueOffset, valueLength } = this;
     const reference = readReference(bytes, valueOffset, valueLength);
-    const head =
-      readHead(bytes, valueOffset, valueLength)?.bytes ??
-      bytes.subarray(valueOffset, valueOffset + 1);
+    const excerpt = readHead(bytes, valueOffset, valueLength);
     const key = this.copyKey();
     const segment = this.#referringSegment();
-    return { head, length: reference.length, load: () => segment.valueOf(key, reference) };
+    return {
+      head: excerpt?.bytes ?? bytes.subarray(valueOffset, valueOffset + 1),
+      trailer: excerpt?.trailer,
+      length: reference.length,
+      load: () => segment.valueOf(key, reference),
+    };
   }
 
   #referringSegment(): ReferringSegment {

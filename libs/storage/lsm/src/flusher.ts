@@ -191,7 +191,7 @@ export class Flusher {
       values:
         ids.values === undefined
           ? undefined
-          : valueOptions(config, ids.values, supersededBytes, ownerState.headBytes),
+          : valueOptions(config, ids.values, supersededBytes, ownerState.excerpt),
       mayEncrypt: ownerState.mayEncrypt,
     };
     // `skipPauses` covers only one task, so the call in `hurry` is repeated for each memtable.

@@ -21,6 +21,22 @@ export interface KeyRules {
    * of the value, at most 255. `newestHead` returns them without reading that file.
    */
   readonly valueHeads?: { readonly bytes: number; readonly level: number };
+  /** From the feature level `level` on, a reference with a head also repeats the value's trailer. */
+  readonly valueTrailers?: TrailerRule & { readonly level: number };
+}
+
+/**
+ * Describes values that consist of at least `headerBytes` of header, a payload, and further fields.
+ * The trailer begins at `headerBytes` plus the payload's length. If the header is longer, the trailer
+ * therefore begins within the payload. A reference with a trailer repeats no more leading bytes than
+ * the value has outside its payload.
+ */
+export interface TrailerRule {
+  readonly headerBytes: number;
+  /** Offset of the payload's u32 length in the header. */
+  readonly payloadLengthAt: number;
+  /** A longer trailer is cut off. Together with a head, at most 254. */
+  readonly bytesMax: number;
 }
 
 /**

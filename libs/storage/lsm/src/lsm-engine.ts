@@ -559,7 +559,7 @@ export class LsmEngine {
   #applyOwnerState(durable: OwnerState): void {
     this.#liveSegments.watermark = durable.watermark;
     this.#liveSegments.mayEncrypt = durable.mayEncrypt;
-    this.#liveSegments.headBytes = durable.headBytes;
+    this.#liveSegments.excerpt = durable.excerpt;
   }
 
   #onCompacted(): void {

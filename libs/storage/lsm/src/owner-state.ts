@@ -6,6 +6,7 @@
 import { ByteReader } from '@kvstore/std';
 import type { KeyRules } from './key-rules.ts';
 import type { SegmentFormat } from './segment/segment-metadata.ts';
+import { type ExcerptRule, NO_EXCERPT } from './segment/value-reference.ts';
 
 export interface OwnerState {
   /** The oldest revision that can be read. 0: no history may be dropped. */
@@ -14,8 +15,8 @@ export interface OwnerState {
   readonly format: SegmentFormat;
   /** Whether new segments may be encrypted. */
   readonly mayEncrypt: boolean;
-  /** How many leading bytes of a large value a new reference repeats. */
-  readonly headBytes: number;
+  /** What a new reference repeats of a large value. */
+  readonly excerpt: ExcerptRule;
 }
 
 /**
@@ -23,12 +24,13 @@ export interface OwnerState {
  * `levelOfEncryption` are feature levels of the cluster, not LSM levels.
  */
 export function ownerState(
-  { history, valueHeads }: KeyRules,
+  rules: KeyRules,
   get: (key: Uint8Array) => Uint8Array | undefined,
 ): OwnerState {
+  const { history } = rules;
   // An owner without history rules has no state record, so no feature level restricts the formats.
   if (history === undefined)
-    return { watermark: 0, format: 2, mayEncrypt: true, headBytes: valueHeads?.bytes ?? 0 };
+    return { watermark: 0, format: 2, mayEncrypt: true, excerpt: excerptAt(Infinity, rules) };
   const {
     key,
     watermarkAt: watermarkOffset,
@@ -38,10 +40,17 @@ export function ownerState(
   } = history.state;
   const state = get(Uint8Array.from(key));
   // The record has not been written yet, so use only what every release can read.
-  if (state === undefined) return { watermark: 0, format: 1, mayEncrypt: false, headBytes: 0 };
+  if (state === undefined)
+    return { watermark: 0, format: 1, mayEncrypt: false, excerpt: NO_EXCERPT };
   const featureLevel = new ByteReader(state.subarray(featureLevelOffset)).u16();
   const watermark = new ByteReader(state.subarray(watermarkOffset)).u64();
   const mayEncrypt = featureLevel >= (levelOfEncryption ?? levelOfFormat2);
-  const headBytes = valueHeads && featureLevel >= valueHeads.level ? valueHeads.bytes : 0;
-  return { watermark, format: featureLevel >= levelOfFormat2 ? 2 : 1, mayEncrypt, headBytes };
+  const excerpt = excerptAt(featureLevel, rules);
+  return { watermark, format: featureLevel >= levelOfFormat2 ? 2 : 1, mayEncrypt, excerpt };
+}
+
+function excerptAt(featureLevel: number, { valueHeads, valueTrailers }: KeyRules): ExcerptRule {
+  if (valueHeads === undefined || featureLevel < valueHeads.level) return NO_EXCERPT;
+  const hasTrailers = valueTrailers !== undefined && featureLevel >= valueTrailers.level;
+  return { headBytes: valueHeads.bytes, trailer: hasTrailers ? valueTrailers : undefined };
 }

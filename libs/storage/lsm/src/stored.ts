@@ -26,10 +26,13 @@ export class ValueHead {
   readonly bytes: Uint8Array;
   /** The length of the whole value. */
   readonly length: number;
+  /** See `TrailerRule`. */
+  readonly trailer: Uint8Array | undefined;
 
-  constructor(bytes: Uint8Array, length: number) {
+  constructor(bytes: Uint8Array, length: number, trailer?: Uint8Array) {
     this.bytes = bytes;
     this.length = length;
+    this.trailer = trailer;
   }
 }
 

@@ -6,6 +6,7 @@ import { LsmEngine } from './lsm-engine.ts';
 const STATE_KEY = Uint8Array.of(0);
 const VERSIONS = 1;
 const HEAD = { bytes: 20, level: 7 };
+const TRAILER = { headerBytes: 8, payloadLengthAt: 4, bytesMax: 30, level: 9 };
 const RULES: KeyRules = {
   filters: [{ begins: [VERSIONS], leavesOut: 8 }],
   history: {
@@ -14,6 +15,7 @@ const RULES: KeyRules = {
     state: { key: [...STATE_KEY], levelAt: 0, watermarkAt: 2, levelOfFormat2: 5 },
   },
   valueHeads: HEAD,
+  valueTrailers: TRAILER,
 };
 
 /** Later revisions sort first. */
@@ -41,9 +43,13 @@ beforeEach(async () => {
 });
 afterEach(() => engine.close());
 
-async function writeAndFlush(revision: number, level: number): Promise<void> {
+async function writeAndFlush(
+  revision: number,
+  level: number,
+  value = valueOf(revision),
+): Promise<void> {
   engine.put(STATE_KEY, Uint8Array.of(0, level, ...new Uint8Array(8)));
-  engine.put(versionKey(revision), valueOf(revision));
+  engine.put(versionKey(revision), value);
   engine.endEntry(positionAt(revision), 10);
   await engine.flush();
 }
@@ -70,6 +76,23 @@ test('the head of a large value is read without its value file', async () => {
 test('below the feature level, references stay as earlier versions read them', async () => {
   await writeAndFlush(1, HEAD.level - 1);
   expect(engine.newestHead(NEWEST, 2)).toEqual({ bytes: valueOf(1), length: 3_000 });
+});
+
+test.each([
+  ['a short trailer', TRAILER.level, 2_987, 13, [2_995, 3_000]],
+  ['the start of a long trailer', TRAILER.level, 2_000, HEAD.bytes, [2_008, 2_038]],
+  ['no trailer beyond the value', TRAILER.level, 2_992, HEAD.bytes, undefined],
+  ['no trailer below its level', TRAILER.level - 1, 2_987, HEAD.bytes, undefined],
+])('a reference repeats %s', async (_, level, payloadBytes, headBytes, trailerBounds) => {
+  const value = valueOf(1);
+  new DataView(value.buffer).setUint32(TRAILER.payloadLengthAt, payloadBytes);
+  await writeAndFlush(1, level, value);
+  expect(engine.newestHead(NEWEST, 2)).toEqual({
+    bytes: value.subarray(0, headBytes),
+    trailer: trailerBounds && value.subarray(...trailerBounds),
+    length: value.length,
+  });
+  expect(engine.get(versionKey(1))).toEqual(value);
 });
 
 test('a memtable reuses the memory of a flushed one, but not before the flush', async () => {

@@ -5,6 +5,7 @@
  */
 import type { LsmConfig } from './lsm-config.ts';
 import type { ValueOptions } from './segment/segment-writer.ts';
+import type { ExcerptRule } from './segment/value-reference.ts';
 
 /**
  * Values of older versions are separated if they are at least this large. A reference and its key
@@ -19,13 +20,13 @@ export function valueOptions(
   config: LsmConfig,
   id: number,
   supersededBytes: number,
-  headBytes: number,
+  excerpt: ExcerptRule,
 ): ValueOptions {
   const { valueThreshold: threshold, compression } = config;
   const historyThreshold = justifiesValueFile(config, supersededBytes)
     ? Math.min(threshold, HISTORY_VALUE_BYTES)
     : threshold;
-  return { id, threshold, historyThreshold, compression, headBytes };
+  return { id, threshold, historyThreshold, compression, excerpt };
 }
 
 export function justifiesValueFile({ memtableBytes }: LsmConfig, historyBytes: number): boolean {

@@ -15,14 +15,10 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
+import { type LazyRecord, recordOfPair } from '../lazy-record.ts';
 import { newestVersionKey, setRevision } from '../ordered-keys.ts';
 import type { OrderedStore } from '../ordered-store.ts';
-import {
-  isValueRecord,
-  readModRevision,
-  readRecord32,
-  type StoredRecord,
-} from '../stored-record.ts';
+import { readModRevision, readRecord32, type StoredRecord } from '../stored-record.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 import type { Slice } from './slice.ts';
 
@@ -119,7 +115,7 @@ export function runHistory(
       resumeBelow = revision + 1;
       break;
     }
-    writer.bytes32(record);
+    writer.bytes32(record.whole);
     count += 1;
     slice.spend(1);
     slice.recordProgress();
@@ -137,7 +133,7 @@ function* keptVersions(
   store: OrderedStore,
   { namespace, key, below }: HistoryQuery,
   oldest: Revision,
-): Generator<{ readonly revision: Revision; readonly record: Uint8Array }> {
+): Generator<{ readonly revision: Revision; readonly record: LazyRecord }> {
   if (!isNamespace(namespace) || !isKey(key)) return;
   const from = newestVersionKey(namespace, key);
   const to = from.slice();
@@ -147,13 +143,19 @@ function* keptVersions(
   // it. With versions at 9 and 4, `oldest` 10 and `below` 6, a scan from 5 would miss version 9,
   // and take version 4 for the one that was current at `oldest`.
   if (below !== undefined) setRevision(from, Math.max(below - 1, oldest) as Revision);
-  for (const { value: record } of store.scan({ from, to })) {
-    // Read the revision from the record. After a restore, the record has the revision of the
-    // restore, while its store key still has the old one.
-    const revision = readModRevision(record);
-    const isBelowBound = below === undefined || revision < below;
-    // The version that was current at `oldest` is retained only if it is a value, not a removal.
-    if (isBelowBound && (revision > oldest || isValueRecord(record))) yield { revision, record };
-    if (revision <= oldest) return;
+  const cursor = store.cursor({ from, to });
+  try {
+    for (let pair = cursor.next(0); pair !== undefined; pair = cursor.next(0)) {
+      const record = recordOfPair(pair);
+      // Read the revision from the record. After a restore, the record has the revision of the
+      // restore, while its store key still has the old one.
+      const revision = readModRevision(record.head);
+      const isBelowBound = below === undefined || revision < below;
+      // The version that was current at `oldest` is retained only if it is a value, not a removal.
+      if (isBelowBound && (revision > oldest || record.isValue)) yield { revision, record };
+      if (revision <= oldest) return;
+    }
+  } finally {
+    cursor.close();
   }
 }

@@ -150,7 +150,13 @@ class RestoredRecords implements OrderedStore {
   newestHead(from: Uint8Array, prefixLength: number): ValueHead | undefined {
     const head = this.#store.newestHead(from, prefixLength);
     // Only fixed fields are adjusted, and every head has them.
-    return head && { bytes: this.adjustRecord(from, head.bytes), length: head.length };
+    return (
+      head && {
+        bytes: this.adjustRecord(from, head.bytes),
+        trailer: head.trailer,
+        length: head.length,
+      }
+    );
   }
 
   *scan(bounds: KeyBounds): Iterable<KeyValue> {
@@ -258,7 +264,12 @@ class RestoredCursor implements PairCursor, PairView {
     const adjust = (bytes: Uint8Array) => this.#records.adjustRecord(ANY_VERSION_KEY, bytes);
     // The first byte needs no adjustment.
     const head = coversAttributes(stored.head) ? adjust(stored.head) : stored.head.subarray(0, 1);
-    return { head, length: stored.length, load: () => adjust(stored.load()) };
+    return {
+      head,
+      trailer: stored.trailer,
+      length: stored.length,
+      load: () => adjust(stored.load()),
+    };
   }
 
   close(): void {

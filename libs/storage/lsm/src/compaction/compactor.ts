@@ -30,6 +30,7 @@ import { openReaders } from '../segment/open-readers.ts';
 import type { SegmentCaches, SegmentReader } from '../segment/segment-reader.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';
 import type { SegmentOptions } from '../segment/segment-writer.ts';
+import type { ExcerptRule } from '../segment/value-reference.ts';
 import { valueOptions } from '../value-options.ts';
 import { type Levels, LEVELS_MAX } from '../version/levels.ts';
 import { LEVEL_MAX } from '../version/manifest-edit.ts';
@@ -72,7 +73,7 @@ export interface CompactorOptions {
   readonly watermark: () => number;
   /** Whether the durable state allows encrypted segments. */
   readonly mayEncrypt: () => boolean;
-  readonly headBytes: () => number;
+  readonly excerpt: () => ExcerptRule;
   readonly isShortOfSpace: () => boolean;
   /**
    * Called in the turn after the commit. If only a segment's metadata changed, such as its level,
@@ -395,7 +396,7 @@ export class Compactor {
 
   /** Takes two ids: one for the segment, and one for the value file that may be written with it. */
   #nextOutputOptions(compaction: Compaction): SegmentOptions {
-    const { config, label, nextId, mayEncrypt, headBytes } = this.#options;
+    const { config, label, nextId, mayEncrypt, excerpt } = this.#options;
     const { from: sourceLevel, to: targetLevel, upper, lower } = compaction;
     // Output from level 0 is soon merged again, unless it goes to the deepest level. So it is not
     // worth compressing.
@@ -408,7 +409,7 @@ export class Compactor {
       level: targetLevel,
       position: newestPosition([...upper, ...lower]),
       blockBytes: config.blockBytes,
-      values: valueOptions(config, nextId(), sizeOf(upper), headBytes()),
+      values: valueOptions(config, nextId(), sizeOf(upper), excerpt()),
       mayEncrypt: mayEncrypt(),
     };
   }

@@ -22,7 +22,7 @@ const value: fc.Arbitrary<Placed> = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   fc.constant<Placed>(TOMBSTONE),
   fc
-    .tuple(fc.nat(2 ** 32 - 1), fc.nat(2 ** 32 - 1))
+    .tuple(fc.nat(2 ** 32 - 1), fc.nat(2 ** 31 - 1))
     .map(([file, length]) => new SeparatedValue(file, length)),
 );
 const sortedEntries: fc.Arbitrary<Entry[]> = fc

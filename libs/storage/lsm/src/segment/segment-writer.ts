@@ -28,7 +28,7 @@ import {
   type SegmentProperties,
   VALUE_LEVEL,
 } from './segment-metadata.ts';
-import { readReference } from './value-reference.ts';
+import { type ExcerptRule, readReference } from './value-reference.ts';
 
 /** Which values are taken out of a segment, and go to a value file (`ValueSeparator`). */
 export interface ValueOptions {
@@ -42,8 +42,8 @@ export interface ValueOptions {
    */
   readonly historyThreshold: number;
   readonly compression: Compression;
-  /** How many leading bytes of a large value its reference repeats. Default: none. */
-  readonly headBytes?: number;
+  /** What the reference to a value of at least `threshold` bytes repeats. Default: nothing. */
+  readonly excerpt?: ExcerptRule;
 }
 
 /**

@@ -15,7 +15,12 @@ import {
   SegmentWriter,
   type ValueOptions,
 } from './segment-writer.ts';
-import { HEAD_BYTES_MAX, REFERENCE_BYTES, writeReference } from './value-reference.ts';
+import {
+  appendExcerpt,
+  EXCERPT_BYTES_MAX,
+  REFERENCE_BYTES,
+  writeReference,
+} from './value-reference.ts';
 
 /** Where the parts of a segment and of its value file go. */
 export interface SegmentSinks {
@@ -32,7 +37,7 @@ export class ValueSeparator {
    */
   readonly #valueOptions: ValueOptions | undefined;
   readonly #sinks: SegmentSinks;
-  readonly #reference = new Uint8Array(REFERENCE_BYTES + HEAD_BYTES_MAX);
+  readonly #reference = new Uint8Array(REFERENCE_BYTES + EXCERPT_BYTES_MAX);
   #writer: SegmentWriter | undefined;
   #count = 0;
 
@@ -60,8 +65,7 @@ export class ValueSeparator {
    */
   separate(entry: PlacedEntry, isOlder: boolean): PlacedEntry {
     const values = this.#valueOptions;
-    if (entry.isSeparated) return isOlder ? withoutHead(entry) : entry;
-    if (values === undefined) return entry;
+    if (entry.isSeparated || values === undefined) return entry;
     if (entry.valueLength < (isOlder ? values.historyThreshold : values.threshold)) return entry;
     const { key, keyLength, bytes, valueOffset, valueLength } = entry;
     this.#count += 1;
@@ -73,15 +77,16 @@ export class ValueSeparator {
     // The first byte says whether the version is a deletion, so a merge need not read the value
     // file to find out.
     writeReference(this.#reference, bytes[valueOffset] as number, values.id, valueLength);
-    const headBytes = isOlder ? 0 : Math.min(values.headBytes ?? 0, valueLength);
-    if (headBytes > 0)
-      this.#reference.set(bytes.subarray(valueOffset, valueOffset + headBytes), REFERENCE_BYTES);
+    // An excerpt of a small superseded value would take back the room that moving it has made.
+    const excerpt = valueLength < values.threshold ? undefined : values.excerpt;
+    const referenceLength =
+      excerpt === undefined ? REFERENCE_BYTES : appendExcerpt(this.#reference, entry, excerpt);
     return {
       key,
       keyLength,
       bytes: this.#reference,
       valueOffset: 0,
-      valueLength: REFERENCE_BYTES + headBytes,
+      valueLength: referenceLength,
       isSeparated: true,
     };
   }
@@ -95,11 +100,4 @@ export class ValueSeparator {
     const options = { ...this.#options, id, compression, level: VALUE_LEVEL };
     return new SegmentWriter(options, undefined, this.#sinks.createValueWriter());
   }
-}
-
-/** Only the head of a key's newest version is ever read. */
-function withoutHead(reference: PlacedEntry): PlacedEntry {
-  if (reference.valueLength === REFERENCE_BYTES) return reference;
-  const { key, keyLength, bytes, valueOffset } = reference;
-  return { key, keyLength, bytes, valueOffset, valueLength: REFERENCE_BYTES, isSeparated: true };
 }

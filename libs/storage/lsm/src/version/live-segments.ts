@@ -21,6 +21,7 @@ import { openReaders } from '../segment/open-readers.ts';
 import type { SegmentMetadata } from '../segment/segment-metadata.ts';
 import type { SegmentCaches, SegmentReader } from '../segment/segment-reader.ts';
 import type { SegmentStore } from '../segment/segment-store.ts';
+import { NO_EXCERPT } from '../segment/value-reference.ts';
 import { type FileNeeds, fileNeeds } from '../space-needs.ts';
 import { Levels } from './levels.ts';
 import { applyEdit, manifestFault } from './manifest-edit.ts';
@@ -52,8 +53,8 @@ export class LiveSegments {
    * `watermark`.
    */
   mayEncrypt = false;
-  /** `OwnerState.headBytes` of the durable state. */
-  headBytes = 0;
+  /** `OwnerState.excerpt` of the durable state. */
+  excerpt = NO_EXCERPT;
   /** Called after obsolete files have been deleted. */
   onFilesRemoved: () => void = () => undefined;
   readonly #options: LiveSegmentsOptions;
@@ -81,7 +82,7 @@ export class LiveSegments {
       levels: () => this.#levels,
       watermark: () => this.watermark,
       mayEncrypt: () => this.mayEncrypt,
-      headBytes: () => this.headBytes,
+      excerpt: () => this.excerpt,
       isShortOfSpace: () => this.#isShortOfSpace,
       onCompacted: (removed, added, edit) => this.#applyCompaction(removed, added, edit),
       onIdle: () => this.onIdle(),

@@ -3,16 +3,16 @@
  * namespace (`counting.ts`).
  */
 import {
-  decodeRecord,
   type DefinitionId,
   type Keyspace,
   quotaChargeOf,
+  readValueLength,
 } from '@kvstore/state-machine';
 import { equalBytes, prefixEnd } from '@kvstore/std';
 import { countingWeightOf, KeysPerStepMax } from '../counting.ts';
 import { decodeQuotaLimits } from '../quota.ts';
 import { FolderQuotaTable } from './folder-quota-table.ts';
-import { type FolderQuota, folderOf, sizeInFolder } from './folder-quota.ts';
+import { type FolderQuota, folderOf } from './folder-quota.ts';
 
 /**
  * An existing quota keeps its counters. A new one takes its first step at once, so over few keys it
@@ -68,14 +68,10 @@ function countNextKeys(
       break;
     }
     keysLeft -= countingWeightOf(record);
-    // A folder's size includes the tags, which are stored after the value.
-    const version = record && decodeRecord(record.whole);
-    if (version?.kind !== 'value') continue;
-    const [folder, bytes, last] = [
-      folderOf(quota, key),
-      sizeInFolder(key, version),
-      counted.at(-1),
-    ];
+    if (record?.isValue !== true) continue;
+    const folder = folderOf(quota, key);
+    const bytes = key.length + readValueLength(record.head) + record.tagBytes;
+    const last = counted.at(-1);
     if (last !== undefined && equalBytes(last.folder, folder)) {
       last.keys += 1;
       last.bytes += bytes;
