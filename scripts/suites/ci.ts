@@ -12,8 +12,8 @@ export const CI_SUITES = [
   'test/safety/full-store/full-store',
   'test/chaos/short',
   'test/chaos/model/model',
-  // Heavy requests against a capped node.
-  'test/heavy/factors',
+  // Heavy requests, bursts and a grown store on a capped node.
+  'test/heavy/{factors,query-bursts,data-at-rest}',
   // Members, backups and recovery.
   'test/cluster/members/{membership,second-store}',
   'test/backups/{backup-damage,recover,restore}',

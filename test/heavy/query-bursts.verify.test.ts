@@ -1,57 +1,129 @@
-/** Bursts of queries, as after a restart, against a node in 512 MiB. Every query must be served. */
+/**
+ * Bursts of queries, as after a restart, against a node with little memory or CPU time. Every query
+ * must be served. No test limits the time that a burst takes.
+ */
+import type { IncomingMessage } from 'node:http';
+import { amount } from '@kvstore/testing';
 import { codesOf } from './bursts.ts';
+import type { CappedNode } from './capped-store.ts';
 import { PREFIX, times } from './contents.ts';
 import { openHttp } from './http-request.ts';
-import { addIndexes, putAll } from './scene.ts';
+import { addIndexes, putInBatches } from './scene.ts';
 import { Stage } from './stage.ts';
-import type { Trial } from './trial.ts';
+import { report, type Trial } from './trial.ts';
 
-const KEYS = 2_000;
-const TAGS = 20;
 const TEST_MS = 600_000;
 
 const stage = new Stage();
-let trial: Trial;
-
-beforeEach(async () => {
-  trial = stage.trial(await stage.node(512));
-  await addIndexes(trial, 1);
-  await putAll(trial, KEYS, (n) => ({
-    key: `${PREFIX}${n}`,
-    value: JSON.stringify({ tags: [`t${n % TAGS}`, `only${n}`] }),
-  }));
-}, TEST_MS);
 afterEach(() => stage.clear());
 
+const keyOf = (room: number, message: number) =>
+  `${PREFIX}${room}/${String(message).padStart(2, '0')}`;
+
+/** Stores tiny messages, which an index finds by their room. */
+async function fill(node: CappedNode, rooms: number, messagesPerRoom: number): Promise<Trial> {
+  const trial = stage.trial(node);
+  await addIndexes(trial, 1);
+  await putInBatches(trial, rooms * messagesPerRoom, (n) => ({
+    key: keyOf(n % rooms, Math.floor(n / rooms)),
+    json: { tags: [`room${n % rooms}`] },
+  }));
+  return trial;
+}
+
+class LiveQuery {
+  readonly #response: IncomingMessage;
+  #text = '';
+
+  private constructor(response: IncomingMessage) {
+    this.#response = response.on('data', (chunk: Buffer) => (this.#text += chunk.toString()));
+  }
+
+  /** It has the default time limit, as a client's query has. */
+  static async open({ clients }: Trial, room: number, parameters = ''): Promise<LiveQuery> {
+    const target = `/api/v1/watch/${PREFIX}?index=tags-0&eq=room${room}&current=true${parameters}`;
+    const query = new LiveQuery(await openHttp(clients.addresses.rest, { method: 'GET', target }));
+    stage.defer(() => query.close());
+    return query;
+  }
+
+  /** Rejects if the stream ends before it has delivered the key. */
+  until(key: string): Promise<this> {
+    return new Promise((resolve, reject) => {
+      const check = (): void => {
+        if (this.#text.includes(`"${key}"`)) resolve(this);
+        else if (this.#response.closed) reject(new Error(`ended without ${key}: ${this.#text}`));
+      };
+      this.#response.on('data', check).on('close', check);
+      check();
+    });
+  }
+
+  close(): void {
+    this.#response.destroy();
+  }
+}
+
 test(
-  'a capped node serves 900 index queries at once',
+  'a node with half a core serves 3,000 live queries that open at once, and 900 index queries',
   async () => {
-    const query = (n: number) =>
-      trial.clients.send('gRPC', 'IndexQuery', { name: 'tags-0', eq: [`t${n % TAGS}`] });
-    expect(await codesOf(trial, 'index queries', 900, query)).toEqual(['OK']);
+    const ROOMS = 3_000;
+    const trial = await fill(await stage.node(512, { cores: 0.5 }), ROOMS, 2);
+    const open = async (room: number) => (await LiveQuery.open(trial, room)).until(keyOf(room, 1));
+    const queries = await trial.step('live queries', () => Promise.all(times(ROOMS, open)));
+
+    await putInBatches(trial, ROOMS, (room) => ({
+      key: keyOf(room, 2),
+      json: { tags: [`room${room}`] },
+    }));
+    await trial.step('a change for each', () =>
+      Promise.all(queries.map((query, room) => query.until(keyOf(room, 2)))),
+    );
+
+    const ask = (room: number) =>
+      trial.clients.send('gRPC', 'IndexQuery', { name: 'tags-0', eq: [`room${room}`] });
+    expect(await codesOf(trial, 'index queries', 900, ask)).toEqual(['OK']);
   },
   TEST_MS,
 );
 
 test(
-  'a capped node serves 3,000 live queries that open at once',
+  'a node in 256 MiB serves windows that open 100 at a time, and the first ones take little memory',
   async () => {
-    const open = async (n: number): Promise<string> => {
-      const tag = `only${n % KEYS}`;
-      const target = `/api/v1/watch/${PREFIX}?index=tags-0&eq=${tag}&current=true`;
-      const response = await openHttp(trial.clients.addresses.rest, { method: 'GET', target });
-      stage.defer(() => response.destroy());
-      let text = '';
-      return new Promise((resolve) => {
-        response.on('data', (chunk: Buffer) => {
-          text += chunk.toString();
-          if (text.includes(`${PREFIX}${n % KEYS}"`)) resolve('served');
-        });
-        response.on('close', () => resolve(/"code": ?"(\w+)"/.exec(text)?.[1] ?? text));
-      });
-    };
-    const outcomes = await trial.step('live queries', () => Promise.all(times(3_000, open)));
-    expect([...new Set(outcomes)]).toEqual(['served']);
+    const ROOMS = amount(200, 1_000, 200);
+    const [AT_A_TIME, LIMIT] = [100, 10];
+    /** They take up to 20 MiB, most of it for compiling their code (`compile-early.ts`). */
+    const FIRST_WINDOWS_MIB_MAX = 40;
+    const node = await stage.node(256);
+    await fill(node, ROOMS, 26);
+    // Otherwise the windows could reuse memory that the writes have freed.
+    await node.stop();
+    await node.start();
+    const trial = stage.trial(node);
+    /** The windows begin at the message `first`, because the earlier ones are removed. */
+    const open = (fromRoom: number, first: number) =>
+      trial.step('open windows', () =>
+        Promise.all(
+          times(AT_A_TIME, async (n) => {
+            const window = await LiveQuery.open(trial, fromRoom + n, `&limit=${LIMIT}`);
+            return window.until(keyOf(fromRoom + n, first + LIMIT - 1));
+          }),
+        ),
+      );
+
+    const mibBefore = node.anonymousMib;
+    const windows = await open(0, 0);
+    const addedMib = node.anonymousMib - mibBefore;
+    report(`the first windows have added ${Math.round(addedMib)} MiB`);
+    expect(addedMib).toBeLessThan(FIRST_WINDOWS_MIB_MAX);
+
+    while (windows.length < ROOMS) windows.push(...(await open(windows.length, 0)));
+    await trial.step('remove a message of each window', async () => {
+      await trial.clients.require('BatchDelete', { keys: times(ROOMS, (room) => keyOf(room, 0)) });
+      await Promise.all(windows.map((window, room) => window.until(keyOf(room, LIMIT))));
+    });
+    for (const window of windows) window.close();
+    for (let room = 0; room < ROOMS; room += AT_A_TIME) await open(room, 1);
   },
   TEST_MS,
 );

@@ -20,6 +20,7 @@ import {
 } from './worst-requests.ts';
 
 const WRITERS = 8;
+const BATCH_ENTRIES = 500;
 
 interface Action {
   readonly name: string;
@@ -141,6 +142,19 @@ export async function addIndexes({ clients }: Trial, count: number): Promise<voi
       prefix: PREFIX,
       fields: ['each:/tags'],
     });
+  }
+}
+
+/** Like `putAll`, for many keys. */
+export async function putInBatches(
+  { clients }: Trial,
+  count: number,
+  entry: (n: number) => Fields,
+): Promise<void> {
+  for (let start = 0; start < count; start += BATCH_ENTRIES) {
+    const entries = times(Math.min(BATCH_ENTRIES, count - start), (n) => entry(start + n));
+    const { results } = await clients.require<{ results: Fields[] }>('BatchPut', { entries });
+    expect(results.filter((result) => 'error' in result)).toEqual([]);
   }
 }
 

@@ -29,10 +29,11 @@ export class Stage {
 
   async node(
     limitMib: number,
-    { dataDir = this.folder(), env = {}, program = BUILT_NODE }: NodeChoices = {},
+    { dataDir = this.folder(), env = {}, program = BUILT_NODE, cores }: NodeChoices = {},
   ): Promise<CappedNode> {
     const node = new CappedNode(limitMib, { dataDir, env, program });
     this.defer(() => node.close());
+    if (cores !== undefined) node.limitCores(cores);
     await node.start();
     return node;
   }
@@ -53,4 +54,6 @@ interface NodeChoices {
   readonly dataDir?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly program?: readonly [string, ...string[]];
+  /** A CPU quota, which may be a fraction of a core. */
+  readonly cores?: number;
 }
