@@ -180,7 +180,7 @@ export function indexNotFound({
   namespace,
   name,
 }: Pick<IndexQuery, 'namespace' | 'name'>): Failure {
-  const detail = `The namespace ${namespace} has no index ${name}. \`kvstore index list\` shows the existing indexes.`;
+  const detail = `The namespace ${namespace} has no index ${name}. An administrator can add it, or list the indexes with \`kvstore index list\`.`;
   return failure('KEY_NOT_FOUND', detail);
 }
 
@@ -196,7 +196,7 @@ function failureOf(query: IndexQuery, { status, readyAt, detail }: IndexResult):
     case 'failed':
       return notReady(
         'index-failed',
-        `could not be built. \`kvstore index get ${name}\` says why.`,
+        `could not be built. An administrator sees why with \`kvstore index get ${name}\`.`,
       );
     case 'too-early':
       return failure(

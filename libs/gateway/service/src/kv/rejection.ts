@@ -104,7 +104,7 @@ export function failureOfRejection(outcome: Rejected): Failure {
     case RejectCode.indexBuilding:
       return failure(
         'UNAVAILABLE',
-        `Nothing was changed: ${outcome.detail}. Try again when \`kvstore index list\` shows it as ready.`,
+        `Nothing was changed: ${outcome.detail}. Try again when the index is ready.`,
         { retryAfterMs: RETRY_AFTER_MS },
       );
     case RejectCode.notIndexable:

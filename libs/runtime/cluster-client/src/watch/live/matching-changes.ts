@@ -41,6 +41,6 @@ function indexBuiltLater({ name, readyAt }: IndexBuild): Failure {
 }
 
 function indexRemoved({ name }: IndexBuild): Failure {
-  const detail = `The index ${name} was removed or rebuilt. Start a new watch when \`kvstore index get ${name}\` shows it as ready.`;
+  const detail = `The index ${name} was removed or rebuilt. Start a new watch when it is ready again.`;
   return conditionFailed('index-removed', detail, { extra: { state: 'removed' } });
 }
