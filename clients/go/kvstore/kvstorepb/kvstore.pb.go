@@ -3101,7 +3101,7 @@ type WatchRequest struct {
 	Lease *uint64 `protobuf:"varint,14,opt,name=lease,proto3,oneof" json:"lease,omitempty"`
 	// If true, the watch covers no keys and only keeps `lease` alive. Default: false.
 	LeaseOnly bool `protobuf:"varint,15,opt,name=lease_only,json=leaseOnly,proto3" json:"lease_only,omitempty"`
-	// Watches only the first keys of the range or the index query, 1 to 1,000. When a key leaves them, the next one is a
+	// Watches only the first keys of the range or the index query, 1 to 5,000. When a key leaves them, the next one is a
 	// put in the same revision. A key that is pushed out is a delete with `left`. Default: all keys.
 	Limit *uint32 `protobuf:"varint,16,opt,name=limit,proto3,oneof" json:"limit,omitempty"`
 	// If true, the keys are in descending order: `limit` keeps the last ones, and snapshots and `order` follow that

@@ -44,7 +44,7 @@ type Subscription {
     eq: [String!]
     ${INDEX_BOUNDS}
     """
-    Watches only the first keys of the range or the index query, 1 to 1,000. When a key leaves them,
+    Watches only the first keys of the range or the index query, 1 to 5,000. When a key leaves them,
     the next one arrives as a PUT in the same revision. A key that is pushed out is a DELETE with
     \`left\`. Default: all keys.
     """

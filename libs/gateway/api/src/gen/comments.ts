@@ -200,7 +200,7 @@ export const declarationTexts = (): DeclarationTexts => ({
     "WatchRequest.to": "Exclusive upper bound for the index field after those matched by `eq`, or for the first field if `eq` is omitted. Default: no bound.",
     "WatchRequest.lease": "The id of a lease that the gateway keeps alive while the watch is open. The watch fails with LEASE_NOT_FOUND if the lease has expired or was revoked.",
     "WatchRequest.lease_only": "If true, the watch covers no keys and only keeps `lease` alive. Default: false.",
-    "WatchRequest.limit": "Watches only the first keys of the range or the index query, 1 to 1,000. When a key leaves them, the next one is a put in the same revision. A key that is pushed out is a delete with `left`. Default: all keys.",
+    "WatchRequest.limit": "Watches only the first keys of the range or the index query, 1 to 5,000. When a key leaves them, the next one is a put in the same revision. A key that is pushed out is a delete with `left`. Default: all keys.",
     "WatchRequest.reverse": "If true, the keys are in descending order: `limit` keeps the last ones, and snapshots and `order` follow that order. Default: false.",
     "WatchResponse.revision": "All changes up to this revision have been delivered. In the first message, it is the starting revision. During a snapshot it is 0 until the last page, so an interrupted snapshot starts again.",
     "WatchResponse.events": "The changes of this revision, in operation order, or with `limit` the removals before the puts. Empty if nothing has changed since the previous message.",

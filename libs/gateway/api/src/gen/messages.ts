@@ -449,7 +449,7 @@ export interface WatchRequest {
   /** If true, the watch covers no keys and only keeps `lease` alive. Default: false. */
   readonly lease_only: boolean;
   /**
-   * Watches only the first keys of the range or the index query, 1 to 1,000. When a key leaves them, the next one is a
+   * Watches only the first keys of the range or the index query, 1 to 5,000. When a key leaves them, the next one is a
    * put in the same revision. A key that is pushed out is a delete with `left`. Default: all keys.
    */
   readonly limit: number | undefined;

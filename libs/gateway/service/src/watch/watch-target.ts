@@ -12,7 +12,7 @@ import type { RetainedOperation } from './watch-share.ts';
 const PROGRESS_MS_DEFAULT = 10_000;
 const PROGRESS_MS_MIN = 100;
 const PROGRESS_MS_MAX = 3_600_000;
-const LIMIT_MAX = 1_000;
+const LIMIT_MAX = 5_000;
 
 export type WatchCall = StreamRequestOf<'Watch'> & {
   /**
