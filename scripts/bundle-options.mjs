@@ -87,10 +87,24 @@ export const bundleOptions = (root) => [
     },
     // The console is one file, so it has no chunk for the client's `transact`, `queue`, `once` and `elect`, and cannot call them.
     external: ['*/on-demand.ts'],
+    plugins: [WITHOUT_PAGED_VIEWS],
     target: 'es2023',
     minify: true,
   },
 ];
+
+/**
+ * The console has no chunk for paged views either, so it does not need their handle.
+ * @type {import('esbuild').Plugin}
+ */
+const WITHOUT_PAGED_VIEWS = {
+  name: 'without-paged-views',
+  setup(build) {
+    build.onLoad({ filter: /[\\/]view[\\/]paged-view\.ts$/ }, () => ({
+      contents: `export class PagedView { constructor() { throw new Error('the console has no paged views'); } }`,
+    }));
+  },
+};
 
 /** @type {import('esbuild').BuildOptions} */
 export const FOR_NODE = {

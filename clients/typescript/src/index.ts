@@ -71,7 +71,9 @@ export type {
 } from './queries/series.ts';
 export type { Tracing } from './http/tracing.ts';
 export type { WatchedKeys } from './live/watch/watched-keys.ts';
-export type { View, ViewSnapshot } from './live/view/view.ts';
+export type { PagedSnapshot, PagedView } from './live/view/paged-view.ts';
+export type { ViewSnapshot } from './live/view/source.ts';
+export type { View } from './live/view/view.ts';
 export type { ViewOptions } from './live/view/watch-view.ts';
 export type { PutEvent, RemovalEvent, WatchBatch, WatchEvent } from './live/watch/events.ts';
 export { Watch } from './live/watch/watch.ts';

@@ -1,8 +1,10 @@
 /** A shared view over a GraphQL client that the test scripts. */
-import { resuming, sharedView } from '@kvstore/client/graphql';
-import type { Sink } from '../src/live/graphql/resuming-subscription.ts';
+import { resuming, sharedView, type View, type ViewSnapshot } from '@kvstore/client/graphql';
+import { type DocumentNode, parse, print } from 'graphql';
+import type { Payload, Sink } from '../src/live/graphql/resuming-subscription.ts';
 
-const query = 'subscription ($from: BigInt) { watch(fromRevision: $from) { revision } }';
+const query =
+  'subscription ($from: BigInt) { watch(current: true, fromRevision: $from) { revision } }';
 const watch = {
   revision: 1,
   snapshot: { first: true, last: true },
@@ -33,4 +35,99 @@ test.each([
   await failed.promise;
   expect(view.getSnapshot().entries).toHaveLength(count);
   unsubscribe();
+});
+
+/** A client whose subscriptions get what `answer` sends. */
+function scripted(
+  answer: (sink: Sink, payload: Payload) => void = (sink) => sink.next({ data: { watch } }),
+) {
+  const payloads: Payload[] = [];
+  const subscribe = (payload: Payload, sink: Sink) => {
+    payloads.push(payload);
+    queueMicrotask(() => answer(sink, payload));
+    return () => undefined;
+  };
+  const client = resuming((_options: object) => ({ subscribe, dispose: () => undefined }), {});
+  return { client, payloads };
+}
+
+/** Resolves with the first snapshot after `loading`. */
+function loaded<Item>(view: Pick<View<Item>, 'subscribe'>): Promise<ViewSnapshot<Item>> {
+  const { promise, resolve } = Promise.withResolvers<ViewSnapshot<Item>>();
+  return promise.finally(view.subscribe((now) => now.status !== 'loading' && resolve(now)));
+}
+
+const documentWith = (args: string, variables = '') =>
+  `subscription watch($from: BigInt ${variables}) { watch(fromRevision: $from ${args}) { revision limit: key } }`;
+
+test.each([
+  ['', ''],
+  ['current: false', ''],
+  ['prefix: "current: true" # current: true\n', ''],
+  ['current: $now', '$now: Boolean'],
+  ['current: $now', '$now: Boolean = false'],
+])('a view with the arguments %j fails without a result: %s', async (args, variables) => {
+  const { client } = scripted(() => undefined);
+  const { error } = await loaded(sharedView(client, { query: documentWith(args, variables) }));
+  expect(error?.message).toContain('subscribe with current: true');
+});
+
+test('without order, a view of an index or in reverse warns once, and a paged one fails', async () => {
+  const warn = jest.spyOn(console, 'warn').mockReturnValue();
+  const viewOf = (args: string) =>
+    sharedView(scripted().client, { query: documentWith(`current: true limit: 5 ${args}`) });
+  await loaded(viewOf('reverse: false'));
+  expect(warn).not.toHaveBeenCalled();
+  for (const args of ['index: "a"', 'reverse: true']) {
+    expect(await loaded(viewOf(args))).toMatchObject({ status: 'ready' });
+    expect((await loaded(viewOf(args).paged())).error?.message).toContain('needs the field order');
+  }
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('unless it selects order')]]);
+  warn.mockRestore();
+});
+
+test.each([
+  [
+    'prefix: "limit: 7)", limit: 5',
+    '',
+    { query: expect.stringContaining('7)", limit: 6)') as string },
+  ],
+  ['limit: $n', '$n: Int = 5', { variables: { n: 6 } }],
+])('a paged view finds the limit in %j', async (args, variables, sent) => {
+  const { client, payloads } = scripted();
+  const query = documentWith(`current: true ${args}`, variables);
+  await loaded(sharedView(client, { query }).paged());
+  expect(payloads).toMatchObject([sent]);
+});
+
+test('a paged view names the remedy if a gateway of 0.5.0 refuses its limit', async () => {
+  const message = 'limit must be between 1 and 1000: leave it out to watch all keys';
+  const { client } = scripted((sink) =>
+    sink.error([{ message, extensions: { code: 'INVALID_ARGUMENT' } }]),
+  );
+  const feed = sharedView(client, { query: documentWith('current: true limit: 1000') }).paged();
+  expect((await loaded(feed)).error?.message).toContain('needs gateways of 0.6.0');
+});
+
+test('a generated document is sent as its text, and gives typed rows', async () => {
+  const text = `subscription Feed($from: BigInt, $eq: [String!]! = ["a\\"\\n😀"] @a) @b {
+    feed: watch(current: true, fromRevision: $from, eq: $eq, c: { d: [1, -1.5, null, E, {}], f: [] }) {
+      revision ...Page ... on Change @include(if: false) { revision } ... { events { type key } } } }
+    fragment Page on Change { snapshot { first last } }`;
+  interface Data {
+    __typename?: 'Subscription';
+    feed?: { events: { type: 'PUT'; key: string; size: number }[] } | null;
+  }
+  type Generated = { __apiType?: (variables: { eq: string[] }) => Data };
+  const tree = parse(text, { noLocation: true }) as DocumentNode & Generated;
+  for (const document of [tree, Object(text) as object & Generated]) {
+    const { client, payloads } = scripted();
+    const view = sharedView(client, { query: document, variables: { eq: ['a'] } });
+    view satisfies View<{ size: number }>;
+    // @ts-expect-error -- the variables have the types of the document
+    sharedView(client, { query: document, variables: { eq: 1 } });
+    expect((await loaded(view)).entries).toHaveLength(1);
+    expect(print(parse(payloads[0]!.query))).toBe(print(tree));
+  }
+  expect(() => sharedView(scripted().client, { query: {} })).toThrow('a GraphQL document');
 });

@@ -7,4 +7,6 @@ export { resuming } from '../live/graphql/resuming.ts';
 export type { ResumingHooks, SubscriptionClient } from '../live/graphql/resuming-subscription.ts';
 export { codegenScalars } from '../live/graphql/scalars.ts';
 export { sharedView } from '../live/graphql/shared-view.ts';
-export type { View, ViewSnapshot } from '../live/view/view.ts';
+export type { PagedSnapshot, PagedView } from '../live/view/paged-view.ts';
+export type { ViewSnapshot } from '../live/view/source.ts';
+export type { View } from '../live/view/view.ts';

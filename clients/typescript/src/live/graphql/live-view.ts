@@ -6,6 +6,7 @@
  * its pages have arrived.
  */
 import { KvError } from '../../model/errors.ts';
+import { canonicalText } from '../view/canonical-text.ts';
 import { sortEntries } from '../view/entry-order.ts';
 
 export interface KeyEvent {
@@ -54,7 +55,7 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
     if (snapshot?.first === true) this.#pendingSnapshot = new Map();
     const target = this.#mapToUpdate(change);
     for (const event of events) {
-      if (event.type === 'PUT') target.set(event.key, event);
+      if (event.type === 'PUT') target.set(event.key, snapshot ? this.#knownOrNew(event) : event);
       else target.delete(event.key);
     }
     const hasMorePages = snapshot?.last === false;
@@ -65,6 +66,12 @@ export class LiveView<Event extends KeyEvent = KeyEvent> {
     this.#hasCompleteSnapshot = true;
     this.#isSorted = false;
     return true;
+  }
+
+  /** An entry that a new snapshot repeats stays the same object. */
+  #knownOrNew(event: Event): Event {
+    const known = this.#entries.get(event.key);
+    return known && canonicalText(known) === canonicalText(event) ? known : event;
   }
 
   /** A snapshot page goes into the pending snapshot, and a later change into the entries. */

@@ -34,6 +34,8 @@ export interface Sink {
   complete(): void;
   /** Called when delivery stops until the next result. May be called repeatedly. */
   interrupted?(): void;
+  /** If true, each attempt starts like the first one, so `current` sends a new snapshot. */
+  readonly skipsHistory?: boolean | undefined;
 }
 
 /** The interface shared by the clients of graphql-ws and graphql-sse. */
@@ -135,7 +137,7 @@ export class ResumingSubscription {
       return;
     }
     if (change.revision === undefined) return this.#fail(notResumable());
-    this.#variables[this.#revisionVariable] = change.revision;
+    if (!this.#sink.skipsHistory) this.#variables[this.#revisionVariable] = change.revision;
     const { store } = (result.extensions ?? {}) as { readonly store?: string };
     if (store !== undefined) this.#extensions['store'] = store;
     this.#attemptHasResults = true;
@@ -212,9 +214,16 @@ export class ResumingSubscription {
   }
 }
 
+/** Overwrites comments with spaces and strings with quotes, so that all offsets stay the same. */
+export function withoutStrings(query: string): string {
+  return query.replace(STRINGS_AND_COMMENTS, (text) =>
+    (text.startsWith('#') ? ' ' : '"').repeat(text.length),
+  );
+}
+
 /** Returns `from` for a query with `fromRevision: $from`. Exactly one such variable must exist. */
 function revisionVariableOf(query: string): string {
-  const uses = query.replace(STRINGS_AND_COMMENTS, ' ').matchAll(FROM_REVISION);
+  const uses = withoutStrings(query).matchAll(FROM_REVISION);
   const [name, other] = new Set(Array.from(uses, (use) => use[1]));
   if (name === undefined || other !== undefined) throw notResumable();
   return name;

@@ -38,6 +38,7 @@ export function resuming<Create extends (options: never) => SubscriptionClient>(
     const tracked: Sink = {
       next: (result) => sink.next(result),
       interrupted: () => sink.interrupted?.(),
+      skipsHistory: sink.skipsHistory,
       error(error) {
         openSubscriptions.delete(subscription);
         sink.error(error);

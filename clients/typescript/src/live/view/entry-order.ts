@@ -18,11 +18,11 @@ export function sortEntries<Item extends Ordered>(
 ): readonly Item[] {
   const items = new Set(before.filter((item) => byKey.get(item.key) === item));
   for (const item of byKey.values()) items.add(item);
-  return Object.freeze(
-    [...items].sort(
-      (a, b) => compareUtf8(a.order ?? '', b.order ?? '') || compareUtf8(a.key, b.key),
-    ),
-  );
+  return Object.freeze([...items].sort(compareEntries));
+}
+
+export function compareEntries(a: Ordered, b: Ordered): number {
+  return compareUtf8(a.order ?? '', b.order ?? '') || compareUtf8(a.key, b.key);
 }
 
 /** UTF-8 sorts by code point. The operator `<` compares UTF-16 units, which puts emoji before U+E000 to U+FFFF. */

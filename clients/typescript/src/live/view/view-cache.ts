@@ -8,8 +8,9 @@
  * remove the view.
  */
 import type { Credentials } from '../../http/credentials.ts';
-import { typeOf } from '../../model/checks.ts';
-import { View, type ViewLogin, type ViewSource } from './view.ts';
+import { canonicalText } from './canonical-text.ts';
+import type { ViewQuery } from './source.ts';
+import { View, type ViewLogin } from './view.ts';
 
 const caches = new WeakMap<object, Map<string, WeakRef<View<unknown>>>>();
 /** The token functions that have returned a promise. */
@@ -17,24 +18,24 @@ const asyncSources = new WeakSet<object>();
 const ids = new WeakMap<object, number>();
 let lastId = 0;
 
-/** `query` is plain data that identifies the view. The order of its members does not matter. */
+/** `identity` is plain data that identifies the view. The order of its members does not matter. */
 export function cachedView<Item>(
   connection: object,
-  query: unknown,
-  source: ViewSource<Item>,
+  identity: unknown,
+  query: ViewQuery<Item>,
   login?: ViewLogin,
 ): View<Item> {
   const views = caches.get(connection) ?? new Map<string, WeakRef<View<unknown>>>();
   const tokenSource = login?.credentials.source;
   const sourceId = typeof tokenSource === 'function' ? identityOf(tokenSource) : tokenSource;
-  const queryId = JSON.stringify([identityOf(connection), sourceId, query], canonical);
+  const queryId = canonicalText([identityOf(connection), sourceId, identity]);
   const token = login?.credentials.dependsOnCaller ? callerToken(login.credentials) : '';
-  if (token === undefined) return new View(source, login, queryId);
+  if (token === undefined) return View.of(query, login, queryId);
   const key = queryId + token;
   const known = views.get(key)?.deref();
   if (known !== undefined) return known as View<Item>;
   for (const [other, reference] of views) if (reference.deref() === undefined) views.delete(other);
-  const view = new View(source, login, queryId);
+  const view = View.of(query, login, queryId);
   caches.set(connection, views.set(key, new WeakRef(view)));
   return view;
 }
@@ -59,10 +60,4 @@ function callerToken(credentials: Credentials): string | undefined {
 export function identityOf(object: object): number | undefined {
   if (!ids.has(object)) ids.set(object, ++lastId);
   return ids.get(object);
-}
-
-function canonical(_name: string, value: unknown): unknown {
-  if (typeof value === 'bigint') return String(value);
-  if (typeOf(value) !== 'Object') return value;
-  return Object.fromEntries(Object.entries(value as object).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

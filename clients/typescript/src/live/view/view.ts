@@ -18,51 +18,26 @@
  */
 import type { Credentials } from '../../http/credentials.ts';
 import { sharingKeyOf } from '../../http/login.ts';
-import { checkFunction } from '../../model/checks.ts';
+import { checkFunction, invalid } from '../../model/checks.ts';
 import { inCurrentContext } from '../../runtime/async-context.ts';
 import { clearTimeout, setTimeout } from '../../runtime/clock.ts';
 import { rethrow } from '../../runtime/rethrow.ts';
+import { outlastingRebuilds } from './index-rebuilds.ts';
+import { PagedView } from './paged-view.ts';
 import { isRefusal } from './refusal.ts';
-
-export interface ViewSnapshot<Item> {
-  /** A `ready` view stays `ready` during an outage, and catches up afterwards. A `failed` one has stopped. */
-  readonly status: 'loading' | 'ready' | 'failed';
-  /** The result in the order of its keys or its index. An entry that has not changed stays the same object. */
-  readonly entries: readonly Item[];
-  /** The revision of the store that `entries` show; 0 while loading. */
-  readonly revision: number;
-  /** The reason why the view has failed. */
-  readonly error: Error | undefined;
-  /**
-   * True while a `ready` view has a subscription at a gateway. During an outage it is false, and
-   * the entries may be outdated.
-   */
-  readonly isConnected: boolean;
-}
-
-/**
- * Calls `publish` with each state of a query until the signal aborts, and `setConnected` when its
- * subscription is interrupted or resumes. Rejects with the error that ends the query.
- */
-export type ViewSource<Item> = (
-  publish: (entries: readonly Item[], revision: number) => void,
-  signal: AbortSignal,
-  setConnected: (isConnected: boolean) => void,
-) => Promise<void>;
+import {
+  LOADING,
+  type ViewQuery,
+  type ViewSnapshot,
+  type ViewSource,
+  type ViewState,
+} from './source.ts';
 
 export interface ViewLogin {
   readonly credentials: Credentials;
   /** How long to wait for a token function. */
   readonly timeoutMs: number;
 }
-
-export const LOADING: ViewSnapshot<never> = Object.freeze({
-  status: 'loading',
-  entries: Object.freeze([]),
-  revision: 0,
-  error: undefined,
-  isConnected: false,
-});
 
 export class View<Item> {
   /**
@@ -73,6 +48,8 @@ export class View<Item> {
   /** Equal for the views of one query and token function, whoever has asked for them. */
   readonly queryId: string | undefined;
   readonly #source: ViewSource<Item>;
+  /** Undefined if the view is private to a subscriber or to a paged view. */
+  readonly #query: ViewQuery<Item> | undefined;
   /** Undefined if the token cannot change. */
   readonly #login: ViewLogin | undefined;
   /** The credentials of the subscriber that has started the watch. */
@@ -96,10 +73,20 @@ export class View<Item> {
   #awaitsFirstSnapshot = false;
   #stopTimer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(source: ViewSource<Item>, login?: ViewLogin, queryId?: string) {
+  static of<Item>(query: ViewQuery<Item>, login: ViewLogin | undefined, id: string): View<Item> {
+    return new View(outlastingRebuilds(query.sourceOf()), login, id, query);
+  }
+
+  private constructor(
+    source: ViewSource<Item>,
+    login?: ViewLogin,
+    queryId?: string,
+    query?: ViewQuery<Item>,
+  ) {
     this.checksLogin = login?.credentials.canChange === true;
     this.queryId = this.checksLogin ? queryId : undefined;
     this.#source = source;
+    this.#query = query;
     this.#login = this.checksLogin ? login : undefined;
   }
 
@@ -153,6 +140,17 @@ export class View<Item> {
     this.#retryAsOwner?.().catch(rethrow);
     this.#setSnapshot(LOADING);
   };
+
+  /**
+   * Returns a handle for one component, which starts with the entries of this view, and grows with
+   * `loadMore`. The view must have a `limit`, and stays as it is for others.
+   */
+  paged(): PagedView<Item> {
+    if (this.#query?.limit === undefined)
+      throw invalid('paged() needs a view with a limit, which is the size of a page');
+    const viewOf = (source: ViewSource<Item>) => new View(source, this.#login);
+    return new PagedView(this.#query, this.queryId ?? this, viewOf);
+  }
 
   #removeListener(notify: () => void): void {
     if (!this.#listeners.delete(notify) || this.#listeners.size > 0) return;
@@ -220,7 +218,7 @@ export class View<Item> {
     this.#watchController = new AbortController();
     const { signal } = this.#watchController;
     let isConnected = true;
-    const publish = (entries: readonly Item[], revision: number): void => {
+    const publish = ({ entries, revision }: ViewState<Item>): void => {
       if (!signal.aborted)
         this.#setSnapshot({
           status: 'ready',
@@ -232,7 +230,9 @@ export class View<Item> {
     };
     const setConnected = (isNowConnected: boolean): void => {
       isConnected = isNowConnected;
-      if (!signal.aborted) this.#showConnection(isConnected);
+      // Deferred, so that no listener runs in the middle of a reconnect, and a state that follows
+      // at once makes the only snapshot.
+      queueMicrotask(() => signal.aborted || this.#showConnection(isConnected));
     };
     this.#source(publish, signal, setConnected).catch((error: Error) => {
       if (signal.aborted) return;

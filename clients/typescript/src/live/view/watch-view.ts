@@ -11,8 +11,9 @@ import { LIVE_QUERY_RULES, type LiveQueryOptions } from '../watch/live-query.ts'
 import { Watch, type WatchOptions } from '../watch/watch.ts';
 import type { WatchedKeys } from '../watch/watched-keys.ts';
 import { sortEntries } from './entry-order.ts';
+import type { ViewSource } from './source.ts';
 import { cachedView } from './view-cache.ts';
-import type { View, ViewLogin, ViewSource } from './view.ts';
+import type { View, ViewLogin } from './view.ts';
 
 export type ViewOptions = LiveQueryOptions & Pick<WatchOptions, 'omitLarge'>;
 
@@ -38,25 +39,40 @@ export function watchView<Value>(
   // `checkedFieldTexts` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
   // everyone's entries when `id` is missing.
   const query = { ...options, ...('eq' in options && { eq: checkedFieldTexts(options.eq, 'eq') }) };
-  const source: ViewSource<Entry<Value>> = async (publish, signal, setConnected) => {
+  const sourceOf = (limit = query.limit) =>
+    watchSource(openWatch, { ...query, ...(limit !== undefined && { limit }) });
+  return cachedView(connection, [namespace, keys, query], { limit: query.limit, sourceOf }, login);
+}
+
+function watchSource<Value>(
+  openWatch: (options: WatchOptions) => Watch<Value>,
+  options: WatchOptions,
+): ViewSource<Entry<Value>> {
+  // The result of a query with a limit is small, and the changes of an outage may not be.
+  const skipsHistory = options.limit !== undefined;
+  return async (publish, signal, setConnected) => {
     const byKey = new Map<string, PutEvent<Value>>();
-    let sorted: readonly PutEvent<Value>[] = [];
-    const watch = openWatch({ ...query, current: true, signal });
-    // Deferred, so that no listener of the view runs in the middle of a reconnect.
-    Watch.onConnection(watch, (isConnected) => queueMicrotask(() => setConnected(isConnected)));
+    let positions: readonly PutEvent<Value>[] = [];
+    let isConnected = true;
+    // While a subscription begins with a snapshot, the view is connected only once it shows that.
+    let awaitsSnapshot = true;
+    const watch = openWatch({ ...options, current: true, signal });
+    const onConnection = (isSubscribed: boolean): void => {
+      isConnected = isSubscribed;
+      if (!isConnected || !awaitsSnapshot) setConnected(isConnected);
+    };
+    Watch.onConnection(watch, onConnection, { skipsHistory });
     for await (const { revision, events } of watch.batches()) {
       for (const event of events) {
         if (event.type === 'put') byKey.set(event.key, event);
         else byKey.delete(event.key);
       }
       // The previous order is passed only to speed up the sort.
-      sorted = sortEntries(byKey, sorted);
-      publish(
-        sorted.map(({ entry }) => entry),
-        revision,
-      );
+      positions = sortEntries(byKey, positions);
+      awaitsSnapshot = skipsHistory;
+      setConnected(isConnected);
+      publish({ entries: positions.map(({ entry }) => entry), positions, revision });
     }
     throw new KvError('UNAVAILABLE', 'the client was closed');
   };
-  return cachedView(connection, [namespace, keys, query], source, login);
 }

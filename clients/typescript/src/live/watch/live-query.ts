@@ -14,7 +14,7 @@ export interface LiveQueryOptions extends FieldRange {
    */
   readonly index?: string;
   /**
-   * Watches only the first keys, 1 to 1,000. When a key leaves them, the next one is a put in the
+   * Watches only the first keys, 1 to 5,000. When a key leaves them, the next one is a put in the
    * same revision. A key that is pushed out is a delete with `left`.
    */
   readonly limit?: number;
@@ -28,7 +28,7 @@ export const LIVE_QUERY_RULES: Rules = {
   from: checkValue,
   to: checkValue,
   limit: rule(
-    'an integer from 1 to 1000',
+    'an integer from 1 to 5000',
     (value) => Number.isInteger(value) && (value as number) > 0,
   ),
   reverse: checkBoolean,

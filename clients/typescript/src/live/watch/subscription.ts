@@ -15,6 +15,8 @@ export interface Subscription {
   readonly includesPrevious: boolean;
   /** Changes after this revision are delivered. If undefined, the watch starts from now. */
   fromRevision: number | undefined;
+  /** If true, `fromRevision` is not sent, so the store begins each attempt with a snapshot. */
+  skipsHistory?: boolean;
   /** The id of the store that `fromRevision` belongs to. Older gateways do not report one. */
   storeId: string | undefined;
   /** True once a gateway has accepted the watch. */

@@ -56,6 +56,9 @@ interface Message {
   readonly limit?: number;
   readonly code?: string;
   readonly detail?: string;
+  readonly reason?: string;
+  /** The state of an index that cannot be watched. */
+  readonly state?: string;
   readonly store?: string;
   readonly store_ids?: string;
 }
@@ -183,7 +186,7 @@ export class WatchSocket {
   }
 
   #sendSubscription(id: number, subscription: Subscription): void {
-    const { selector, namespace, includesPrevious, fromRevision } = subscription;
+    const { selector, namespace, includesPrevious, fromRevision, skipsHistory } = subscription;
     this.#send({
       op: 'subscribe',
       id,
@@ -191,7 +194,7 @@ export class WatchSocket {
       namespace,
       previous: includesPrevious,
       progress_ms: PROGRESS_MS,
-      ...(fromRevision !== undefined && { from_revision: fromRevision }),
+      ...(fromRevision !== undefined && !skipsHistory && { from_revision: fromRevision }),
     });
   }
 
@@ -232,6 +235,8 @@ export class WatchSocket {
     store,
     code,
     detail,
+    reason,
+    state,
   }: Message): void {
     if (id === undefined) return;
     const active = this.#subscriptions.get(id);
@@ -266,7 +271,7 @@ export class WatchSocket {
       // that the old connection is lost. So retry instead of failing.
       this.#subscribeLater(id, subscription, withJitter(RATE_LIMITED_PAUSE_MS));
     } else if (op === 'error') {
-      fail(errorFromProblem({ code, detail }));
+      fail(errorFromProblem({ code, detail, reason, state }));
     }
   }
 

@@ -106,7 +106,7 @@ const RULES: Rules = {
   omitLarge: checkBoolean,
 };
 
-/** Marks the place in the queue at which `onReset` is called. */
+/** Marks the place in the queue at which `onReset` is called. It makes a batch even without events. */
 const RESET = { type: 'reset', revision: 0 } as const;
 
 /** The delay before retrying the read of a large value. */
@@ -238,9 +238,17 @@ export class Watch<Value = unknown>
     return typed;
   }
 
-  /** Tells a view when its watch is interrupted, and when it is subscribed. Reports may repeat. */
-  static onConnection<Value>(watch: Watch<Value>, listener: (isConnected: boolean) => void): void {
+  /**
+   * Tells a view when its watch is interrupted, and when it is subscribed. Reports may repeat. With
+   * `skipsHistory`, a live query returns with a new snapshot, which always makes one batch.
+   */
+  static onConnection<Value>(
+    watch: Watch<Value>,
+    listener: (isConnected: boolean) => void,
+    { skipsHistory = false } = {},
+  ): void {
     watch.#onConnection = listener;
+    watch.#subscription.skipsHistory = skipsHistory;
   }
 
   /** All changes up to this revision have been delivered. */
@@ -460,6 +468,7 @@ export class Watch<Value = unknown>
       this.#forgetPosition();
       if (this.#options.onReset !== undefined) this.#enqueueSnapshot([RESET]);
     }
+    if (this.#subscription.skipsHistory === true) this.#enqueueSnapshot([RESET]);
     known.beginSnapshot();
   }
 
