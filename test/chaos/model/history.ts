@@ -155,6 +155,8 @@ export interface WatchQuery {
   /** Makes it a live query in the order of `create_revision`. */
   readonly isByCreation?: boolean;
   readonly window?: { readonly limit: number; readonly reverse: boolean } | undefined;
+  /** Makes a view of the client with a window a paged one. Other watches ignore it. */
+  readonly mayGrow?: boolean;
   readonly previous: boolean;
   /** Undefined to begin with a snapshot. */
   readonly fromRevision: number | undefined;
@@ -167,6 +169,8 @@ export interface WatchMessage {
   readonly revision: number;
   /** Whether the events are the whole result, and not the changes since the last message. */
   readonly isSnapshot: boolean;
+  /** Set if a paged view was asked for more before this state, so that it may exceed its limit. */
+  readonly hasGrown?: boolean | undefined;
   readonly events: readonly WatchedEvent[];
 }
 

@@ -93,5 +93,6 @@ function drawQuery(caller: Caller, focus: Focus, dice: Dice): WatchQuery {
     previous: dice.oneIn(2),
     fromRevision: dice.oneIn(3) ? undefined : caller.drawRecentRevision(dice),
     mayStartOver: dice.oneIn(2),
+    mayGrow: dice.oneIn(2),
   };
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { WatchedEvent, WatchMessage, WatchQuery } from '../history.ts';
 import { reads } from '../people.ts';
 import { CREATION_INDEX, indexOf, seenOf } from '../values.ts';
-import { ClientWire } from '../wires/client-wire.ts';
+import { ClientWire, type ViewReply } from '../wires/client-wire.ts';
 import { CallError, NO_ANSWER, type WatchRequest, type WireEvent } from '../wires/wire.ts';
 import type { Caller } from './caller.ts';
 
@@ -64,16 +64,22 @@ export class Watcher {
     const { wire } = this.caller;
     // The client's watch does not say where a snapshot begins.
     const isView = wire instanceof ClientWire && this.query.fromRevision === undefined;
-    const replies = isView
-      ? wire.view(this.#request(), signal)
+    const replies: AsyncIterable<ViewReply> = isView
+      ? wire.view(this.#request(), signal, this.query.mayGrow === true)
       : wire.watch(this.#request(), signal);
-    for await (const { revision, snapshot, events = [] } of replies) {
+    for await (const { revision, snapshot, events = [], hasGrown } of replies) {
       const isSnapshot = snapshot !== undefined;
       const page = events.map((event) => watchedEventOf(event, this.query.previous && !isSnapshot));
       pages = isSnapshot && !snapshot.first ? [...pages, ...page] : page;
       // Messages have the revision 0 until a snapshot is complete.
       if (revision > 0)
-        this.#messages.push({ time: performance.now(), revision, isSnapshot, events: pages });
+        this.#messages.push({
+          time: performance.now(),
+          revision,
+          isSnapshot,
+          events: pages,
+          hasGrown,
+        });
     }
   }
 

@@ -45,7 +45,11 @@ export class Workload {
       const queries = [
         drawQuery(caller, undefined),
         drawQuery(caller, base),
-        { ...drawQuery(caller, caller.dice.oneIn(2) ? base : undefined), window },
+        {
+          ...drawQuery(caller, caller.dice.oneIn(2) ? base : undefined),
+          window,
+          mayGrow: caller.dice.oneIn(2),
+        },
       ];
       return queries.map((query) => new Watcher(caller, query));
     });

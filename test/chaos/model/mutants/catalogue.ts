@@ -67,6 +67,18 @@ export const MUTANTS: readonly ProductMutant[] = [
     ],
   },
   {
+    id: 'paged-push-out',
+    title: 'a new entry pushes the last one out of a view that has grown',
+    breaks: ['watch'],
+    edits: [
+      {
+        file: `${CLIENT}/live/view/pager.ts`,
+        find: '(kept ?? 0) + 1',
+        replace: 'this.#shown?.state.entries.length ?? 0',
+      },
+    ],
+  },
+  {
     id: 'window-refill',
     title: 'a window does not refill after an expiry',
     breaks: ['watch'],

@@ -1,6 +1,7 @@
 /**
  * The rule `watch`: a snapshot or a view equals the store at its revision, and each change comes once and in order. A
- * watch with a limit delivers exactly what each revision does to the result of its query.
+ * watch with a limit delivers exactly what each revision does to the result of its query. A view that has grown shows
+ * the first entries of that result, and none that it has shown is pushed out.
  */
 import type { RecordedWatch, Violation, WatchedEvent, WatchQuery } from '../history.ts';
 import { byCreation, documentOf } from '../values.ts';
@@ -9,6 +10,7 @@ import type { Change, StoredEntry } from './change.ts';
 import { difference } from './difference.ts';
 
 const NO_ENTRY = { modRevision: 0 };
+const PAGED_ENTRIES_MAX = 5_000;
 
 export function watchViolations(log: ChangeLog, watches: readonly RecordedWatch[]): Violation[] {
   return watches.flatMap((watch) => {
@@ -24,16 +26,40 @@ function firstFlaw(
   { query, messages, isListed }: RecordedWatch,
 ): string | undefined {
   let last = query.fromRevision ?? 0;
-  for (const { revision, isSnapshot, events } of messages) {
+  let shown: readonly WatchedEvent[] = [];
+  for (const { revision, isSnapshot, events, hasGrown } of messages) {
     if (revision < last) return `went back from revision ${last} to ${revision}`;
     const expected = isSnapshot
-      ? snapshotOf(log, query, revision, isListed ? listingTimeOf(log, query, revision, events) : 0)
+      ? snapshotOf(
+          log,
+          hasGrown ? grownQuery(log, query, revision, shown, events.length) : query,
+          revision,
+          isListed ? listingTimeOf(log, query, revision, events) : 0,
+        )
       : log.revisionsOf(undefined, last, revision).flatMap((each) => dueEvents(log, query, each));
     const flaw = difference(events, expected, 'events');
     if (flaw !== undefined) return `from revision ${last} to ${revision}: ${flaw}`;
     last = revision;
+    shown = events;
   }
   return undefined;
+}
+
+/** The query with the limit that a grown view of `count` entries must have, after it has `shown` others. */
+function grownQuery(
+  log: ChangeLog,
+  query: WatchQuery,
+  revision: number,
+  shown: readonly WatchedEvent[],
+  count: number,
+): WatchQuery {
+  const { limit, reverse } = query.window!;
+  const withLimit = (other: number) => ({ ...query, window: { limit: other, reverse } });
+  const shownAt = new Map(shown.map(({ key, entry }) => [key, entry.modRevision]));
+  const lastUnchanged = resultOf(log, withLimit(PAGED_ENTRIES_MAX), revision).findLastIndex(
+    ({ key, modRevision }) => shownAt.get(key) === modRevision,
+  );
+  return withLimit(Math.max(limit, count, lastUnchanged + 1));
 }
 
 function dueEvents(log: ChangeLog, query: WatchQuery, revision: number): WatchedEvent[] {

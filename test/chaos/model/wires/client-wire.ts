@@ -7,6 +7,7 @@ import {
   KvError,
   type OperationName,
   type RequestOf,
+  type PagedView,
   type ViewSnapshot,
   type WatchEvent,
 } from '@kvstore/client';
@@ -26,6 +27,8 @@ export const CALM_TIMEOUT_MS = 30_000;
 type AsPerson = <Result>(run: () => Result) => Result;
 
 const WHOLE = { first: true, last: true };
+
+export type ViewReply = WatchReply & { readonly hasGrown?: boolean };
 
 export class ClientWire implements Wire {
   readonly kv: KvClient;
@@ -62,8 +65,8 @@ export class ClientWire implements Wire {
   }
 
   /** Gives each state of a view as a snapshot. */
-  view(request: WatchRequest, signal: AbortSignal): AsyncGenerator<WatchReply> {
-    return withConvertedErrors(this.#states(request, signal));
+  view(request: WatchRequest, signal: AbortSignal, mayGrow: boolean): AsyncGenerator<ViewReply> {
+    return withConvertedErrors(this.#states(request, signal, mayGrow));
   }
 
   close(): Promise<void> {
@@ -81,28 +84,47 @@ export class ClientWire implements Wire {
     }
   }
 
-  async *#states(request: WatchRequest, signal: AbortSignal) {
+  async *#states(request: WatchRequest, signal: AbortSignal, mayGrow: boolean) {
     const emitter = new EventEmitter();
-    const snapshots = on(emitter, 'snapshot', { signal }) as AsyncIterable<[ViewSnapshot<Entry>]>;
+    const snapshots = on(emitter, 'snapshot', { signal }) as AsyncIterable<
+      [ViewSnapshot<Entry>, boolean?]
+    >;
     const unsubscribe = this.#asPerson(() => {
       const view = this.kv.view(request.prefix, liveQueryOf(request));
+      if (mayGrow && request.limit !== undefined)
+        return subscribeGrowing(view.paged(), (...state) => emitter.emit('snapshot', ...state));
       view.retry();
       return view.subscribe((snapshot) => emitter.emit('snapshot', snapshot));
     });
     let shown: readonly Entry[] | undefined;
     try {
-      for await (const [{ status, entries, revision, error }] of snapshots) {
+      for await (const [{ status, entries, revision, error }, hasGrown = false] of snapshots) {
         if (error !== undefined) throw error;
         // Only `isConnected` has changed.
         if (entries === shown) continue;
         shown = entries;
         const events = entries.map((entry) => ({ type: 'put', ...wireEntryOf(entry) }));
-        if (status === 'ready') yield { revision, events, snapshot: WHOLE };
+        if (status === 'ready') yield { revision, events, snapshot: WHOLE, hasGrown };
       }
     } finally {
       unsubscribe();
     }
   }
+}
+
+/** Asks for more after every third state. */
+function subscribeGrowing(
+  feed: PagedView<Entry>,
+  listener: (snapshot: ViewSnapshot<Entry>, hasGrown: boolean) => void,
+): () => void {
+  let states = 0;
+  let hasGrown = false;
+  return feed.subscribe((snapshot) => {
+    listener(snapshot, hasGrown);
+    if (!snapshot.hasMore || states++ % 3 !== 0) return;
+    hasGrown = true;
+    feed.loadMore();
+  });
 }
 
 function liveQueryOf({ index, eq, limit, reverse = false }: WatchRequest) {
