@@ -31,6 +31,49 @@ function tokenOf(sub: string, org = 'example'): Promise<string> {
   return token.setProtectedHeader({ alg: 'EdDSA' }).sign(privateKey);
 }
 
+interface FeedState {
+  /** The numbers of the newest and the oldest item. */
+  readonly first: number;
+  readonly last: number;
+  readonly isGapless: boolean;
+  readonly isBusy: boolean;
+  /** Whether "Load older" has been clicked. */
+  readonly isAnchored: boolean;
+  /**
+   * How far the item that was last at the latest click has moved on the screen, in pixels. 0 while
+   * the head of the feed is on the screen, where a new item rightly moves the others down.
+   */
+  readonly shift: number;
+}
+
+/** Records a `FeedState` in `states` at each change of the feed. `loadOlder` scrolls down, and clicks. */
+const RECORD_FEED = `{
+  const feed = [...document.querySelectorAll('section')].find((each) => each.textContent.startsWith('Recent'));
+  const top = (item) => item.getBoundingClientRect().top;
+  let anchor;
+  const record = () => {
+    const numbers = [...feed.querySelectorAll('li')].map((item) => Number(/did (\\d+)!/.exec(item.textContent)[1]));
+    states.push({
+      first: numbers[0],
+      last: numbers.at(-1),
+      isGapless: numbers.length >= 10 && numbers.every((number, n) => number === numbers[0] - n),
+      isBusy: feed.querySelector('button').ariaBusy === 'true',
+      isAnchored: anchor !== undefined,
+      shift: anchor?.hidesHead ? top(anchor.item) - anchor.top : 0,
+    });
+  };
+  window.states = [];
+  window.loadOlder = () => {
+    const button = feed.querySelector('button');
+    button.scrollIntoView({ block: 'center' });
+    const item = feed.querySelector('li:last-child');
+    anchor = { item, top: top(item), hidesHead: top(feed.querySelector('li')) < 0 };
+    button.click();
+  };
+  new MutationObserver(record).observe(feed, { subtree: true, childList: true, attributes: true });
+  record();
+}`;
+
 const describeInBrowser = browserPath === undefined ? describe.skip : describe;
 
 describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
@@ -205,6 +248,63 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     detour.isOpen = true;
     await showsItems(12, 3);
   });
+
+  longTest()(
+    '"Load older" beside a writer leaves no gap and moves nothing, and an outage ends in one state',
+    async () => {
+      let newest = 0;
+      /** The items of one call are created in one revision, in which they tie. */
+      const post = async (count: number): Promise<void> => {
+        const atomic = admin.atomic();
+        for (let n = 0; n < count; n++)
+          atomic.put(`activity/cleo/${100_000 + ++newest}`, { text: `did ${newest}!` });
+        await atomic.commit();
+      };
+      const lastState = async () => (await browser.evaluate('states.at(-1)')) as FeedState;
+      const until = (what: string, holds: (state: FeedState) => boolean) =>
+        eventually(what, async () => holds(await lastState()), 60_000);
+      await admin.deleteRange('activity/');
+      while (newest < 400) await post(7);
+      await open(`import './examples/board/src/main.tsx'`);
+      await logIn('ann', readFileSync(file('ann.password'), 'utf8').trim());
+      await page.shows('Load older');
+      await browser.evaluate(RECORD_FEED);
+
+      let isWriting = true;
+      const writing = (async () => {
+        while (isWriting) {
+          await post(1);
+          await until('the post is shown', ({ first }) => first === newest);
+        }
+      })();
+      try {
+        for (let clicks = 0; clicks < 25; clicks++) {
+          const { last } = await lastState();
+          await browser.evaluate('loadOlder()');
+          await until('ten older items are shown', (now) => now.last <= last - 9 && !now.isBusy);
+        }
+      } finally {
+        isWriting = false;
+        await writing;
+      }
+      const states = (await browser.evaluate('states.splice(0, states.length - 1)')) as FeedState[];
+      const grown = states.slice(states.findIndex(({ isAnchored }) => isAnchored));
+      expect(states.filter(({ isGapless }) => !isGapless)).toEqual([]);
+      expect(grown.filter(({ last }, n) => last > (grown[n - 1]?.last ?? last))).toEqual([]);
+      expect(grown.filter(({ shift }) => Math.abs(shift) > 1)).toEqual([]);
+
+      const before = await lastState();
+      expect(before.last).toBeLessThanOrEqual(states[0]!.last - 225);
+      detour.close();
+      await page.shows('Reconnecting…');
+      for (let n = 0; n < 2_000; n++) await post(1);
+      detour.isOpen = true;
+      await until('the page is current', ({ first }) => first === newest);
+      expect(await browser.evaluate('states.slice(1)')).toMatchObject([
+        { first: before.first + 2_000, last: before.last, isGapless: true },
+      ]);
+    },
+  );
 
   test.each(['cards/', 'users/', 'presence/', 'activity/'])(
     '%s refuses malformed JSON',

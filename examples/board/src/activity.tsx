@@ -5,26 +5,29 @@
 import type { Entry } from 'kvstore/client';
 import { useView } from 'kvstore/client/react';
 import { z } from 'zod';
+import type { Activity as Item } from './activity-item.ts';
 import { nameOf, type Session } from './session.ts';
 
-const SHOWN = 10;
-const Item = z.object({ text: z.string() });
+const PAGE_SIZE = 10;
+/** `Item` is generated from the store's schema, so this stops compiling when the two differ. */
+const ItemSchema: z.ZodType<Item> = z.object({ text: z.string() });
 
 export function record({ kv, sub }: Session, text: string): Promise<unknown> {
-  return kv.put(`activity/${sub}/${crypto.randomUUID()}`, { text });
+  return kv.put(`activity/${sub}/${crypto.randomUUID()}`, { text } satisfies Item);
 }
 
 export function Activity({ kv }: Session) {
-  const newest = kv
-    .collection('activity/', Item)
-    .view({ index: 'created', reverse: true, limit: SHOWN });
-  const { entries, error } = useView(newest);
+  const feed = kv
+    .collection('activity/', ItemSchema)
+    .view({ index: 'created', reverse: true, limit: PAGE_SIZE })
+    .paged();
+  const { entries, error, hasMore, isLoadingMore } = useView(feed);
   return (
-    <section>
+    <section className="activity">
       <h2>Recent activity</h2>
       {error && (
         <p role="alert">
-          {error.message} <button onClick={newest.retry}>Retry</button>
+          {error.message} <button onClick={feed.retry}>Retry</button>
         </p>
       )}
       <ul>
@@ -37,12 +40,17 @@ export function Activity({ kv }: Session) {
           </li>
         ))}
       </ul>
+      {hasMore && (
+        <button aria-busy={isLoadingMore} onClick={() => isLoadingMore || feed.loadMore()}>
+          Load older
+        </button>
+      )}
     </section>
   );
 }
 
 /** A value that is older than the store's schema must not break the page. */
-function textOf(item: Entry<z.infer<typeof Item>>): string {
+function textOf(item: Entry<Item>): string {
   try {
     return item.value.text;
   } catch {
