@@ -1,5 +1,11 @@
 /** A shared view over a GraphQL client that the test scripts. */
-import { resuming, sharedView, type View, type ViewSnapshot } from '@kvstore/client/graphql';
+import {
+  type KeyEvent,
+  resuming,
+  sharedView,
+  type View,
+  type ViewSnapshot,
+} from '@kvstore/client/graphql';
 import { type DocumentNode, parse, print } from 'graphql';
 import type { Payload, Sink } from '../src/live/graphql/resuming-subscription.ts';
 
@@ -129,5 +135,8 @@ test('a generated document is sent as its text, and gives typed rows', async () 
     expect((await loaded(view)).entries).toHaveLength(1);
     expect(print(parse(payloads[0]!.query))).toBe(print(tree));
   }
+  sharedView(scripted().client, { query: parse(text) }) satisfies View<KeyEvent>;
+  type Row = KeyEvent & { size: number };
+  sharedView<Row>(scripted().client, { query: parse(text) }) satisfies View<Row>;
   expect(() => sharedView(scripted().client, { query: {} })).toThrow('a GraphQL document');
 });

@@ -46,10 +46,11 @@ export function sharedView<Event extends KeyEvent = KeyEvent>(
   client: SubscribingClient,
   payload: Payload,
 ): View<Event>;
+/** For a document without types, `Data` may be given as the type of an event. */
 export function sharedView<Data, Variables = Payload['variables']>(
   client: SubscribingClient,
   payload: DocumentPayload<Data, Variables>,
-): View<unknown extends Data ? KeyEvent : EventOf<Data>>;
+): View<Data extends KeyEvent ? Data : unknown extends Data ? KeyEvent : EventOf<Data>>;
 export function sharedView(
   client: SubscribingClient,
   payload: Payload | DocumentPayload<unknown, Payload['variables']>,

@@ -2,7 +2,7 @@
  * The documents of graphql-codegen, gql.tada and graphql-tag: their types, and their text. The
  * client imports no GraphQL library, so it prints the nodes of executable documents itself.
  */
-import { describeValue, invalid } from '../../model/checks.ts';
+import { describeValue, invalid, typeOf } from '../../model/checks.ts';
 
 /** A syntax tree, or a `String` object. `__apiType` exists only as a type. */
 export type TypedDocument<Data = unknown, Variables = never> = object & {
@@ -21,7 +21,7 @@ interface Node {
 }
 
 export function textOf(document: unknown): string {
-  if (typeof document === 'string' || document instanceof String) return String(document);
+  if (typeOf(document) === 'String') return String(document);
   if ((document as Node | undefined)?.kind === 'Document') return print(document as Node);
   throw invalid(`query must be a string or a GraphQL document, not ${describeValue(document)}`);
 }
