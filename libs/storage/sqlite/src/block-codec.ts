@@ -4,7 +4,6 @@
  *
  * zstd comes with Node; Snappy and LZ4 are packages, which are loaded on first use.
  */
-import { constants, zstdDecompressSync } from 'node:zlib';
 import { Compression } from '@kvstore/lsm';
 import { DecodeError, DiskError } from '@kvstore/std';
 import {
@@ -13,6 +12,7 @@ import {
   decompressLz4,
   decompressSnappy,
 } from './block-codec-addons.ts';
+import { decompressZstd } from './zstd-decoder.ts';
 import { compressZstd } from './zstd-encoder.ts';
 
 /** Compression must save at least this fraction of a block to be worth the cost of decompressing it. */
@@ -73,7 +73,8 @@ function encode(compression: Compression, bytes: Uint8Array): Uint8Array | undef
 }
 
 /**
- * Returns `rawLength` bytes in a buffer of their own, or `bytes` itself if it is not compressed.
+ * Returns `rawLength` bytes in a buffer of their own or in `room`, or `bytes` itself if it is not
+ * compressed.
  * Throws `DecodeError` if `bytes` cannot be a compressed block of this length. Damage that keeps
  * the length can only be seen by a checksum. Throws `DiskError` if the codec cannot be loaded.
  */
@@ -81,10 +82,11 @@ export function decompress(
   compression: Compression,
   bytes: Uint8Array,
   rawLength: number,
+  room?: Uint8Array,
 ): Uint8Array {
   if (!Number.isSafeInteger(rawLength) || rawLength < 0) throw damagedBlockError();
   try {
-    const raw = decode(compression, bytes, rawLength);
+    const raw = decode(compression, bytes, rawLength, room);
     if (raw.length === rawLength) return raw;
   } catch (error) {
     throw error instanceof DiskError ? error : damagedBlockError(error);
@@ -92,7 +94,12 @@ export function decompress(
   throw damagedBlockError();
 }
 
-function decode(compression: Compression, bytes: Uint8Array, rawLength: number): Uint8Array {
+function decode(
+  compression: Compression,
+  bytes: Uint8Array,
+  rawLength: number,
+  room: Uint8Array | undefined,
+): Uint8Array {
   switch (compression) {
     case Compression.none:
       return bytes;
@@ -100,30 +107,15 @@ function decode(compression: Compression, bytes: Uint8Array, rawLength: number):
       return withOwnMemory(decompressSnappy(bytes, rawLength));
     case Compression.lz4:
       return withOwnMemory(decompressLz4(bytes, rawLength));
-    case Compression.zstd:
+    case Compression.zstd: {
       // Check the length first, because `rawLength` determines how much memory is allocated.
       if (zstdContentLength(bytes) !== rawLength) throw damagedBlockError();
-      return withOwnMemory(zstdDecompressSync(bytes, decompressOptions(rawLength)));
+      const raw = room ?? new Uint8Array(Buffer.allocUnsafeSlow(rawLength).buffer);
+      decompressZstd(bytes, raw);
+      return raw;
+    }
   }
 }
-
-/** The smallest `chunkSize` that zlib accepts. */
-const CHUNK_BYTES_MIN = 64;
-
-/**
- * Limits the decompression window to 2^20 bytes. Compression level 1 needs 512 KiB at most, but a
- * damaged frame could ask for much more.
- */
-const ZSTD_WINDOW_LOG_MAX = 20;
-
-const decompressOptions = (rawLength: number) => ({
-  // Without `chunkSize`, each call would allocate and fill its output in several steps.
-  chunkSize: Math.max(CHUNK_BYTES_MIN, rawLength),
-  maxOutputLength: Math.max(1, rawLength),
-  // By default, Node.js 24.23 ignores bytes after the frame.
-  rejectGarbageAfterEnd: true,
-  params: { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX },
-});
 
 /**
  * Returns the content size from the header of a zstd frame (RFC 8878, 3.1.1.1), or undefined if the

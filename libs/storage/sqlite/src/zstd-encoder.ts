@@ -2,28 +2,18 @@
  * Compresses blocks with one zstd context and one output buffer. `zstdCompressSync` makes both anew
  * for each call, which for a block of 16 KiB costs half as much as the compression itself.
  *
- * Node.js has no public call that is synchronous and keeps the context, so this uses the handle of a
- * stream, as `zstdCompressSync` does. If that does not give the same bytes as the public function in
- * a trial, the public function is used.
+ * If the reused context does not give the same bytes as the public function in a trial, the public
+ * function is used.
  */
 import { constants, createZstdCompress, zstdCompressSync } from 'node:zlib';
 import { assert } from '@kvstore/std';
+import { runStream } from './zstd-stream.ts';
 
 const OPTIONS = { params: { [constants.ZSTD_c_compressionLevel]: 1 } };
 /** Larger blocks are rare, and would leave a large context behind. */
 const REUSED_BLOCK_BYTES_MAX = 384 * 1024;
 /** More than zstd adds to such a block if it does not compress (`ZSTD_compressBound`). */
 const GROWTH_BYTES_MAX = 2 * 1024;
-
-interface StreamInternals {
-  readonly _handle: {
-    writeSync(
-      ...args: [flush: number, Uint8Array, number, number, Uint8Array, number, number]
-    ): void;
-  };
-  /** After a write: the unused bytes of the output, and the unread bytes of the input. */
-  readonly _writeState: Uint32Array;
-}
 
 type Encoder = (bytes: Uint8Array) => Uint8Array;
 
@@ -43,16 +33,12 @@ function compressOnce(bytes: Uint8Array): Uint8Array {
 
 /** Undefined if this version of Node.js fails the trial. */
 export function reusingEncoder(): Encoder | undefined {
-  const stream = createZstdCompress(OPTIONS) as unknown as StreamInternals;
+  const stream = createZstdCompress(OPTIONS);
   const output = new Uint8Array(REUSED_BLOCK_BYTES_MAX + GROWTH_BYTES_MAX);
   const encode: Encoder = (bytes) => {
-    const { _handle: handle, _writeState: state } = stream;
-    // A failed write leaves the state as it is, so the assertion below catches that too.
-    state.fill(0);
-    handle.writeSync(constants.ZSTD_e_end, bytes, 0, bytes.length, output, 0, output.length);
-    const [unusedBytes = 0, unreadBytes] = state;
-    assert(unusedBytes > 0 && unreadBytes === 0, 'zstd must compress a block in one step');
-    return output.subarray(0, output.length - unusedBytes);
+    const length = runStream(stream, bytes, output) ?? output.length;
+    assert(length < output.length, 'zstd must compress a block in one step');
+    return output.subarray(0, length);
   };
   const trials = [1_000, 7, 300].map((count) => Buffer.from(`${count} trials `.repeat(count)));
   try {
