@@ -47,8 +47,12 @@ export class ItemWriter {
    */
   writeKey(key: Uint8Array, keyLength: number, bytes: Uint8Array, from: number): void {
     const at = this.#beginItem(ItemKind.key, key, keyLength, 2 * U64_BYTES);
-    this.#copy(bytes, from + MOD_REVISION_AT, at, U64_BYTES);
-    this.#copy(bytes, from + VERSION_AT, at + U64_BYTES, U64_BYTES);
+    // Not `#copy`: each head of a large record is a buffer of its own, and would need a new view.
+    const target = this.#target;
+    for (let i = 0; i < U64_BYTES; i++) {
+      target[at + i] = bytes[from + MOD_REVISION_AT + i] as number;
+      target[at + U64_BYTES + i] = bytes[from + VERSION_AT + i] as number;
+    }
   }
 
   /** Writes a key with its whole record: `length` bytes at offset `from` of `bytes`. */

@@ -44,15 +44,14 @@ export class BlockSeparators {
 
   /** Returns the block that contains `key`, or an arbitrary block if the key is not in the file. */
   blockOf(key: Uint8Array): number {
-    const suffix = key.subarray(this.#prefixLength);
-    // Find the last block whose separator is at or below the suffix.
+    // Find the last block whose separator is at or below the key without the shared prefix.
     let low = 1;
     let high = this.#ends.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const start = this.#ends[middle - 1] as number;
       const length = (this.#ends[middle] as number) - start;
-      if (compareSlice(this.#bytes, start, length, suffix) <= 0) low = middle + 1;
+      if (compareSlice(this.#bytes, start, length, key, this.#prefixLength) <= 0) low = middle + 1;
       else high = middle;
     }
     return low - 1;

@@ -19,6 +19,7 @@ import {
   term,
   type LogPosition,
 } from '@kvstore/std';
+import { putU32 } from './u32.ts';
 
 /**
  * Format 1 is from the first release. Format 2 stores its blocks in one SQLite blob instead of in
@@ -172,10 +173,16 @@ export const SegmentPart = {
 } as const;
 export type SegmentPart = (typeof SegmentPart)[keyof typeof SegmentPart];
 
+/** Reused for the u64 id and the u32 number. */
+const checkedPlace = new Uint8Array(12);
+
 /**
  * CRC-32C over the segment's id, the number of the block (or `SegmentPart`) and the bytes.
  * Including the id and the number detects an undamaged block in the wrong place.
  */
 export function segmentChecksum(segmentId: number, blockOrPart: number, bytes: Uint8Array): number {
-  return crc32c(bytes, crc32c(new ByteWriter(12).u64(segmentId).u32(blockOrPart).view()));
+  putU32(checkedPlace, 0, Math.floor(segmentId / 2 ** 32));
+  putU32(checkedPlace, 4, segmentId >>> 0);
+  putU32(checkedPlace, 8, blockOrPart);
+  return crc32c(bytes, crc32c(checkedPlace));
 }
