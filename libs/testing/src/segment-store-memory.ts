@@ -138,9 +138,13 @@ export class MemorySegmentStore implements SegmentStore {
     };
     this.openSources += 1;
     return {
-      block: (number) => {
+      block: (number, room) => {
         this.blocksRead += 1;
-        return rows().get(number);
+        const row = rows().get(number);
+        const bytes = row && room?.(row.bytes.length);
+        if (row === undefined || bytes === undefined) return row;
+        bytes.set(row.bytes);
+        return { ...row, bytes };
       },
       part: (part) => {
         this.partBytesRead += rows().get(part)?.bytes.length ?? 0;

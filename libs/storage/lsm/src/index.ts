@@ -35,7 +35,12 @@ export type {
   SegmentProperties,
   ValueFileUsage,
 } from './segment/segment-metadata.ts';
-export type { ChecksummedBytes, SegmentSource, SegmentStore } from './segment/segment-store.ts';
+export type {
+  BlockRoom,
+  ChecksummedBytes,
+  SegmentSource,
+  SegmentStore,
+} from './segment/segment-store.ts';
 export type { SegmentOptions, SegmentSink } from './segment/segment-writer.ts';
 export { writeSegment } from './segment/write-segment.ts';
 export type { SegmentSinks } from './segment/value-separator.ts';

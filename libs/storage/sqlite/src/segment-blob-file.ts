@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { TAG_BYTES } from '@kvstore/encryption';
 import {
+  type BlockRoom,
   type ChecksummedBytes,
   type Compression,
   PART_PAGE_BYTES,
@@ -40,6 +41,8 @@ interface OpenFile {
 }
 
 const DIGEST_BYTES = 16;
+/** Takes stored bytes that are decompressed or copied at once. */
+const readBuffer = new Uint8Array(64 * 1024);
 
 export class SegmentBlobFile implements SegmentSource {
   readonly #handle: SegmentHandle<OpenFile>;
@@ -68,10 +71,10 @@ export class SegmentBlobFile implements SegmentSource {
     );
   }
 
-  block(number: number): ChecksummedBytes | undefined {
+  block(number: number, room?: BlockRoom): ChecksummedBytes | undefined {
     const opened = this.#handle.ensureOpen();
     const stored = opened.directory.block(number);
-    return stored && this.#read(opened, stored, 'block', number);
+    return stored && this.#read(opened, stored, 'block', number, room?.(stored.length));
   }
 
   /** Reads the segment's index, filter or properties. */
@@ -105,20 +108,29 @@ export class SegmentBlobFile implements SegmentSource {
    * Reads, decrypts and decompresses a block or a part. `number` is the block's number or the
    * part's reserved number, and serves as the nonce. `kind` is only for error messages.
    */
-  #read(opened: OpenFile, stored: DirectoryEntry, kind: string, number: number): ChecksummedBytes {
+  #read(
+    opened: OpenFile,
+    stored: DirectoryEntry,
+    kind: string,
+    number: number,
+    room?: Uint8Array,
+  ): ChecksummedBytes {
     const { descriptor, compression, cipher } = opened;
     const { place, storedLength, length, checksum } = stored;
+    // Equal lengths mean that the bytes were stored uncompressed.
+    const isCompressed = storedLength !== length;
     const bytes = this.#handle.runRead(`${kind} ${number}`, () => {
       const found =
         cipher === undefined
-          ? this.#readData(descriptor, place, storedLength)
+          ? this.#readData(descriptor, place, storedLength, isCompressed || room !== undefined)
           : this.#decrypt(
               cipher,
               number,
               this.#readData(descriptor, place, storedLength + TAG_BYTES),
             );
-      // Equal lengths mean that the bytes were stored uncompressed.
-      return storedLength === length ? found : decompress(compression, found, length);
+      if (isCompressed) return decompress(compression, found, length, room);
+      room?.set(found);
+      return room ?? found;
     });
     return { bytes, checksum };
   }
@@ -156,16 +168,16 @@ export class SegmentBlobFile implements SegmentSource {
   /**
    * Reads `length` bytes at offset `place` of the segment's data. The data spans SQLite pages, each
    * of which begins with a link to the next. `place` does not count these links, and they are
-   * stripped from the result.
+   * stripped from the result. With `isBrief`, the result is valid only until the next read.
    */
-  #readData(descriptor: number, place: number, length: number): Uint8Array {
+  #readData(descriptor: number, place: number, length: number, isBrief = false): Uint8Array {
     const page = Math.floor(place / PAGE_DATA_BYTES);
     const offsetInPage = place % PAGE_DATA_BYTES;
     const pagesSpanned = Math.ceil((offsetInPage + length) / PAGE_DATA_BYTES);
     const linkCount = Math.max(0, pagesSpanned - 1);
     const pageStart = LEADING_PAGES_BYTES + page * PAGE_BYTES;
     const fileOffset = pageStart + LINK_BYTES + offsetInPage;
-    const bytes = this.#readAt(descriptor, fileOffset, length + linkCount * LINK_BYTES);
+    const bytes = this.#readAt(descriptor, fileOffset, length + linkCount * LINK_BYTES, isBrief);
     if (linkCount === 0) return bytes;
     // Move the data of each later page left, over all links before it:
     //   as read: data 0 · link · data 1 · link · data 2
@@ -179,9 +191,10 @@ export class SegmentBlobFile implements SegmentSource {
     return bytes.subarray(0, length);
   }
 
-  #readAt(descriptor: number, offset: number, length: number): Uint8Array {
+  #readAt(descriptor: number, offset: number, length: number, isBrief = false): Uint8Array {
     if (offset + length > this.#fileBytes) throw new DecodeError('beyond the end of the file');
-    const bytes = Buffer.allocUnsafeSlow(length);
+    const isReused = isBrief && length <= readBuffer.length;
+    const bytes = isReused ? readBuffer.subarray(0, length) : Buffer.allocUnsafeSlow(length);
     const read = readSync(descriptor, bytes, 0, length, offset);
     if (read < length) throw new DecodeError('the file is truncated');
     return bytes;

@@ -22,6 +22,8 @@ const TRANSIENT_BYTES_MAX = 2 * 1024 * 1024;
  * reads only once.
  */
 const TRANSIENT_ENTRY_BYTES_MAX = 128 * 1024;
+/** Evictions leave gaps, so a cache that is full in effect is a little below its limit. */
+const FULL_FRACTION = 0.98;
 
 interface Entry<Value> {
   readonly value: Value;
@@ -59,6 +61,10 @@ export class ByteBoundedCache<Value> {
 
   get bytesMax(): number {
     return this.#bytesMax;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes > FULL_FRACTION * this.#bytesMax;
   }
 
   /** Sets a new limit, and evicts entries to meet it. */

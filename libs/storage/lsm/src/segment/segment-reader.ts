@@ -7,10 +7,10 @@
  * reference (`SeparatedValue`), and a "value file" stores the value under the same key. A value
  * file is a segment too, on `VALUE_LEVEL`, but is read only with `find`.
  */
-import { assert, compareBytes, DecodeError, equalBytes, prefixEnd } from '@kvstore/std';
+import { assert, compareBytes, DecodeError, equalBytes, pooledCopy, prefixEnd } from '@kvstore/std';
 import { CursorEntry } from '../cursor-entry.ts';
 import type { Cursor, Layer } from '../cursor.ts';
-import { SeparatedValue, type Stored, type ValueHead } from '../stored.ts';
+import { type Placed, SeparatedValue, type Stored, type ValueHead } from '../stored.ts';
 import type { ByteBoundedCache } from './byte-bounded-cache.ts';
 import { BlockIndex, type BlockLocator } from './block-index.ts';
 import { BlockSeparators } from './block-separators.ts';
@@ -26,7 +26,7 @@ import {
   type SegmentMetadata,
   VALUE_LEVEL,
 } from './segment-metadata.ts';
-import type { SegmentSource } from './segment-store.ts';
+import type { BlockRoom, SegmentSource } from './segment-store.ts';
 import type { ValueFiles } from './value-files.ts';
 import { readHead } from './value-reference.ts';
 import { corruptionOf, verifiedBytes } from './verified-bytes.ts';
@@ -121,7 +121,10 @@ export class SegmentReader implements Layer {
     const block = this.#blockNumberOf(key);
     if (block === undefined) return undefined;
     try {
-      const valueOrReference = this.block(block).find(key);
+      const mayPass = this.#metadata.level === VALUE_LEVEL && this.#caches.blocks.isFull;
+      const valueOrReference = mayPass
+        ? this.#findInPassing(block, key)
+        : this.block(block).find(key);
       return valueOrReference instanceof SeparatedValue
         ? this.valueOf(key, valueOrReference)
         : valueOrReference;
@@ -204,21 +207,41 @@ export class SegmentReader implements Layer {
   }
 
   block(blockNumber: number): Block {
-    const cacheKey = this.metadata.id * BLOCKS_MAX + blockNumber;
-    const cached = this.#caches.blocks.get(cacheKey);
-    if (cached !== undefined) return cached;
-    const bytes = verifiedBytes(
-      this.metadata,
-      this.#source.block(blockNumber),
-      blockNumber,
-      `block ${blockNumber}`,
-    );
-    const block = this.#decodeBlock(bytes, blockNumber);
-    this.#caches.blocks.add(cacheKey, block, bytes.length);
+    return this.#caches.blocks.get(this.#cacheKey(blockNumber)) ?? this.#readIntoCache(blockNumber);
+  }
+
+  /** Like `block(…).find`, but a block that is not cached seldom enters the cache. */
+  #findInPassing(blockNumber: number, key: Uint8Array): Placed | undefined {
+    const {
+      blocks,
+      values: { passing },
+    } = this.#caches;
+    const cacheKey = this.#cacheKey(blockNumber);
+    let block = passing.get(cacheKey);
+    if (block === undefined) {
+      const cached = blocks.get(cacheKey);
+      if (cached !== undefined) return cached.find(key);
+      if (passing.admitsToCache()) return this.#readIntoCache(blockNumber).find(key);
+      block = this.#readBlock(blockNumber, passing.room);
+      passing.add(cacheKey, block);
+    }
+    const value = block.find(key);
+    return value instanceof Uint8Array ? pooledCopy(value) : value;
+  }
+
+  #cacheKey(blockNumber: number): number {
+    return this.#metadata.id * BLOCKS_MAX + blockNumber;
+  }
+
+  #readIntoCache(blockNumber: number): Block {
+    const block = this.#readBlock(blockNumber);
+    this.#caches.blocks.add(this.#cacheKey(blockNumber), block, block.bytes.length);
     return block;
   }
 
-  #decodeBlock(bytes: Uint8Array, blockNumber: number): Block {
+  #readBlock(blockNumber: number, room?: BlockRoom): Block {
+    const found = this.#source.block(blockNumber, room);
+    const bytes = verifiedBytes(this.#metadata, found, blockNumber, `block ${blockNumber}`);
     try {
       return new Block(bytes);
     } catch (error) {

@@ -6,6 +6,9 @@ import type { SegmentOptions } from './segment-writer.ts';
 
 export const PART_PAGE_BYTES = 4_096;
 
+/** Offers a place for a block of this size. A source may use it, in place of a new buffer. */
+export type BlockRoom = (length: number) => Uint8Array | undefined;
+
 export interface ChecksummedBytes {
   /** The caller owns these bytes. */
   readonly bytes: Uint8Array;
@@ -20,7 +23,7 @@ export interface SegmentSource {
    * Reads a block. Returns undefined if the file has no such block. Throws `SegmentError` if the
    * block cannot be read, with the code SEGMENT_CLOSED if the file was closed or removed.
    */
-  block(number: number): ChecksummedBytes | undefined;
+  block(number: number, room?: BlockRoom): ChecksummedBytes | undefined;
   /** Reads the segment's index, filter or properties. */
   part(part: SegmentPart): ChecksummedBytes | undefined;
   /**

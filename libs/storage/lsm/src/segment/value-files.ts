@@ -3,6 +3,7 @@
  * This registry lets a segment reader find the open value file that a reference names.
  */
 import type { Placed } from '../stored.ts';
+import { PassingBlocks } from './passing-blocks.ts';
 import type { SegmentMetadata } from './segment-metadata.ts';
 
 /** A reader of a value file. */
@@ -12,6 +13,7 @@ interface ValueFile {
 }
 
 export class ValueFiles {
+  readonly passing = new PassingBlocks();
   readonly #open = new Map<number, ValueFile>();
 
   get(id: number): ValueFile | undefined {
@@ -24,6 +26,7 @@ export class ValueFiles {
 
   closed(file: ValueFile): void {
     const { id } = file.metadata;
+    this.passing.clear();
     // A retried write reuses the id, so the map may already hold a newer reader, which must stay.
     if (this.#open.get(id) === file) this.#open.delete(id);
   }
