@@ -120,7 +120,10 @@ export class AnswerText implements TextMeter {
    * `PIECE_BYTES_MIN` bytes.
    */
   *pieces(json: string): Generator<Buffer> {
-    if (this.#deferred.length === 0 && json.length <= SLICE_BYTES) return yield Buffer.from(json);
+    if (this.#deferred.length === 0 && json.length <= SLICE_BYTES) {
+      yield Buffer.from(json);
+      return;
+    }
     writer.clear();
     let at = 0;
     for (;;) {

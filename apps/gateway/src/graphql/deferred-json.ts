@@ -25,8 +25,8 @@ export function* writeValue(
   bytes: Uint8Array,
   encoding: Encoding,
 ): Generator<Buffer> {
-  if (bytes.length > SLICE_BYTES) return yield* writeParts(json, stringParts(bytes, encoding));
-  if (encoding === 'base64') json.base64(bytes);
+  if (bytes.length > SLICE_BYTES) yield* writeParts(json, stringParts(bytes, encoding));
+  else if (encoding === 'base64') json.base64(bytes);
   else assert(json.tryUtf8(bytes, 0, bytes.length), 'a text is not UTF-8');
   if (json.length >= PIECE_BYTES_MIN) yield* takePiece(json);
 }

@@ -23,14 +23,15 @@ let passesTrial: boolean | undefined;
 export function decompressZstd(frame: Uint8Array, output: Uint8Array): void {
   passesTrial ??= canReuseContext();
   if (passesTrial && decodeReusing(frame, output)) return;
-  const content = zstdDecompressSync(frame, {
+  const options = {
     // Without `chunkSize`, each call would allocate and fill its output in several steps.
     chunkSize: Math.max(CHUNK_BYTES_MIN, output.length),
     maxOutputLength: Math.max(1, output.length),
     // By default, Node.js 24.23 ignores bytes after the frame.
     rejectGarbageAfterEnd: true,
     params: PARAMS,
-  } as object);
+  };
+  const content = zstdDecompressSync(frame, options);
   if (content.length !== output.length) throw new RangeError('unexpected length of a block');
   output.set(content);
 }
