@@ -1,6 +1,6 @@
 /**
- * The one run behind docs/internals/benchmarks.md and the README, whose figures it replaces. It takes
- * about half an hour, and needs root for the networks.
+ * The run behind the first tables of docs/internals/benchmarks.md and the README, which it replaces. It
+ * takes about half an hour, and needs root for the networks.
  */
 import { benchLinks, type LinksResult } from './links.ts';
 import { parseOptions, UsageError } from './options.ts';
@@ -11,11 +11,11 @@ import { findEtcd } from './systems/etcd.ts';
 const PUTS = 'rest-put,grpc-put,graphql-put';
 const CLUSTERS = [
   ['nodes', 'json:128', 'rest-put,rest-get,rest-put-1'],
-  ['nodes', 'json:2000', `${PUTS},rest-get,rest-range,grpc-range,graphql-range,mixed`],
-  ['nodes', 'random:2000', `${PUTS},rest-range`],
+  ['nodes', 'json:2000', `${PUTS},rest-get,mixed`],
+  ['nodes', 'random:2000', PUTS],
   ['nodes', 'json:16000', `${PUTS},mixed`],
   ['nodes', 'random:16000', PUTS],
-  ['services', 'json:2000', 'rest-put,rest-range,mixed'],
+  ['services', 'json:2000', 'rest-put,mixed'],
   ['services', 'json:16000', 'rest-put'],
 ] as const;
 const ROUNDS = '--rounds 5 --seconds 2 --warm-up 5 --no-counts';

@@ -11,6 +11,7 @@ import { benchIndexes } from './indexes.ts';
 import { benchJobs } from './jobs.ts';
 import { benchLarge } from './large.ts';
 import { benchLinks } from './links.ts';
+import { benchListings } from './listings.ts';
 import { benchLog } from './log.ts';
 import { UsageError } from './options.ts';
 import { benchPeers } from './peers.ts';
@@ -30,6 +31,7 @@ const benchmarks: Readonly<Record<string, (args: readonly string[]) => Promise<u
   published: benchPublished,
   peers: benchPeers,
   programs: benchPrograms,
+  listings: benchListings,
   links: benchLinks,
   compare: benchCompare,
   throughput: benchThroughput,

@@ -20,7 +20,6 @@ const HEADLINES = [
   ['write documents of 2 KB', 'json:2000', 'rest-put'],
   ['write documents of 16 KB', 'json:16000', 'rest-put'],
   ['read documents of 2 KB', 'json:2000', 'rest-get'],
-  ['list 100 documents of 2 KB', 'json:2000', 'rest-range'],
   ['write small values from one client, one at a time', 'json:128', 'rest-put-1'],
 ] as const;
 
@@ -77,9 +76,7 @@ export function replaceBlocks(
 function allFigures({ commit, runs, networks }: Figures): string {
   const { machine, systems } = firstOf(runs);
   const layouts = [...Map.groupBy(runs, ({ layout }) => layout)];
-  const warnings = runs.flatMap(({ layout, values, warnings: own }) =>
-    own.map((warning) => `- Warning (\`${layout}\`, \`${values}\`): ${warning}`),
-  );
+  const warnings = warningLines(runs);
   return [
     `Commit \`${commit}\` on Node.js ${machine.node}, beside ${systems[1]?.title}. The machine has ${machine.cpus} cores of ${machine.model ?? 'an unknown CPU'}, ${machine.memoryGB} GB and ${machine.fileSystem}.`,
     ...layouts.flatMap(([layout, own]) => [`## The layout \`${layout}\``, rateTable(own)]),
@@ -91,7 +88,13 @@ function allFigures({ commit, runs, networks }: Figures): string {
   ].join('\n\n');
 }
 
-function rateTable(runs: readonly Run[]): string {
+export function warningLines(runs: readonly Run[]): readonly string[] {
+  return runs.flatMap(({ layout, values, warnings }) =>
+    warnings.map((warning) => `- Warning (\`${layout}\`, \`${values}\`): ${warning}`),
+  );
+}
+
+export function rateTable(runs: readonly Run[]): string {
   const lines = runs.flatMap(({ values, rows }) =>
     rows.map(({ work, sides, ratio }) => {
       const both = (of: (side: Side) => string) => [...sides.values()].map(of).join('/');
