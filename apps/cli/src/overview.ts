@@ -24,6 +24,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Coordinate programs': {
     lock: 'runs a program while holding a lock',
     lease: 'manages leases, whose keys expire together',
+    queue: 'shows the queues of jobs, and retries or discards dead jobs',
     env: 'starts a program with keys as its environment variables',
   },
   'Query and check data': {

@@ -15,6 +15,7 @@ import { listingCommands } from './commands/listings.ts';
 import { mirrorCommands } from './commands/mirrors.ts';
 import { overviewCommands } from './commands/overview.ts';
 import { programCommands } from './commands/programs.ts';
+import { queueCommands } from './commands/queues.ts';
 import { quotaCommands } from './commands/quotas.ts';
 import { workLimitCommands } from './commands/work-limit.ts';
 import { restore } from './commands/restore.ts';
@@ -34,6 +35,7 @@ const dedicatedCommands: readonly ClientCommand[] = [
   ...seriesCommands,
   watch,
   ...programCommands,
+  ...queueCommands,
   ...transferCommands,
   ...overviewCommands,
   advise,

@@ -20,6 +20,9 @@ import { checkBoolean, checkObject, checkOptions } from '../model/checks.ts';
 import { KvError } from '../model/errors.ts';
 import { isPage } from '../runtime/async-context.ts';
 
+export { observeQueues } from './queue-gauges.ts';
+export type { QueueGaugeOptions, QueueGauges } from './queue-gauges.ts';
+
 export interface OpenTelemetryOptions {
   /** Records keys, and error messages, which may contain them. Default: false. */
   readonly keys?: boolean;

@@ -3,12 +3,12 @@ export { lead, observeLeaders, readLeader } from './leadership.ts';
 export { once } from './once.ts';
 export {
   addJob,
-  countJobs,
   discardDeadJob,
   getJob,
   listDeadJobs,
   removeJob,
   retryDeadJob,
 } from './queue/jobs.ts';
+export { countJobs, readStats } from './queue/stats.ts';
 export { QueueWorker } from './queue/worker.ts';
 export { transact } from './transact.ts';

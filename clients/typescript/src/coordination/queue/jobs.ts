@@ -2,7 +2,6 @@
 import { putOperation } from '../../keys/atomic.ts';
 import { checkName } from '../../model/checks.ts';
 import { CALL_RULES, type CallOptions, callOptionsOf } from '../../model/options.ts';
-import { wallClockMs } from '../../runtime/clock.ts';
 import type { Host } from '../host.ts';
 import { transact } from '../transact.ts';
 import type { BufferedTransaction, QueueRef, Transaction } from '../transaction.ts';
@@ -10,14 +9,6 @@ import { addUnlessKnown } from './additions.ts';
 import { type JobRecord, Layout, recordOf, revived } from './layout.ts';
 import { type FoundJob, isOrphan } from './lookup.ts';
 import { type AddedJob, type AddOptions, newJob } from './new-job.ts';
-
-export interface JobCounts {
-  readonly waiting: number;
-  /** The jobs that wait for their delay, or for their next attempt. */
-  readonly delayed: number;
-  readonly running: number;
-  readonly dead: number;
-}
 
 export interface DeadJob<Data = unknown> {
   readonly id: string;
@@ -61,26 +52,6 @@ export function removeJob<Data>(
   options?: CallOptions,
 ) {
   return transact(host, (tx) => tx.removeJob(queue, id), options);
-}
-
-export async function countJobs(
-  { kv }: Host,
-  folder: string,
-  options?: CallOptions,
-): Promise<JobCounts> {
-  const layout = new Layout(folder);
-  const request = { prefix: layout.dead, count_only: true };
-  const { count: dead = 0, revision = 0 } = await kv.call('List', request, options);
-  // A store that was never written has revision 0, which in a request means the newest one.
-  if (revision === 0) return { waiting: 0, delayed: 0, running: 0, dead };
-  const now = layout.waitingAt(wallClockMs() + 1);
-  const at = { ...options, revision };
-  const [waiting, delayed, running] = await Promise.all([
-    kv.count({ prefix: layout.waiting, end: now }, at),
-    kv.count({ prefix: layout.waiting, start: now }, at),
-    kv.count(layout.running, at),
-  ]);
-  return { waiting, delayed, running, dead };
 }
 
 export async function* listDeadJobs<Data>(

@@ -6,9 +6,10 @@ import { load } from '../load.ts';
 import { folderOf } from '../names.ts';
 import { copyOfData } from './job-data.ts';
 import type { Job } from './job.ts';
-import type { DeadJob, JobCounts } from './jobs.ts';
+import type { DeadJob } from './jobs.ts';
 import type { FoundJob } from './lookup.ts';
 import type { AddedJob, AddOptions } from './new-job.ts';
+import type { JobCounts, QueueStats } from './stats.ts';
 import type { WorkOptions } from './work-options.ts';
 import type { QueueWorker } from './worker.ts';
 
@@ -62,6 +63,11 @@ export class Queue<Data = unknown> {
   /** The numbers of jobs, at one revision. */
   async counts(options?: CallOptions): Promise<JobCounts> {
     return (await load()).countJobs(this.#host, this.folder, options);
+  }
+
+  /** Like `counts`, with the number of workers and the age of the oldest job that is due. */
+  async stats(options?: CallOptions): Promise<QueueStats> {
+    return (await load()).readStats(this.#host, this.folder, options);
   }
 
   /** Yields the jobs that have used up their attempts, in the order of their ids. */
