@@ -10,6 +10,7 @@ export class History {
   readonly handlers: Handler[] = [];
   /** How often each handler has run, by its id. */
   readonly runs = new Map<string, number>();
+  readonly removals: JobRemoval[] = [];
   readonly appends: SampleAppend[] = [];
   readonly seriesReads: SeriesRead[] = [];
   readonly watches: RecordedWatch[] = [];
@@ -94,6 +95,15 @@ export interface CountedEffect {
 export interface Handler {
   readonly id: string;
   readonly expectedRuns: number;
+  readonly calls: readonly Call[];
+}
+
+/** A job for which `remove` has returned true. */
+export interface JobRemoval {
+  /** The key that its `complete` would raise, which also names its handler. */
+  readonly effect: string;
+  /** How often it had been claimed before. Infinity if the caller cannot know. */
+  readonly claims: number;
   readonly calls: readonly Call[];
 }
 

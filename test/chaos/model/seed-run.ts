@@ -11,6 +11,7 @@ import type { Caller } from './callers/caller.ts';
 import { CallerFaults } from './callers/caller-faults.ts';
 import { castOf } from './callers/cast.ts';
 import { workDensely } from './callers/dense-phase.ts';
+import { restoreRunningJobs } from './callers/restored-jobs.ts';
 import { Workload } from './callers/workload.ts';
 import { type Circumstances, circumstancesOf } from './circumstances.ts';
 import { History } from './history.ts';
@@ -119,6 +120,8 @@ class SeedRun {
       await this.#admin.removeLimits(this.#circumstances);
       await workload.untilWatchesAreCurrent();
       await workload.jobWorkers.checkEffects();
+      if (this.#circumstances.age === 'restored')
+        await restoreRunningJobs(workload.jobWorkers.callers, this.#admin);
     } finally {
       await workload.stop();
       for (const proxy of proxies) proxy.stop();

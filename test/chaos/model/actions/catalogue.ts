@@ -10,6 +10,7 @@ import { aggregate, namespaces, traverse, usage } from './analytics.ts';
 import { batchDelete, batchGet, batchPut, concurrentReads, concurrentWrites } from './batches.ts';
 import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
+import { chainJobs, moveJob, removeJob } from './job-ids.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
 import { lease } from './leases.ts';
 import { feed, history, list, queryIndex } from './listings.ts';
@@ -155,7 +156,7 @@ const CLIENT_METHODS: Readonly<Record<keyof KvClient & string, Coverage>> = {
   deleteRange: [deleteRange],
   atomic: [transaction],
   transact: [transactReads, transactWrites, contendedTransactions, transfers],
-  queue: [addJob, transfers],
+  queue: [addJob, transfers, removeJob, moveJob, chainJobs],
   once: [runOnce],
   elect: [lead],
   listPage: [list],

@@ -14,6 +14,8 @@ export interface ModelJob {
   readonly effect: string;
   /** What happens to its first attempt. */
   readonly fate: (typeof FATES)[number];
+  /** The effects of the jobs that follow it under its id. */
+  readonly chain?: readonly string[];
 }
 
 export const NAMESPACE = 'coordination';
@@ -22,7 +24,7 @@ export const EFFECTS = `${SHARED_FOLDER}effects/`;
 export const LOCK_TTLS = { calm: '10m', faulty: '3s' } as const;
 export type Phase = keyof typeof LOCK_TTLS;
 
-const CALM_FATES = ['succeeds', 'succeeds', 'throws'] as const;
+const CALM_FATES = ['succeeds', 'succeeds', 'throws', 'stops its worker'] as const;
 const FATES = [...CALM_FATES, 'loses its worker'] as const;
 const ACCOUNTS = numberedKeys(`${SHARED_FOLDER}accounts/`, 3);
 const RIVALS = 2;
@@ -123,20 +125,20 @@ export async function lead(caller: Caller): Promise<void> {
   expectRuns(caller, id, RIVALS, calls);
 }
 
-function phaseOf({ focus }: Caller): Phase {
+export function phaseOf({ focus }: Caller): Phase {
   return focus === undefined ? 'faulty' : 'calm';
 }
 
-function drawJob(caller: Caller): ModelJob {
+export function drawJob(caller: Caller): ModelJob {
   const fate = caller.dice.pick(phaseOf(caller) === 'calm' ? CALM_FATES : FATES);
   return { effect: EFFECTS + caller.nextId(), fate };
 }
 
-function runsOf({ fate }: ModelJob): number {
+export function runsOf({ fate }: ModelJob): number {
   return fate === 'throws' ? 2 : 1;
 }
 
-function expectRuns(
+export function expectRuns(
   caller: Caller,
   id: string,
   expectedRuns: number,
@@ -145,11 +147,11 @@ function expectRuns(
   if (phaseOf(caller) === 'calm') caller.scene.history.handlers.push({ id, expectedRuns, calls });
 }
 
-function asRivals(act: () => Promise<Call>): Promise<Call[]> {
+export function asRivals<Result>(act: () => Promise<Result>): Promise<Result[]> {
   return Promise.all(Array.from({ length: RIVALS }, act));
 }
 
-async function use(
+export async function use(
   caller: Caller,
   name: string,
   run: (kv: KvClient, options: CallOptions) => Promise<unknown>,

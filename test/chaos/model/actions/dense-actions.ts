@@ -5,6 +5,7 @@ import { batchDelete, batchGet, batchPut, concurrentReads, concurrentWrites } fr
 import { burstOfIncrements, burstOfPuts, burstOfWrites } from './bursts.ts';
 import { type Action, actionsOf } from './catalogue.ts';
 import { addJob, lead, runOnce, transfers } from './coordination.ts';
+import { chainJobs, moveJob, removeJob } from './job-ids.ts';
 import { sendMessage, sharedSeries } from './inbox.ts';
 import { lease } from './leases.ts';
 import { feed, history, list, queryIndex } from './listings.ts';
@@ -23,6 +24,7 @@ const ACTIONS_BY_WEIGHT: readonly (readonly [number, readonly Action[]])[] = [
   [2, [history, feed, usage, aggregate, concurrentReads, burstOfPuts]],
   [1, [traverse, concurrentWrites, sendMessage, lease, lock, withLock]],
   [1, [addJob, runOnce, transfers, lead, contendedTransactions]],
+  [1, [removeJob, moveJob, chainJobs]],
 ];
 
 /** A list to draw from, in which each action of the caller appears as often as its weight says. */

@@ -1,6 +1,6 @@
 /** The workers of a phase's queue, and the count of all effects at the end of a seed. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Job, KvClient } from '@kvstore/client';
+import type { Job, KvClient, QueueWorker } from '@kvstore/client';
 import { eventually } from '@kvstore/testing';
 import {
   addTo,
@@ -13,7 +13,7 @@ import {
   sumOfAccounts,
 } from '../actions/coordination.ts';
 import { SHARED_FOLDER, writes } from '../people.ts';
-import { countViolations } from '../rules/counted-effects.ts';
+import { countViolations, removalViolations } from '../rules/counted-effects.ts';
 import { CALM_TIMEOUT_MS, type ClientWire } from '../wires/client-wire.ts';
 import type { Caller } from './caller.ts';
 
@@ -27,7 +27,8 @@ const DRAIN_MS_MAX = 3 * CALM_TIMEOUT_MS;
 export class JobWorkers {
   readonly #callers: readonly Caller[];
   readonly #phase: Phase;
-  readonly #workers: { stop(): Promise<void> }[] = [];
+  readonly #workers = new Set<QueueWorker>();
+  readonly #replacements: Promise<unknown>[] = [];
   #lastError: unknown;
 
   constructor(callers: readonly Caller[], phase: Phase) {
@@ -37,23 +38,18 @@ export class JobWorkers {
     this.#phase = phase;
   }
 
+  /** The callers that have workers. */
+  get callers(): readonly Caller[] {
+    return this.#callers;
+  }
+
   async start(): Promise<void> {
-    const phase = this.#phase;
-    const onError = (error: unknown) => (this.#lastError = error);
-    const options = { ...OPTIONS, ttl: LOCK_TTLS[phase], onError };
-    for (const caller of this.#callers) {
-      const worker = await withClient(caller, (kv) =>
-        queueOf(kv, phase).work((job) => {
-          caller.scene.history.countRun(job.data.effect);
-          return handle(kv, phase, job);
-        }, options),
-      );
-      this.#workers.push(worker);
-    }
+    for (const caller of this.#callers) await this.#startWorker(caller);
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#workers.map((worker) => worker.stop()));
+    await Promise.all(this.#replacements);
+    await Promise.all(Array.from(this.#workers, (worker) => worker.stop()));
   }
 
   untilDrained(): Promise<void> {
@@ -76,16 +72,44 @@ export class JobWorkers {
       for await (const { key, value } of kv.list<number>(EFFECTS)) counts.set(key, value);
       const { effects, violations } = caller.scene.history;
       violations.push(...countViolations(effects, counts));
+      violations.push(...removalViolations(caller.scene.history, counts));
       const sum = await kv.transact(sumOfAccounts);
       if (sum !== 0) caller.report('once', `the accounts have the sum ${sum}`);
     });
+  }
+
+  async #startWorker(caller: Caller): Promise<void> {
+    const phase = this.#phase;
+    const onError = (error: unknown) => (this.#lastError = error);
+    const options = { ...OPTIONS, ttl: LOCK_TTLS[phase], onError };
+    let worker: QueueWorker | undefined = undefined;
+    worker = await withClient(caller, (kv) =>
+      queueOf(kv, phase).work((job) => {
+        caller.scene.history.countRun(job.data.effect);
+        if (job.data.fate === 'stops its worker' && worker && this.#workers.delete(worker))
+          this.#replacements.push(this.#replace(worker, caller));
+        return handle(kv, phase, job);
+      }, options),
+    );
+    this.#workers.add(worker);
+  }
+
+  /** As in a rolling deploy, the old worker stays if the new one cannot start. */
+  async #replace(worker: QueueWorker, caller: Caller): Promise<void> {
+    try {
+      await this.#startWorker(caller);
+      await worker.stop();
+    } catch (error) {
+      this.#lastError = error;
+      this.#workers.add(worker);
+    }
   }
 }
 
 async function handle(
   kv: KvClient,
   phase: Phase,
-  { data, attempt, complete }: Job<ModelJob>,
+  { id, data, attempt, complete }: Job<ModelJob>,
 ): Promise<void> {
   const fate = attempt === 1 ? data.fate : 'succeeds';
   if (fate === 'throws') throw new Error('the first attempt fails');
@@ -93,10 +117,15 @@ async function handle(
     await kv.deleteRange(`${queueOf(kv, phase).folder}workers/`);
     await sleep(LOST_JOB_MS);
   }
-  await complete((tx) => addTo(tx, data.effect));
+  const [effect, ...chain] = data.chain ?? [];
+  await complete(async (tx) => {
+    await addTo(tx, data.effect);
+    if (effect !== undefined)
+      await tx.enqueue(queueOf(kv, phase), { ...data, effect, chain }, { id, remember: 0 });
+  });
 }
 
-function withClient<Result>(
+export function withClient<Result>(
   caller: Caller,
   run: (kv: KvClient) => Promise<Result>,
 ): Promise<Result> {

@@ -25,6 +25,18 @@ export const MUTANTS: readonly ProductMutant[] = [
     ],
   },
   {
+    id: 'unchecked-removal',
+    title: '`remove` does not check that its job is unchanged',
+    breaks: ['once'],
+    edits: [
+      {
+        file: `${CLIENT}/coordination/queue/transaction-jobs.ts`,
+        find: '#checkedRead: Read = (key) => this.#snapshot.get(key)',
+        replace: '#checkedRead: Read = (key) => this.#snapshot.peek(key)',
+      },
+    ],
+  },
+  {
     id: 'second-key',
     title: 'a batch get skips the rights of its second key',
     breaks: ['rights'],

@@ -1,5 +1,5 @@
 /** The rules `once` and `definite-error` for the effects of transactions and jobs. */
-import type { CountedEffect, Violation } from '../history.ts';
+import type { CountedEffect, History, Violation } from '../history.ts';
 import { isUnknown } from '../wires/wire.ts';
 
 export function countViolations(
@@ -14,5 +14,17 @@ export function countViolations(
     if ((may && areAll(1)) || (!must && areAll(0))) return [];
     const reason = `an effect is lost or repeated: ${keys.join()} happened ${found.join()} times`;
     return [{ rule: may ? 'once' : 'definite-error', reason, calls }];
+  });
+}
+
+export function removalViolations(
+  { removals, runs }: Pick<History, 'removals' | 'runs'>,
+  counts: ReadonlyMap<string, number>,
+): Violation[] {
+  return removals.flatMap(({ effect, claims, calls }): Violation[] => {
+    if (counts.has(effect))
+      return [{ rule: 'once', reason: `a removed job was completed: ${effect}`, calls }];
+    if ((runs.get(effect) ?? 0) <= claims) return [];
+    return [{ rule: 'once', reason: `a removed job was claimed: ${effect}`, calls }];
   });
 }

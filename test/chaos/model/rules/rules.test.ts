@@ -2,6 +2,7 @@ import { type Answer, type Call, type Claim, History, type Step } from '../histo
 import { writes } from '../people.ts';
 import { ChangeLog } from './change-log.ts';
 import type { Change } from './change.ts';
+import { removalViolations } from './counted-effects.ts';
 import { violationsOf } from './rules.ts';
 import { watchViolations } from './watches.ts';
 
@@ -264,6 +265,17 @@ test('without a fault, a handler runs as often as its job says', () => {
   expect(script.check()).toEqual([]);
   script.countRun('job');
   expect(script.check()).toEqual(['a handler ran too often or too seldom']);
+});
+
+test('a removed job is neither claimed again nor completed', () => {
+  const removals = [{ effect: 'job', claims: 1, calls: [] }];
+  const check = (runs: number, counts: [string, number][]) =>
+    removalViolations({ removals, runs: new Map([['job', runs]]) }, new Map(counts)).map(
+      ({ reason }) => reason,
+    );
+  expect(check(1, [])).toEqual([]);
+  expect(check(2, [])).toEqual(['a removed job was claimed: job']);
+  expect(check(1, [['job', 1]])).toEqual(['a removed job was completed: job']);
 });
 
 test('a call is judged by the rights that held while it ran', () => {

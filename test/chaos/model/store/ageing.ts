@@ -1,4 +1,5 @@
 /** Fills a store, and gives it the age that its seed has drawn. */
+import type { RequestOf } from '@kvstore/client';
 import { type Dice, eventually } from '@kvstore/testing';
 import { HOUR_MS, shiftClocks } from '../../../faults/inject/clocks.ts';
 import { DOCUMENTS, FILES, numberedKeys, OLD_KEYS } from '../actions/choices.ts';
@@ -71,16 +72,24 @@ async function dropHistory({ folder }: Deployment, admin: Administrator): Promis
 
 async function restore(admin: Administrator): Promise<void> {
   const { revision = 0 } = await admin.call('Retention', {});
-  const list = async () => (await admin.call('BackupList', {})).backups ?? {};
   await admin.insist('BackupList', {});
-  await eventually('there is a backup', async () => Boolean((await list()).backups?.length));
+  await eventually('there is a backup', async () =>
+    Boolean((await backupsOf(admin)).backups?.length),
+  );
   await admin.call('DeleteRange', { prefix: 'users/' });
+  await restoreInPlace(admin, { revision });
+}
+
+export async function restoreInPlace(
+  admin: Administrator,
+  request: RequestOf<'Restore'>,
+): Promise<void> {
   await eventually('the archived log has the revision', async () => {
     try {
-      await admin.call('Restore', { revision, replace: true });
+      await admin.call('Restore', { ...request, replace: true });
       // A restore that is slow to read the archive reports its refusal only in its state.
       await eventually('the restore is done', async () => {
-        const { phase, trouble } = (await list()).restore ?? {};
+        const { phase, trouble } = (await backupsOf(admin)).restore ?? {};
         if (phase === 'failed')
           throw new Error(`the restore has failed: ${JSON.stringify(trouble)}`);
         return phase === 'done';
@@ -91,4 +100,8 @@ async function restore(admin: Administrator): Promise<void> {
       throw error;
     }
   });
+}
+
+async function backupsOf(admin: Administrator) {
+  return (await admin.call('BackupList', {})).backups ?? {};
 }
