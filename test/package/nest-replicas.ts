@@ -1,7 +1,9 @@
-/** The compiled `examples/nest-service` as two processes, with a burst, a kill and a restart of the store. */
+/** The compiled `examples/nest-service` as two processes, with a burst, a kill, a restart of the store and a rolling deploy. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { KvClient } from '@kvstore/client';
 import { eventually, freePort } from '@kvstore/testing';
 import { NodeProcess } from '../support/node-process.ts';
@@ -12,6 +14,11 @@ interface Mail {
   readonly sender: string;
   readonly jobId: unknown;
 }
+
+const DAY_MS = 86_400_000;
+const DEPLOY_MS_MAX = 120_000;
+/** A schedule that no test meets. */
+const LEAP_DAY = '0 3 29 2 *';
 
 export async function checkReplicas(folder: string): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
@@ -70,10 +77,44 @@ export async function checkReplicas(folder: string): Promise<void> {
   }
 }
 
-async function startReplica(cwd: string, store: string, mailUrl: string) {
+/** Only the timers of the old replicas fire, so a new one can get the digest only by taking it over. */
+export async function checkRollingDeploy(folder: string): Promise<void> {
+  const leftOfTickMs = DAY_MS - (Date.now() % DAY_MS);
+  if (leftOfTickMs < DEPLOY_MS_MAX) await sleep(leftOfTickMs);
+  await using cleanup = new AsyncDisposableStack();
+  const node = await NodeProcess.start({ dataDir: join(folder, 'deploy') });
+  cleanup.defer(() => node.kill());
+  const kv = cleanup.use(new KvClient(node.rest, { timeout: '1m' }));
+  const mails = cleanup.use(await startMailService());
+  const start = async (name: string, digestCron?: string) =>
+    cleanup.use(await startReplica(folder, node.rest, `${mails.url}/${name}`, digestCron));
+  const sentBy = (name: string) => mails.received.filter(({ sender }) => sender === name);
+
+  const old = await Promise.all([start('old', '* * * * * *'), start('old', '* * * * * *')]);
+  await eventually('the digest is being sent', () => sentBy('old').length > 0);
+  const replaced: Replica[] = [];
+  for (const replica of old) {
+    replaced.push(await start('new'));
+    await replica.end('SIGTERM');
+  }
+  await eventually('a new replica has taken over', () => sentBy('new').length > 0);
+  mails.answerAll();
+  await eventually('the digest is done', async () => (await kv.count('digests/')) > 0);
+  await Promise.all(replaced.map((replica) => replica.end('SIGTERM')));
+  expect(await Array.fromAsync(kv.list('digests/'))).toMatchObject([{ version: 1 }]);
+  expect(sentBy('new')).toEqual([{ sender: 'new', jobId: sentBy('old')[0]?.jobId }]);
+}
+
+async function startReplica(cwd: string, store: string, mailUrl: string, digestCron = LEAP_DAY) {
   const PORT = String(await freePort());
   const url = `http://127.0.0.1:${PORT}`;
-  const env = { PORT, KVSTORE_ENDPOINTS: store, MAIL_URL: mailUrl, SESSION_SECRET: 'for tests' };
+  const env = {
+    PORT,
+    KVSTORE_ENDPOINTS: store,
+    MAIL_URL: mailUrl,
+    DIGEST_CRON: digestCron,
+    SESSION_SECRET: 'for tests',
+  };
   const child = spawn(process.execPath, ['dist/main.js'], {
     cwd,
     env,

@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryDirectory } from '../support/temporary-directory.ts';
-import { checkReplicas } from './nest-replicas.ts';
+import { checkReplicas, checkRollingDeploy } from './nest-replicas.ts';
 import type { Run } from './tools.ts';
 
 const LONG_MS = 300_000;
@@ -28,6 +28,12 @@ export function testNestService(project: string, run: Run, tarball: () => string
     test(
       'outlasts a burst, a killed replica and a restart of the store',
       () => checkReplicas(copy.path),
+      LONG_MS,
+    );
+
+    test(
+      'finishes a long scheduled job once during a rolling deploy',
+      () => checkRollingDeploy(copy.path),
       LONG_MS,
     );
   });

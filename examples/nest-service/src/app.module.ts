@@ -16,6 +16,8 @@ import { InjectKv, KvModule } from 'kvstore/client/nest';
 import { KvJobsModule } from 'kvstore/client/nest-jobs';
 import { sessionStore } from 'kvstore/client/sessions';
 import { AccountController } from './account.controller.ts';
+import { DigestService } from './digest.service.ts';
+import { Mailer } from './mailer.ts';
 import { APP_OPTIONS, type AppOptions } from './options.ts';
 import { rateLimits } from './rate-limits.ts';
 import { ReportsController } from './reports.controller.ts';
@@ -25,7 +27,7 @@ import { WELCOME_QUEUE, WelcomeProcessor } from './welcome.processor.ts';
 
 @Module({
   imports: [
-    KvJobsModule.forRoot(),
+    KvJobsModule.forRoot({ shutdownTimeout: '5s' }),
     KvJobsModule.registerQueue({ name: WELCOME_QUEUE }),
     ScheduleModule.forRoot(),
     ThrottlerModule.forRootAsync({ inject: [KvClient], useFactory: rateLimits }),
@@ -34,6 +36,8 @@ import { WELCOME_QUEUE, WelcomeProcessor } from './welcome.processor.ts';
   providers: [
     UsersService,
     ReportsService,
+    DigestService,
+    Mailer,
     WelcomeProcessor,
     { provide: APP_GUARD, useClass: ThrottlerGuard },
     { provide: APP_PIPE, useValue: new StandardSchemaValidationPipe() },
