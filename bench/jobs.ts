@@ -1,11 +1,19 @@
-/** The client's queue beside BullMQ: empty jobs a second, and the delay from add to start. */
+/**
+ * The client's queue beside that of the last release and beside BullMQ: empty jobs a second, the delay
+ * from add to start, and what a slow worker downloads.
+ */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { KvClient } from '@kvstore/client';
+import { NEWEST_RELEASE, releasedClient } from '../test/releases/fixtures.ts';
+import { measureDownloads } from './jobs/downloads.ts';
+import { type JobFigures, tableOf, writeJobPage } from './jobs/page.ts';
 import { type JobQueue, type QueueSystem, startBullMq, startOurs } from './jobs/queues.ts';
 import { median, round } from './measure/statistics.ts';
 import { parseOptions, positiveInteger } from './options.ts';
 import { machine } from './report/machine.ts';
-import { cell, printTable, progress, warn } from './report/table.ts';
+import { describeCommit } from './report/pages.ts';
+import { progress } from './report/table.ts';
 import { Teardown } from './teardown.ts';
 
 interface Load {
@@ -16,7 +24,7 @@ interface Load {
 
 const DATA = { to: 'ada@example.com', text: 'x'.repeat(100) };
 const ROUND_JOBS = 1_000;
-const WARM_UP_ROUNDS = 3;
+const WARM_UP_ROUNDS = 2;
 const DELAY_SAMPLES = 50;
 const IDLE_MS = 10;
 
@@ -26,34 +34,45 @@ const LOADS: readonly Load[] = [
   { workers: 1, concurrency: 16, backlog: 100_000 },
   { workers: 2, concurrency: 8, backlog: 1_000 },
   { workers: 16, concurrency: 1, backlog: 1_000 },
+  { workers: 16, concurrency: 1, backlog: 10_000 },
 ];
 
 const WORKS = [
   ...LOADS.map((load) => ({
-    title: `jobs a second, ${load.workers} × ${load.concurrency}, backlog ${load.backlog}`,
+    title: `jobs a second, ${load.workers} × ${load.concurrency}, backlog ${load.backlog.toLocaleString('en-US')}`,
     standingJobs: load.backlog - ROUND_JOBS,
     measure: (queue: JobQueue) => rateOf(queue, load),
   })),
   { title: 'add to start, ms', standingJobs: 0, measure: delayMsOf },
 ];
 
-export async function benchJobs(args: readonly string[]): Promise<unknown> {
-  const given = parseOptions(args, { rounds: { type: 'string', default: '11' } });
-  const rounds = WARM_UP_ROUNDS + positiveInteger('rounds', given.rounds, 3);
+export async function benchJobs(args: readonly string[]): Promise<JobFigures> {
+  const given = parseOptions(args, {
+    rounds: { type: 'string', default: '5' },
+    publish: { type: 'boolean', default: false },
+  });
+  const rounds = positiveInteger('rounds', given.rounds, 3);
+  const commit = describeCommit();
   const teardown = new Teardown();
   try {
-    const systems = [await startOurs(teardown)];
-    const project = process.env['BULLMQ_DIR'];
-    if (project === undefined) warn('BullMQ is left out: set BULLMQ_DIR to where it is installed');
-    else systems.push(await startBullMq(project, teardown));
-
-    const results = await compare(systems, rounds);
-    const titles = systems.map(({ title }) => title);
-    printTable(
-      ['workers × concurrency', ...titles],
-      results.map(({ work, medians }) => [work, ...medians.map((value) => cell(value, 1))]),
-    );
-    return { benchmark: 'jobs', machine: machine(teardown.temporaryDirectory()), titles, results };
+    const clients = {
+      KVStore: KvClient,
+      'its last release': releasedClient(NEWEST_RELEASE).KvClient,
+    };
+    const systems = [...(await startOurs(clients, teardown)), await startBullMq(teardown)];
+    const results = await compare(systems, WARM_UP_ROUNDS + rounds);
+    progress('a slow worker');
+    const figures = {
+      benchmark: 'jobs',
+      commit,
+      rounds,
+      machine: machine(teardown.temporaryDirectory()),
+      titles: systems.map(({ title }) => title),
+      results: [...results, ...(await measureDownloads(systems))],
+    };
+    process.stderr.write(`${tableOf(figures)}\n`);
+    if (given.publish) writeJobPage(figures);
+    return figures;
   } finally {
     await teardown.run();
   }

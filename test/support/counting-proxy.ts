@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 export interface CountingProxy extends Disposable {
-  readonly port: number;
   readonly url: string;
   readonly downloadedBytes: number;
 }
@@ -28,7 +27,6 @@ export async function startCountingProxy(target: string): Promise<CountingProxy>
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   return {
-    port,
     url: `http://127.0.0.1:${port}`,
     get downloadedBytes() {
       return downloadedBytes;
