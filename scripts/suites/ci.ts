@@ -32,6 +32,7 @@ export const CI_SUITES = [
   // Protocols and clients.
   'test/interfaces/interfaces-of-nodes',
   'test/clients/client-python',
+  'test/clients/api-tools',
   'test/etcd/etcd-differential',
   // Sinks and regions, each while processes are killed.
   'test/data/changes/sinks',

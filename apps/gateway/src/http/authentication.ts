@@ -28,6 +28,7 @@ const PAGES: ReadonlySet<string> = new Set([
   '/docs',
   ...Object.keys(PAGE_FILES).map((name) => `/docs/${name}`),
   '/openapi.json',
+  '/postman.json',
 ]);
 
 /**

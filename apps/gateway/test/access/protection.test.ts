@@ -73,10 +73,13 @@ describe.each(['hot', 'node'] as const)('REST at the %s edge', (edge) => {
     }
   });
 
-  test.each([...OPEN, '/', '/docs', '/openapi.json', '/graphql'])('%s is open', async (path) => {
-    const headers = { accept: BROWSER_ACCEPT };
-    expect((await gateway.request(path, { headers }, edge)).status).toBe(200);
-  });
+  test.each([...OPEN, '/', '/docs', '/openapi.json', '/postman.json', '/graphql'])(
+    '%s is open',
+    async (path) => {
+      const headers = { accept: BROWSER_ACCEPT };
+      expect((await gateway.request(path, { headers }, edge)).status).toBe(200);
+    },
+  );
 
   test('with the token, requests succeed and commands name the principal', async () => {
     const key = '/api/v1/keys/a';

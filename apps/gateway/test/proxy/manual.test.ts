@@ -41,6 +41,11 @@ describe.each([
       expect((await kv.get<string[]>('large'))?.value[0]).toHaveLength(1_500_000);
     });
 
+    test('the Postman collection has the address of the proxy', async () => {
+      const collection: unknown = await (await fetch(`${url()}/postman.json`)).json();
+      expect(collection).toMatchObject({ variable: [{ key: 'baseUrl', value: url() }] });
+    });
+
     test('kv.watch gets a change', async () => {
       await using kv = new KvClient(url());
       await kv.put('watched', 'before');

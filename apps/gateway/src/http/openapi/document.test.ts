@@ -40,7 +40,7 @@ test('operations are in small declared groups, with keys first', async () => {
 
 /** Not in the document: pages, files that describe the API, and the path of WebSockets. */
 const PAGES =
-  /^GET \/(console\/.*|docs(\/.*)?|graphql|openapi.json|kvstore.protoset|api\/v1\/watch)?$|^POST \/graphql$/;
+  /^GET \/(console\/.*|docs(\/.*)?|graphql|openapi.json|postman.json|kvstore.protoset|api\/v1\/watch)?$|^POST \/graphql$/;
 
 /** The routes of all controllers that a gateway passes to Nest. */
 function servedRoutes(module: DynamicModule): readonly string[] {

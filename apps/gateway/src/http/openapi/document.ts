@@ -60,7 +60,8 @@ const DESCRIPTION = `A durable, strictly serializable key-value store.
 - Every response has \`X-Request-Id\`. Successful key operations and queries also have \`KV-Revision\`.
 - Errors are \`application/problem+json\`: see the schema \`Problem\`.
 - A duration is an integer followed by \`ms\`, \`s\`, \`m\`, \`h\` or \`d\`; without a unit it is seconds.
-- Unknown query parameters and JSON members are rejected.`;
+- Unknown query parameters and JSON members are rejected.
+- For Postman or Bruno, import \`/postman.json\`. From OpenAPI, they make up a value for each optional parameter.`;
 
 export function openApiDocument(version: string): Schema {
   const schemas = new Schemas();

@@ -1,6 +1,6 @@
 /**
- * Serves `/openapi.json`, the `/docs` page, and under `/docs/` the static assets of both `/docs`
- * and `/graphql`.
+ * Serves `/openapi.json`, `/postman.json`, the `/docs` page, and under `/docs/` the static assets of
+ * both `/docs` and `/graphql`.
  */
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
@@ -10,15 +10,17 @@ import { Controller, Get, Inject, Param, Req, Res } from '@nestjs/common';
 import { failure, FailureException } from '@kvstore/contract';
 import type { HttpReply, HttpRequest } from '@kvstore/nest-kit';
 import { acceptsToken } from '../accept.ts';
-import { answerBytes } from '../json-answer.ts';
+import { answerBytes, answerDocument } from '../json-answer.ts';
 import { answerFramedPage, ASSETS_DIR } from '../pages/page-frame.ts';
 import { PAGE_FILES } from '../pages/page-files.ts';
+import { baseUrlOf } from './base-url.ts';
 import { DOCS_PAGE } from './docs-page.ts';
 
 @Controller()
 export class OpenApiController {
   readonly #identity: GatewayIdentity;
   #document: Buffer | undefined;
+  #collection: object | undefined;
 
   constructor(@Inject(Service) { identity }: Service) {
     this.#identity = identity;
@@ -32,6 +34,14 @@ export class OpenApiController {
       'content-type': 'application/json',
       'cache-control': 'no-cache',
     });
+  }
+
+  @Get('postman.json')
+  async collection(@Req() request: HttpRequest, @Res() reply: HttpReply): Promise<void> {
+    const variable = [{ key: 'baseUrl', value: baseUrlOf(request.raw) }];
+    this.#collection ??= await collectionOf(this.#identity.version);
+    const fields = { 'x-content-type-options': 'nosniff' };
+    answerDocument(request, reply, { variable, ...this.#collection }, fields);
   }
 
   @Get('docs')
@@ -63,6 +73,12 @@ export class OpenApiController {
 async function documentOf(version: string): Promise<Buffer> {
   const { openApiDocument } = await import('./document.ts');
   return Buffer.from(JSON.stringify(openApiDocument(version)));
+}
+
+async function collectionOf(version: string): Promise<object> {
+  const { openApiDocument } = await import('./document.ts');
+  const { postmanCollection } = await import('./postman.ts');
+  return postmanCollection(openApiDocument(version));
 }
 
 function answer(

@@ -76,6 +76,7 @@ function startDocument({ cluster, gateway, version }: GatewayIdentity): object {
       key: '/api/v1/keys/{key}',
       docs: '/docs',
       openapi: '/openapi.json',
+      postman: '/postman.json',
       graphql: '/graphql',
       status: '/api/v1/admin/status',
       metrics: '/api/v1/admin/metrics',
