@@ -69,7 +69,7 @@ export async function readObject(word: string, what: string): Promise<object> {
 
 async function convertYaml(text: string, what: string): Promise<string> {
   // Imported lazily, because the parser costs start time.
-  const { yamlToJson } = await import('./yaml.ts');
+  const { yamlToJson } = await import('./yaml/yaml-to-json.ts');
   return yamlToJson(text, (place, cause) => new UsageError(`${what}: ${place}: ${cause}`));
 }
 

@@ -155,7 +155,7 @@ const importKeys: ClientCommand = {
   operations: [],
   summary: 'Imports keys from a file, or from standard input (-)',
   details: [
-    'The command reads the output of kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json, a flat JSON object, .yaml files and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
+    'The command reads the output of kvstore export, kvstore get -o json, consul kv export and etcdctl get --prefix -w json, a JSON object, .yaml files and .env files. A file is checked before the first write. A pipe is read once: the import stops at a bad line, and says how many keys it wrote.',
     'With --key-column it reads records: CSV with a header, a JSON array of objects, JSON lines, or a list in a .yaml file. Each record is stored as JSON. Records are checked before the first write, even when they come from a pipe.',
     'Up to 4,000 keys are sent at once. If the store refuses some of them, the others are written, and the import stops there and names the refused ones.',
     'An interrupted import is safe to repeat: keys are written again with the same values. Keys that had a lease are left out. The command prints how many keys were written, how many already existed (with --if-absent), and how many had a lease.',
@@ -168,6 +168,15 @@ const importKeys: ClientCommand = {
     format: {
       value: 'NAME',
       text: `${FORMAT_NAMES.join(', ')}; detected from the content by default`,
+    },
+    flatten: {
+      text: 'makes a key of each value in nested JSON or YAML, such as en/menu/title',
+      excludes: ['key-column'],
+    },
+    'key-separator': { value: 'TEXT', text: 'joins the parts of a flattened key; / by default' },
+    document: {
+      value: 'N',
+      text: 'reads this document of a YAML file with several, counting from 1',
     },
     'key-column': {
       value: 'NAME',
@@ -182,7 +191,7 @@ const importKeys: ClientCommand = {
     const [path = ''] = args.words;
     // The options for an import by `--key-column`, or undefined if the file is a dump of keys.
     const keyColumnOptions = recordOptionsOf(args);
-    const format = choiceOf(args, 'format', FORMAT_NAMES);
+    const file = await fileOptionsOf(path, args);
     const clock = new StoreClock(args.has('dry-run') ? undefined : kv);
     const target = {
       clock,
@@ -192,8 +201,8 @@ const importKeys: ClientCommand = {
     };
     const readInto = (receiver: RecordReceiver): Promise<void> =>
       keyColumnOptions === undefined
-        ? addFromDump(path, format, target, receiver)
-        : addByKeyColumn(path, keyColumnOptions, target, receiver);
+        ? addFromDump(file, target, receiver)
+        : addByKeyColumn(file, keyColumnOptions, target, receiver);
     if (args.has('dry-run')) {
       const dryRun = new DryRun();
       await readInto(dryRun);
@@ -223,24 +232,59 @@ const importKeys: ClientCommand = {
   },
 };
 
+interface FileOptions {
+  readonly path: string;
+  readonly format: Format | 'yaml' | undefined;
+  readonly separator: string | undefined;
+  readonly document: number | undefined;
+}
+
+async function fileOptionsOf(path: string, args: Arguments): Promise<FileOptions> {
+  const given = choiceOf(args, 'format', FORMAT_NAMES);
+  const document = args.number('document', 1);
+  const format = given ?? ((await isYamlFile(path)) ? 'yaml' : undefined);
+  if (document !== undefined && format !== 'yaml')
+    throw new UsageError('--document is for YAML: name the file .yaml, or add --format yaml');
+  if (!args.has('flatten')) {
+    if (args.has('key-separator')) throw new UsageError('--key-separator needs --flatten');
+    return { path, format, separator: undefined, document };
+  }
+  if (format !== undefined && format !== 'yaml' && format !== 'object')
+    throw new UsageError(`--flatten is for JSON objects and YAML, not for --format ${format}`);
+  return { path, format, separator: args.text('key-separator') ?? '/', document };
+}
+
 async function addFromDump(
-  path: string,
-  format: Format | 'yaml' | undefined,
+  { path, format, separator, document }: FileOptions,
   target: ImportTarget,
   writer: RecordReceiver,
 ): Promise<void> {
-  if (format === 'yaml' || (format === undefined && (await isYamlFile(path)))) {
-    const { source, isMapping } = await readYamlFile(path);
-    const options = { format: isMapping ? 'object' : undefined, warn: notice } as const;
-    return addChecked(() => new ImportFile(source(), options).records(), target, writer);
+  if (format === 'yaml') {
+    const { source, isMapping } = await readYamlFile(path, document);
+    const options = { format: isMapping ? 'object' : undefined, separator } as const;
+    // Both passes find the same warnings.
+    const warnings = new Set<string>();
+    const warn = (message: string) => void warnings.add(message);
+    await addChecked(
+      () => new ImportFile(source(), { ...options, warn }).records(),
+      target,
+      writer,
+    );
+    for (const message of warnings) notice(message);
+    return;
   }
   const isNamedEnv = /[.]env([.][\w-]+)*$/.test(path);
   // Unlike a pipe, a file can be read twice. Validate all of it before the first write.
   if (await isRegularFile(path)) {
-    const firstPass = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: () => undefined });
+    const firstPass = new ImportFile(bytesOf(path), {
+      format,
+      separator,
+      isNamedEnv,
+      warn: () => undefined,
+    });
     for await (const _ of validateRecords(firstPass.records(), target));
   }
-  const file = new ImportFile(bytesOf(path), { format, isNamedEnv, warn: notice });
+  const file = new ImportFile(bytesOf(path), { format, separator, isNamedEnv, warn: notice });
   try {
     for await (const record of validateRecords(file.records(), target)) await writer.add(record);
   } catch (error) {
@@ -252,14 +296,16 @@ async function addFromDump(
 }
 
 async function addByKeyColumn(
-  path: string,
+  { path, format, document }: FileOptions,
   options: RecordOptions,
   target: ImportTarget,
   writer: RecordReceiver,
 ): Promise<void> {
   const add = async (source: Source) =>
     addChecked(await keyedRecords(source, options), target, writer);
-  return (await isYamlFile(path)) ? add((await readYamlFile(path)).source) : withSource(path, add);
+  return format === 'yaml'
+    ? add((await readYamlFile(path, document)).source)
+    : withSource(path, add);
 }
 
 async function addChecked(

@@ -6,11 +6,17 @@
  * incomplete, or matches two formats, is rejected with the line number and the cause.
  */
 import { Limits } from '@kvstore/contract';
-import { minifyJson, JsonScanner, quoted } from '../json-scanner.ts';
+import { JsonScanner, quoted } from '../json-scanner.ts';
 import { dotenvRecords } from './dotenv.ts';
 import { Fields, type JsonMember, similarName } from './fields.ts';
-import { type Imported, Unreadable, utf8Of } from './imported.ts';
+import { type Imported, Unreadable } from './imported.ts';
 import { JsonInput, RECORD_CHARS_MAX, recordTooLargeError } from './input.ts';
+import {
+  flattenedMembers,
+  OBJECT_BRACES,
+  type ObjectMember,
+  objectRecords,
+} from './object-records.ts';
 import { consulRecord, etcdRecord, KVSTORE_FIELDS, kvstoreRecord } from './records.ts';
 
 export const FORMATS = ['export', 'consul', 'etcd', 'object', 'env'] as const;
@@ -21,27 +27,17 @@ export interface ReadOptions {
   readonly format?: Format | undefined;
   /** Whether the file name indicates a `.env` file. JSON content is still read as JSON. */
   readonly isNamedEnv?: boolean;
+  /** If set, the file is an object, and its nested values become keys, whose parts this joins. */
+  readonly separator?: string | undefined;
   readonly warn: (message: string) => void;
 }
 
-const [ARRAY_BRACKETS, OBJECT_BRACES] = [['[', ']'] as const, ['{', '}'] as const];
+const ARRAY_BRACKETS = ['[', ']'] as const;
 const ETCD_FIELDS = ['header', 'kvs', 'more', 'count'] as const;
 /** An object with more members than this cannot be a record in any format. */
 const FIELDS_MAX = 32;
-/** Duplicate names in a JSON object are detected by remembering up to this many names. */
-const NAMES_MAX = 1_000_000;
 /** An etcd dump that begins with this many empty values is treated as a keys-only dump. */
 const EMPTY_VALUES_MAX = 100_000;
-
-/**
- * A member of the outermost object. `source` is the JSON text of its value. For `kvs`, the array of
- * keys in an etcd dump, `source` is undefined, because that array may be huge and is streamed.
- */
-interface TopMember {
-  readonly name: string;
-  readonly source: string | undefined;
-  readonly line: number;
-}
 
 /** The first members of the outermost object, from which the format is detected. */
 interface Preview {
@@ -73,10 +69,11 @@ export class ImportFile {
    * `peek` and `expect`, the empty string means the end of the file.
    */
   async *records(): AsyncGenerator<Imported, void> {
-    const { format } = this.#options;
+    const { format, separator } = this.#options;
     try {
       const firstCharacter = await this.#input.peek();
       if (firstCharacter === '') return;
+      if (separator !== undefined) return yield* this.#readFlattened(firstCharacter, separator);
       const startsLikeJson = firstCharacter === '{' || firstCharacter === '[';
       const isDotenv = format === undefined ? !startsLikeJson : format === 'env';
       if (isDotenv) return yield* await this.#readDotenv();
@@ -85,6 +82,16 @@ export class ImportFile {
     } finally {
       await this.#input.close();
     }
+  }
+
+  async *#readFlattened(firstCharacter: string, separator: string): AsyncGenerator<Imported, void> {
+    if (firstCharacter !== '{') {
+      const cause =
+        '--flatten needs a JSON object or a YAML mapping: leave it out, or add --format yaml';
+      throw new Unreadable(`line ${this.#input.line}`, cause);
+    }
+    yield* objectRecords(flattenedMembers(this.#input, separator), this.#options.warn);
+    await this.#input.expect('');
   }
 
   #readJson(firstCharacter: string): AsyncGenerator<Imported, void> {
@@ -163,14 +170,14 @@ export class ImportFile {
       yield kvstoreRecord(preview.members, `line ${line}`);
       return yield* this.#readExportLines();
     }
-    yield* objectRecords(allMembers);
+    yield* objectRecords(allMembers, this.#options.warn);
   }
 
   /**
    * Yields the members of the outermost object. At etcd's `kvs` array, the input stops before the
    * `[`, and the consumer must read the array before it asks for the next member.
    */
-  async *#topMembers(): AsyncGenerator<TopMember, void> {
+  async *#topMembers(): AsyncGenerator<ObjectMember, void> {
     const input = this.#input;
     for await (const _ of input.elements(OBJECT_BRACES)) {
       const { line } = input;
@@ -216,7 +223,7 @@ export class ImportFile {
    * `more` is true, or the file has fewer keys than `count` says.
    */
   async *#readEtcdDump(
-    allMembers: AsyncIterable<TopMember>,
+    allMembers: AsyncIterable<ObjectMember>,
     line: number,
   ): AsyncGenerator<Imported, void> {
     const members: JsonMember[] = [];
@@ -275,9 +282,9 @@ export class ImportFile {
 
 /** Reads the first members of an object. `allMembers` yields them again, followed by the rest. */
 async function previewMembers(
-  unread: AsyncGenerator<TopMember, void>,
-): Promise<{ preview: Preview; allMembers: AsyncIterable<TopMember> }> {
-  const alreadyRead: TopMember[] = [];
+  unread: AsyncGenerator<ObjectMember, void>,
+): Promise<{ preview: Preview; allMembers: AsyncIterable<ObjectMember> }> {
+  const alreadyRead: ObjectMember[] = [];
   const members: JsonMember[] = [];
   let chars = 0;
   const endAt = (endsAt: Preview['endsAt']) => ({
@@ -315,31 +322,6 @@ function isEmptyEtcd(members: readonly JsonMember[]): boolean {
   const header = members.find(([name]) => name === 'header')?.[1] ?? '';
   const hasRevision = header.startsWith('{') && /"revision"\s*:/.test(header);
   return hasRevision && members.every(([name]) => ETCD_FIELDS.some((each) => each === name));
-}
-
-/**
- * Turns each member into a key. A string value is stored as plain text. Any other value is stored
- * as JSON, without rounding its numbers.
- */
-async function* objectRecords(members: AsyncIterable<TopMember>): AsyncGenerator<Imported, void> {
-  const names = new Set<string>();
-  for await (const { name: key, source, line } of members) {
-    const place = `line ${line}`;
-    // The preview ended before this `kvs` array, so the file was not recognized as an etcd dump.
-    if (source === undefined) {
-      throw new Unreadable(place, '"kvs" is a field of etcd; --format object reads it as a key');
-    }
-    if (names.has(key)) throw new Unreadable(place, `${quoted(key)} is given twice`);
-    if (names.size < NAMES_MAX) names.add(key);
-    yield source.startsWith('"')
-      ? {
-          place,
-          key,
-          value: utf8Of(JSON.parse(source) as string, place),
-          contentType: 'text/plain',
-        }
-      : { place, key, value: minifyJson(source), contentType: 'application/json' };
-  }
 }
 
 async function* concatenate<Item>(

@@ -16,14 +16,20 @@ export async function isYamlFile(path: string): Promise<boolean> {
   );
 }
 
-export async function readYamlFile(path: string): Promise<ConvertedYaml> {
+/** `document` is the value of `--document`. */
+export async function readYamlFile(path: string, document?: number): Promise<ConvertedYaml> {
   // Imported lazily, because the parser costs start time.
-  const { YAML_CHARS_MAX, yamlToJson } = await import('../yaml.ts');
+  const { YAML_CHARS_MAX } = await import('../yaml/yaml-text.ts');
+  const { yamlToJson } = await import('../yaml/yaml-to-json.ts');
   const input = new JsonInput(bytesOf(path));
   const text = await input.lookAhead(YAML_CHARS_MAX + 1).finally(() => input.close());
-  const json = yamlToJson(text, (place, cause) => new Unreadable(place, cause));
+  const choice = { number: document, remedy: 'choose one with --document N, counting from 1' };
+  const json = yamlToJson(text, (place, cause) => new Unreadable(place, cause), choice);
   if (!/^\s*([[{]|$)/.test(json))
-    throw new Unreadable('line 1', 'this YAML is neither a mapping of keys nor a list of records');
+    throw new Unreadable(
+      'line 1',
+      'this YAML is neither a mapping of keys nor a list of records: store it whole with kvstore put',
+    );
   return {
     isMapping: json.endsWith('}'),
     async *source() {
