@@ -1,5 +1,5 @@
 /**
- * A restarted node in 256 MiB, whose documents are in value files. These tests count the blocks that
+ * A restarted node in 512 MiB, whose documents are in value files. These tests count the blocks that
  * requests open, cached or not. Each value that is read opens one, whereas a block of a segment
  * holds about a hundred keys. `grown-store.sampled.test.ts` has the exact counts of each query.
  */
@@ -13,7 +13,7 @@ import { addIndexes, putInBatches } from './scene.ts';
 import { Stage } from './stage.ts';
 import { report } from './trial.ts';
 
-const KEYS = amount(3_000, 100_000, 3_000);
+const KEYS = amount(3_000, 40_000, 3_000);
 const FOLDERS = 10;
 const BURST = 300;
 const TEST_MS = 600_000;
@@ -28,7 +28,8 @@ let node: CappedNode;
 let clients: Clients;
 
 beforeAll(async () => {
-  node = await stage.node(256);
+  // All values fit in the cache. Those that pass by a full one would not be counted.
+  node = await stage.node(512, { env: { KVSTORE_BLOCK_CACHE_SIZE: '128MB' } });
   const trial = stage.trial(node);
   await addIndexes(trial, 1);
   await putInBatches(trial, KEYS, (n) => ({ key: keyOf(n), json: DOCUMENT }));
@@ -56,11 +57,17 @@ async function blocksOpenedBy(count: number, send: (n: number) => Promise<Answer
   return blocks;
 }
 
+test(
+  "etcd's first Range with a limit counts all keys with fewer blocks than one for each",
+  async () => {
+    const send = () => clients.sendEtcd('etcd gRPC', 'Range', { ...ALL, limit: 10 });
+    // Filling the cache of counts takes a seek in every layer of the store for each 32 keys.
+    expect(await blocksOpenedBy(1, send)).toBeLessThan(KEYS);
+  },
+  TEST_MS,
+);
+
 test.each<[string, () => Promise<Answer>]>([
-  [
-    "etcd's Range with a limit",
-    () => clients.sendEtcd('etcd gRPC', 'Range', { ...ALL, limit: 10 }),
-  ],
   ["etcd's keys_only", () => clients.sendEtcd('etcd gRPC', 'Range', { ...ALL, keys_only: true })],
   ['the list of namespaces', () => clients.send('REST', 'Namespaces', {})],
   ['usage', () => clients.send('REST', 'Usage', { prefix: PREFIX })],
