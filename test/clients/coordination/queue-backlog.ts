@@ -1,7 +1,8 @@
 /** How a worker finds its jobs, and what it downloads for them. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KvClient, type Queue } from '@kvstore/client';
+import { type Fetch, KvClient, type Queue } from '@kvstore/client';
+import { eventually } from '@kvstore/testing';
 import { startCountingProxy } from '../../support/counting-proxy.ts';
 import type { Clients } from './clients.ts';
 import { numbers, OPTIONS, untilCounts } from './queues.ts';
@@ -14,6 +15,7 @@ export function testQueueBacklog({ address, connect }: Clients): void {
   afterEach(() => jest.restoreAllMocks());
 
   test.each([
+    ['alone', 100],
     ['alone', 2_000],
     ['alone', 20_000],
     ['beside another', 20_000],
@@ -31,6 +33,21 @@ export function testQueueBacklog({ address, connect }: Clients): void {
       await sleep(SLOW_JOB_MS);
     }, OPTIONS);
     expect((await downloaded.promise) / jobs).toBeLessThan(3 * bytes + 2_000);
+  });
+
+  test('a worker reads its lock only when the workers change', async () => {
+    let reads = 0;
+    const counting: Fetch = (url, request) => {
+      if (/\/keys\/.*workers/.test(url)) reads++;
+      return fetch(url, request);
+    };
+    await connect({ fetch: counting })
+      .queue('q')
+      .work(() => undefined, OPTIONS);
+    await eventually('it has checked its lock', () => reads > 0);
+    // An ordinary lock is read twice in this time.
+    await sleep(1_100);
+    expect(reads).toBe(1);
   });
 
   test('a busy worker is not sent the jobs that others run', async () => {

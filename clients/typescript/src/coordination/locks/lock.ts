@@ -64,6 +64,12 @@ const FULL_STORE_PAUSE_MS = 1_000;
 /** The interval at which the holder reads the lock's key, to check that it still holds the lock. */
 const CHECK_INTERVAL_MS = 500;
 
+/**
+ * For a holder that watches the lock's key itself. The key is then read only after a call of the
+ * returned function. It is not a public method.
+ */
+export let checkOnlyOnRequest: (lock: Lock) => () => void;
+
 export class Lock implements AsyncDisposable {
   readonly name: string;
   readonly namespaceName: string | undefined;
@@ -76,6 +82,15 @@ export class Lock implements AsyncDisposable {
   /** Aborts when the lock may be lost, and when its client closes. The guarded work must then stop. */
   readonly signal: AbortSignal;
   readonly #controller = new AbortController();
+  /** Undefined while the key is read at every interval. */
+  #requestedChecks: number | undefined;
+
+  static {
+    checkOnlyOnRequest = (lock) => {
+      lock.#requestedChecks = 0;
+      return () => void (lock.#requestedChecks = (lock.#requestedChecks ?? 0) + 1);
+    };
+  }
 
   private constructor(
     kv: LockClient,
@@ -147,11 +162,16 @@ export class Lock implements AsyncDisposable {
    * a watch needs another permission, and its socket would keep the program from exiting.
    */
   async #monitor(kv: CheckingClient, onTimer: typeof unref | undefined): Promise<void> {
+    let answeredChecks = 0;
     while (!this.signal.aborted) {
       try {
         // Align the timers, so that the reads of all locks of a client share one request.
         await sleep(CHECK_INTERVAL_MS - (nowMs() % CHECK_INTERVAL_MS), this.signal, onTimer);
-        if (await this.#isHeld(kv)) continue;
+        const requestedChecks = this.#requestedChecks;
+        if (requestedChecks === answeredChecks) continue;
+        const isHeld = await this.#isHeld(kv);
+        answeredChecks = requestedChecks ?? 0;
+        if (isHeld) continue;
         this.#controller.abort(new KvError('LEASE_NOT_FOUND', 'its key was deleted or replaced'));
         await this.release();
       } catch {

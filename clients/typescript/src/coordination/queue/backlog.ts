@@ -89,6 +89,11 @@ export class Backlog {
     if (keys.size > 0) this.#jobs = this.#jobs.filter(({ key }) => !keys.has(key));
   }
 
+  /** Until the worker has room again, its watch would only bring it the jobs of others. */
+  onBusy(): void {
+    if (this.#watch !== undefined && this.#share.workers > 1) this.forget();
+  }
+
   /** An idle worker that has lost the race for the only job keeps its watch. */
   onCollision(lostKeys: readonly string[]): void {
     this.remove(new Set(lostKeys));

@@ -6,7 +6,7 @@ import { putOperation } from '../../keys/atomic.ts';
 import { millisecondsOf } from '../../model/duration.ts';
 import { KvError } from '../../model/errors.ts';
 import { nowMs } from '../../runtime/clock.ts';
-import type { Lock } from '../locks/lock.ts';
+import { checkOnlyOnRequest, type Lock } from '../locks/lock.ts';
 import { OutageBackoff } from '../outages.ts';
 import type { Alarm } from './alarm.ts';
 import { Backlog } from './backlog.ts';
@@ -65,11 +65,17 @@ export class Dispatcher {
   /** Rejects if the worker cannot watch the queue. */
   start(): Promise<void> {
     const { host, layout, alarm, settings } = this.#worker;
+    const checkLock = checkOnlyOnRequest(this.#lock);
     const onChange = (hasDeparture: boolean): void => {
+      checkLock();
       if (hasDeparture) this.#recoverAtMs = 0;
       alarm.ring();
     };
-    const listener = { onChange, onError: settings.onError };
+    const onError = (error: unknown): void => {
+      checkLock();
+      settings.onError(error);
+    };
+    const listener = { onChange, onError };
     return this.#roster.start(host.kv, layout.workers, this.#lock.signal, listener);
   }
 
@@ -108,6 +114,7 @@ export class Dispatcher {
     this.#hasFailed = true;
     if (takesJobs) await this.#recoverIfDue();
     const room = takesJobs ? settings.concurrency - jobs.active.size : 0;
+    if (room === 0 && jobs.wantedReserve === 0) this.#backlog.onBusy();
     const claims = room > 0 ? await this.#chooseClaims(room) : [];
     const outcomes = batchOf(jobs.outcomes.values());
     if (claims.length + outcomes.length === 0) {
