@@ -77,16 +77,18 @@ export class Backlog {
     if (this.#needsPage(mayClaim)) await this.#readNextPage(wanted, mayClaim);
     else if (this.#choose(mayClaim).length === 0) await this.#addEarlyJobs();
     const chosen = this.#choose(mayClaim).slice(0, wanted);
-    const gone = await this.#keys.load(chosen);
-    this.remove(gone);
+    this.remove(await this.#keys.load(chosen));
     const jobs = chosen.flatMap(({ stored }) => (stored && mayClaim(stored) ? stored : []));
     // Later jobs may take the place of those that were of no use.
     if (jobs.length < chosen.length) this.#onChange();
     return jobs;
   }
 
-  remove(keys: ReadonlySet<string>): void {
-    if (keys.size > 0) this.#jobs = this.#jobs.filter(({ key }) => !keys.has(key));
+  /** Keeps a key that the watch has meanwhile seen written again, as by a restore. */
+  remove(gone: readonly Pick<WaitingJob, 'key' | 'revision'>[]): void {
+    if (gone.length === 0) return;
+    const revisions = new Map(gone.map(({ key, revision }) => [key, revision]));
+    this.#jobs = this.#jobs.filter(({ key, revision }) => revision > (revisions.get(key) ?? -1));
   }
 
   /** Until the worker has room again, its watch would only bring it the jobs of others. */
@@ -95,8 +97,8 @@ export class Backlog {
   }
 
   /** An idle worker that has lost the race for the only job keeps its watch. */
-  onCollision(lostKeys: readonly string[]): void {
-    this.remove(new Set(lostKeys));
+  onCollision(lost: readonly StoredJob[]): void {
+    this.remove(lost);
     if (this.#due().length > 0) this.forget();
   }
 

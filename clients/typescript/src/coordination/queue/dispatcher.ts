@@ -194,7 +194,7 @@ export class Dispatcher {
       return false;
     }
     for (const { job } of outcomes) jobs.outcomes.delete(job.key);
-    this.#backlog.remove(new Set(claims.map(({ job }) => job.key)));
+    this.#backlog.remove(claims.map(({ job }) => job));
     for (const { claimed } of claims) jobs.add({ ...claimed, revision }, this.#lock.signal);
     return true;
   }
@@ -205,7 +205,7 @@ export class Dispatcher {
     if (claims.length === 0) {
       for (const key of await staleKeysOf(host.kv, this.#lock, outcomes)) jobs.outcomes.delete(key);
     } else if (claims.length === 1 && outcomes.length === 0) {
-      this.#backlog.onCollision(claims.map(({ job }) => job.key));
+      this.#backlog.onCollision(claims.map(({ job }) => job));
     } else {
       this.#backlog.forget();
     }

@@ -45,16 +45,16 @@ export class WaitingKeys {
     return { jobs, hasMore: page.next_cursor !== undefined, revision: page.revision ?? 0 };
   }
 
-  /** Sets `stored` of the jobs that lack it. Returns the keys of those that are gone. */
-  async load(jobs: readonly WaitingJob[]): Promise<ReadonlySet<string>> {
+  /** Sets `stored` of the jobs that lack it. Returns those that are gone. */
+  async load(jobs: readonly WaitingJob[]): Promise<WaitingJob[]> {
     const unread = jobs.filter(({ stored }) => stored === undefined);
-    const gone = new Set<string>();
+    const gone: WaitingJob[] = [];
     if (unread.length === 0) return gone;
     const keys = unread.map(({ key }) => key);
     const entries = await this.#kv.getMany(keys, this.#options);
     for (const [i, job] of unread.entries()) {
       const entry = entries[i];
-      if (entry === undefined) gone.add(job.key);
+      if (entry === undefined) gone.push(job);
       else job.stored = this.layout.jobOf(entry, this.layout.waiting);
     }
     return gone;
