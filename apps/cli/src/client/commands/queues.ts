@@ -34,7 +34,7 @@ const list: ClientCommand = {
       rows.push(statsRow(name, stats, output.isJson));
     }
     await output.printRows(rows);
-    if (rows.length === 0 && !output.isJson)
+    if (rows.length === 0 && !output.isJson && process.stdout.isTTY)
       notice(`no queue has keys below ${prefixOf(given)} in the namespace ${session.namespace}`);
   },
 };
