@@ -102,21 +102,41 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     },
   );
 
-  test('the page of the tutorial shows the key of its commands, and posts a message', async () => {
+  test('the feed of the tutorial shows the newest posts as text, also after an outage', async () => {
     const page = 'docs/start/tutorial.md';
-    const commands = codeOf(page, 'Write a key', 'sh').replaceAll(':8080', `:${detour.port}`);
-    const { stdout } = await promisify(execFile)('sh', ['-ec', commands]);
-    expect(stdout).toMatch(/\nHello\n$/);
-
-    const board = `document.querySelector('pre').textContent`;
+    const feed = `document.querySelector('pre').textContent`;
+    const status = `document.querySelector('output').value`;
+    async function post(message: string): Promise<void> {
+      await browser.click('document.forms[0].message');
+      await browser.type(message);
+      await browser.press('Enter');
+      await until('document.forms[0].message.value', '');
+    }
     await open(codeOf(page, 'Build the page', 'html'), '');
-    await until(board, 'board/ada: Hello');
+    await until(`${status}.includes('index')`, true);
+    const commands = codeOf(page, 'Write a post', 'sh').replaceAll(':8080', `:${detour.port}`);
+    const { stdout } = await promisify(execFile)('sh', ['-ec', commands]);
+    expect(stdout).toMatch(/"state":"ready".*\nAda: Hello\n$/s);
+    await until(feed, 'Ada: Hello');
+
     await browser.click('document.forms[0].author');
-    await browser.type('grace');
-    await browser.click('document.forms[0].message');
-    await browser.type('Hi');
-    await browser.press('Enter');
-    await until(board, 'board/ada: Hello\nboard/grace: Hi');
+    await browser.type('Grace');
+    await post('Hi');
+    await post('<b>Hi</b>');
+    await until(feed, 'Grace: <b>Hi</b>\nGrace: Hi\nAda: Hello');
+
+    detour.close();
+    await until(status, 'Reconnecting…');
+    const texts = Array.from({ length: 21 }, (_, at) => `post ${at}`);
+    for (const text of texts) await kv.put(`posts/${text}`, text);
+    detour.isOpen = true;
+    const newest = texts.toReversed();
+    await until(feed, newest.slice(0, 20).join('\n'));
+    await until(status, 'Live');
+    await kv.delete('posts/post 20');
+    await until(feed, newest.slice(1).join('\n'));
+    await post('Back');
+    await until(feed, ['Grace: Back', ...newest.slice(1, 20)].join('\n'));
   });
 
   test('the example shows, adds, switches and removes flags, and reports an outage', async () => {

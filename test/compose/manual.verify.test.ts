@@ -21,7 +21,9 @@ test(
   async () => {
     // The project stands in for the clone, which would lack uncommitted changes.
     await project.shell(codeOf(TUTORIAL, 'Start the cluster', 'sh').replace(/^git clone.*/, ''));
-    expect(await project.follow(TUTORIAL, 'Write a key')).toMatch(/\nHello\n$/);
+    expect(await project.follow(TUTORIAL, 'Write a post')).toMatch(
+      /"state":"ready".*\nAda: Hello\n$/s,
+    );
     const fromPage = await project.request(
       KEYS,
       '--include',
@@ -33,13 +35,13 @@ test(
     const blocks = blocksOf(readFileSync(join(root, TUTORIAL), 'utf8'));
     const [stop, start] = blocks.filter(({ heading }) => heading === 'Stop a node');
     await project.shell(stop!.code);
-    await project.put('board/grace', 'Hi');
+    await project.put('posts/second', 'Grace: Hi');
     await project.shell(start!.code);
     await until('node-1 is back', async () => {
       return (await project.containers())['consensus-1']?.Health === 'healthy';
     });
     await project.compose('stop', 'consensus-2', 'storage-2');
-    await project.put('board/grace', 'Hi again');
+    await project.put('posts/third', 'Grace: Hi again');
   },
   ENGINE_TEST_MS,
 );
