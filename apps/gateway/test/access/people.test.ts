@@ -325,6 +325,34 @@ test('a full quota does not reveal how much others have stored', async () => {
   );
 });
 
+test.each([
+  ['namespace', () => store.admin.call('QuotaSet', { namespace: 'default', bytes: 1 })],
+  [
+    'folder',
+    () => store.admin.call('FolderQuotaSet', { namespace: 'default', prefix: 'chat/', bytes: 1 }),
+  ],
+])('a full %s tells only those who may delete keys to do so', async (_, setQuota) => {
+  await start();
+  await store.setRole('member', 'kvstore:create:chat/*', 'kvstore:write:chat/drafts/*');
+  await setQuota();
+  const ann = await person('ann');
+  const key = 'chat/lobby/a';
+  const creations = [
+    () => ann.put(key, 'text'),
+    () => ann.put(key, 'x'.repeat(400_000)),
+    () => ann.put(key, 'text', { ifRevision: 0 }),
+    () => ann.atomic().set(key, 'text').commit(),
+    () => ann.series(key).append([{ value: 1 }]),
+  ];
+  for (const create of creations) {
+    await expect(create()).rejects.toMatchObject({
+      code: 'QUOTA_EXCEEDED',
+      message: expect.stringMatching(/^[^.]*\. Ask an administrator to make room/) as string,
+    });
+  }
+  await expect(ann.put('chat/drafts/a', 'text')).rejects.toThrow('Delete keys');
+});
+
 test('a person who fills its folder leaves room for others, and a refusal has no usage', async () => {
   await start();
   const quota = { namespace: 'default', prefix: 'users/' };

@@ -145,7 +145,7 @@ function isBefore(a: Block, b: Block): boolean {
 
 export function invalidBlockError(key: string): FailureException {
   const what = `The key ${JSON.stringify(key)} belongs to the series, but its value was not written by an append`;
-  const detail = `${what}. Restore its previous value, or delete it.`;
+  const detail = `${what}. Someone with kvstore:write must restore its previous value, or delete it.`;
   return new FailureException(conditionFailed('series-damaged', detail, { extra: { key } }));
 }
 

@@ -7,10 +7,17 @@
  */
 import type { WriteResult } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
-import { type Compare, RejectCode, type WriteRequest } from '@kvstore/state-machine';
+import {
+  type Compare,
+  type DefinitionKinds,
+  RejectCode,
+  type WriteRequest,
+} from '@kvstore/state-machine';
 import { checkWrite } from '../kv/check-write.ts';
+import { failureOfRejection } from '../kv/rejection.ts';
 import { onlyKey } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
+import { needsOfWrite } from './need.ts';
 import { keyText } from './refused.ts';
 import { allows } from './rules.ts';
 
@@ -56,6 +63,26 @@ export function refusalOfExistingKey(
     'PERMISSION_DENIED',
     `Nothing was changed: ${keyText(key)} exists, and ${username} has only kvstore:create for it. Use a new key.`,
   );
+}
+
+/**
+ * Reports an exceeded quota to a user who may create the keys of the request but not delete them,
+ * and so cannot make room. Returns undefined for any other user or result.
+ */
+export function refusalOfFullQuota(
+  user: KnownUser,
+  request: WriteRequest,
+  kinds: DefinitionKinds,
+  result: WriteResult,
+): Failure | undefined {
+  if (isFailure(result) || result.outcome.kind !== 'rejected') return undefined;
+  const { code } = result.outcome;
+  if (code !== RejectCode.quotaExceeded && code !== RejectCode.folderQuotaExceeded)
+    return undefined;
+  const mayDelete = needsOfWrite(request, kinds).every(
+    (need) => need.service !== 'kvstore' || allows(user, { ...need, orCreate: false }),
+  );
+  return mayDelete ? undefined : failureOfRejection(result.outcome, { mayDelete });
 }
 
 function existingKey(creation: Creation, result: WriteResult): Uint8Array | undefined {

@@ -72,7 +72,7 @@ import {
   type Transaction,
 } from '../kv/read-only-transaction.ts';
 import type { Access } from './access.ts';
-import { refusalOfExistingKey, withAbsenceChecks } from './creation.ts';
+import { refusalOfExistingKey, refusalOfFullQuota, withAbsenceChecks } from './creation.ts';
 import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from './guests.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
 import { ALL_KEYS, type KeyRange, onlyKey } from './key-range.ts';
@@ -335,8 +335,9 @@ export class GuardedClient implements KvCluster, KvAdmin, ShareHolder {
         await this.#access.loadRevisionOnAllThreads(result.outcome.access);
       }
       if (user && creation) result = refusalOfExistingKey(user, creation, result) ?? result;
-      if (!hadOutdatedRules(result))
-        return user && isIsolated(user) ? withoutQuotaUsage(result) : result;
+      if (user && isIsolated(user)) result = withoutQuotaUsage(result);
+      if (user) result = refusalOfFullQuota(user, request, this.definitionKinds, result) ?? result;
+      if (!hadOutdatedRules(result)) return result;
       // The next attempt uses the new rules, which the cluster client has already loaded.
       leftMs = Math.floor(deadlineMs - performance.now());
     }

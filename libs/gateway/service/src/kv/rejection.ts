@@ -9,6 +9,10 @@ export const NOT_INDEXABLE = 'not-indexable';
 const RETRY_AFTER_MS = 1_000;
 const CONFLICT = 409;
 const USE_PUT = 'Write the whole value with a put instead.';
+const FREE_NAMESPACE = 'Delete keys there, or have the quota raised with `kvstore quota set`.';
+const FREE_FOLDER =
+  'Delete keys in that folder, or have the quota raised with `kvstore quota set --each`.';
+const ASK_FOR_ROOM = 'Ask an administrator to make room, or to raise the quota.';
 
 export function keyNotFound(revision: number): Failure {
   return failure('KEY_NOT_FOUND', 'There is no such key in this namespace.', {
@@ -21,7 +25,8 @@ export function leaseNotFound(revision: number): Failure {
   return failure('LEASE_NOT_FOUND', detail, { extra: { revision } });
 }
 
-export function failureOfRejection(outcome: Rejected): Failure {
+/** With `mayDelete` false, no remedy asks the caller to delete keys. */
+export function failureOfRejection(outcome: Rejected, { mayDelete = true } = {}): Failure {
   switch (outcome.code) {
     case RejectCode.invalidArgument:
       return failure('INVALID_ARGUMENT', outcome.detail);
@@ -78,12 +83,12 @@ export function failureOfRejection(outcome: Rejected): Failure {
     case RejectCode.quotaExceeded:
       return failure(
         'QUOTA_EXCEEDED',
-        `Nothing was changed: ${outcome.detail}. Delete keys there, or have the quota raised with \`kvstore quota set\`.`,
+        `Nothing was changed: ${outcome.detail}. ${mayDelete ? FREE_NAMESPACE : ASK_FOR_ROOM}`,
       );
     case RejectCode.folderQuotaExceeded:
       return failure(
         'QUOTA_EXCEEDED',
-        `Nothing was changed: ${outcome.detail}. Delete keys in that folder, or have the quota raised with \`kvstore quota set --each\`.`,
+        `Nothing was changed: ${outcome.detail}. ${mayDelete ? FREE_FOLDER : ASK_FOR_ROOM}`,
         { extra: { reason: 'folder-quota' } },
       );
     case RejectCode.activeActive:

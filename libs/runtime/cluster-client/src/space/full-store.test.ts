@@ -66,3 +66,10 @@ test('a refusal has a reason only if another leader would refuse too', async () 
   const onlyLeaderFull = await refusedBy({ space: { ...SPACE, admission: SpaceLevel.ample } });
   expect(onlyLeaderFull.refusalOf(growing).extra).toBeUndefined();
 });
+
+test('a refusal without any space left asks only operators to free some', async () => {
+  const store = await refusedBy({ space: SPACE });
+  const { detail, operatorDetail } = store.refusalOf(essential);
+  expect(detail).toMatch(/^the disk of the leader is full.* Ask an operator/);
+  expect(operatorDetail).toMatch(/^the disk of the leader is full.* Free space/);
+});

@@ -35,8 +35,8 @@ const RENEW_MS = 1_000;
 const REPORT_MS_MAX = 3_000;
 const RETRY_AFTER_MS = 1_000;
 /** For a disk that has no room even for essential writes, and for a leader of an earlier release. */
-const NO_SPACE_LEFT =
-  'the disk of the leader is full: nothing was written. Free space on the disk, or enlarge it';
+const NO_SPACE_LEFT = 'the disk of the leader is full: nothing was written.';
+const FREE_SPACE = 'Free space on the disk, or enlarge it';
 const ASK_OPERATOR = 'Ask an operator to run `kvstore status`.';
 
 export class FullStore {
@@ -64,7 +64,10 @@ export class FullStore {
     const isExplained = this.isKnown && writeClass !== WriteClass.essential;
     const message = isExplained ? this.#report?.message : undefined;
     const retry = { retryAfterMs: RETRY_AFTER_MS };
-    if (message === undefined) return failure('UNAVAILABLE', NO_SPACE_LEFT, retry);
+    if (message === undefined) {
+      const refusal = failure('UNAVAILABLE', `${NO_SPACE_LEFT} ${ASK_OPERATOR}`, retry);
+      return { ...refusal, operatorDetail: `${NO_SPACE_LEFT} ${FREE_SPACE}` };
+    }
     const cause = `nothing was written: ${message.cause}`;
     const extra = { reason: 'store-full' };
     const refusal = failure('UNAVAILABLE', `${cause} ${ASK_OPERATOR}`, { ...retry, extra });
