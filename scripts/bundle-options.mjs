@@ -87,21 +87,21 @@ export const bundleOptions = (root) => [
     },
     // The console is one file, so it has no chunk for the client's `transact`, `queue`, `once` and `elect`, and cannot call them.
     external: ['*/on-demand.ts'],
-    plugins: [WITHOUT_PAGED_VIEWS],
+    plugins: [WITHOUT_VIEWS],
     target: 'es2023',
     minify: true,
   },
 ];
 
 /**
- * The console has no chunk for paged views either, so it does not need their handle.
+ * The console opens no view, but a bundler cannot drop the unused method of a class.
  * @type {import('esbuild').Plugin}
  */
-const WITHOUT_PAGED_VIEWS = {
-  name: 'without-paged-views',
+const WITHOUT_VIEWS = {
+  name: 'without-views',
   setup(build) {
-    build.onLoad({ filter: /[\\/]view[\\/]paged-view\.ts$/ }, () => ({
-      contents: `export class PagedView { constructor() { throw new Error('the console has no paged views'); } }`,
+    build.onLoad({ filter: /[\\/]view[\\/]watch-view\.ts$/ }, () => ({
+      contents: `export function watchView() { throw new Error('the console has no views'); }`,
     }));
   },
 };
