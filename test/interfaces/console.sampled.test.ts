@@ -249,12 +249,12 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('team');
     await page.shows('60 matching keys');
     await page.click('Next page');
-    await page.shows('Written people/50 ');
+    await page.shows('TTL people/50 ');
     await page.fill('each:nocase:/teams', 'BLUE');
     await page.fill('At least', '50');
     await page.check('Highest first');
     await page.click('Find');
-    await page.shows(/ 5 matching keys Key Value Written people\/58 .* people\/50 /);
+    await page.shows(/ 5 matching keys Name .* Written Size Type TTL people\/58 .* people\/50 /);
     await page.look('index-find');
     await page.click('people/58');
     expect(await page.valueOf('Value')).toContain('"age": 58');
@@ -513,7 +513,7 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.click('Indexes');
     await page.fill('Index', 'owner');
     await page.click('Open');
-    await page.shows('1 matching key Key Value Written app:a mine');
+    await page.shows('1 matching key Name Value Written Size Type TTL app:a mine');
     await page.look('index-limited');
 
     await admin.call('RoleSet', {

@@ -73,10 +73,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await page.shows('2025/ 30,000 keys folder 2026/ 45,000 keys');
     await page.click('2026/');
     await page.shows(
-      /Name Value Size Type TTL 0000000 value 0 7 B .* 0000099 value 99 8 B \S+ Next page/,
+      /Name Value Written Size Type TTL 0000000 value 0 \S+ \S+ 7 B .* 0000099 value 99 \S+ \S+ 8 B \S+ Next page/,
     );
     await page.click('Next page');
-    await page.shows(/TTL 0000100 .* 0000199 value 199 9 B \S+ Previous page/);
+    await page.shows(/TTL 0000100 .* 0000199 value 199 \S+ \S+ 9 B \S+ Previous page/);
     await page.click('Previous page');
     await page.shows('TTL 0000000');
     await page.fill('Prefix', 'orders/2026/004499');
@@ -110,15 +110,83 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await kv.put('people/photos/0', PIXEL);
     const before = browser.requested.length;
     await page.open(gateway, '#keys?prefix=people/');
-    await page.shows('Name name email logins active roles Other fields Size Type TTL');
+    await page.shows('Name name email logins active roles Other fields Written Size Type TTL');
     await page.shows(
       / 1 Grace grace@example.com 7 true \["editor"\] bio: "a a .* 5 <i id=injected> /,
     );
-    await page.shows('export (1 MB) 1 MB json notes Ask before removing anyone. 27 B text');
+    await page.shows(
+      /export \(1 MB\) \S+ \S+ 1 MB json notes Ask before removing anyone. \S+ \S+ 27 B text/,
+    );
     await page.look('columns');
     expect(browser.requested.slice(before).filter((url) => url.includes('export'))).toEqual([]);
     await page.click('1');
     await page.shows('Name Size Type TTL');
+  });
+
+  test('a feed in another namespace opens at once, and is listed newest first', async () => {
+    const store = await startNode('feed');
+    await using client = new KvClient(store);
+    const feed = client.namespace('feed');
+    const text = 'The night train to Vienna was on time, and the coffee was good.';
+    const authors = ['Ada', 'Grace', 'Edsger'];
+    // The newest post is neither the first nor the last by name.
+    for (const n of [...Array(120).keys()].map((at) => (at * 7) % 120))
+      await feed.put(`posts/${1000 + n}`, { author: authors[n % 3], text, likes: n });
+    await client.namespace('drafts').put('one', 'text');
+
+    await page.open(store);
+    await page.shows(/feed .* posts\/ 120 keys/);
+    await page.open(store, '#keys?prefix=posts/');
+    await page.shows(/No keys here. Other namespaces have some: feed (?!drafts)/);
+    await page.click('feed');
+    const columns = 'Name author text likes Written Size Type TTL';
+    await page.shows(new RegExp(`${columns} 1000 Ada ${text} 0 \\d{4}-\\d\\d-\\d\\d \\d\\d:`));
+    await page.look('feed');
+    await holds(
+      `[...document.querySelectorAll('td')].every((it) => it.scrollWidth <= it.clientWidth)`,
+    );
+
+    await page.click('Newest first');
+    await page.shows(/Only this page is sorted by last write.* TTL 1099 .* 1092 /);
+    await feed.addIndex('created', { prefix: 'posts/', fields: ['create_revision'] });
+    await page.click('List');
+    await page.shows(/Sorted by creation.*index created.* TTL 1113 .* 1106 /);
+    await page.look('feed-newest');
+    await page.click('Next page');
+    await page.shows(/ 1007 .* 1000 .* Page 2/);
+    await page.click('Select posts/1000');
+    await page.click('Delete selected');
+    await page.click('Yes, delete selected');
+    await page.shows(/TTL 1113 .* Deleted 1 key.* Page 1/);
+
+    await page.open(store, '#indexes?namespace=feed&name=created&reverse=on');
+    await page.shows(`119 matching keys ${columns} posts/1113 `);
+    await page.look('feed-index');
+  });
+
+  test('a user with a prefix is led only to a namespace in which it may list keys', async () => {
+    const token = 'the-long-token-of-the-owner-of-this-store';
+    const tokenFile = join(directory.path, 'token');
+    writeFileSync(tokenFile, token, { mode: 0o600 });
+    const store = await startNode('confined', { KVSTORE_AUTH_TOKEN_FILE: tokenFile });
+    await using owner = new KvClient(store, { token });
+    await owner.namespace('hidden').put('app:a', 'text');
+    await owner.namespace('others').put('else:a', 'text');
+    await owner.namespace('shop').put('app:b', 'text');
+    const user = { username: 'ann', password: 'a word for ann', namespace_prefix: 'app:' };
+    await owner.call('RoleSet', { role: 'reader', permissions: ['kvstore:read', 'kvstore:list'] });
+    await owner.call('UserSet', {
+      ...user,
+      roles: ['reader'],
+      namespaces: ['default', 'others', 'shop'],
+    });
+    await page.open(store);
+    await page.fill('User (leave empty for a token)', user.username);
+    await page.fill('Password or token', user.password);
+    await page.click('Log in');
+    await page.shows(/shop .* app:b text/);
+    await page.click('Newest first');
+    await page.shows(/Sorted by last write.* app:b text/);
   });
 
   test('JSON is indented, checked and compared by line, and an old version is restored', async () => {
@@ -349,7 +417,9 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     expect(await kv.count('picked/')).toBe(6);
     await page.click('Delete selected');
     await page.click('Yes, delete selected');
-    await page.shows(/ a a 1 B text \d+ min e e 1 B .* Deleted 3 keys\.(?!.*History)/);
+    await page.shows(
+      / a a \S+ \S+ 1 B text \d+ min e e \S+ \S+ 1 B .* Deleted 3 keys\.(?!.*History)/,
+    );
     await page.click('Select all keys of this page');
     await page.shows('2 selected');
     await page.look('selection');

@@ -1,10 +1,11 @@
 /** Finds keys by an index, a page at a time. */
-import { Entry, type KvClient } from '@kvstore/client';
+import type { KvClient } from '@kvstore/client';
 import { useState } from 'preact/hooks';
-import { previewOf } from '../keys/editable.ts';
-import { KeyLink } from '../keys/key-link.tsx';
-import { Checkbox, Field, Form, ErrorNotice, Table } from '../parts/controls.tsx';
-import { plural, formatTime } from '../parts/format.ts';
+import { linkTo } from '../keys/address.ts';
+import { KeyTable } from '../keys/key-table.tsx';
+import { entriesOf } from '../keys/listing.ts';
+import { Checkbox, Field, Form, ErrorNotice } from '../parts/controls.tsx';
+import { plural } from '../parts/format.ts';
 import { useLoaded } from '../parts/hooks.ts';
 import { type Fields, viewLink } from '../parts/links.ts';
 import type { Session } from '../session.ts';
@@ -75,22 +76,20 @@ function Matches({ kv, search }: { kv: KvClient; search: Search }) {
   if (page.error !== undefined) return <ErrorNotice of={page.error} />;
   // `next` equals `cursor` if the user has moved on but the old page is still shown. "Next page"
   // ignores clicks in that state.
-  const { entries, next_cursor: next } = page.value ?? {};
+  const next = page.value?.next_cursor;
+  const entries = entriesOf(page.value ?? {});
   const total = counted.value?.count;
   return (
     <>
       <ErrorNotice of={counted.error} />
-      <Table
-        title={total === undefined ? 'Matching keys' : plural(total, 'matching key')}
-        rows={entries?.map(({ key = '', ...json }) => new Entry({ ...json, key }))}
-        idOf={({ key }) => key}
-        wraps
-        columns={[
-          ['Key', ({ key }) => <KeyLink namespace={search.namespace} name={key} />],
-          ['Value', (entry) => <span class="key">{previewOf(entry)}</span>],
-          ['Written', ({ updatedAt }) => formatTime(updatedAt)],
-        ]}
-      />
+      <h2>{total === undefined ? 'Matching keys' : plural(total, 'matching key')}</h2>
+      {entries.length > 0 && (
+        <KeyTable
+          key={cursor}
+          page={{ folders: [], entries, hasDetails: true }}
+          linkOf={({ key }) => linkTo({ namespace: search.namespace, key })}
+        />
+      )}
       <p class="row">
         {cursor && <button onClick={() => setCursors(cursors.slice(0, -1))}>Previous page</button>}
         {next && (

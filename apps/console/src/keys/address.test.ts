@@ -4,7 +4,11 @@ const home = { namespace: 'shop', prefix: 'app:' };
 
 test.each(['a/b', 'a/', '..', '100%2F', 'a+b &c=d?#', ' 🙂\n'])('a link leads to %j', (name) => {
   for (const separator of ['/', ':', '']) {
-    for (const place of [{ prefix: name }, { prefix: '', key: name }, { prefix: '' }]) {
+    for (const place of [
+      { prefix: name },
+      { prefix: '', key: name },
+      { prefix: '', order: 'newest' as const },
+    ]) {
       const address = { namespace: 'default', separator, ...place };
       const { hash } = new URL(linkTo(address), 'http://127.0.0.1');
       expect(addressOf(hash.slice('#keys?'.length), home)).toEqual(address);

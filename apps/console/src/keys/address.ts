@@ -6,6 +6,8 @@ export interface Address {
   readonly prefix: string;
   /** The folder separator. If empty, the list has no folders. */
   readonly separator: string;
+  /** Without it, the keys are sorted by name. */
+  readonly order?: 'newest' | undefined;
   /** The key that is open. */
   readonly key?: string | undefined;
 }
@@ -17,7 +19,8 @@ export function addressOf(query: string, home: Pick<Address, 'namespace' | 'pref
   const key = fields.get('key') || undefined;
   const separator = fields.get('separator') ?? '/';
   const prefix = fields.get('prefix') ?? folderOf(key ?? '', separator);
-  return { namespace: fields.get('namespace') || 'default', prefix, separator, key };
+  const order = fields.get('order') === 'newest' ? 'newest' : undefined;
+  return { namespace: fields.get('namespace') || 'default', prefix, separator, order, key };
 }
 
 /**
@@ -30,6 +33,7 @@ export function linkTo(address: Pick<Address, 'namespace'> & Partial<Address>): 
     ...(namespace !== 'default' && { namespace }),
     ...(separator !== '/' && { separator }),
     ...((key === undefined || prefix !== folderOf(key, separator)) && { prefix }),
+    ...(address.order !== undefined && { order: address.order }),
     ...(key !== undefined && { key }),
   });
   // Keep `/` and `:` unescaped, so that the link is readable.

@@ -16,13 +16,13 @@ export function KeysView({ session, query }: { session: Session; query: string }
   const { kv, access } = session;
   const listable = listablePrefixes(access);
   const address = addressToShow(query, access, listable);
-  const { namespace, prefix, separator, key } = address;
+  const { namespace, prefix, separator, order, key } = address;
   const [changeCount, setChangeCount] = useState(0);
   const onChanged = (): void => setChangeCount((it) => it + 1);
   const namespaces = useLoaded(() => kv.call('Namespaces', {}), [kv]);
-  const folderLink = linkTo({ namespace, prefix, separator });
+  const folderLink = linkTo({ namespace, prefix, separator, order });
   const openFolder = (fields: Readonly<Record<string, string>>): void => {
-    const link = linkTo({ ...fields, namespace: fields['namespace'] || 'default' });
+    const link = linkTo({ ...fields, namespace: fields['namespace'] || 'default', order });
     // The URL may stay the same, so reload the listing explicitly.
     if (link === folderLink) onChanged();
     location.hash = link;
@@ -54,6 +54,8 @@ export function KeysView({ session, query }: { session: Session; query: string }
             address={address}
             allowedPrefixes={prefixesBelow(prefix, listable)}
             writeCount={changeCount}
+            namespaces={namespaces}
+            isHome={query === ''}
           />
         )}
       </section>

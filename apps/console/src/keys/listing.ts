@@ -1,5 +1,7 @@
 /** The folders and keys below a prefix, a page at a time. */
 import { Entry, type KvClient, KvError, type ReplyOf } from '@kvstore/client';
+import { hasPermission } from '../permissions.ts';
+import type { Session } from '../session.ts';
 import type { Address } from './address.ts';
 
 export interface Page {
@@ -7,12 +9,18 @@ export interface Page {
   readonly entries: readonly Entry[];
   /** False if the user may list the keys but not read them, so entries have only their names. */
   readonly hasDetails: boolean;
-  /**
-   * The key or folder name at which the next page starts. A cursor would pin the revision of the
-   * listing, whereas a name lets a reloaded page show current data.
-   */
-  readonly next: string | undefined;
+  /** The index that has sorted the keys by their creation, if one has. */
+  readonly index?: string;
+  readonly next: PageStart | undefined;
 }
+
+/**
+ * Where a page starts. A folder continues at the name of a key or subfolder, so that a reloaded page
+ * shows current data. An index continues at a cursor, which pins the revision of its first page.
+ */
+export type PageStart =
+  | { readonly kind: 'name'; readonly name: string }
+  | { readonly kind: 'cursor'; readonly index: string; readonly cursor: string };
 
 const PAGE_SIZE = 100;
 /**
@@ -21,7 +29,61 @@ const PAGE_SIZE = 100;
  */
 const EMPTY_PAGES_MAX = 20;
 
-export async function pageOf(kv: KvClient, address: Address, start: string): Promise<Page> {
+/**
+ * Only an index can put the newest of all keys first. Without one, the pages follow the order of
+ * names, and each is sorted by itself.
+ */
+export async function pageOf(session: Session, address: Address, start?: PageStart): Promise<Page> {
+  const { kv } = session;
+  if (start?.kind === 'cursor') return pageByIndex(kv, address, start.index, start.cursor);
+  if (address.order === undefined) return pageByName(kv, address, start?.name);
+  const index = start === undefined ? await creationIndexOf(session, address) : undefined;
+  try {
+    if (index !== undefined) return await pageByIndex(kv, address, index);
+  } catch (error) {
+    // An index is refused to a user who may list its keys, but not read them.
+    if (!KvError.is(error, 'PERMISSION_DENIED')) throw error;
+  }
+  const page = await pageByName(kv, address, start?.name);
+  return { ...page, entries: page.entries.toSorted((a, b) => b.revision - a.revision) };
+}
+
+export function entriesOf({ entries = [] }: Pick<ReplyOf<'List'>, 'entries'>): Entry[] {
+  return entries.map(({ key = '', ...json }) => new Entry({ ...json, key }));
+}
+
+/** The name of an index that has all keys of the prefix in the order of their creation. */
+async function creationIndexOf({ kv, access }: Session, { namespace, prefix }: Address) {
+  if (!hasPermission(access, 'cluster:read')) return undefined;
+  const { indexes } = await kv.call('IndexList', {});
+  return indexes?.find(
+    (index) =>
+      index.namespace === namespace &&
+      index.state === 'ready' &&
+      index.fields?.join() === 'create_revision' &&
+      prefix.startsWith(index.prefix ?? ''),
+  )?.name;
+}
+
+async function pageByIndex(
+  kv: KvClient,
+  address: Address,
+  index: string,
+  cursor = '',
+): Promise<Page> {
+  const { namespace, prefix } = address;
+  const request = { namespace, name: index, prefix, cursor, reverse: true, limit: PAGE_SIZE };
+  const page = await kv.call('IndexQuery', request);
+  return {
+    folders: [],
+    entries: entriesOf(page),
+    hasDetails: true,
+    index,
+    next: page.next_cursor ? { kind: 'cursor', index, cursor: page.next_cursor } : undefined,
+  };
+}
+
+async function pageByName(kv: KvClient, address: Address, start = ''): Promise<Page> {
   const { namespace, prefix, separator: delimiter } = address;
   const request = { namespace, prefix, delimiter, start, limit: PAGE_SIZE };
   let hasDetails = true;
@@ -42,10 +104,11 @@ export async function pageOf(kv: KvClient, address: Address, start: string): Pro
     }
     return undefined;
   };
+  const name = await firstNameAtCursor(page.next_cursor);
   return {
     folders: page.prefixes ?? [],
-    entries: (page.entries ?? []).map(({ key = '', ...json }) => new Entry({ ...json, key })),
+    entries: entriesOf(page),
     hasDetails,
-    next: await firstNameAtCursor(page.next_cursor),
+    next: name === undefined ? undefined : { kind: 'name', name },
   };
 }

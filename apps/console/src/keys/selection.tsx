@@ -16,6 +16,8 @@ import type { Session } from '../session.ts';
 
 const NAMED_MAX = 5;
 
+export type Selection = ReturnType<typeof useSelection>;
+
 export function useSelection(entries: readonly Entry[]) {
   const [keys, setKeys] = useState<ReadonlySet<string>>(new Set());
   const lastClicked = useRef<string>(null);

@@ -19,6 +19,7 @@ export function ValueHeadings({ of: { columns, rows } }: { of: ValueTable }) {
 /** Without a `row`, as for a folder, the cells are empty. */
 export function ValueCells({ of, row }: { of: ValueTable; row?: ValueRow | undefined }) {
   const { cells = [], rest = '' } = row ?? {};
+  const span = of.columns.length - cells.length + 1;
   return (
     <>
       {cells.map((cell) => (
@@ -26,7 +27,7 @@ export function ValueCells({ of, row }: { of: ValueTable; row?: ValueRow | undef
           {cell?.text}
         </td>
       ))}
-      <td class="rest" colSpan={of.columns.length - cells.length + 1} title={rest}>
+      <td class="rest" colSpan={span} style={{ gridColumn: `span ${span}` }} title={rest}>
         {rest}
       </td>
     </>
