@@ -48,8 +48,8 @@ export const MUTANTS: readonly ProductMutant[] = [
       },
       {
         file: `${SERVICE}/access/guarded-client.ts`,
-        find: 'if (this.#cachedRefusal(needsOfGet, request)',
-        replace: 'if (!request.isChecked && this.#cachedRefusal(needsOfGet, request)',
+        find: 'if (this.#authorizer.cachedRefusal(needsOfGet, request)',
+        replace: 'if (!request.isChecked && this.#authorizer.cachedRefusal(needsOfGet, request)',
       },
     ],
   },

@@ -102,7 +102,7 @@ async function checkDisarmPermission(
  * callers `client.status` fails, and the result is empty.
  */
 async function storeStatsFor({ client, timeoutMs }: OperationContext): Promise<StatusResponse> {
-  const nodes = await client.status(Math.min(timeoutMs, STATUS_MS));
+  const nodes = await client.admin.status(Math.min(timeoutMs, STATUS_MS));
   if (isFailure(nodes)) return {};
   const storages = nodes.flatMap(({ storage }) => storage ?? []);
   const dbSize = Math.max(0, ...storages.map((each) => each.segmentBytes + each.memtableBytes));

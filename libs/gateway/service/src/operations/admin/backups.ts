@@ -18,7 +18,7 @@ async function callBackupService(
   request: BackupRequest,
   { client, timeoutMs, restoreAccess }: OperationContext,
 ): Promise<{ readonly backups: Draft<Backups> } | Failure> {
-  const report = await client.backups(request, timeoutMs);
+  const report = await client.admin.backups(request, timeoutMs);
   if (isFailure(report)) return report;
   const lastRestore = report.restore && (await restoreAccess.withLockoutWarning(report.restore));
   return { backups: documentOf({ ...report, restore: lastRestore }) };

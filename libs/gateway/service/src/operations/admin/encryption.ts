@@ -12,7 +12,7 @@ const MEMBER_TIMEOUT_MS = 2_000;
 
 export const encryptionHandlers = {
   EncryptionStatus: async (_request, { client, timeoutMs }) => {
-    const nodes = await client.encryption('status', Math.min(timeoutMs, MEMBER_TIMEOUT_MS));
+    const nodes = await client.admin.encryption('status', Math.min(timeoutMs, MEMBER_TIMEOUT_MS));
     return isFailure(nodes) ? nodes : { encryption: encryptionStatus(nodes) };
   },
   EncryptionReseal: async ({ discard_unarchived: discards }, { client, timeoutMs }) => {
@@ -20,7 +20,7 @@ export const encryptionHandlers = {
     // The rounds check the members' keys, optionally allow the removal of log entries that no
     // backup has, and start the reseal.
     const memberTimeoutMs = Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS);
-    const before = await client.encryption('check', memberTimeoutMs);
+    const before = await client.admin.encryption('check', memberTimeoutMs);
     if (isFailure(before)) return before;
     const mismatch = masterKeyMismatchWarning(before);
     if (mismatch !== undefined) {
@@ -36,10 +36,10 @@ export const encryptionHandlers = {
       );
     }
     if (discards) {
-      const discardResult = await client.encryption('discard-unarchived', memberTimeoutMs);
+      const discardResult = await client.admin.encryption('discard-unarchived', memberTimeoutMs);
       if (isFailure(discardResult)) return discardResult;
     }
-    const nodes = await client.encryption('reseal', memberTimeoutMs);
+    const nodes = await client.admin.encryption('reseal', memberTimeoutMs);
     if (!isFailure(nodes)) return { encryption: encryptionStatus(nodes) };
     return discards
       ? failedAfterChange('The members may now discard unarchived log', nodes)

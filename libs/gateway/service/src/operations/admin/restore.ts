@@ -30,7 +30,7 @@ export const restore: Handler<'Restore'> = async (request, context) => {
     isProtected: restoreAccess.isProtected,
     ticketHash: hash,
   };
-  const report = await client.backups(restoreRequest, timeoutMs);
+  const report = await client.admin.backups(restoreRequest, timeoutMs);
   if (isFailure(report)) return report;
   if (report.refused !== undefined) return refusalOf(report.refused);
   const state = report.restore && (await restoreAccess.withLockoutWarning(report.restore));

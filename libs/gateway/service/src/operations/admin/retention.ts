@@ -69,7 +69,7 @@ export const compact: Handler<'Compact'> = async (request, context) => {
 };
 
 async function discardUnarchived({ client, timeoutMs }: Context): Promise<Failure | undefined> {
-  const nodes = await client.releaseBackupHold(Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS));
+  const nodes = await client.admin.releaseBackupHold(Math.min(timeoutMs / 3, MEMBER_TIMEOUT_MS));
   if (isFailure(nodes)) return nodes;
   if (nodes.some(({ consensus }) => consensus?.space !== undefined)) return undefined;
   // A member may have acted without answering in time.
