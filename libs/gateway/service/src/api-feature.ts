@@ -3,9 +3,9 @@ import type { FeedSource, KvCluster } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import type { Instances } from '@kvstore/std';
-import type { KeyMonitor } from './access/key-monitor.ts';
+import type { KeyMonitor } from './access/guard/key-monitor.ts';
 import type { Stores } from './access/stores.ts';
-import type { WriteGate } from './access/write-gate.ts';
+import type { WriteGate } from './access/guard/write-gate.ts';
 import type { AnswerBudget } from './answers/answer-budget.ts';
 import type { coreHandlers } from './operations/handlers.ts';
 import type {

@@ -21,7 +21,7 @@ import type { EventLog } from '@kvstore/lifecycle/logs';
 import type { RequestCode } from '@kvstore/metrics';
 import { crashIfInvariant, type Instances, type Share } from '@kvstore/std';
 import type { Trace, TraceFields } from '@kvstore/tracing';
-import type { RestoreAccess } from './access/restore-access.ts';
+import type { RestoreAccess } from './access/restore/restore-access.ts';
 import type { Store, Stores } from './access/stores.ts';
 import { AnswerMemory } from './answers/answer-memory.ts';
 import { withReplyReservation } from './answers/counted-reads.ts';

@@ -10,14 +10,14 @@ export {
   type User,
 } from './access/access-document.ts';
 export { Access } from './access/access.ts';
-export { GuardedClient } from './access/guarded-client.ts';
+export { GuardedClient } from './access/guard/guarded-client.ts';
 export { initialRules } from './access/initial-rules.ts';
-export type { KeyAccesses, KeyMonitor, SampledKeys } from './access/key-monitor.ts';
-export { keysWithPrefix } from './access/key-range.ts';
+export type { KeyAccesses, KeyMonitor, SampledKeys } from './access/guard/key-monitor.ts';
+export { keysWithPrefix } from './access/rights/key-range.ts';
 export { type LoginConfig, loginsOf } from './access/logins.ts';
-export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/need.ts';
+export { needsOfQuery, needsOfStatus, needsOfWrite } from './access/rights/need.ts';
 export { Stores } from './access/stores.ts';
-export type { WriteGate } from './access/write-gate.ts';
+export type { WriteGate } from './access/guard/write-gate.ts';
 export { AnswerBudget } from './answers/answer-budget.ts';
 export { AnswerLedger } from './answers/answer-ledger.ts';
 export { AnswerMemory } from './answers/answer-memory.ts';

@@ -6,7 +6,7 @@ import type { FeedSource, KvCluster, RevisionWaits } from '@kvstore/cluster-clie
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { assert, Instances } from '@kvstore/std';
-import { RestoreAccess, type RestoreAccessParts } from './access/restore-access.ts';
+import { RestoreAccess, type RestoreAccessParts } from './access/restore/restore-access.ts';
 import { Stores } from './access/stores.ts';
 import { AnswerBudget } from './answers/answer-budget.ts';
 import type { ApiHooks, FeatureWorker } from './api-feature.ts';

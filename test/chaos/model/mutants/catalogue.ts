@@ -47,7 +47,7 @@ export const MUTANTS: readonly ProductMutant[] = [
         replace: 'reads.get({ ...get, isChecked: key === keys[1] })',
       },
       {
-        file: `${SERVICE}/access/guarded-client.ts`,
+        file: `${SERVICE}/access/guard/guarded-client.ts`,
         find: 'if (this.#authorizer.cachedRefusal(needsOfGet, request)',
         replace: 'if (!request.isChecked && this.#authorizer.cachedRefusal(needsOfGet, request)',
       },
@@ -141,7 +141,7 @@ export const MUTANTS: readonly ProductMutant[] = [
     breaks: ['once', 'rights'],
     edits: [
       {
-        file: `${SERVICE}/access/creation.ts`,
+        file: `${SERVICE}/access/rights/creation.ts`,
         find: 'if (compares.length === 0) return undefined;',
         replace: 'return undefined;',
       },

@@ -5,8 +5,12 @@
  */
 import { isUsername, USERNAME_FORM } from '@kvstore/std';
 import { checkNamespace } from '../kv/kv-input.ts';
-import { hasClaimPlaceholder, parseClaimPermission, unescapeClaims } from './claim-permission.ts';
-import { parsePermission } from './permission.ts';
+import {
+  hasClaimPlaceholder,
+  parseClaimPermission,
+  unescapeClaims,
+} from './rights/claim-permission.ts';
+import { parsePermission } from './rights/permission.ts';
 
 /** The ways in which a user can authenticate. */
 export const AUTH_METHODS = ['certificate', 'jwt', 'password', 'ldap'] as const;

@@ -23,9 +23,9 @@ import { crash } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument, NO_DOCUMENT } from './access-document.ts';
 import { ALL_LOGINS, assignsRoles } from './logins.ts';
-import { NO_RULES, Rules } from './rules.ts';
+import { NO_RULES, Rules } from './rights/rules.ts';
 import { unusedSettingWarnings } from './unused-settings.ts';
-import { warningsOfRole, writtenRole } from './written-role.ts';
+import { warningsOfRole, writtenRole } from './rights/written-role.ts';
 
 const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } as const;
 const REPLICA_PROBE_TIMEOUT_MS = 1_000;

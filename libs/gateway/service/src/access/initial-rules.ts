@@ -6,7 +6,7 @@ import { StartError } from '@kvstore/lifecycle';
 import { manualPage } from '@kvstore/std';
 import { type AccessDocument, documentFault, type Role, type User } from './access-document.ts';
 import { assignsRoles, lockoutOf, type LoginConfig, loginsOf } from './logins.ts';
-import { storedRole } from './written-role.ts';
+import { storedRole } from './rights/written-role.ts';
 
 type Settings = Pick<Config, 'roles' | 'users' | 'authTokenFile'> & LoginConfig;
 

@@ -7,9 +7,9 @@ import {
   type MappedUser,
   readGroupRoles,
   rolesOf,
-} from './group-roles.ts';
-import { type GuestConfig, readGuest } from './guests.ts';
-import { administratorRoles } from './rules.ts';
+} from './rights/group-roles.ts';
+import { type GuestConfig, readGuest } from './rights/guests.ts';
+import { administratorRoles } from './rights/rules.ts';
 
 export type LoginConfig = GuestConfig &
   Partial<

@@ -7,11 +7,11 @@ import type { Failure } from '@kvstore/contract';
 import type { Caller } from '../auth/authenticator.ts';
 import { KvApi } from '../kv/kv-api.ts';
 import type { Access } from './access.ts';
-import { Limits, type RateLimitOptions } from './limits.ts';
-import { GuardedClient } from './guarded-client.ts';
-import { type KeyMonitor, NO_KEY_MONITOR } from './key-monitor.ts';
-import { Shares } from './shares.ts';
-import type { WriteGate } from './write-gate.ts';
+import { Limits, type RateLimitOptions } from './rate-limits/limits.ts';
+import { GuardedClient } from './guard/guarded-client.ts';
+import { type KeyMonitor, NO_KEY_MONITOR } from './guard/key-monitor.ts';
+import { Shares } from './shares/shares.ts';
+import type { WriteGate } from './guard/write-gate.ts';
 
 export interface Store {
   readonly caller: Caller;

@@ -1,6 +1,6 @@
 import { ALL_LOGINS } from './logins.ts';
 import { unusedSettingWarnings } from './unused-settings.ts';
-import { storedRole } from './written-role.ts';
+import { storedRole } from './rights/written-role.ts';
 
 test('configured roles and users are reported if they are missing or different in the store', () => {
   const member = { name: 'member', permissions: ['kvstore:*:u/${sub}/*'] };

@@ -1,7 +1,7 @@
 /** Finds gateway settings that have no effect, given the access rules in the store. */
 import { isDeepStrictEqual } from 'node:util';
 import type { AccessDocument, Role, User } from './access-document.ts';
-import { rolesOf } from './group-roles.ts';
+import { rolesOf } from './rights/group-roles.ts';
 import type { Logins } from './logins.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { NodeStatus } from '@kvstore/cluster-client';
 import type { StorageMemory, StorageStatus, StorageUsage } from '@kvstore/contract';
-import type { KeyAccesses } from '../access/key-monitor.ts';
+import type { KeyAccesses } from '../access/guard/key-monitor.ts';
 import { findings, skippedChecks } from './rules.ts';
 
 const MIB = 1024 ** 2;

@@ -13,7 +13,7 @@ import { type NodeStatus, workLimitView } from '@kvstore/cluster-client';
 import type { StorageMemory } from '@kvstore/contract';
 import { MINUTE_SECONDS } from '@kvstore/metrics';
 import { sizeText } from '@kvstore/std';
-import type { SampledKeys } from '../access/key-monitor.ts';
+import type { SampledKeys } from '../access/guard/key-monitor.ts';
 
 export interface ClusterObservations {
   readonly nodes: readonly NodeStatus[];

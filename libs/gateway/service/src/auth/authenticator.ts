@@ -10,7 +10,7 @@
  */
 import type { Failure } from '@kvstore/contract';
 import type { Claims } from '@kvstore/identity';
-import type { MappedUser } from '../access/group-roles.ts';
+import type { MappedUser } from '../access/rights/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
 import type { LdapSessionStore } from './verifiers.ts';
 

@@ -29,7 +29,7 @@ import { claimsOfToken } from '@kvstore/identity/token-claims';
 import { crash, foldUsername, isUsername } from '@kvstore/std';
 import type { Access } from '../access/access.ts';
 import type { AuthMethod, User as StoredUser } from '../access/access-document.ts';
-import { claimsOfJwt, claimsOfName, NO_CLAIMS } from '../access/claims.ts';
+import { claimsOfJwt, claimsOfName, NO_CLAIMS } from '../access/rights/claims.ts';
 import {
   bindingsOf,
   type GroupSource,
@@ -38,7 +38,7 @@ import {
   rolesOf,
   unmetClaimOf,
   WILDCARD,
-} from '../access/group-roles.ts';
+} from '../access/rights/group-roles.ts';
 import type { Logins } from '../access/logins.ts';
 import {
   type LdapSession,

@@ -3,7 +3,7 @@ import { KvLogger } from '@kvstore/lifecycle/logs';
 import { MetricRegistry } from '@kvstore/metrics';
 import { HealthRegistry } from '@kvstore/process';
 import { encodeDocument } from '../access/access-document.ts';
-import { NO_RULES, Rules } from '../access/rules.ts';
+import { NO_RULES, Rules } from '../access/rights/rules.ts';
 import { OpenGateways } from './open-gateways.ts';
 
 const guarded = (gateway: string, ageMs = 0) => ({ gateway, isProtected: true, ageMs });

@@ -17,7 +17,7 @@ import type { Failure } from '@kvstore/contract';
 import type { DeletedOutcome, PutOutcome } from '@kvstore/state-machine';
 import type { Instances, Revision } from '@kvstore/std';
 import type { Logins } from '../access/logins.ts';
-import type { RestoreAccess } from '../access/restore-access.ts';
+import type { RestoreAccess } from '../access/restore/restore-access.ts';
 import type { Store, Stores } from '../access/stores.ts';
 import type { AnswerBudget, Recipient } from '../answers/answer-budget.ts';
 import type { AnswerMemory } from '../answers/answer-memory.ts';

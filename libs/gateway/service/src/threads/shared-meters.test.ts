@@ -1,5 +1,5 @@
 import { Dice, linkedThreads } from '@kvstore/testing';
-import { CellMeter, type Meter } from '../access/meter.ts';
+import { CellMeter, type Meter } from '../access/rate-limits/meter.ts';
 import { shareMeters } from './shared-meters.ts';
 
 let nowMs: number;

@@ -16,7 +16,13 @@
  */
 import { hash, randomFillSync } from 'node:crypto';
 import type { GatewayThread } from '@kvstore/lifecycle';
-import { CellMeter, type Meter, METER_CELLS, type OpenMeter, type Rate } from '../access/meter.ts';
+import {
+  CellMeter,
+  type Meter,
+  METER_CELLS,
+  type OpenMeter,
+  type Rate,
+} from '../access/rate-limits/meter.ts';
 
 const SETS = 4_096;
 const SLOTS_PER_SET = 32;

@@ -6,7 +6,7 @@ import type { KvCluster } from '@kvstore/cluster-client';
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry, MetricSource } from '@kvstore/metrics';
 import { SharedCount } from '@kvstore/std';
-import type { OpenMeter } from '../access/meter.ts';
+import type { OpenMeter } from '../access/rate-limits/meter.ts';
 import type { ValueBounds } from '../values/values.ts';
 import { shareMeters } from './shared-meters.ts';
 import { SharedMetrics } from './shared-metrics.ts';

@@ -26,7 +26,12 @@ import {
 } from '@kvstore/contract';
 import { TRANSACTION_UPLOADS_LEVEL, type Outcome, type PutOutcome } from '@kvstore/state-machine';
 import { crc32c, SharedCount } from '@kvstore/std';
-import { LARGE_READS_MAX, type ShareHolder, UNCOUNTED, UPLOADS_MAX } from '../access/shares.ts';
+import {
+  LARGE_READS_MAX,
+  type ShareHolder,
+  UNCOUNTED,
+  UPLOADS_MAX,
+} from '../access/shares/shares.ts';
 import type { TransactionRequest } from '../kv/check-write.ts';
 import { valueTooLarge } from '../kv/kv-input.ts';
 import { createChunkShare } from './chunk-share.ts';

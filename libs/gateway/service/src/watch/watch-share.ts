@@ -3,7 +3,7 @@
  * watch itself counts only when it reaches the store, which may be much later.
  */
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
-import { type Holding, type ShareHolder, UNCOUNTED } from '../access/shares.ts';
+import { type Holding, type ShareHolder, UNCOUNTED } from '../access/shares/shares.ts';
 
 /** What a GraphQL subscription keeps in memory for as long as it is open. */
 export interface RetainedOperation {

@@ -14,7 +14,7 @@ import {
 } from '@kvstore/contract';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { crash } from '@kvstore/std';
-import type { GuardedClient } from '../access/guarded-client.ts';
+import type { GuardedClient } from '../access/guard/guarded-client.ts';
 import type { Stores } from '../access/stores.ts';
 import type { AnswerBudget } from '../answers/answer-budget.ts';
 import type { RequestAudit, Sender } from '../audit/request-audit.ts';

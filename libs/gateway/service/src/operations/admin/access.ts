@@ -25,7 +25,7 @@ import {
   type User,
 } from '../../access/access-document.ts';
 import { ALL_LOGINS, assignsRoles, lockoutOf, mapsGroups } from '../../access/logins.ts';
-import { storedRole, warningsOfRole, writtenRole } from '../../access/written-role.ts';
+import { storedRole, warningsOfRole, writtenRole } from '../../access/rights/written-role.ts';
 import { DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { refuseField } from '../fields.ts';
 import { failureOfRejection } from '../../kv/rejection.ts';

@@ -9,7 +9,7 @@ import {
   type RestoreRequest,
   type RestoreState,
 } from '@kvstore/contract';
-import { newTicket } from '../../access/restore-ticket.ts';
+import { newTicket } from '../../access/restore/restore-ticket.ts';
 import { ANONYMOUS } from '../../auth/authenticator.ts';
 import { checkKey, DEFAULT_NAMESPACE } from '../../kv/kv-input.ts';
 import { bytesOf, checkedCount, validatedNamespace, refuseField } from '../fields.ts';

@@ -9,14 +9,14 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '@kvstore/config';
 import type { Claims } from '@kvstore/identity';
 import { StartError } from '@kvstore/lifecycle';
-import { checkNamespace } from '../kv/kv-input.ts';
+import { checkNamespace } from '../../kv/kv-input.ts';
 import {
   isRoleName,
   USER_LIMIT_NAMES,
   limitsFault,
   type User,
   type UserLimits,
-} from './access-document.ts';
+} from '../access-document.ts';
 import { NO_CLAIMS } from './claims.ts';
 import { readRequiredClaims, type RequiredClaims, unmetClaim } from './required-claims.ts';
 

@@ -7,7 +7,7 @@
  * `home/${sub}/`, the user `ann/x` would get keys that belong to `ann`.
  */
 import type { Claims } from '@kvstore/identity';
-import { permissionsByForm, type Role, type User, type UserLimits } from './access-document.ts';
+import { permissionsByForm, type Role, type User, type UserLimits } from '../access-document.ts';
 import {
   type ClaimPermission,
   expandClaimPermission,

@@ -24,13 +24,13 @@ import {
   flattenBranch,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { encodedBytesOf } from '../kv/check-write.ts';
-import type { Access } from './access.ts';
-import type { NamespaceLimit } from './access-document.ts';
-import type { KnownUser } from './known-user.ts';
+import { encodedBytesOf } from '../../kv/check-write.ts';
+import type { Access } from '../access.ts';
+import type { NamespaceLimit } from '../access-document.ts';
+import type { KnownUser } from '../rights/known-user.ts';
 import { CellMeter, type Meter, type OpenMeter, type Rate } from './meter.ts';
-import { needsOfWrite } from './need.ts';
-import { isIsolated } from './rules.ts';
+import { needsOfWrite } from '../rights/need.ts';
+import { isIsolated } from '../rights/rules.ts';
 
 const SECOND_MS = 1_000;
 const SWEEP_SIZE_MIN = 1_000;

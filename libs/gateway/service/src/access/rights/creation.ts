@@ -13,8 +13,8 @@ import {
   RejectCode,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { checkWrite } from '../kv/check-write.ts';
-import { failureOfRejection } from '../kv/rejection.ts';
+import { checkWrite } from '../../kv/check-write.ts';
+import { failureOfRejection } from '../../kv/rejection.ts';
 import { onlyKey } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
 import { needsOfWrite } from './need.ts';

@@ -1,7 +1,7 @@
 import { isFailure, Limits } from '@kvstore/contract';
 import { linkedThreads } from '@kvstore/testing';
-import { shareMeters } from '../threads/shared-meters.ts';
-import type { KnownUser } from './known-user.ts';
+import { shareMeters } from '../../threads/shared-meters.ts';
+import type { KnownUser } from '../rights/known-user.ts';
 import { type Holding, type Resource, Shares } from './shares.ts';
 
 const APPLICATION: KnownUser = {

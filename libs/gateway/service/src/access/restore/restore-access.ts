@@ -7,9 +7,9 @@
  */
 import type { KvCluster } from '@kvstore/cluster-client';
 import { type Failure, isFailure, type RestoreState } from '@kvstore/contract';
-import type { Authenticator } from '../auth/authenticator.ts';
-import type { Access } from './access.ts';
-import { type Lockout, lockoutOf } from './logins.ts';
+import type { Authenticator } from '../../auth/authenticator.ts';
+import type { Access } from '../access.ts';
+import { type Lockout, lockoutOf } from '../logins.ts';
 import { restoreOfTicket } from './restore-ticket.ts';
 
 export interface RestoreAccessParts {

@@ -42,23 +42,23 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import type { Share } from '@kvstore/std';
-import type { Caller } from '../auth/authenticator.ts';
-import { readCurrentPoint } from '../kv/current-point.ts';
+import type { Caller } from '../../auth/authenticator.ts';
+import { readCurrentPoint } from '../../kv/current-point.ts';
 import {
   decideFromSnapshot,
   isReadOnlyTransaction,
   type Transaction,
-} from '../kv/read-only-transaction.ts';
-import type { Access } from './access.ts';
+} from '../../kv/read-only-transaction.ts';
+import type { Access } from '../access.ts';
 import { Authorizer, mayList, type NeedsOf } from './authorizer.ts';
 import { GuardedAdmin } from './guarded-admin.ts';
 import { GuardedWatches } from './guarded-watches.ts';
-import { refusalOfExistingKey, refusalOfFullQuota, withAbsenceChecks } from './creation.ts';
-import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from './guests.ts';
+import { refusalOfExistingKey, refusalOfFullQuota, withAbsenceChecks } from '../rights/creation.ts';
+import { refusalOfGuestIdempotencyKey, withGuestIdempotencyKey } from '../rights/guests.ts';
 import type { KeyMonitor, SampledKeys } from './key-monitor.ts';
-import { ALL_KEYS, type KeyRange, onlyKey } from './key-range.ts';
-import type { KnownUser } from './known-user.ts';
-import { isLeaseChange, refusalOfLeaseChange } from './lease-access.ts';
+import { ALL_KEYS, type KeyRange, onlyKey } from '../rights/key-range.ts';
+import type { KnownUser } from '../rights/known-user.ts';
+import { isLeaseChange, refusalOfLeaseChange } from '../rights/lease-access.ts';
 import {
   type Need,
   needsOfGet,
@@ -69,10 +69,10 @@ import {
   needsOfWrite,
   replacedGetOf,
   putNeed,
-} from './need.ts';
-import type { Limits } from './limits.ts';
-import { OwnLeases, refusalOfLeaseQuery } from './own-leases.ts';
-import { allows, isIsolated } from './rules.ts';
+} from '../rights/need.ts';
+import type { Limits } from '../rate-limits/limits.ts';
+import { OwnLeases, refusalOfLeaseQuery } from '../rights/own-leases.ts';
+import { allows, isIsolated } from '../rights/rules.ts';
 import {
   type Holding,
   type Resource,
@@ -80,7 +80,7 @@ import {
   shareOf,
   type Shares,
   UNCOUNTED,
-} from './shares.ts';
+} from '../shares/shares.ts';
 import type { WriteGate } from './write-gate.ts';
 
 /** The reply to `WhoAmI`. */

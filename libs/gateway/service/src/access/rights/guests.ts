@@ -21,8 +21,8 @@ import {
   type WriteRequest,
 } from '@kvstore/state-machine';
 import { ByteWriter } from '@kvstore/std';
-import { checkNamespace } from '../kv/kv-input.ts';
-import { isRoleName } from './access-document.ts';
+import { checkNamespace } from '../../kv/kv-input.ts';
+import { isRoleName } from '../access-document.ts';
 import type { MappedUser } from './group-roles.ts';
 
 export type GuestConfig = Partial<Pick<Config, Extract<keyof Config, `guest${string}`>>>;

@@ -2,11 +2,11 @@
 import type { KvCluster, Watch, WatchRequest, WatchSink } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import { crashIfInvariant, type Revision } from '@kvstore/std';
-import type { Access } from './access.ts';
+import type { Access } from '../access.ts';
 import { type Authorizer, RULES_REFRESH_TIMEOUT_MS } from './authorizer.ts';
-import { needsOfWatch } from './need.ts';
-import type { Limits } from './limits.ts';
-import type { ShareHolder } from './shares.ts';
+import { needsOfWatch } from '../rights/need.ts';
+import type { Limits } from '../rate-limits/limits.ts';
+import type { ShareHolder } from '../shares/shares.ts';
 
 export class GuardedWatches {
   readonly #client: KvCluster;

@@ -17,7 +17,7 @@ import {
   needsOfInit,
   needsOfMembers,
   needsOfStatus,
-} from './need.ts';
+} from '../rights/need.ts';
 
 export class GuardedAdmin implements KvAdmin {
   readonly #client: KvCluster;

@@ -17,13 +17,13 @@
 import type { KvCluster } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { DefinitionKinds } from '@kvstore/state-machine';
-import type { Caller } from '../auth/authenticator.ts';
-import type { Access } from './access.ts';
-import { type KeyRange, onlyKey } from './key-range.ts';
-import type { KnownUser } from './known-user.ts';
-import type { Need } from './need.ts';
-import { permissionDenied } from './refused.ts';
-import { allows } from './rules.ts';
+import type { Caller } from '../../auth/authenticator.ts';
+import type { Access } from '../access.ts';
+import { type KeyRange, onlyKey } from '../rights/key-range.ts';
+import type { KnownUser } from '../rights/known-user.ts';
+import type { Need } from '../rights/need.ts';
+import { permissionDenied } from '../rights/refused.ts';
+import { allows } from '../rights/rules.ts';
 
 /**
  * What the cached rules make of a caller. Unrestricted is the owner, and any caller of a store

@@ -4,7 +4,7 @@
  * placeholder like `${sub}`, which is filled in with a claim of the caller's token. In the written
  * form, `$${` stands for a literal `${`.
  */
-import type { Role } from './access-document.ts';
+import type { Role } from '../access-document.ts';
 import {
   escapeClaims,
   hasClaimPlaceholder,

@@ -15,7 +15,7 @@
 import { type KvCluster, LINEARIZABLE } from '@kvstore/cluster-client';
 import { type Failure, failure, isFailure } from '@kvstore/contract';
 import type { FoundLease, LeaseQuery, WriteRequest } from '@kvstore/state-machine';
-import { ANONYMOUS } from '../auth/authenticator.ts';
+import { ANONYMOUS } from '../../auth/authenticator.ts';
 import { ALL_KEYS, type KeyRange, onlyKey } from './key-range.ts';
 import type { KnownUser } from './known-user.ts';
 import { permissionDenied } from './refused.ts';

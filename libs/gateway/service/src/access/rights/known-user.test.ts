@@ -1,5 +1,5 @@
 import { forSeeds } from '@kvstore/testing';
-import { documentFault, type Role } from './access-document.ts';
+import { documentFault, type Role } from '../access-document.ts';
 import { claimsOfJwt, claimsOfName } from './claims.ts';
 import { common } from './key-range.ts';
 import { type KnownUser, RoleTable } from './known-user.ts';

@@ -14,7 +14,7 @@ import {
   type NamespaceLimit,
   NO_DOCUMENT,
   type User,
-} from './access-document.ts';
+} from '../access-document.ts';
 import { NO_CLAIMS } from './claims.ts';
 import type { MappedUser } from './group-roles.ts';
 import { common, covers, type KeyRange } from './key-range.ts';

@@ -9,10 +9,10 @@
  */
 import { type Failure, isFailure, Limits } from '@kvstore/contract';
 import type { Share } from '@kvstore/std';
-import type { KnownUser } from './known-user.ts';
-import { rateLimitFailure } from './limits.ts';
-import { CellMeter, type Meter, type OpenMeter } from './meter.ts';
-import { isIsolated } from './rules.ts';
+import type { KnownUser } from '../rights/known-user.ts';
+import { rateLimitFailure } from '../rate-limits/limits.ts';
+import { CellMeter, type Meter, type OpenMeter } from '../rate-limits/meter.ts';
+import { isIsolated } from '../rights/rules.ts';
 
 /** `watch memory` is in bytes. A request that waits for a change is among the `open watches`. */
 export type Resource = 'open watches' | 'watch memory' | 'uploads' | 'reads of large values';

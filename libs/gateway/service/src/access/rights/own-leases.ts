@@ -15,7 +15,7 @@ import {
   type Query,
   type WriteRequest,
 } from '@kvstore/state-machine';
-import { leaseNotFound } from '../kv/rejection.ts';
+import { leaseNotFound } from '../../kv/rejection.ts';
 import type { KnownUser } from './known-user.ts';
 import { isLeaseChange } from './lease-access.ts';
 import { isIsolated } from './rules.ts';
