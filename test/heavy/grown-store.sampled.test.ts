@@ -19,8 +19,14 @@ import {
 } from '@kvstore/state-machine';
 import { assert, encodeUtf8, logIndex, logTimeMs, revision, term, xxh32 } from '@kvstore/std';
 import { amount, ManualTimers, MemoryEngineFiles, positionAt, range } from '@kvstore/testing';
-import { folderQuota, quota } from '../../libs/model/state-machine/src/definitions.test-support.ts';
-import { addIndex, indexQuery } from '../../libs/model/state-machine/src/indexes.test-support.ts';
+import {
+  folderQuota,
+  quota,
+} from '../../libs/model/state-machine/src/features/definitions.test-support.ts';
+import {
+  addIndex,
+  indexQuery,
+} from '../../libs/model/state-machine/src/features/indexes.test-support.ts';
 import {
   applied,
   del,

@@ -36,7 +36,10 @@ import {
   range,
 } from '@kvstore/testing';
 import { TermReader } from '../../libs/features/src/indexes/apply/terms.ts';
-import { addIndex, indexQuery } from '../../libs/model/state-machine/src/indexes.test-support.ts';
+import {
+  addIndex,
+  indexQuery,
+} from '../../libs/model/state-machine/src/features/indexes.test-support.ts';
 import {
   applied,
   del,

@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually, filesMatching, IS_CI } from '@kvstore/testing';
 import { keyringFor } from '../../apps/recover/src/keys.ts';
-import { decodeDefinition } from '../../libs/model/state-machine/src/definition-table.ts';
+import { decodeDefinition } from '../../libs/model/state-machine/src/features/definition-table.ts';
 import {
   definitionBounds,
   Space,
   System,
-} from '../../libs/model/state-machine/src/ordered-keys.ts';
+} from '../../libs/model/state-machine/src/keys/ordered-keys.ts';
 import { SystemState } from '../../libs/model/state-machine/src/system-state.ts';
 import { CLI_MAIN } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';

@@ -1,7 +1,7 @@
 /** Regions that a release has set up keep working after the upgrade. */
 import { join } from 'node:path';
 import { decodeIndexState } from '../../libs/features/src/indexes/apply/index-state.ts';
-import { Space, System } from '../../libs/model/state-machine/src/ordered-keys.ts';
+import { Space, System } from '../../libs/model/state-machine/src/keys/ordered-keys.ts';
 import { directoryForEachTest } from '../support/test-directory.ts';
 import { withoutFields } from './records/every-definition.ts';
 import { type Answers, senderTo } from './records/every-record.ts';

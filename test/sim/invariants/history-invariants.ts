@@ -28,7 +28,7 @@ import {
   newestVersionKeyOf,
   setRevision,
   versionPrefixLength,
-} from '../../../libs/model/state-machine/src/ordered-keys.ts';
+} from '../../../libs/model/state-machine/src/keys/ordered-keys.ts';
 import { NAMESPACE } from '../world/clients/client-requests.ts';
 import type { PastRead } from '../world/clients/history-clients.ts';
 import type { Watched } from '../world/clients/watching-clients.ts';

@@ -14,8 +14,8 @@ import {
   VERSIONS_END,
   VERSIONS_START,
   versionPrefixLength,
-} from '../../../libs/model/state-machine/src/ordered-keys.ts';
-import { isValueRecord } from '../../../libs/model/state-machine/src/stored-record.ts';
+} from '../../../libs/model/state-machine/src/keys/ordered-keys.ts';
+import { isValueRecord } from '../../../libs/model/state-machine/src/records/stored-record.ts';
 import { SystemState } from '../../../libs/model/state-machine/src/system-state.ts';
 import { type FaultAtlas, FaultClass } from '../world/faults/fault-atlas.ts';
 import type { Ledger } from './ledger.ts';

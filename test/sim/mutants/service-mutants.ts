@@ -53,7 +53,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a batch that is there already is applied again',
     edits: [
       {
-        file: 'libs/model/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/sessions/session-table.ts',
         find: 'if (stored !== undefined) return stored.slice();\n    }\n    const doneBelow',
         replace: '}\n    const doneBelow',
       },
@@ -88,7 +88,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'sessions are kept in memory only',
     edits: [
       {
-        file: 'libs/model/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/sessions/session-table.ts',
         find: 'this.#store.put(sessionKey(session.id), encodeSession(session));',
         replace: 'encodeSession(session);',
       },
@@ -99,19 +99,19 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'outcomes of batches are kept in memory only',
     edits: [
       {
-        file: 'libs/model/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/sessions/session-table.ts',
         find: 'const stored = this.#store.get(sessionBatchKey(session.id, batchNo));',
         replace:
           'const stored = (this.#kept ??= new Map<string, Uint8Array>()).get(`${session.id} ${batchNo}`);',
       },
       {
-        file: 'libs/model/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/sessions/session-table.ts',
         find: 'this.#store.put(sessionBatchKey(session.id, batch.batchNo), outcomes);',
         replace:
           '(this.#kept ??= new Map<string, Uint8Array>()).set(`${session.id} ${batch.batchNo}`, outcomes);',
       },
       {
-        file: 'libs/model/state-machine/src/session-table.ts',
+        file: 'libs/model/state-machine/src/sessions/session-table.ts',
         find: 'readonly #changedSessions: Session[] = [];',
         replace:
           'readonly #changedSessions: Session[] = [];\n  #kept: Map<string, Uint8Array> | undefined;',
@@ -281,7 +281,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     title: 'a lease ends when it was to end at first, however often it was kept alive',
     edits: [
       {
-        file: 'libs/model/state-machine/src/lease-table.ts',
+        file: 'libs/model/state-machine/src/leases/lease-table.ts',
         find: 'if (end === item.dueAt) return lease;',
         replace: 'if (end >= item.dueAt) return lease;',
       },

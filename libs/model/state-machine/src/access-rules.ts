@@ -20,8 +20,8 @@ import {
   logTimeMs,
   type LogTimeMs,
 } from '@kvstore/std';
-import { ACCESS_RULES_KEY } from './ordered-keys.ts';
-import type { OrderedStore } from './ordered-store.ts';
+import { ACCESS_RULES_KEY } from './keys/ordered-keys.ts';
+import type { OrderedStore } from './keys/ordered-store.ts';
 import type { SystemState } from './system-state.ts';
 
 /** The limit ensures that a command or an answer with the document fits in one frame. */

@@ -9,8 +9,8 @@ import { isCount } from '@kvstore/std';
 import type { Content } from './commands/content.ts';
 import type { RegisterSessionCommand } from './commands/session.ts';
 import type { Tag, Write } from './commands/write.ts';
-import { utf8Length } from './fixed-fields.ts';
-import { LOG_TIME_MAX } from './log-time.ts';
+import { utf8Length } from './records/fixed-fields.ts';
+import { LOG_TIME_MAX } from './expiry/log-time.ts';
 
 const KEY_BYTES_MAX = 1024;
 const NAMESPACE_BYTES_MAX = 63;

@@ -2,7 +2,7 @@
 import type { Command } from './commands/command.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { applied, put, TestMachine } from './machine.test-support.ts';
-import { RejectCode } from './outcome.ts';
+import { RejectCode } from './outcomes/outcome.ts';
 
 const raise = (sessions: readonly number[] | 'any', level = 2): Command => {
   return { kind: 'raise-level', level, sessions };

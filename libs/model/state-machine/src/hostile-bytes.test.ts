@@ -9,12 +9,12 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { hostileBytes } from '@kvstore/testing';
-import { ExpiryIndex } from './expiry-index.ts';
-import { decodeExpiryKey, expiryKey, ExpiryKind } from './expiry-keys.ts';
+import { ExpiryIndex } from './expiry/expiry-index.ts';
+import { decodeExpiryKey, expiryKey, ExpiryKind } from './expiry/expiry-keys.ts';
 import { FeatureLevelError } from './feature-level.ts';
-import { IdempotencyTable } from './idempotency-table.ts';
-import { decodeLease, encodeLease } from './lease-table.ts';
-import { MemoryStore } from './memory-store.test-support.ts';
+import { IdempotencyTable } from './sessions/idempotency-table.ts';
+import { decodeLease, encodeLease } from './leases/lease-table.ts';
+import { MemoryStore } from './keys/memory-store.test-support.ts';
 import { decodeMirrorItems, type MirrorItem, writeMirrorItem } from './formats/mirror-items.ts';
 import {
   decodeIdentity,
@@ -23,20 +23,20 @@ import {
   META_KEY,
   newestVersionKey,
   RETENTION_KEY,
-} from './ordered-keys.ts';
-import { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
-import type { BatchOutcome } from './outcome.ts';
-import { Retention } from './retention.ts';
-import { decodeSession, encodeSession } from './session-table.ts';
+} from './keys/ordered-keys.ts';
+import { decodeOutcomes, encodeOutcomes } from './outcomes/outcome-codec.ts';
+import type { BatchOutcome } from './outcomes/outcome.ts';
+import { Retention } from './history/retention.ts';
+import { decodeSession, encodeSession } from './sessions/session-table.ts';
 import {
   decodeRecord,
   encodeTombstone,
   encodeValueRecord,
   readLiveVersion,
   type StoredRecord,
-} from './stored-record.ts';
+} from './records/stored-record.ts';
 import { SystemState } from './system-state.ts';
-import { decodeUpload, encodeUpload } from './upload-table.ts';
+import { decodeUpload, encodeUpload } from './uploads/upload-table.ts';
 
 const corpus = join(import.meta.dirname, '../testdata/hostile');
 const revision = 7 as Revision;

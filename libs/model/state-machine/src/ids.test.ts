@@ -1,11 +1,11 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
-import { change } from './definitions.test-support.ts';
+import { change } from './features/definitions.test-support.ts';
 import { FEATURE_LEVEL, RESTORED_METADATA_LEVEL } from './feature-level.ts';
 import { ID_BASE_LEVEL, ID_BASE_MAX, idBaseAfter } from './ids.ts';
-import { LOG_TIME_MAX } from './log-time.ts';
+import { LOG_TIME_MAX } from './expiry/log-time.ts';
 import { put, TestMachine, write } from './machine.test-support.ts';
-import { RejectCode } from './outcome.ts';
+import { RejectCode } from './outcomes/outcome.ts';
 import { startOver } from './restore/start-over.ts';
 import { checkStore } from './store-check.test-support.ts';
 

@@ -6,8 +6,8 @@
  * Start at `StateMachine.apply`; see also DESIGN.md.
  */
 export { ACCESS_DOCUMENT_BYTES_MAX, type StoredRules } from './access-rules.ts';
-export type { ApplyFeature } from './apply-feature.ts';
-export { encodeBareRecord } from './bare-record.ts';
+export type { ApplyFeature } from './features/apply-feature.ts';
+export { encodeBareRecord } from './records/bare-record.ts';
 export { invalidContent, isKey, isNamespace } from './command-validity.ts';
 export type { AdvanceRevisionCommand } from './commands/advance-revision.ts';
 export {
@@ -53,10 +53,10 @@ export type { UploadChunkCommand } from './commands/upload-chunk.ts';
 export type { UploadDiscardCommand } from './commands/upload-discard.ts';
 export type { WriteType } from './commands/write-type.ts';
 export type { Condition, Tag, Write } from './commands/write.ts';
-export { type Compare, comparisonHolds } from './compare.ts';
-export { firstFailed } from './conditions.ts';
-export type { DefinitionKind, RestorePause } from './definition-kind.ts';
-export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './definition-kinds.ts';
+export { type Compare, comparisonHolds } from './keys/compare.ts';
+export { firstFailed } from './keys/conditions.ts';
+export type { DefinitionKind, RestorePause } from './features/definition-kind.ts';
+export { AUDIT_ANCHORS_KIND, DefinitionKinds, opaqueKind } from './features/definition-kinds.ts';
 export {
   type Definition,
   DEFINITION_BYTES_MAX,
@@ -64,7 +64,7 @@ export {
   DEFINITIONS_LEVEL,
   DefinitionTable,
   type FoundDefinition,
-} from './definition-table.ts';
+} from './features/definition-table.ts';
 export {
   FEATURE_LEVEL,
   FeatureLevelError,
@@ -81,7 +81,7 @@ export {
   RESTORED_METADATA_LEVEL,
   WORK_LIMIT_LEVEL,
 } from './feature-level.ts';
-export { readU32, readU64, u64Bytes, utf8Length } from './fixed-fields.ts';
+export { readU32, readU64, u64Bytes, utf8Length } from './records/fixed-fields.ts';
 export type {
   ActiveAction,
   ActiveActiveCommand,
@@ -149,10 +149,10 @@ export {
   readFolderUsage,
   writeFolderUsage,
 } from './formats/folder-usage-query.ts';
-export { idempotencyLife } from './idempotency-life.ts';
+export { idempotencyLife } from './sessions/idempotency-life.ts';
 export { ID_BASE_LEVEL, idBaseAfter, TIMED_IDS_LEVEL } from './ids.ts';
-export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './json-scanner.ts';
-export { keptPairs } from './kept-pairs.ts';
+export { DEPTH_MAX, JsonScanner, numberEnd, unescaped } from './features/json-scanner.ts';
+export { keptPairs } from './keys/kept-pairs.ts';
 export {
   type Growth,
   type LoadedKey,
@@ -160,9 +160,9 @@ export {
   type KeyGrowth,
   type NewValue,
   tagBytesOf,
-} from './key-change.ts';
-export { Keyspace, type ReadResult } from './keyspace.ts';
-export { after } from './log-time.ts';
+} from './keys/key-change.ts';
+export { Keyspace, type ReadResult } from './keys/keyspace.ts';
+export { after } from './expiry/log-time.ts';
 export {
   type Branch,
   type Leaf,
@@ -175,7 +175,7 @@ export {
 } from './nested/branch.ts';
 export { invalidBranch } from './nested/nested-transaction.ts';
 export { spanCompareHolds } from './nested/span-compare.ts';
-export { rejectedAsNotPrimary } from './not-primary.ts';
+export { rejectedAsNotPrimary } from './outcomes/not-primary.ts';
 export {
   asciiTextLength,
   copyUserKey,
@@ -192,7 +192,7 @@ export {
   userKeyOf,
   versionPrefixLength,
   writeAsciiText,
-} from './ordered-keys.ts';
+} from './keys/ordered-keys.ts';
 export type {
   KeyBounds,
   KeyValue,
@@ -201,8 +201,8 @@ export type {
   PairView,
   SeparatedValue,
   ValueHead,
-} from './ordered-store.ts';
-export { decodeOutcomes, encodeOutcomes } from './outcome-codec.ts';
+} from './keys/ordered-store.ts';
+export { decodeOutcomes, encodeOutcomes } from './outcomes/outcome-codec.ts';
 export {
   type AccessSetOutcome,
   type BatchOutcome,
@@ -224,7 +224,7 @@ export {
   type WorkLimitOutcome,
   type TransactionOutcome,
   type UploadOutcome,
-} from './outcome.ts';
+} from './outcomes/outcome.ts';
 export {
   type Change,
   type ChangePosition,
@@ -239,7 +239,7 @@ export type { DefinitionsResult } from './queries/definitions.ts';
 export type { HistoryQuery, HistoryResult } from './queries/history.ts';
 export { ItemWriter } from './queries/item-writer.ts';
 export type { TrackedStore } from './dead-ranges/tracked-store.ts';
-export { LazyRecord, lookUpRecord } from './lazy-record.ts';
+export { LazyRecord, lookUpRecord } from './records/lazy-record.ts';
 export { surveyKeys } from './queries/range-surveys.ts';
 export { KeyWalk } from './queries/key-walk.ts';
 export type { NamespaceCount } from './queries/known-counts.ts';
@@ -285,9 +285,9 @@ export {
   type RetentionStatus,
   type RetentionRule,
   REVISIONS_AHEAD,
-} from './retention.ts';
-export { Scratch } from './scratch.ts';
-export { compareStamps, type Stamp, stampOf, STAMPS_LEVEL, stampTags } from './stamps.ts';
+} from './history/retention.ts';
+export { Scratch } from './records/scratch.ts';
+export { compareStamps, type Stamp, stampOf, STAMPS_LEVEL, stampTags } from './records/stamps.ts';
 export {
   type AppliedEntry,
   AppliedResult,
@@ -317,7 +317,7 @@ export {
   type TombstoneRecord,
   type ValueRecord,
   writtenAt,
-} from './stored-record.ts';
+} from './records/stored-record.ts';
 export { SystemState } from './system-state.ts';
 export { earlierWrites } from './transactions/earlier-writes.ts';
 export { type Operation, putOperation } from './transactions/operation.ts';
@@ -327,9 +327,13 @@ export {
   quotaChargeOf,
   type Upload,
   UPLOAD_CHUNKS_MAX,
-} from './upload-table.ts';
-export { JOINED_BYTES_MAX, type UploadReference, UPLOADED_BYTES } from './uploaded-values.ts';
-export { wideLeaseId } from './wide-ids.ts';
+} from './uploads/upload-table.ts';
+export {
+  JOINED_BYTES_MAX,
+  type UploadReference,
+  UPLOADED_BYTES,
+} from './uploads/uploaded-values.ts';
+export { wideLeaseId } from './leases/wide-ids.ts';
 export { changeWork, leasedKeyRemovalWork } from './work/change-work.ts';
 export { PAIR_WORK, pairWork, scanWork } from './work/prices.ts';
 export { WORK_LIMIT_MAX, WORK_LIMIT_MIN, type WorkLimit, workLimitFor } from './work/work-limit.ts';

@@ -17,12 +17,12 @@ import type { DeleteCommand } from './commands/delete.ts';
 import type { PutUploadCommand } from './commands/put-upload.ts';
 import type { PutCommand } from './commands/put.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
-import { MemoryStore } from './memory-store.test-support.ts';
-import { decodeOutcomes } from './outcome-codec.ts';
-import type { BatchOutcome, Outcome } from './outcome.ts';
+import { MemoryStore } from './keys/memory-store.test-support.ts';
+import { decodeOutcomes } from './outcomes/outcome-codec.ts';
+import type { BatchOutcome, Outcome } from './outcomes/outcome.ts';
 import { decodeResult } from './queries/query.ts';
 import { StateMachine } from './state-machine.ts';
-import { type Chunks, decodeRecord, type ValueRecord } from './stored-record.ts';
+import { type Chunks, decodeRecord, type ValueRecord } from './records/stored-record.ts';
 
 export function put(key: string, value: string, more: Partial<PutCommand> = {}): PutCommand {
   return {

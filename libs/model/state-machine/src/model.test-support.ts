@@ -19,8 +19,8 @@ import type { UploadBeginCommand } from './commands/upload-begin.ts';
 import type { UploadChunkCommand } from './commands/upload-chunk.ts';
 import type { UploadDiscardCommand } from './commands/upload-discard.ts';
 import type { Condition } from './commands/write.ts';
-import { hex } from './memory-store.test-support.ts';
-import type { BatchOutcome, Outcome } from './outcome.ts';
+import { hex } from './keys/memory-store.test-support.ts';
+import type { BatchOutcome, Outcome } from './outcomes/outcome.ts';
 import type { AppliedEntry } from './state-machine.ts';
 
 export interface ModelValue {

@@ -2,8 +2,8 @@ import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { logIndex, logTimeMs, term } from '@kvstore/std';
 import { FEATURE_LEVEL } from './feature-level.ts';
 import { applied, put, TestMachine } from './machine.test-support.ts';
-import { MemoryStore } from './memory-store.test-support.ts';
-import { META_KEY } from './ordered-keys.ts';
+import { MemoryStore } from './keys/memory-store.test-support.ts';
+import { META_KEY } from './keys/ordered-keys.ts';
 import { type AppliedEntry, StateMachine } from './state-machine.ts';
 
 function entry(index: number, fields: Partial<AppliedEntry> = {}): AppliedEntry {

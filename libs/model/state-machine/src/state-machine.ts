@@ -36,7 +36,7 @@ import {
   type Revision,
   type Term,
 } from '@kvstore/std';
-import type { ApplyFeature } from './apply-feature.ts';
+import type { ApplyFeature } from './features/apply-feature.ts';
 import { invalidSession, isKey, isNamespace } from './command-validity.ts';
 import { levelOfChange } from './commands/change-definition.ts';
 import { requiredLevelOf } from './commands/command-codec.ts';
@@ -45,25 +45,25 @@ import type { RaiseLevelCommand } from './commands/raise-level.ts';
 import type { RegisterSessionCommand } from './commands/session.ts';
 import { invalidReason, writeTypeOf } from './commands/writes.ts';
 import { TrackedStore } from './dead-ranges/tracked-store.ts';
-import { DefinitionKinds } from './definition-kinds.ts';
-import { Expirer } from './expirer.ts';
-import { ExpiryIndex } from './expiry-index.ts';
-import { ExpiryTable } from './expiry-keys.ts';
+import { DefinitionKinds } from './features/definition-kinds.ts';
+import { Expirer } from './expiry/expirer.ts';
+import { ExpiryIndex } from './expiry/expiry-index.ts';
+import { ExpiryTable } from './expiry/expiry-keys.ts';
 import { FEATURE_LEVEL } from './feature-level.ts';
-import { IdempotencyTable } from './idempotency-table.ts';
+import { IdempotencyTable } from './sessions/idempotency-table.ts';
 import { ID_BASE_LEVEL, IDS_PER_ENTRY } from './ids.ts';
-import { Keyspace, type ReadResult } from './keyspace.ts';
-import { LeaseTable } from './lease-table.ts';
-import { type OpenFeatures, openFeatures } from './open-features.ts';
-import { idempotencyTableKey } from './ordered-keys.ts';
-import type { OrderedStore } from './ordered-store.ts';
+import { Keyspace, type ReadResult } from './keys/keyspace.ts';
+import { LeaseTable } from './leases/lease-table.ts';
+import { type OpenFeatures, openFeatures } from './features/open-features.ts';
+import { idempotencyTableKey } from './keys/ordered-keys.ts';
+import type { OrderedStore } from './keys/ordered-store.ts';
 import {
   beginApplied,
   decodeOutcomes,
   encodeOutcome,
   SESSION_EXPIRED,
   STALE,
-} from './outcome-codec.ts';
+} from './outcomes/outcome-codec.ts';
 import {
   accessChanged,
   type BatchOutcome,
@@ -72,13 +72,13 @@ import {
   RejectCode,
   rejected,
   TRANSIENT_REFUSALS,
-} from './outcome.ts';
+} from './outcomes/outcome.ts';
 import { type Query, runQuery } from './queries/query.ts';
 import { withRestoredRecords } from './restore/restored-records.ts';
-import type { RetentionStatus } from './retention.ts';
-import { SessionTable } from './session-table.ts';
+import type { RetentionStatus } from './history/retention.ts';
+import { SessionTable } from './sessions/session-table.ts';
 import { SystemState } from './system-state.ts';
-import type { StagedTotals } from './upload-table.ts';
+import type { StagedTotals } from './uploads/upload-table.ts';
 import { EntryEstimate } from './work/entry-estimate.ts';
 import type { WorkLimit } from './work/work-limit.ts';
 import type { WorkObserver } from './work/work-meter.ts';

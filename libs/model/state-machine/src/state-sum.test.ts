@@ -1,9 +1,9 @@
 /** Tests which differences a checksum of the state detects, and which it must ignore. */
 import { type Revision, revision } from '@kvstore/std';
 import type { CompactCommand } from './commands/compact.ts';
-import { keptPairs } from './kept-pairs.ts';
+import { keptPairs } from './keys/kept-pairs.ts';
 import { del, put, TestMachine, write } from './machine.test-support.ts';
-import { hex, type MemoryStore } from './memory-store.test-support.ts';
+import { hex, type MemoryStore } from './keys/memory-store.test-support.ts';
 import { STATE_START, StateSum, type SumLimits, type SumPoint } from './state-sum.ts';
 
 const MINUTE = 60_000;

@@ -27,9 +27,9 @@ import {
   VERSIONS_END,
   VERSIONS_START,
   versionPrefixLength,
-} from './ordered-keys.ts';
-import type { KeyBounds, OrderedStore } from './ordered-store.ts';
-import { isValueRecord } from './stored-record.ts';
+} from './keys/ordered-keys.ts';
+import type { KeyBounds, OrderedStore } from './keys/ordered-store.ts';
+import { isValueRecord } from './records/stored-record.ts';
 
 /** Where the first slice begins. */
 export const STATE_START: Uint8Array = Uint8Array.of(Space.system);

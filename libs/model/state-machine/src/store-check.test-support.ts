@@ -2,11 +2,11 @@
  * Checks a store for contradictions between data that is stored twice: indexes, counters, windows.
  */
 import { assert, equalBytes, type Revision } from '@kvstore/std';
-import { decodeReleasedEntry } from './ended-chunks.ts';
-import { readU32, readU64 } from './fixed-fields.ts';
-import { decodeLease } from './lease-table.ts';
-import { hex, type MemoryStore } from './memory-store.test-support.ts';
-import { decodeExpiryKey, expiryKey, ExpiryKind } from './expiry-keys.ts';
+import { decodeReleasedEntry } from './uploads/ended-chunks.ts';
+import { readU32, readU64 } from './records/fixed-fields.ts';
+import { decodeLease } from './leases/lease-table.ts';
+import { hex, type MemoryStore } from './keys/memory-store.test-support.ts';
+import { decodeExpiryKey, expiryKey, ExpiryKind } from './expiry/expiry-keys.ts';
 import {
   changeKey,
   decodeIdentity,
@@ -18,11 +18,11 @@ import {
   RESERVED_NAMESPACE_PREFIX,
   setRevision,
   System,
-} from './ordered-keys.ts';
-import type { KeyValue } from './ordered-store.ts';
-import { decodeRecord, type StoredRecord } from './stored-record.ts';
+} from './keys/ordered-keys.ts';
+import type { KeyValue } from './keys/ordered-store.ts';
+import { decodeRecord, type StoredRecord } from './records/stored-record.ts';
 import { SystemState } from './system-state.ts';
-import { decodeUpload } from './upload-table.ts';
+import { decodeUpload } from './uploads/upload-table.ts';
 
 export function checkStore(store: MemoryStore): void {
   const state = SystemState.load(store);

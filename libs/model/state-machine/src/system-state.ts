@@ -23,8 +23,8 @@ import {
 } from '@kvstore/std';
 import { FEATURE_LEVEL, FeatureLevelError } from './feature-level.ts';
 import { elapsedIds, ID_BASE_LEVEL, IDS_PER_ENTRY, TIMED_IDS_LEVEL } from './ids.ts';
-import { META_KEY } from './ordered-keys.ts';
-import type { OrderedStore } from './ordered-store.ts';
+import { META_KEY } from './keys/ordered-keys.ts';
+import type { OrderedStore } from './keys/ordered-store.ts';
 
 const META_BYTES_MAX = 82;
 

@@ -59,7 +59,7 @@ export const MUTANTS: readonly ProductMutant[] = [
     breaks: ['quota'],
     edits: [
       {
-        file: `${MACHINE}/keyspace.ts`,
+        file: `${MACHINE}/keys/keyspace.ts`,
         find: 'this.features.keyUsageChanged(loadedKey.namespace, keyGrowthOf(loadedKey, undefined));',
         replace:
           "if (cause !== 'expire') this.features.keyUsageChanged(loadedKey.namespace, keyGrowthOf(loadedKey, undefined));",

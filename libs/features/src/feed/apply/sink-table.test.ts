@@ -3,15 +3,15 @@ import { SinkTable } from '@kvstore/features/feed/apply';
 import { Keyspace, RejectCode, startOver, SystemState } from '@kvstore/state-machine';
 import { logTimeMs, revision } from '@kvstore/std';
 import { TrackedStore } from '../../../../model/state-machine/src/dead-ranges/tracked-store.ts';
-import { change } from '../../../../model/state-machine/src/definitions.test-support.ts';
-import { ExpiryIndex } from '../../../../model/state-machine/src/expiry-index.ts';
-import { LeaseTable } from '../../../../model/state-machine/src/lease-table.ts';
+import { change } from '../../../../model/state-machine/src/features/definitions.test-support.ts';
+import { ExpiryIndex } from '../../../../model/state-machine/src/expiry/expiry-index.ts';
+import { LeaseTable } from '../../../../model/state-machine/src/leases/lease-table.ts';
 import {
   put,
   TestMachine,
   write,
 } from '../../../../model/state-machine/src/machine.test-support.ts';
-import { openFeatures } from '../../../../model/state-machine/src/open-features.ts';
+import { openFeatures } from '../../../../model/state-machine/src/features/open-features.ts';
 import { encodeSinkBody, HOLD_MAX, SINK_KIND, type SinkBody } from './sink-body.ts';
 
 const HOUR_MS = 3_600_000;

@@ -13,7 +13,7 @@ import {
 } from '@kvstore/state-machine';
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { changes, hostileBytes } from '@kvstore/testing';
-import { quota } from '../../../../model/state-machine/src/definitions.test-support.ts';
+import { quota } from '../../../../model/state-machine/src/features/definitions.test-support.ts';
 import {
   addIndex,
   ask,
@@ -22,7 +22,7 @@ import {
   removeIndex,
   settle,
   stateOf,
-} from '../../../../model/state-machine/src/indexes.test-support.ts';
+} from '../../../../model/state-machine/src/features/indexes.test-support.ts';
 import {
   del,
   put,

@@ -29,7 +29,7 @@ import {
   indexQuery,
   removeIndex,
   stateOf,
-} from '../../../../model/state-machine/src/indexes.test-support.ts';
+} from '../../../../model/state-machine/src/features/indexes.test-support.ts';
 import {
   del,
   put,
@@ -39,13 +39,13 @@ import {
 import {
   hex,
   type MemoryStore,
-} from '../../../../model/state-machine/src/memory-store.test-support.ts';
+} from '../../../../model/state-machine/src/keys/memory-store.test-support.ts';
 import {
   decodeIdentity,
   identityOf,
   isSameUserKey,
   VERSIONS_START,
-} from '../../../../model/state-machine/src/ordered-keys.ts';
+} from '../../../../model/state-machine/src/keys/ordered-keys.ts';
 import { checkStore } from '../../../../model/state-machine/src/store-check.test-support.ts';
 
 const INDEXES = {

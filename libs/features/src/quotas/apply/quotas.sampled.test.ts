@@ -15,7 +15,7 @@ import {
   definitionsOf,
   folderQuota,
   quota,
-} from '../../../../model/state-machine/src/definitions.test-support.ts';
+} from '../../../../model/state-machine/src/features/definitions.test-support.ts';
 import {
   del,
   put,
@@ -28,8 +28,8 @@ import {
   decodeIdentity,
   identityOf,
   isSameUserKey,
-} from '../../../../model/state-machine/src/ordered-keys.ts';
-import { decodeUpload } from '../../../../model/state-machine/src/upload-table.ts';
+} from '../../../../model/state-machine/src/keys/ordered-keys.ts';
+import { decodeUpload } from '../../../../model/state-machine/src/uploads/upload-table.ts';
 import { FolderQuotaTable } from './folders/folder-quota-table.ts';
 import { QuotaTable } from './quota-table.ts';
 import { decodeQuota, type Quota } from './quota.ts';

@@ -12,7 +12,7 @@
  * The encoded body is `to`, as a u64.
  */
 import { revision, type Revision } from '@kvstore/std';
-import { rejected, RejectCode } from '../outcome.ts';
+import { rejected, RejectCode } from '../outcomes/outcome.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

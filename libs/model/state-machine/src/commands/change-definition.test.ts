@@ -1,8 +1,8 @@
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
-import { DEFINITION_BYTES_MAX, DEFINITIONS_PER_KIND_MAX } from '../definition-table.ts';
-import { change, definitionsOf } from '../definitions.test-support.ts';
+import { DEFINITION_BYTES_MAX, DEFINITIONS_PER_KIND_MAX } from '../features/definition-table.ts';
+import { change, definitionsOf } from '../features/definitions.test-support.ts';
 import { TestMachine } from '../machine.test-support.ts';
-import { RejectCode } from '../outcome.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 
 const id = { kind: 'sink', namespace: 'shop', name: 'a' };
 const set = (text: string) => ({ kind: 'set', body: encodeUtf8(text) }) as const;

@@ -19,17 +19,17 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { invalidTtl, isNamespace } from '../command-validity.ts';
-import { DefinitionKinds } from '../definition-kinds.ts';
+import { DefinitionKinds } from '../features/definition-kinds.ts';
 import {
   DEFINITION_BYTES_MAX,
   type DefinitionId,
   DEFINITIONS_PER_KIND_MAX,
   readDefinitionId,
   writeDefinitionId,
-} from '../definition-table.ts';
-import { utf8Length } from '../fixed-fields.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { type Outcome, RejectCode, rejected } from '../outcome.ts';
+} from '../features/definition-table.ts';
+import { utf8Length } from '../records/fixed-fields.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import { type Outcome, RejectCode, rejected } from '../outcomes/outcome.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

@@ -7,7 +7,7 @@
  *   u64 revision
  */
 import { revision, type Revision } from '@kvstore/std';
-import { rejected, RejectCode } from '../outcome.ts';
+import { rejected, RejectCode } from '../outcomes/outcome.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

@@ -1,7 +1,7 @@
 import { encodeUtf8, revision } from '@kvstore/std';
 import { LIVE_SCANS_LEVEL } from '../feature-level.ts';
 import { put, TestMachine } from '../machine.test-support.ts';
-import type { RangeDeletedOutcome } from '../outcome.ts';
+import type { RangeDeletedOutcome } from '../outcomes/outcome.ts';
 import { checkStore } from '../store-check.test-support.ts';
 import { SystemState } from '../system-state.ts';
 import type { DeleteRangeCommand } from './delete-range.ts';

@@ -9,8 +9,8 @@
  *   u16+from · u16+to (empty: the end of the namespace) · idempotency key · u64 not after (0: no limit)
  */
 import { compareBytes, DecodeError, revision, type Revision } from '@kvstore/std';
-import type { LoadedKey } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
+import type { LoadedKey } from '../keys/key-change.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
 import { changeWork } from '../work/change-work.ts';
 import { STEP_WORK_BUDGET } from '../work/work-meter.ts';
 import type { Write } from './write.ts';

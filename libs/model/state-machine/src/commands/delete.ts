@@ -5,7 +5,7 @@
  */
 import type { SingleKeyWrite } from './write.ts';
 import { invalidKey } from '../command-validity.ts';
-import { refusedByConditions } from '../conditions.ts';
+import { refusedByConditions } from '../keys/conditions.ts';
 import {
   requestDigest,
   keyWriteBytesMax,

@@ -5,9 +5,9 @@
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
 import { WIDE_LEASES_LEVEL } from '../feature-level.ts';
-import { leasedOutcome } from '../leased-keys.ts';
-import { rejected, RejectCode } from '../outcome.ts';
-import { readWideId, writeWideId } from '../wide-ids.ts';
+import { leasedOutcome } from '../leases/leased-keys.ts';
+import { rejected, RejectCode } from '../outcomes/outcome.ts';
+import { readWideId, writeWideId } from '../leases/wide-ids.ts';
 import type { Write } from './write.ts';
 import {
   requestDigest,

@@ -1,6 +1,6 @@
 import { write } from '../machine.test-support.ts';
 import { nested, putOf, WireMachine } from '../nested/nested.test-support.ts';
-import { RejectCode } from '../outcome.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 import { checkStore } from '../store-check.test-support.ts';
 
 const LEASE = -7n;

@@ -7,9 +7,9 @@
  */
 import { invalidLeaseTtl } from '../command-validity.ts';
 import { LEASE_IMPORT_LEVEL } from '../feature-level.ts';
-import { leasedOutcome } from '../leased-keys.ts';
-import { rejected, RejectCode } from '../outcome.ts';
-import { readWideId, writeWideId } from '../wide-ids.ts';
+import { leasedOutcome } from '../leases/leased-keys.ts';
+import { rejected, RejectCode } from '../outcomes/outcome.ts';
+import { readWideId, writeWideId } from '../leases/wide-ids.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

@@ -4,8 +4,8 @@
  *
  * The command's only field of its own is the lease id, encoded as in `wide-ids.ts`.
  */
-import { leasedOutcome, leaseNotFound } from '../leased-keys.ts';
-import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
+import { leasedOutcome, leaseNotFound } from '../leases/leased-keys.ts';
+import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../leases/wide-ids.ts';
 import type { Write } from './write.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';

@@ -3,8 +3,8 @@
  *
  *   idempotency key · lease id (`wide-ids.ts`)
  */
-import { endLease, leaseNotFound } from '../leased-keys.ts';
-import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../wide-ids.ts';
+import { endLease, leaseNotFound } from '../leases/leased-keys.ts';
+import { type LeaseId, levelOfLeaseId, readLeaseId, writeLeaseId } from '../leases/wide-ids.ts';
 import type { Write } from './write.ts';
 import {
   requestDigest,

@@ -8,7 +8,7 @@
  * output is therefore fixed by the feature level, and must never change.
  */
 import { decodeUtf8, encodeUtf8, skipJsonValue, visitJsonMembers } from '@kvstore/std';
-import { JsonScanner } from '../json-scanner.ts';
+import { JsonScanner } from '../features/json-scanner.ts';
 
 /** The limit for a patch and its result: the largest value that needs no chunks. */
 const BYTES_MAX = 320 * 1024;

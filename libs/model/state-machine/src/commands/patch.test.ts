@@ -1,7 +1,7 @@
 import { ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { PATCH_LEVEL } from '../feature-level.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
-import { RejectCode } from '../outcome.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 import { decodeCommand, encodeCommand, requiredLevelOf } from './command-codec.ts';
 import type { Command } from './command.ts';
 import type { PatchCommand } from './patch.ts';

@@ -9,10 +9,10 @@
  *   · u32+patch · u8 was validated · [if 1: u64 mod revision]
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
-import { refusedByConditions } from '../conditions.ts';
+import { refusedByConditions } from '../keys/conditions.ts';
 import { PATCH_LEVEL } from '../feature-level.ts';
-import { RejectCode, rejected } from '../outcome.ts';
-import { refusedByChecks } from '../write-checks.ts';
+import { RejectCode, rejected } from '../outcomes/outcome.ts';
+import { refusedByChecks } from '../keys/write-checks.ts';
 import type { Content } from './content.ts';
 import { invalidPatch, mergePatch } from './merge-patch.ts';
 import {

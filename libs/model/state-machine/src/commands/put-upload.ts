@@ -7,13 +7,13 @@
  */
 import { assert } from '@kvstore/std';
 import { invalidContent, invalidKey } from '../command-validity.ts';
-import { refusedByConditions } from '../conditions.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { RejectCode, rejected, type Rejected } from '../outcome.ts';
-import type { Chunks } from '../stored-record.ts';
-import type { Upload } from '../upload-table.ts';
-import { uploadNotFound } from '../uploads.ts';
-import { refusedByChecks } from '../write-checks.ts';
+import { refusedByConditions } from '../keys/conditions.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import { RejectCode, rejected, type Rejected } from '../outcomes/outcome.ts';
+import type { Chunks } from '../records/stored-record.ts';
+import type { Upload } from '../uploads/upload-table.ts';
+import { uploadNotFound } from '../uploads/uploads.ts';
+import { refusedByChecks } from '../keys/write-checks.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,

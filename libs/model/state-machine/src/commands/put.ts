@@ -6,8 +6,8 @@
  *   u16+key · idempotency key · conditions · content · (from level 2 on) extras
  */
 import { invalidContent, invalidKey } from '../command-validity.ts';
-import { refusedByConditions } from '../conditions.ts';
-import { refusedByChecks } from '../write-checks.ts';
+import { refusedByConditions } from '../keys/conditions.ts';
+import { refusedByChecks } from '../keys/write-checks.ts';
 import type { Content } from './content.ts';
 import {
   contentBytesMax,

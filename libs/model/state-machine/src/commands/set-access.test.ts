@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import { put, TestMachine, write } from '../machine.test-support.ts';
-import { RejectCode } from '../outcome.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 import { type AccessQuery, decodeResult } from '../queries/query.ts';
 import type { SetAccessCommand } from './set-access.ts';
 

@@ -6,8 +6,8 @@
  */
 import type { Revision } from '@kvstore/std';
 import { ACCESS_DOCUMENT_BYTES_MAX } from '../access-rules.ts';
-import { utf8Length } from '../fixed-fields.ts';
-import { rejected, RejectCode } from '../outcome.ts';
+import { utf8Length } from '../records/fixed-fields.ts';
+import { rejected, RejectCode } from '../outcomes/outcome.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

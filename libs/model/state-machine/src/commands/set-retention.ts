@@ -4,7 +4,7 @@
  *   u64 age ms (0: forever) · u64 revisions (0: any number)
  */
 import { isCount } from '@kvstore/std';
-import { HISTORY_AGE_MS_MIN, type RetentionRule } from '../retention.ts';
+import { HISTORY_AGE_MS_MIN, type RetentionRule } from '../history/retention.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

@@ -5,9 +5,9 @@
  *   u16+key · idempotency key · conditions · u64 ttl ms (0: it does not expire)
  */
 import { invalidKey, invalidTtl } from '../command-validity.ts';
-import { refusedByConditions } from '../conditions.ts';
+import { refusedByConditions } from '../keys/conditions.ts';
 import type { SingleKeyWrite } from './write.ts';
-import { rejected, RejectCode } from '../outcome.ts';
+import { rejected, RejectCode } from '../outcomes/outcome.ts';
 import {
   requestDigest,
   keyWriteBytesMax,

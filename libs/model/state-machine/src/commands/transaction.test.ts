@@ -1,8 +1,8 @@
 import { encodeUtf8 } from '@kvstore/std';
-import type { Compare } from '../compare.ts';
+import type { Compare } from '../keys/compare.ts';
 import { put, TestMachine } from '../machine.test-support.ts';
-import type { TransactionOutcome } from '../outcome.ts';
-import { decodeRecord } from '../stored-record.ts';
+import type { TransactionOutcome } from '../outcomes/outcome.ts';
+import { decodeRecord } from '../records/stored-record.ts';
 import { checkStore } from '../store-check.test-support.ts';
 import type { Operation } from '../transactions/operation.ts';
 import type { TransactionCommand } from './transaction.ts';

@@ -12,7 +12,7 @@
  * For operations, see `transactions/operation-codec.ts`.
  */
 import { invalidContent, invalidKey, invalidTtl } from '../command-validity.ts';
-import { compareLevel, readCompare, writeCompare } from '../compare.ts';
+import { compareLevel, readCompare, writeCompare } from '../keys/compare.ts';
 import { TRANSACTION_UPLOADS_LEVEL } from '../feature-level.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
 import {
@@ -37,7 +37,7 @@ import {
   UPLOADED_BYTES,
   UploadReader,
   writeUploadIds,
-} from '../uploaded-values.ts';
+} from '../uploads/uploaded-values.ts';
 import {
   contentBytesMax,
   requestDigest,

@@ -9,9 +9,9 @@
  *   u16+key · conditions · u64 bytes of the value (0: not known yet)
  */
 import { invalidKey } from '../command-validity.ts';
-import { refusedByConditions } from '../conditions.ts';
-import { growthOf, keyGrowthOf } from '../key-change.ts';
-import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads.ts';
+import { refusedByConditions } from '../keys/conditions.ts';
+import { growthOf, keyGrowthOf } from '../keys/key-change.ts';
+import { UPLOAD_BYTES_MAX, uploadOutcome, uploadsFull } from '../uploads/uploads.ts';
 import { keyWriteBytesMax, readConditions, readKey, writeConditions } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { SingleKeyWrite } from './write.ts';

@@ -4,8 +4,8 @@
  *
  *   u64 upload · u32 n · u32+bytes
  */
-import { quotaChargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../upload-table.ts';
-import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads.ts';
+import { quotaChargeOf, CHUNK_BYTES_MAX, UPLOAD_CHUNKS_MAX } from '../uploads/upload-table.ts';
+import { uploadNotFound, uploadOutcome, uploadsFull } from '../uploads/uploads.ts';
 import { keyWriteBytesMax } from './wire-fields.ts';
 import type { WriteType } from './write-type.ts';
 import type { Write } from './write.ts';

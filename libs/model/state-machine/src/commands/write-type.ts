@@ -3,9 +3,9 @@
  * them. All writes begin with the same fields, and each kind encodes the rest itself.
  */
 import type { ByteReader, ByteWriter } from '@kvstore/std';
-import type { DefinitionKinds } from '../definition-kinds.ts';
-import type { Keyspace } from '../keyspace.ts';
-import type { Outcome } from '../outcome.ts';
+import type { DefinitionKinds } from '../features/definition-kinds.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import type { Outcome } from '../outcomes/outcome.ts';
 import type { Write } from './write.ts';
 
 export interface WriteType<Command extends Write> {

@@ -2,7 +2,7 @@
 import { assert } from '@kvstore/std';
 import { activeActive } from '../formats/active-active.ts';
 import { invalidWrite } from '../command-validity.ts';
-import type { DefinitionKinds } from '../definition-kinds.ts';
+import type { DefinitionKinds } from '../features/definition-kinds.ts';
 import { mirrorApply } from '../formats/mirror-apply.ts';
 import { mirrorControl } from '../formats/mirror-control.ts';
 import { nestedTransaction } from '../nested/nested-transaction.ts';

@@ -8,8 +8,8 @@
  *   3. Forgetting a range, or a part of it, costs only time.
  */
 import { compareBytes } from '@kvstore/std';
-import { isSameUserKey, revisionOf, versionPrefixLength } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
+import { isSameUserKey, revisionOf, versionPrefixLength } from '../keys/ordered-keys.ts';
+import type { OrderedStore } from '../keys/ordered-store.ts';
 import type { SystemState } from '../system-state.ts';
 import { boundaryAfter, boundaryBefore } from './key-boundary.ts';
 

@@ -1,5 +1,5 @@
 /** A boundary is a position in the store that does not lie between two versions of one key. */
-import { isSameUserKey, versionPrefixLength } from '../ordered-keys.ts';
+import { isSameUserKey, versionPrefixLength } from '../keys/ordered-keys.ts';
 
 /** Revisions are stored as their complement, and no version has the revision 0. */
 const AFTER_ALL_VERSIONS = 0xff;

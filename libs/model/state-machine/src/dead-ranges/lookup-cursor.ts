@@ -3,10 +3,10 @@
  * block in every layer of the store.
  */
 import type { Revision } from '@kvstore/std';
-import { LazyRecord, lookUpVersion } from '../lazy-record.ts';
-import { setRevision } from '../ordered-keys.ts';
-import type { OrderedStore, PairCursor, PairView, SeparatedValue } from '../ordered-store.ts';
-import { readModRevision } from '../stored-record.ts';
+import { LazyRecord, lookUpVersion } from '../records/lazy-record.ts';
+import { setRevision } from '../keys/ordered-keys.ts';
+import type { OrderedStore, PairCursor, PairView, SeparatedValue } from '../keys/ordered-store.ts';
+import { readModRevision } from '../records/stored-record.ts';
 import { boundaryBefore } from './key-boundary.ts';
 
 /**

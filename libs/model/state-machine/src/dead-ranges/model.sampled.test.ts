@@ -12,7 +12,7 @@ import {
   MemoryEngineFiles,
   positionAt,
 } from '@kvstore/testing';
-import { encodeBareRecord } from '../bare-record.ts';
+import { encodeBareRecord } from '../records/bare-record.ts';
 import { FEATURE_LEVEL } from '../feature-level.ts';
 import {
   KEY_RULES,
@@ -21,11 +21,11 @@ import {
   newestVersionKey,
   setRevision,
   userKeyOf,
-} from '../ordered-keys.ts';
+} from '../keys/ordered-keys.ts';
 import { CountCache } from '../queries/count-cache.ts';
 import { KeyWalk } from '../queries/key-walk.ts';
 import { Slice } from '../queries/slice.ts';
-import { encodeTombstone, readModRevision } from '../stored-record.ts';
+import { encodeTombstone, readModRevision } from '../records/stored-record.ts';
 import { SystemState } from '../system-state.ts';
 import { boundaryBefore } from './key-boundary.ts';
 import { TrackedStore } from './tracked-store.ts';

@@ -9,7 +9,7 @@
  *      closed, so one that has failed leaves no wrong range.
  */
 import { compareBytes, type Revision } from '@kvstore/std';
-import type { PairCursor } from '../ordered-store.ts';
+import type { PairCursor } from '../keys/ordered-store.ts';
 import type { DeadRange } from './dead-ranges.ts';
 import { enclosesOneKey } from './key-boundary.ts';
 import { lookupCursor } from './lookup-cursor.ts';

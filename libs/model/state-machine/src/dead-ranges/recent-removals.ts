@@ -6,7 +6,7 @@
  * Invariant: every removal after the revision `#completeAfter` is listed, in order of revisions.
  */
 import { ByteWriter, compareBytes } from '@kvstore/std';
-import { revisionOf } from '../ordered-keys.ts';
+import { revisionOf } from '../keys/ordered-keys.ts';
 
 /** The list has two generations. When the newer one is full, the older one is dropped. */
 interface Generation {

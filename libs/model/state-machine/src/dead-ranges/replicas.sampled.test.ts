@@ -2,12 +2,12 @@
 import { encodeUtf8, revision } from '@kvstore/std';
 import { amount, type Dice, forSeeds, range } from '@kvstore/testing';
 import type { Command } from '../commands/command.ts';
-import { quota } from '../definitions.test-support.ts';
+import { quota } from '../features/definitions.test-support.ts';
 import { FEATURE_LEVEL, WORK_LIMIT_LEVEL } from '../feature-level.ts';
-import { addIndex, indexQuery, removeIndex } from '../indexes.test-support.ts';
+import { addIndex, indexQuery, removeIndex } from '../features/indexes.test-support.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
 import { deleteOf, nested, WireMachine } from '../nested/nested.test-support.ts';
-import { newestVersionKey, setRevision } from '../ordered-keys.ts';
+import { newestVersionKey, setRevision } from '../keys/ordered-keys.ts';
 
 const keyOf = (n: number): string => `k${1_000 + n}`;
 

@@ -3,9 +3,15 @@
  * the state machine and its features passes here, so none can leave that knowledge out of date.
  * The store's own reads skip nothing.
  */
-import { Space } from '../ordered-keys.ts';
-import type { KeyBounds, KeyValue, OrderedStore, PairCursor, ValueHead } from '../ordered-store.ts';
-import { isValueRecord } from '../stored-record.ts';
+import { Space } from '../keys/ordered-keys.ts';
+import type {
+  KeyBounds,
+  KeyValue,
+  OrderedStore,
+  PairCursor,
+  ValueHead,
+} from '../keys/ordered-store.ts';
+import { isValueRecord } from '../records/stored-record.ts';
 import type { SystemState } from '../system-state.ts';
 import { type DeadRangeLimits, DeadRanges } from './dead-ranges.ts';
 import { RecentRemovals } from './recent-removals.ts';

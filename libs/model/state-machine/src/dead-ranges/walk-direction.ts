@@ -1,6 +1,6 @@
 /** Compares positions in the direction of a walk, to which "near", "far", "before" and "past" refer. */
 import { compareBytes } from '@kvstore/std';
-import type { PairView } from '../ordered-store.ts';
+import type { PairView } from '../keys/ordered-store.ts';
 import type { DeadRange } from './dead-ranges.ts';
 import { boundaryAfter, boundaryBefore } from './key-boundary.ts';
 

@@ -28,7 +28,7 @@ import { keyWriteBytesMax } from '../commands/wire-fields.ts';
 import type { WriteType } from '../commands/write-type.ts';
 import type { Write } from '../commands/write.ts';
 import { REGION_CHECKS_LEVEL } from '../feature-level.ts';
-import { utf8Length } from '../fixed-fields.ts';
+import { utf8Length } from '../records/fixed-fields.ts';
 import { ACTIVE_LEVEL, type ActiveState } from './active-state.ts';
 
 export type ActiveAction =

@@ -18,7 +18,7 @@
  *   write:  u64 stamp · u16+key · u32+stored record (empty: none)
  */
 import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
-import { decodeRecord, type StoredRecord } from '../stored-record.ts';
+import { decodeRecord, type StoredRecord } from '../records/stored-record.ts';
 import {
   type ActivePosition,
   type ActiveState,

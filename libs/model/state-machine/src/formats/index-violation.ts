@@ -1,5 +1,5 @@
 /** Parses the rejection of a write that violates a unique index. */
-import type { Rejected } from '../outcome.ts';
+import type { Rejected } from '../outcomes/outcome.ts';
 
 /**
  * The name of the index in a unique violation. It is the last word of the detail at every feature

@@ -47,10 +47,14 @@ import {
   writeContent,
   writeExtras,
 } from '../commands/wire-fields.ts';
-import { type DefinitionId, readDefinitionId, writeDefinitionId } from '../definition-table.ts';
+import {
+  type DefinitionId,
+  readDefinitionId,
+  writeDefinitionId,
+} from '../features/definition-table.ts';
 import { KEPT_CREATION_LEVEL } from '../feature-level.ts';
-import type { UserKey } from '../ordered-keys.ts';
-import type { RetentionRule } from '../retention.ts';
+import type { UserKey } from '../keys/ordered-keys.ts';
+import type { RetentionRule } from '../history/retention.ts';
 import type { MirrorState } from './mirror-state.ts';
 
 /**

@@ -19,9 +19,9 @@
  */
 import { type ByteReader, type ByteWriter, DecodeError } from '@kvstore/std';
 import { readInteger, readKey, writeInteger } from '../commands/wire-fields.ts';
-import { RELATIONS } from '../compare.ts';
-import { type UploadReader, writeUploaded } from '../uploaded-values.ts';
-import { readWideId, nonZeroId, writeWideId } from '../wide-ids.ts';
+import { RELATIONS } from '../keys/compare.ts';
+import { type UploadReader, writeUploaded } from '../uploads/uploaded-values.ts';
+import { readWideId, nonZeroId, writeWideId } from '../leases/wide-ids.ts';
 import {
   type Branch,
   NestedLimits,

@@ -2,8 +2,8 @@
  * The parts of a nested transaction, and their limits. As in etcd's Txn, a `Branch` is a whole
  * if-then-else, and its operations may be further branches.
  */
-import type { Relation } from '../compare.ts';
-import type { UploadReference } from '../uploaded-values.ts';
+import type { Relation } from '../keys/compare.ts';
+import type { UploadReference } from '../uploads/uploaded-values.ts';
 
 export const NestedLimits = {
   /**

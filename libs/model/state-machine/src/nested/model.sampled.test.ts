@@ -6,13 +6,13 @@
 import { QuotaTable } from '@kvstore/features/quotas/apply';
 import { assert, decodeUtf8, encodeUtf8, revision, SeededRandom } from '@kvstore/std';
 import { amount, range } from '@kvstore/testing';
-import { quota } from '../definitions.test-support.ts';
-import { addIndex, found, indexQuery, settle } from '../indexes.test-support.ts';
+import { quota } from '../features/definitions.test-support.ts';
+import { addIndex, found, indexQuery, settle } from '../features/indexes.test-support.ts';
 import { put, write } from '../machine.test-support.ts';
-import { type Outcome, RejectCode } from '../outcome.ts';
+import { type Outcome, RejectCode } from '../outcomes/outcome.ts';
 import type { ReadPoint } from '../queries/read-point.ts';
 import { checkStore } from '../store-check.test-support.ts';
-import { wideLeaseId } from '../wide-ids.ts';
+import { wideLeaseId } from '../leases/wide-ids.ts';
 import type { Branch, Leaf, NestedOperation, Span, SpanCompare } from './branch.ts';
 import { deleteOf, nested, putOf, span, WireMachine } from './nested.test-support.ts';
 

@@ -21,22 +21,22 @@ import {
   type KeyGrowth,
   keyGrowthOf,
   type NewValue,
-} from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { leaseNotFound } from '../leased-keys.ts';
+} from '../keys/key-change.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import { leaseNotFound } from '../leases/leased-keys.ts';
 import {
   type NestedOutcome,
   type Outcome,
   RejectCode,
   type Rejected,
   rejected,
-} from '../outcome.ts';
+} from '../outcomes/outcome.ts';
 import { commitTransaction } from '../transactions/commit.ts';
 import { earlierWrites } from '../transactions/earlier-writes.ts';
-import { isRejected, type UploadReference, UploadedValues } from '../uploaded-values.ts';
+import { isRejected, type UploadReference, UploadedValues } from '../uploads/uploaded-values.ts';
 import { changeWork } from '../work/change-work.ts';
 import { tooMuchWork } from '../work/work-refusals.ts';
-import { changesDerivedData } from '../write-checks.ts';
+import { changesDerivedData } from '../keys/write-checks.ts';
 import {
   type Branch,
   type Leaf,

@@ -27,7 +27,7 @@ import {
   UPLOADED_BYTES,
   UploadReader,
   writeUploadIds,
-} from '../uploaded-values.ts';
+} from '../uploads/uploaded-values.ts';
 import { readBranch, writeBranch } from './branch-codec.ts';
 import {
   type Branch,

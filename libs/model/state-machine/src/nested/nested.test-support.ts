@@ -3,7 +3,7 @@ import { assert, ByteWriter, encodeUtf8 } from '@kvstore/std';
 import { commandBytesMax, decodeCommand, encodeCommand } from '../commands/command-codec.ts';
 import type { EncodableCommand } from '../commands/command.ts';
 import { applied, TestMachine, write } from '../machine.test-support.ts';
-import type { Outcome } from '../outcome.ts';
+import type { Outcome } from '../outcomes/outcome.ts';
 import {
   decodeQuery,
   decodeResult,
@@ -12,7 +12,7 @@ import {
   type ResultOf,
 } from '../queries/query.ts';
 import type { Unreadable } from '../queries/read-point.ts';
-import type { UploadReference } from '../uploaded-values.ts';
+import type { UploadReference } from '../uploads/uploaded-values.ts';
 import type { Branch, NestedDelete, NestedOperation, NestedPut, Span } from './branch.ts';
 import type { NestedTransactionCommand } from './nested-transaction.ts';
 

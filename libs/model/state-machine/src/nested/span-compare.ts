@@ -2,8 +2,8 @@
  * Evaluates a comparison of a nested transaction for one key. It differs from `comparisonHolds`
  * only in comparing leases by their wide (64-bit etcd) ids.
  */
-import { type ComparedKey, satisfiesRelation, comparisonHolds } from '../compare.ts';
-import { wideLeaseId } from '../wide-ids.ts';
+import { type ComparedKey, satisfiesRelation, comparisonHolds } from '../keys/compare.ts';
+import { wideLeaseId } from '../leases/wide-ids.ts';
 import type { SpanCompare } from './branch.ts';
 
 interface AliasedKey extends ComparedKey {

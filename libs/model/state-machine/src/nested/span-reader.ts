@@ -7,9 +7,9 @@
  * stores are counted (`Keyspace.storedKeys`).
  */
 import { assert, compareBytes } from '@kvstore/std';
-import type { Keyspace } from '../keyspace.ts';
-import type { LazyRecord } from '../lazy-record.ts';
-import { decodeRecord, readLiveVersion, type StoredRecord } from '../stored-record.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import type { LazyRecord } from '../records/lazy-record.ts';
+import { decodeRecord, readLiveVersion, type StoredRecord } from '../records/stored-record.ts';
 import { readWork } from '../work/prices.ts';
 import { NestedLimits, type Span, type SpanCompare } from './branch.ts';
 import { spanCompareHolds } from './span-compare.ts';

@@ -21,7 +21,7 @@ import {
   encodeUtf8,
   type Revision,
 } from '@kvstore/std';
-import { type LazyRecord, lookUpRecord } from '../lazy-record.ts';
+import { type LazyRecord, lookUpRecord } from '../records/lazy-record.ts';
 import {
   CHANGES_END,
   changeKey,
@@ -33,9 +33,9 @@ import {
   newestVersionKeyOf,
   RESERVED_START,
   setRevision,
-} from '../ordered-keys.ts';
-import type { KeyValue, OrderedStore } from '../ordered-store.ts';
-import { readRecord32, type StoredRecord } from '../stored-record.ts';
+} from '../keys/ordered-keys.ts';
+import type { KeyValue, OrderedStore } from '../keys/ordered-store.ts';
+import { readRecord32, type StoredRecord } from '../records/stored-record.ts';
 import type { SystemState } from '../system-state.ts';
 import {
   type ChangedRevisions,

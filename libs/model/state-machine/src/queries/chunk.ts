@@ -6,7 +6,7 @@
  *   result: u8 exists · [u32+bytes, if the chunk exists]
  */
 import type { ByteReader, ByteWriter } from '@kvstore/std';
-import type { UploadTable } from '../upload-table.ts';
+import type { UploadTable } from '../uploads/upload-table.ts';
 
 export interface ChunkQuery {
   readonly kind: 'chunk';

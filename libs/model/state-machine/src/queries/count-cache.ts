@@ -14,7 +14,7 @@ import { compareBytes, type Revision } from '@kvstore/std';
 import { boundaryBefore } from '../dead-ranges/key-boundary.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
 import type { WalkBounds } from '../dead-ranges/walk-direction.ts';
-import { revisionOf } from '../ordered-keys.ts';
+import { revisionOf } from '../keys/ordered-keys.ts';
 import { KeyWalk } from './key-walk.ts';
 import type { Slice } from './slice.ts';
 

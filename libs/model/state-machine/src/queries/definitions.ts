@@ -15,16 +15,16 @@ import {
   decodeUtf8,
   encodeUtf8,
 } from '@kvstore/std';
-import { DefinitionKinds } from '../definition-kinds.ts';
+import { DefinitionKinds } from '../features/definition-kinds.ts';
 import {
   decodeDefinition,
   type FoundDefinition,
   readDefinition,
   writeDefinition,
-} from '../definition-table.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { definitionBounds } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
+} from '../features/definition-table.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import { definitionBounds } from '../keys/ordered-keys.ts';
+import type { OrderedStore } from '../keys/ordered-store.ts';
 
 export interface DefinitionsQuery {
   readonly kind: 'definitions';

@@ -15,10 +15,10 @@ import {
   type Revision,
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
-import { type LazyRecord, recordOfPair } from '../lazy-record.ts';
-import { newestVersionKey, setRevision } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import { readModRevision, readRecord32, type StoredRecord } from '../stored-record.ts';
+import { type LazyRecord, recordOfPair } from '../records/lazy-record.ts';
+import { newestVersionKey, setRevision } from '../keys/ordered-keys.ts';
+import type { OrderedStore } from '../keys/ordered-store.ts';
+import { readModRevision, readRecord32, type StoredRecord } from '../records/stored-record.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 import type { Slice } from './slice.ts';
 

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { decodeQuota } from '@kvstore/features/quotas/apply';
 import { encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { changes, history, hostileBytes, lease, range } from '@kvstore/testing';
-import { quota } from '../definitions.test-support.ts';
+import { quota } from '../features/definitions.test-support.ts';
 import { encodeIndexSpec } from '../formats/index-spec.ts';
-import { addIndex, ask, indexQuery } from '../indexes.test-support.ts';
+import { addIndex, ask, indexQuery } from '../features/indexes.test-support.ts';
 import { del, put, TestMachine } from '../machine.test-support.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query } from './query.ts';
 

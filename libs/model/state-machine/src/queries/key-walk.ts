@@ -21,15 +21,20 @@ import { boundaryAfter, boundaryBefore } from '../dead-ranges/key-boundary.ts';
 import { RangeSkipper } from '../dead-ranges/range-skipper.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
 import type { WalkBounds } from '../dead-ranges/walk-direction.ts';
-import { LazyRecord, lookUpRecord, lookUpVersion } from '../lazy-record.ts';
-import { isSameUserKey, revisionOf, setRevision, versionPrefixLength } from '../ordered-keys.ts';
-import type { PairCursor, PairView, SeparatedValue } from '../ordered-store.ts';
+import { LazyRecord, lookUpRecord, lookUpVersion } from '../records/lazy-record.ts';
+import {
+  isSameUserKey,
+  revisionOf,
+  setRevision,
+  versionPrefixLength,
+} from '../keys/ordered-keys.ts';
+import type { PairCursor, PairView, SeparatedValue } from '../keys/ordered-store.ts';
 import {
   coversAttributes,
   isValueRecord,
   readExpiresAt,
   readModRevision,
-} from '../stored-record.ts';
+} from '../records/stored-record.ts';
 import type { ReadPoint } from './read-point.ts';
 import type { Slice } from './slice.ts';
 

@@ -13,8 +13,8 @@ import {
   userKeyLength,
   userKeyOf,
   VERSIONS_START,
-} from '../ordered-keys.ts';
-import { readValueLength } from '../stored-record.ts';
+} from '../keys/ordered-keys.ts';
+import { readValueLength } from '../records/stored-record.ts';
 import { KeyWalk } from './key-walk.ts';
 import { mayHaveExpiredKeys, type ReadPoint, type QueryableState } from './read-point.ts';
 import { Slice } from './slice.ts';

@@ -19,9 +19,9 @@ import {
   type LogTimeMs,
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
-import { type LeaseTable, readKeysAndOwner, writeKeysAndOwner } from '../lease-table.ts';
-import { decodeIdentity } from '../ordered-keys.ts';
-import { type LeaseId, readWideId, writeWideId } from '../wide-ids.ts';
+import { type LeaseTable, readKeysAndOwner, writeKeysAndOwner } from '../leases/lease-table.ts';
+import { decodeIdentity } from '../keys/ordered-keys.ts';
+import { type LeaseId, readWideId, writeWideId } from '../leases/wide-ids.ts';
 import { RESULT_BYTES_MAX } from './result.ts';
 
 export interface LeaseQuery {

@@ -6,8 +6,8 @@
  *   result: u32 leases × i64 wide id · u64 next (0: last page)
  */
 import { type ByteReader, type ByteWriter, decodeUtf8, encodeUtf8 } from '@kvstore/std';
-import type { LeaseTable } from '../lease-table.ts';
-import { readWideId, writeWideId } from '../wide-ids.ts';
+import type { LeaseTable } from '../leases/lease-table.ts';
+import { readWideId, writeWideId } from '../leases/wide-ids.ts';
 import type { Slice } from './slice.ts';
 
 export interface LeasesQuery {

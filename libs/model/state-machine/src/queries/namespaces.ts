@@ -26,7 +26,7 @@ import {
   namespacePrefix,
   newestVersionKey,
   VERSIONS_START,
-} from '../ordered-keys.ts';
+} from '../keys/ordered-keys.ts';
 import { countFrom, countsFromTotals, type NamespaceCount, namespaceAt } from './known-counts.ts';
 import {
   type ReadPoint,

@@ -8,7 +8,7 @@ import { FOLDER_QUOTAS_LEVEL } from '../formats/folder-usage-query.ts';
 import { levelOfIndexQuery } from '../formats/index-query.ts';
 import { LIVE_QUERIES_LEVEL } from '../formats/live-query.ts';
 import { MIRRORS_LEVEL } from '../formats/mirror-state.ts';
-import { levelOfLeaseId } from '../wide-ids.ts';
+import { levelOfLeaseId } from '../leases/wide-ids.ts';
 import type { Query } from './query.ts';
 import { USAGE_LEVEL } from '../formats/usage-query.ts';
 

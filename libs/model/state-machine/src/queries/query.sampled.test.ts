@@ -7,7 +7,7 @@ import { compareBytes, encodeUtf8, equalBytes, type Revision, sharesPrefix } fro
 import { amount, history, range } from '@kvstore/testing';
 import type { Command } from '../commands/command.ts';
 import { del, put } from '../machine.test-support.ts';
-import { hex, MemoryStore } from '../memory-store.test-support.ts';
+import { hex, MemoryStore } from '../keys/memory-store.test-support.ts';
 import { Model, type ModelValue } from '../model.test-support.ts';
 import { type AppliedEntry, StateMachine } from '../state-machine.ts';
 import type { NamespaceCount } from './known-counts.ts';

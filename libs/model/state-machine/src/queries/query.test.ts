@@ -5,8 +5,8 @@
 import { decodeUtf8, encodeUtf8, type LogTimeMs, type Revision } from '@kvstore/std';
 import { cursorOver, history, range } from '@kvstore/testing';
 import { del, put, TestMachine } from '../machine.test-support.ts';
-import { MemoryStore } from '../memory-store.test-support.ts';
-import type { KeyBounds, KeyValue, PairCursor } from '../ordered-store.ts';
+import { MemoryStore } from '../keys/memory-store.test-support.ts';
+import type { KeyBounds, KeyValue, PairCursor } from '../keys/ordered-store.ts';
 import { SystemState } from '../system-state.ts';
 import { decodeQuery, decodeResult, encodeQuery, type Query, type ResultOf } from './query.ts';
 import type { HistoryQuery } from './history.ts';

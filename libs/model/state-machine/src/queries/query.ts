@@ -53,9 +53,9 @@ import {
   writeIndexChangesQuery,
   writeIndexTermsQuery,
 } from '../formats/live-query.ts';
-import type { Keyspace } from '../keyspace.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
 import { type MirrorState, readMirrorState } from '../formats/mirror-state.ts';
-import { readRetained, type RetentionStatus, writeRetained } from '../retention.ts';
+import { readRetained, type RetentionStatus, writeRetained } from '../history/retention.ts';
 import {
   type ChangesQuery,
   type ChangesResult,

@@ -12,8 +12,8 @@
  *   prefix  u8 3 · u16+prefix
  */
 import { assert, type ByteReader, DecodeError, type Revision } from '@kvstore/std';
-import { readU32, readU64 } from '../fixed-fields.ts';
-import { RecordView, type ValueRecord } from '../stored-record.ts';
+import { readU32, readU64 } from '../records/fixed-fields.ts';
+import { RecordView, type ValueRecord } from '../records/stored-record.ts';
 import { type ReadPoint, readReadPoint } from './read-point.ts';
 
 export const ItemKind = { entry: 1, key: 2, prefix: 3 } as const;

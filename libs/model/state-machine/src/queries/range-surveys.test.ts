@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8, type Revision, SeededRandom } from '@kvstore/st
 import { changes, MemoryOrderedStore } from '@kvstore/testing';
 import { del, put } from '../machine.test-support.ts';
 import { deleteOf, nested, putOf, WireMachine } from '../nested/nested.test-support.ts';
-import { namespaceEnd, newestVersionKey, setRevision } from '../ordered-keys.ts';
+import { namespaceEnd, newestVersionKey, setRevision } from '../keys/ordered-keys.ts';
 import type { ChangesQuery, ChangesResult } from './changes.ts';
 import { nextOfInterest, RangeSurveys } from './range-surveys.ts';
 

@@ -10,8 +10,8 @@
  */
 import { compareBytes, type Revision } from '@kvstore/std';
 import { boundaryAfter } from '../dead-ranges/key-boundary.ts';
-import { newestVersionKey, revisionOf, versionPrefixLength } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
+import { newestVersionKey, revisionOf, versionPrefixLength } from '../keys/ordered-keys.ts';
+import type { OrderedStore } from '../keys/ordered-store.ts';
 
 /** Of the revisions in (`after`, `upTo`], only `revisions` can be of interest. They ascend. */
 export interface ChangedRevisions {

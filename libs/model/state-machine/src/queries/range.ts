@@ -27,7 +27,7 @@ import {
 } from '@kvstore/std';
 import { isKey, isNamespace } from '../command-validity.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
-import { lookUpRecord } from '../lazy-record.ts';
+import { lookUpRecord } from '../records/lazy-record.ts';
 import {
   copyUserKey,
   namespaceEnd,
@@ -35,8 +35,8 @@ import {
   newestVersionKey,
   setRevision,
   userKeyOf,
-} from '../ordered-keys.ts';
-import { readExpiresAt, withoutContent } from '../stored-record.ts';
+} from '../keys/ordered-keys.ts';
+import { readExpiresAt, withoutContent } from '../records/stored-record.ts';
 import type { CountCache } from './count-cache.ts';
 import { ItemWriter } from './item-writer.ts';
 import { KeyWalk } from './key-walk.ts';

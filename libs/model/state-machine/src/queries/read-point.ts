@@ -9,13 +9,13 @@
  */
 import type { ByteReader, ByteWriter, LogTimeMs, Revision } from '@kvstore/std';
 import type { AccessRules } from '../access-rules.ts';
-import type { CompactionMarks } from '../compaction-marks.ts';
+import type { CompactionMarks } from '../history/compaction-marks.ts';
 import type { TrackedStore } from '../dead-ranges/tracked-store.ts';
-import type { ExpiryIndex } from '../expiry-index.ts';
-import type { LeaseTable } from '../lease-table.ts';
-import type { Retention } from '../retention.ts';
+import type { ExpiryIndex } from '../expiry/expiry-index.ts';
+import type { LeaseTable } from '../leases/lease-table.ts';
+import type { Retention } from '../history/retention.ts';
 import type { SystemState } from '../system-state.ts';
-import type { UploadTable } from '../upload-table.ts';
+import type { UploadTable } from '../uploads/upload-table.ts';
 
 /** The parts of the state that queries can read. */
 export interface QueryableState {

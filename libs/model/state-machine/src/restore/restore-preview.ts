@@ -2,7 +2,7 @@
  * What a restore is going to do to one namespace. Each `DefinitionKind` can check this preview
  * before anything is changed.
  */
-import type { NewValue } from '../key-change.ts';
+import type { NewValue } from '../keys/key-change.ts';
 
 export interface RestorePreview {
   /** The restore replaces the keys with this prefix. */

@@ -1,7 +1,7 @@
 import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import type { RestoredMetadata } from '../commands/content.ts';
 import { put, TestMachine, write } from '../machine.test-support.ts';
-import { RejectCode } from '../outcome.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 
 const DAY_MS = 86_400_000;
 const NOW = 10 * DAY_MS;

@@ -38,7 +38,7 @@ import {
   RESTORED_KEY,
   revisionOf,
   Space,
-} from '../ordered-keys.ts';
+} from '../keys/ordered-keys.ts';
 import type {
   KeyBounds,
   KeyValue,
@@ -47,14 +47,14 @@ import type {
   PairView,
   SeparatedValue,
   ValueHead,
-} from '../ordered-store.ts';
-import { Slab } from '../slab.ts';
+} from '../keys/ordered-store.ts';
+import { Slab } from '../records/slab.ts';
 import {
   coversAttributes,
   isValueRecord,
   readModRevision,
   withRevisions,
-} from '../stored-record.ts';
+} from '../records/stored-record.ts';
 
 interface Restore {
   /** The revision of the restore, which is higher than that of every restored record. */

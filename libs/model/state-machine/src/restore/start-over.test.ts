@@ -1,11 +1,11 @@
 import { APPLY_FEATURES } from '@kvstore/features/apply';
 import { encodeQuotaLimits, quotaId, QuotaTable } from '@kvstore/features/quotas/apply';
 import { ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
-import { change, definitionsOf } from '../definitions.test-support.ts';
+import { change, definitionsOf } from '../features/definitions.test-support.ts';
 import { FEATURE_LEVEL, KEPT_CREATION_LEVEL, RESTORED_METADATA_LEVEL } from '../feature-level.ts';
 import { del, put, TestMachine, write } from '../machine.test-support.ts';
-import { RESET_BY_RESTORE_KEY, RESTORED_KEY, Space, System } from '../ordered-keys.ts';
-import { RejectCode } from '../outcome.ts';
+import { RESET_BY_RESTORE_KEY, RESTORED_KEY, Space, System } from '../keys/ordered-keys.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 import { decodeResult } from '../queries/query.ts';
 import { type StartedOver, startOver } from './start-over.ts';
 

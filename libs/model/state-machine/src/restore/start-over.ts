@@ -12,19 +12,19 @@
  * after that step's index.
  */
 import { assert, logIndex, type LogTimeMs, type Revision } from '@kvstore/std';
-import type { ApplyFeature } from '../apply-feature.ts';
+import type { ApplyFeature } from '../features/apply-feature.ts';
 import { TrackedStore } from '../dead-ranges/tracked-store.ts';
-import { decodeDefinition } from '../definition-table.ts';
-import { ExpiryIndex } from '../expiry-index.ts';
-import { decodeExpiryKey, ExpiryKind, ExpiryTable } from '../expiry-keys.ts';
+import { decodeDefinition } from '../features/definition-table.ts';
+import { ExpiryIndex } from '../expiry/expiry-index.ts';
+import { decodeExpiryKey, ExpiryKind, ExpiryTable } from '../expiry/expiry-keys.ts';
 import { RESTORED_METADATA_LEVEL } from '../feature-level.ts';
-import { readU64 } from '../fixed-fields.ts';
-import { Keyspace } from '../keyspace.ts';
-import { LeaseTable } from '../lease-table.ts';
-import { endLease } from '../leased-keys.ts';
-import { openFeatures } from '../open-features.ts';
-import { definitionBounds, Space, System } from '../ordered-keys.ts';
-import type { KeyBounds, OrderedStore } from '../ordered-store.ts';
+import { readU64 } from '../records/fixed-fields.ts';
+import { Keyspace } from '../keys/keyspace.ts';
+import { LeaseTable } from '../leases/lease-table.ts';
+import { endLease } from '../leases/leased-keys.ts';
+import { openFeatures } from '../features/open-features.ts';
+import { definitionBounds, Space, System } from '../keys/ordered-keys.ts';
+import type { KeyBounds, OrderedStore } from '../keys/ordered-store.ts';
 import { SystemState } from '../system-state.ts';
 import { STEP_WORK_BUDGET } from '../work/work-meter.ts';
 import { markRestored, withRestoredRecords } from './restored-records.ts';

@@ -9,11 +9,11 @@
  *      uploads of both branches.
  *   3. All writes share one revision.
  */
-import type { KeyWrite } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
-import type { Outcome } from '../outcome.ts';
-import type { UploadedValues } from '../uploaded-values.ts';
-import { refusedByChecks, type WritePlan } from '../write-checks.ts';
+import type { KeyWrite } from '../keys/key-change.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import type { Outcome } from '../outcomes/outcome.ts';
+import type { UploadedValues } from '../uploads/uploaded-values.ts';
+import { refusedByChecks, type WritePlan } from '../keys/write-checks.ts';
 
 interface TransactionPlan extends WritePlan {
   readonly uploads: UploadedValues | undefined;

@@ -5,9 +5,9 @@
  */
 import { encodeUtf8, type Revision } from '@kvstore/std';
 import type { Content } from '../commands/content.ts';
-import { type Compare, comparisonHolds } from '../compare.ts';
-import type { LoadedKey, NewValue } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
+import { type Compare, comparisonHolds } from '../keys/compare.ts';
+import type { LoadedKey, NewValue } from '../keys/key-change.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
 import {
   type FailedCompare,
   type OperationResult,
@@ -15,10 +15,10 @@ import {
   RejectCode,
   type Rejected,
   rejected,
-} from '../outcome.ts';
-import { stampTags } from '../stamps.ts';
-import type { ValueRecord } from '../stored-record.ts';
-import { isRejected, UploadedValues } from '../uploaded-values.ts';
+} from '../outcomes/outcome.ts';
+import { stampTags } from '../records/stamps.ts';
+import type { ValueRecord } from '../records/stored-record.ts';
+import { isRejected, UploadedValues } from '../uploads/uploaded-values.ts';
 import { commitTransaction } from './commit.ts';
 import { earlierWrites } from './earlier-writes.ts';
 import { type FlatTransaction, isUploaded, type Operation, uploadsOf } from './operation.ts';

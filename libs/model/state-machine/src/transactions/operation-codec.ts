@@ -21,8 +21,8 @@ import {
   writeExtras,
 } from '../commands/wire-fields.ts';
 import { TRANSACTION_UPLOADS_LEVEL, PATCH_LEVEL } from '../feature-level.ts';
-import { STAMPS_LEVEL } from '../stamps.ts';
-import { type UploadReader, writeUploaded } from '../uploaded-values.ts';
+import { STAMPS_LEVEL } from '../records/stamps.ts';
+import { type UploadReader, writeUploaded } from '../uploads/uploaded-values.ts';
 import { isExpiringAdd, type Operation, putOperation } from './operation.ts';
 
 /**

@@ -3,8 +3,8 @@
  * transactions instead.
  */
 import type { Content } from '../commands/content.ts';
-import type { Compare } from '../compare.ts';
-import type { UploadReference } from '../uploaded-values.ts';
+import type { Compare } from '../keys/compare.ts';
+import type { UploadReference } from '../uploads/uploaded-values.ts';
 
 export interface FlatTransaction {
   /** If all comparisons hold, `success` is carried out, otherwise `failure`. */

@@ -1,6 +1,6 @@
 /** Predicts the work (the cost in bytes, see `prices.ts`) of changing a key, before anything is written. */
-import type { LoadedKey, NewValue } from '../key-change.ts';
-import type { KeyspaceHooks } from '../keyspace-hooks.ts';
+import type { LoadedKey, NewValue } from '../keys/key-change.ts';
+import type { KeyspaceHooks } from '../keys/keyspace-hooks.ts';
 import { pairWork, readWork, valueWork } from './prices.ts';
 
 interface WithFeatures {

@@ -6,16 +6,16 @@
 import { encodeUtf8, xxh32 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import { RANGE_KEYS_MAX } from '../commands/delete-range.ts';
-import type { ExpiryIndex } from '../expiry-index.ts';
-import { ExpiryKind } from '../expiry-keys.ts';
-import { readU64 } from '../fixed-fields.ts';
-import type { NewValue } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
-import type { Lease } from '../lease-table.ts';
+import type { ExpiryIndex } from '../expiry/expiry-index.ts';
+import { ExpiryKind } from '../expiry/expiry-keys.ts';
+import { readU64 } from '../records/fixed-fields.ts';
+import type { NewValue } from '../keys/key-change.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import type { Lease } from '../leases/lease-table.ts';
 import { type Leaf, NestedLimits, flattenBranch } from '../nested/branch.ts';
-import { decodeIdentity, type UserKey } from '../ordered-keys.ts';
+import { decodeIdentity, type UserKey } from '../keys/ordered-keys.ts';
 import type { Operation } from '../transactions/operation.ts';
-import { isRejected, UploadedValues } from '../uploaded-values.ts';
+import { isRejected, UploadedValues } from '../uploads/uploaded-values.ts';
 import { changeWork, copyWork } from './change-work.ts';
 import { STEP_WORK_BUDGET } from './work-meter.ts';
 

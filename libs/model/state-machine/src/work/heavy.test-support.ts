@@ -2,9 +2,9 @@
 import { assert, encodeUtf8 } from '@kvstore/std';
 import type { Batch, Command } from '../commands/command.ts';
 import type { PutCommand } from '../commands/put.ts';
-import { addIndex } from '../indexes.test-support.ts';
+import { addIndex } from '../features/indexes.test-support.ts';
 import { type EntryOptions, put, TestMachine, write } from '../machine.test-support.ts';
-import { type BatchOutcome, type Outcome, RejectCode } from '../outcome.ts';
+import { type BatchOutcome, type Outcome, RejectCode } from '../outcomes/outcome.ts';
 
 export const MIB = 1024 ** 2;
 /** This many heavy keys exceed the lowest work limit. */

@@ -5,8 +5,8 @@
  *
  * Invariant: these prices decide outcomes, so changing one takes a new feature level.
  */
-import type { NewValue } from '../key-change.ts';
-import { textLength, type UserKey } from '../ordered-keys.ts';
+import type { NewValue } from '../keys/key-change.ts';
+import { textLength, type UserKey } from '../keys/ordered-keys.ts';
 
 /** The cost of a memtable node, plus the fixed fields of its key and value. */
 export const PAIR_WORK = 72;

@@ -6,8 +6,8 @@
  *   stored: u64 bytes · u8 is automatic
  */
 import { ByteReader, ByteWriter } from '@kvstore/std';
-import { Space, System } from '../ordered-keys.ts';
-import type { OrderedStore } from '../ordered-store.ts';
+import { Space, System } from '../keys/ordered-keys.ts';
+import type { OrderedStore } from '../keys/ordered-store.ts';
 
 const MIB = 1024 ** 2;
 /** The minimum, and the default until a limit is set. Deleting any single key fits within it. */

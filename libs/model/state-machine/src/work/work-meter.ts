@@ -13,8 +13,8 @@
  *   3. The count begins at 0 in every entry, so a restart loses nothing.
  */
 import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
-import type { OrderedStore } from '../ordered-store.ts';
-import { deferred, type Rejected } from '../outcome.ts';
+import type { OrderedStore } from '../keys/ordered-store.ts';
+import { deferred, type Rejected } from '../outcomes/outcome.ts';
 import type { SystemState } from '../system-state.ts';
 import { loadWorkLimit, saveWorkLimit, type WorkLimit } from './work-limit.ts';
 

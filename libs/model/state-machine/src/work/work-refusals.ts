@@ -6,9 +6,9 @@
  * The check runs while the command is applied, so it sees exactly the indexes that the write would
  * update.
  */
-import type { KeyWrite } from '../key-change.ts';
-import type { Keyspace } from '../keyspace.ts';
-import { RejectCode, type Rejected, rejected } from '../outcome.ts';
+import type { KeyWrite } from '../keys/key-change.ts';
+import type { Keyspace } from '../keys/keyspace.ts';
+import { RejectCode, type Rejected, rejected } from '../outcomes/outcome.ts';
 import { changeWork, copyWork, leasedKeyRemovalWork } from './change-work.ts';
 
 /**

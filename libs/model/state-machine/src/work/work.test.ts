@@ -2,10 +2,10 @@ import { assert, encodeUtf8 } from '@kvstore/std';
 import type { Command } from '../commands/command.ts';
 import type { PutCommand } from '../commands/put.ts';
 import { WORK_LIMIT_LEVEL } from '../feature-level.ts';
-import { addIndex, settle, stateOf } from '../indexes.test-support.ts';
+import { addIndex, settle, stateOf } from '../features/indexes.test-support.ts';
 import { applied, del, put, write } from '../machine.test-support.ts';
 import { deleteOf, nested, putOf } from '../nested/nested.test-support.ts';
-import { RejectCode } from '../outcome.ts';
+import { RejectCode } from '../outcomes/outcome.ts';
 import {
   BY_TAG,
   deleteAll,

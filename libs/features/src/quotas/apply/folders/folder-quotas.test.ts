@@ -14,8 +14,8 @@ import { encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import {
   folderQuota,
   quota,
-} from '../../../../../model/state-machine/src/definitions.test-support.ts';
-import { settle } from '../../../../../model/state-machine/src/indexes.test-support.ts';
+} from '../../../../../model/state-machine/src/features/definitions.test-support.ts';
+import { settle } from '../../../../../model/state-machine/src/features/indexes.test-support.ts';
 import {
   del,
   put,

@@ -3,7 +3,7 @@ import { decodeUtf8, encodeUtf8 } from '@kvstore/std';
 import {
   definitionsOf,
   folderQuota,
-} from '../../../../../model/state-machine/src/definitions.test-support.ts';
+} from '../../../../../model/state-machine/src/features/definitions.test-support.ts';
 import { TestMachine } from '../../../../../model/state-machine/src/machine.test-support.ts';
 import { checkFitsFolderQuota } from './folder-restore-check.ts';
 

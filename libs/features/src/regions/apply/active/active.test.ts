@@ -3,12 +3,12 @@ import { encodeQuotaLimits, quotaId } from '@kvstore/features/quotas/apply';
 import { type Command, RejectCode, startOver } from '@kvstore/state-machine';
 import { encodeUtf8, revision } from '@kvstore/std';
 import { SCHEMA_KIND } from '../../../schemas/apply/index.ts';
-import { change } from '../../../../../model/state-machine/src/definitions.test-support.ts';
+import { change } from '../../../../../model/state-machine/src/features/definitions.test-support.ts';
 import {
   addIndex,
   found,
   indexQuery,
-} from '../../../../../model/state-machine/src/indexes.test-support.ts';
+} from '../../../../../model/state-machine/src/features/indexes.test-support.ts';
 import { del, put, write } from '../../../../../model/state-machine/src/machine.test-support.ts';
 import { active, Side, sides, sync } from './regions.test-support.ts';
 

@@ -17,7 +17,7 @@ import {
 import {
   hex,
   MemoryStore,
-} from '../../../../../model/state-machine/src/memory-store.test-support.ts';
+} from '../../../../../model/state-machine/src/keys/memory-store.test-support.ts';
 import { checkStore } from '../../../../../model/state-machine/src/store-check.test-support.ts';
 import { Side, sync } from './regions.test-support.ts';
 

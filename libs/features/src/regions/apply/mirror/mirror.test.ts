@@ -17,13 +17,16 @@ import {
 } from '@kvstore/state-machine';
 import { assert, ByteWriter, encodeUtf8, logTimeMs, revision } from '@kvstore/std';
 import { encodeSinkBody, HOLD_MAX, holdName, SINK_KIND } from '../../../feed/apply/index.ts';
-import { change, quota } from '../../../../../model/state-machine/src/definitions.test-support.ts';
+import {
+  change,
+  quota,
+} from '../../../../../model/state-machine/src/features/definitions.test-support.ts';
 import {
   addIndex,
   found,
   indexQuery,
   settle,
-} from '../../../../../model/state-machine/src/indexes.test-support.ts';
+} from '../../../../../model/state-machine/src/features/indexes.test-support.ts';
 import {
   del,
   put,

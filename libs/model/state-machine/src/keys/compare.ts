@@ -1,0 +1,117 @@
+/**
+ * Comparisons of a transaction. For a missing key all numbers are 0, and a comparison of its value
+ * never holds.
+ */
+import {
+  assertNever,
+  type ByteReader,
+  type ByteWriter,
+  compareBytes,
+  DecodeError,
+} from '@kvstore/std';
+import { readKey } from '../commands/wire-fields.ts';
+
+const TARGETS = ['version', 'create-revision', 'mod-revision', 'exists', 'value', 'lease'] as const;
+export const RELATIONS = ['equal', 'not-equal', 'less', 'greater'] as const;
+export type Relation = (typeof RELATIONS)[number];
+
+export type Compare = { readonly key: Uint8Array; readonly relation: Relation } & (
+  | {
+      readonly target: Exclude<(typeof TARGETS)[number], 'value'>;
+      /** 0..2^53-1. For `exists`: 0 or 1. */
+      readonly operand: number;
+    }
+  | { readonly target: 'value'; readonly operand: Uint8Array }
+);
+
+/** The lowest feature level that can express the comparison. */
+export function compareLevel({ target }: Compare): number {
+  return target === 'lease' ? 3 : 2;
+}
+
+/** The attributes of a key that can be compared. Undefined stands for a missing key. */
+export interface ComparedKey {
+  readonly modRevision: number;
+  readonly createRevision: number;
+  readonly version: number;
+  readonly lease?: number | undefined;
+}
+
+/**
+ * `valueOf` is called only to compare the value of an existing key. It may return only the beginning
+ * of a long value, but at least `length` bytes.
+ */
+export function comparisonHolds(
+  compare: Compare,
+  subject: ComparedKey | undefined,
+  valueOf: (length: number) => Uint8Array | undefined,
+): boolean {
+  if (compare.target === 'value') {
+    // Read one extra byte, so that a value that merely starts with the operand does not compare
+    // equal.
+    const value = subject && valueOf(compare.operand.length + 1);
+    return (
+      value !== undefined &&
+      satisfiesRelation(compare.relation, compareBytes(value, compare.operand))
+    );
+  }
+  return satisfiesRelation(compare.relation, numberOf(compare.target, subject) - compare.operand);
+}
+
+function numberOf(
+  target: Exclude<Compare['target'], 'value'>,
+  subject: ComparedKey | undefined,
+): number {
+  if (subject === undefined) return 0;
+  switch (target) {
+    case 'version':
+      return subject.version;
+    case 'create-revision':
+      return subject.createRevision;
+    case 'mod-revision':
+      return subject.modRevision;
+    case 'exists':
+      return 1;
+    case 'lease':
+      return subject.lease ?? 0;
+    default:
+      return assertNever(target);
+  }
+}
+
+export function satisfiesRelation(relation: Relation, difference: number): boolean {
+  switch (relation) {
+    case 'equal':
+      return difference === 0;
+    case 'not-equal':
+      return difference !== 0;
+    case 'less':
+      return difference < 0;
+    case 'greater':
+      return difference > 0;
+    default:
+      return assertNever(relation);
+  }
+}
+
+export function writeCompare(
+  writer: ByteWriter,
+  { key, target, relation, operand }: Compare,
+): void {
+  writer.bytes16(key).u8(TARGETS.indexOf(target)).u8(RELATIONS.indexOf(relation));
+  if (typeof operand === 'number') writer.u64(operand);
+  else writer.bytes32(operand);
+}
+
+/** Throws `DecodeError`. */
+export function readCompare(reader: ByteReader, level: number): Compare {
+  const key = readKey(reader);
+  const target = TARGETS[reader.u8()];
+  const relation = RELATIONS[reader.u8()];
+  if (target === undefined || relation === undefined || (target === 'lease' && level < 3)) {
+    throw new DecodeError('unknown comparison');
+  }
+  return target === 'value'
+    ? { key, relation, target, operand: reader.bytes32() }
+    : { key, relation, target, operand: reader.u64() };
+}
