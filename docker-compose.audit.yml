@@ -1,4 +1,4 @@
-# Adds an audit log to docker-compose.yml. docs/operate/audit.md has the options.
+# Adds an audit log to docker-compose.yml. docs/reference/audit.md has the options.
 #   echo COMPOSE_FILE=docker-compose.yml:docker-compose.audit.yml >> .env
 #   docker compose up --detach --wait
 # Each gateway writes a file of its own, such as audit.gateway-1.log, into the volume `audit`.

@@ -1,4 +1,4 @@
-# Adds encryption at rest to docker-compose.yml: see docs/operate/encryption.md.
+# Adds encryption at rest to docker-compose.yml: see docs/reference/encryption.md.
 #   openssl rand -base64 32 > encryption.key
 #   openssl rand -base64 32 > backup.key
 #   echo COMPOSE_FILE=docker-compose.yml:docker-compose.encryption.yml >> .env

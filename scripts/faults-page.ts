@@ -1,4 +1,4 @@
-/** Generates docs/operate/faults.md: what an operator sees of each fault, and the fields of log lines. */
+/** Generates docs/reference/faults.md: what an operator sees of each fault, and the fields of log lines. */
 import { logFields } from '@kvstore/lifecycle/logs';
 import { faults } from '../test/faults/catalogue.ts';
 

@@ -71,7 +71,7 @@ Later versions may add reasons: treat an unknown one as final. Some errors with 
 
 ${table(['reason', 'meaning'], reasons)}
 
-A [full store](../operate/resources.md#when-the-disk-is-full) refuses a write with \`UNAVAILABLE\` and the reason \`store-full\`.
+A [full store](resources.md#when-the-disk-is-full) refuses a write with \`UNAVAILABLE\` and the reason \`store-full\`.
 A refused restore has [its own codes](backup-rules.md#restoring-through-the-api) as reasons, such as \`NOT_EMPTY\`.
 Gateways up to 0.5.0 send no reason for most causes. The TypeScript and
 Python clients then derive \`mismatch\`, \`lease-full\`, \`lock-held\` and \`not-a-lock\` from the text.
@@ -136,7 +136,7 @@ ${GENERATED}
 
 Prometheus text on the metrics port, path \`/metrics\`. In a cluster each process has its own port: \`npm run cluster -- status\`
 lists them, and [a file for Prometheus](cluster.md#prometheus) names them. Under \`npm start\` one port has all metrics but those of
-NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alert on: [the runbook](../operate/runbook.md).
+NATS, \`kvstore_bus_…\` and \`kvstore_event_log_…\`. What to alert on: [the runbook](runbook.md).
 
 The label \`lane\` is one of the two connections of a process to NATS: \`control\` for votes and heartbeats, \`data\` for the rest.
 In a node, \`nodejs_…\` metrics of its other threads have the label \`thread\`: \`consensus\` or \`backup\`.
@@ -185,8 +185,8 @@ export const referencePages: Readonly<Record<string, () => string | Promise<stri
   'docs/reference/configuration.md': configurationPage,
   'docs/reference/metrics.md': metricsPage,
   'docs/reference/grpc.md': () => grpcPage(GENERATED, table),
-  'docs/operate/faults.md': () => faultsPage(GENERATED, table),
-  'docs/operate/signals.md': () => signalsPage(GENERATED, table),
+  'docs/reference/faults.md': () => faultsPage(GENERATED, table),
+  'docs/reference/signals.md': () => signalsPage(GENERATED, table),
   'schema.graphql': graphqlSchema,
   'apps/gateway/src/graphql/gen/arguments.ts': () => argumentTypes(buildSchema(SCHEMA)),
 };

@@ -1,4 +1,4 @@
-/** Generates docs/operate/signals.md: which signal reports each fault of a dependency, and how soon. */
+/** Generates docs/reference/signals.md: which signal reports each fault of a dependency, and how soon. */
 import { FAULT_KINDS, type Line } from '../test/signals/line.ts';
 import { subjects } from '../test/signals/table.ts';
 import { mergeFaults, type Table } from './faults-page.ts';

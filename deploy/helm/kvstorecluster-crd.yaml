@@ -1,4 +1,4 @@
-# The resource of the operator (docs/operate/operator.md). It is outside the chart, so that a release needs no cluster-wide rights.
+# The resource of the operator (docs/reference/operator.md). It is outside the chart, so that a release needs no cluster-wide rights.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -10,7 +10,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The cluster has no leader, so nothing is written.'
-          runbook: docs/operate/runbook.md#kvstorenoleader
+          runbook: docs/reference/runbook.md#kvstorenoleader
 
       - alert: KVStoreOtherStore
         expr: |
@@ -18,7 +18,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} hears a second store with the name of its cluster.'
-          runbook: docs/operate/runbook.md#kvstoreotherstore
+          runbook: docs/reference/runbook.md#kvstoreotherstore
 
       - alert: KVStoreHighErrorRate
         expr: |
@@ -28,7 +28,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests.'
-          runbook: docs/operate/runbook.md#kvstorehigherrorrate
+          runbook: docs/reference/runbook.md#kvstorehigherrorrate
 
       - alert: KVStoreDiskFull
         expr: |
@@ -37,7 +37,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The disk of {{ $labels.instance }} takes no more data.'
-          runbook: docs/operate/runbook.md#kvstorediskfull
+          runbook: docs/reference/runbook.md#kvstorediskfull
 
       - alert: KVStoreDiskStalled
         expr: |
@@ -46,7 +46,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The disk of {{ $labels.instance }} hangs or fails.'
-          runbook: docs/operate/runbook.md#kvstorediskstalled
+          runbook: docs/reference/runbook.md#kvstorediskstalled
 
       - alert: KVStoreDataDirectoryLost
         expr: |
@@ -54,7 +54,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The data directory of {{ $labels.instance }} was removed or replaced. Do not restart it yet.'
-          runbook: docs/operate/runbook.md#kvstoredatadirectorylost
+          runbook: docs/reference/runbook.md#kvstoredatadirectorylost
 
       - alert: KVStoreCapacityCritical
         expr: |
@@ -63,7 +63,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} has reached the critical threshold of {{ $labels.resource }}.'
-          runbook: docs/operate/runbook.md#kvstorecapacitycritical
+          runbook: docs/reference/runbook.md#kvstorecapacitycritical
 
       - alert: KVStoreCapacityWarning
         expr: |
@@ -72,7 +72,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has reached the warning threshold of {{ $labels.resource }}.'
-          runbook: docs/operate/runbook.md#kvstorecapacitywarning
+          runbook: docs/reference/runbook.md#kvstorecapacitywarning
 
       - alert: KVStoreQuotaNearlyFull
         expr: |
@@ -82,7 +82,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The namespace {{ $labels.kv_namespace }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.resource }}.'
-          runbook: docs/operate/runbook.md#kvstorequotanearlyfull
+          runbook: docs/reference/runbook.md#kvstorequotanearlyfull
 
       - alert: KVStoreWitnessLost
         expr: min by (job, cluster) (kvstore_gateway_failover_witness_ok) == 0
@@ -90,7 +90,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The witness cannot decide a failover.'
-          runbook: docs/operate/runbook.md#kvstorewitnesslost
+          runbook: docs/reference/runbook.md#kvstorewitnesslost
 
       - alert: KVStorePrimaryFenced
         expr: |
@@ -100,7 +100,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} of the primary refuses requests: it reaches neither its standby nor the witness.'
-          runbook: docs/operate/runbook.md#kvstoreprimaryfenced
+          runbook: docs/reference/runbook.md#kvstoreprimaryfenced
 
       - alert: KVStoreSinkFails
         expr: max by (job, cluster, sink) (kvstore_gateway_sink_failing) == 1
@@ -108,7 +108,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The sink {{ $labels.sink }} cannot deliver.'
-          runbook: docs/operate/runbook.md#kvstoresinkfails
+          runbook: docs/reference/runbook.md#kvstoresinkfails
 
       - alert: KVStoreSinkLags
         expr: |
@@ -118,14 +118,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The sink {{ $labels.sink }} is {{ $value | humanizeDuration }} behind.'
-          runbook: docs/operate/runbook.md#kvstoresinklags
+          runbook: docs/reference/runbook.md#kvstoresinklags
 
       - alert: KVStoreSinkLost
         expr: max by (job, cluster, sink) (kvstore_storage_sink_lost) == 1
         labels: { severity: critical }
         annotations:
           summary: 'The sink {{ $labels.sink }} has missed changes.'
-          runbook: docs/operate/runbook.md#kvstoresinklost
+          runbook: docs/reference/runbook.md#kvstoresinklost
 
       - alert: KVStoreSinkNeedsResync
         expr: min by (job, cluster, sink) (kvstore_storage_sink_needs_resync) == 1
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The sink {{ $labels.sink }} delivers nothing since a promotion or a restore.'
-          runbook: docs/operate/runbook.md#kvstoresinkneedsresync
+          runbook: docs/reference/runbook.md#kvstoresinkneedsresync
 
       - alert: KVStoreTwoPrimaries
         expr: max by (job, cluster) (kvstore_gateway_mirror_two_primaries) == 1
@@ -141,7 +141,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Neither region follows the other: both take writes, or one has lost its data.'
-          runbook: docs/operate/runbook.md#kvstoretwoprimaries
+          runbook: docs/reference/runbook.md#kvstoretwoprimaries
 
       - alert: KVStoreMirrorLags
         expr: min by (job, cluster) (kvstore_gateway_mirror_age_seconds) > 30
@@ -149,7 +149,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The mirror is {{ $value | humanizeDuration }} behind its source.'
-          runbook: docs/operate/runbook.md#kvstoremirrorlags
+          runbook: docs/reference/runbook.md#kvstoremirrorlags
 
       - alert: KVStoreHighLatency
         expr: |
@@ -159,7 +159,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'One request in twenty takes {{ $value | humanizeDuration }} or more at {{ $labels.instance }}.'
-          runbook: docs/operate/runbook.md#kvstorehighlatency
+          runbook: docs/reference/runbook.md#kvstorehighlatency
 
       - alert: KVStoreSlowDisk
         expr: |
@@ -168,7 +168,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a write.'
-          runbook: docs/operate/runbook.md#kvstoreslowdisk
+          runbook: docs/reference/runbook.md#kvstoreslowdisk
 
       - alert: KVStoreLeaderElection
         expr: |
@@ -177,7 +177,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A leader was elected.'
-          runbook: docs/operate/runbook.md#kvstoreleaderelection
+          runbook: docs/reference/runbook.md#kvstoreleaderelection
 
       - alert: KVStoreProcessDown
         expr: |
@@ -186,7 +186,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} does not answer.'
-          runbook: docs/operate/runbook.md#kvstoreprocessdown
+          runbook: docs/reference/runbook.md#kvstoreprocessdown
 
       - alert: KVStoreRestarts
         expr: |
@@ -194,7 +194,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has started {{ $value }} times within 15 minutes.'
-          runbook: docs/operate/runbook.md#kvstorerestarts
+          runbook: docs/reference/runbook.md#kvstorerestarts
 
       - alert: KVStoreMemberSilent
         expr: |
@@ -203,7 +203,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The leader hears nothing of the {{ $labels.part }} of {{ $labels.member }}.'
-          runbook: docs/operate/runbook.md#kvstoremembersilent
+          runbook: docs/reference/runbook.md#kvstoremembersilent
 
       - alert: KVStoreMemberStuck
         expr: |
@@ -212,7 +212,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The {{ $labels.part }} of {{ $labels.member }} answers, but makes no progress.'
-          runbook: docs/operate/runbook.md#kvstorememberstuck
+          runbook: docs/reference/runbook.md#kvstorememberstuck
 
       - alert: KVStoreNatsServerFails
         expr: |
@@ -221,7 +221,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The nats-server at {{ $labels.server }} fails the probe of a member.'
-          runbook: docs/operate/runbook.md#kvstorenatsserverfails
+          runbook: docs/reference/runbook.md#kvstorenatsserverfails
 
       - alert: KVStoreJetStreamFails
         expr: |
@@ -230,7 +230,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The leader cannot archive its log in JetStream.'
-          runbook: docs/operate/runbook.md#kvstorejetstreamfails
+          runbook: docs/reference/runbook.md#kvstorejetstreamfails
 
       - alert: KVStoreFollowerLags
         expr: |
@@ -239,7 +239,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.follower }} lacks {{ $value }} entries of the log.'
-          runbook: docs/operate/runbook.md#kvstorefollowerlags
+          runbook: docs/reference/runbook.md#kvstorefollowerlags
 
       - alert: KVStoreDataDamaged
         expr: |
@@ -248,7 +248,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} had damaged data, and is rebuilt from the others.'
-          runbook: docs/operate/runbook.md#kvstoredatadamaged
+          runbook: docs/reference/runbook.md#kvstoredatadamaged
 
       - alert: KVStoreClockSkew
         expr: |
@@ -257,7 +257,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The clock of {{ $labels.member }} is off by {{ $value | humanizeDuration }}.'
-          runbook: docs/operate/runbook.md#kvstoreclockskew
+          runbook: docs/reference/runbook.md#kvstoreclockskew
 
       - alert: KVStoreClockWrong
         expr: |
@@ -266,7 +266,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The clocks of {{ $labels.instance }} and Prometheus differ by {{ $value | humanizeDuration }}.'
-          runbook: docs/operate/runbook.md#kvstoreclockwrong
+          runbook: docs/reference/runbook.md#kvstoreclockwrong
 
       - alert: KVStoreOpenFiles
         expr: |
@@ -275,7 +275,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors.'
-          runbook: docs/operate/runbook.md#kvstoreopenfiles
+          runbook: docs/reference/runbook.md#kvstoreopenfiles
 
       - alert: KVStoreBackupNotRestorable
         expr: |
@@ -284,7 +284,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The newest backup or its log cannot be restored from one of the destinations.'
-          runbook: docs/operate/runbook.md#kvstorebackupnotrestorable
+          runbook: docs/reference/runbook.md#kvstorebackupnotrestorable
 
       - alert: KVStoreBackupFails
         expr: |
@@ -292,7 +292,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A backup, its verification or the archive of the log has failed.'
-          runbook: docs/operate/runbook.md#kvstorebackupfails
+          runbook: docs/reference/runbook.md#kvstorebackupfails
 
       - alert: KVStoreBackupTooOld
         expr: |
@@ -301,7 +301,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The newest backup is {{ $value | humanizeDuration }} old, or dated that far ahead.'
-          runbook: docs/operate/runbook.md#kvstorebackuptooold
+          runbook: docs/reference/runbook.md#kvstorebackuptooold
 
       - alert: KVStoreBackupLogLags
         expr: |
@@ -310,7 +310,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Writes have waited {{ $value | humanizeDuration }} to be copied to the backups.'
-          runbook: docs/operate/runbook.md#kvstorebackuploglags
+          runbook: docs/reference/runbook.md#kvstorebackuploglags
 
       - alert: KVStoreBackupPlaceLost
         expr: |
@@ -319,7 +319,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} cannot use the place of its backups.'
-          runbook: docs/operate/runbook.md#kvstorebackupplacelost
+          runbook: docs/reference/runbook.md#kvstorebackupplacelost
 
       - alert: KVStoreBackupCopyFails
         expr: |
@@ -328,7 +328,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Copying the backups to their second destination fails, or is more than an hour behind.'
-          runbook: docs/operate/runbook.md#kvstorebackupcopyfails
+          runbook: docs/reference/runbook.md#kvstorebackupcopyfails
 
       - alert: KVStoreBackupForked
         expr: |
@@ -336,7 +336,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A copied or put-back data directory has begun another history of backups.'
-          runbook: docs/operate/runbook.md#kvstorebackupforked
+          runbook: docs/reference/runbook.md#kvstorebackupforked
 
       - alert: KVStoreBackupStopped
         expr: |
@@ -346,7 +346,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The cluster had a backup service, and none runs now.'
-          runbook: docs/operate/runbook.md#kvstorebackupstopped
+          runbook: docs/reference/runbook.md#kvstorebackupstopped
 
       - alert: KVStoreMasterKeyUnavailable
         expr: |
@@ -355,7 +355,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot use its master key, and could not restart.'
-          runbook: docs/operate/runbook.md#kvstoremasterkeyunavailable
+          runbook: docs/reference/runbook.md#kvstoremasterkeyunavailable
 
       - alert: KVStoreMasterKeysDiffer
         expr: |
@@ -364,7 +364,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Some member lacks the master key of another one.'
-          runbook: docs/operate/runbook.md#kvstoremasterkeysdiffer
+          runbook: docs/reference/runbook.md#kvstoremasterkeysdiffer
 
       - alert: KVStoreSecretFileLost
         expr: |
@@ -373,7 +373,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A restart of {{ $labels.instance }} would not find one of its secrets.'
-          runbook: docs/operate/runbook.md#kvstoresecretfilelost
+          runbook: docs/reference/runbook.md#kvstoresecretfilelost
 
       - alert: KVStoreCertificateEnds
         expr: |
@@ -383,7 +383,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The {{ or $labels.kind "certificate" }} of {{ or $labels.owner "tls" }} at {{ $labels.instance }} ends in {{ $value | humanizeDuration }}.'
-          runbook: docs/operate/runbook.md#kvstorecertificateends
+          runbook: docs/reference/runbook.md#kvstorecertificateends
 
       - alert: KVStoreCertificateUnusable
         expr: |
@@ -392,7 +392,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'A certificate of {{ $labels.owner }} at {{ $labels.instance }} is not valid, or its file cannot be used.'
-          runbook: docs/operate/runbook.md#kvstorecertificateunusable
+          runbook: docs/reference/runbook.md#kvstorecertificateunusable
 
       - alert: KVStoreGatewayOpen
         expr: |
@@ -401,7 +401,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Anyone may read and change everything through {{ $labels.gateway }} at {{ $labels.instance }}.'
-          runbook: docs/operate/runbook.md#kvstoregatewayopen
+          runbook: docs/reference/runbook.md#kvstoregatewayopen
 
       - alert: KVStoreAuditFails
         expr: |
@@ -410,7 +410,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Audit records of {{ $labels.gateway }} do not reach the destination {{ $labels.destination }}.'
-          runbook: docs/operate/runbook.md#kvstoreauditfails
+          runbook: docs/reference/runbook.md#kvstoreauditfails
 
       - alert: KVStoreAuditDropped
         expr: |
@@ -418,4 +418,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.gateway }} has dropped audit records for the destination {{ $labels.destination }}.'
-          runbook: docs/operate/runbook.md#kvstoreauditdropped
+          runbook: docs/reference/runbook.md#kvstoreauditdropped

@@ -1,4 +1,4 @@
-# Envoy in front of KVStore, with clients that log in by SPIFFE ID. docs/operate/proxy.md explains it.
+# Envoy in front of KVStore, with clients that log in by SPIFFE ID. docs/reference/proxy.md explains it.
 # This file has not been run: check it with `envoy --mode validate -c envoy.yaml`.
 #
 # The gateway needs:

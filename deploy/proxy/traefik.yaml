@@ -1,4 +1,4 @@
-# Traefik 3 in front of KVStore: `traefik --configFile=traefik.yaml`. docs/operate/proxy.md explains it.
+# Traefik 3 in front of KVStore: `traefik --configFile=traefik.yaml`. docs/reference/proxy.md explains it.
 global:
   checkNewVersion: false
   sendAnonymousUsage: false

@@ -33,9 +33,9 @@ test('every alert has a run that causes it, and its section of the runbook', () 
   const alerts = rules.map(({ alert }) => alert);
   const caused = scenarios.flatMap(({ fires }) => fires);
   expect(caused.map((name) => `KVStore${name}`).toSorted()).toEqual(alerts.toSorted());
-  expect(read('docs/operate/runbook.md').match(/(?<=^## )KVStore\w+$/gm)).toEqual(alerts);
+  expect(read('docs/reference/runbook.md').match(/(?<=^## )KVStore\w+$/gm)).toEqual(alerts);
   for (const { alert, annotations } of rules) {
-    expect(annotations.runbook).toBe(`docs/operate/runbook.md#${alert.toLowerCase()}`);
+    expect(annotations.runbook).toBe(`docs/reference/runbook.md#${alert.toLowerCase()}`);
   }
 });
 

@@ -108,10 +108,10 @@ withSpark(
 );
 
 withSpark(
-  'the programs of docs/build/spark.md print what it says (needs pyspark and Java)',
+  'the programs of docs/reference/spark.md print what it says (needs pyspark and Java)',
   async () => {
     const node = await NodeProcess.start({ dataDir: directory.path });
-    const blocks = blocksOf(readFileSync(join(root, 'docs/build/spark.md'), 'utf8'));
+    const blocks = blocksOf(readFileSync(join(root, 'docs/reference/spark.md'), 'utf8'));
     const all = (wanted: string): string =>
       blocks.flatMap(({ language, code }) => (language === wanted ? code : [])).join('');
     const program = all('python').replace('http://127.0.0.1:8080', node.rest);

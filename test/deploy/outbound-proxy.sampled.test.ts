@@ -37,7 +37,7 @@ function file(name: string, content: string): string {
 }
 
 function configureAsInTheManual(more = ''): void {
-  const block = codeOf('docs/operate/outgoing.md', 'Through a proxy', 'yaml')
+  const block = codeOf('docs/reference/outgoing.md', 'Through a proxy', 'yaml')
     .replace(/http:\S+/, proxy.url)
     .replace(/\/etc\S+/, file('password', PASSWORD));
   file('kvstore.yaml', block + more);

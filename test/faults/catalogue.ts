@@ -20,7 +20,7 @@ import { resources } from './catalogue/resources.ts';
 import { secrets } from './catalogue/secrets.ts';
 import type { Fault } from './fault.ts';
 
-/** In the order of docs/operate/faults.md. */
+/** In the order of docs/reference/faults.md. */
 export const faults: readonly Fault[] = [
   ...kills,
   ...hangs,

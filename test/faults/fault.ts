@@ -2,7 +2,7 @@
  * An entry of the catalogue: one fault, how it is injected and repaired, and what is expected of
  * it. Each expectation has a runner, which skips the faults that lack it:
  *
- *   symptom   test/faults/faults.verify.test.ts; also a row of docs/operate/faults.md
+ *   symptom   test/faults/faults.verify.test.ts; also a row of docs/reference/faults.md
  *   chaos     `npm run chaos`, and the suites of test/chaos
  *   alerts    `npm run alerts` records a cluster, and test/alerts/alerts.test.ts applies the rules to it
  *

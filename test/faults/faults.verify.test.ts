@@ -1,5 +1,5 @@
 /**
- * Injects every fault of docs/operate/faults.md into a real cluster, and checks the log line and
+ * Injects every fault of docs/reference/faults.md into a real cluster, and checks the log line and
  * the metric that the page names.
  */
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
  * Every example of the docs that imports the package is compiled under `strict` and run, in a project that has installed it.
- * An example whose first line names a file is part of the application of docs/build/testing.md; the others are programs.
+ * An example whose first line names a file is part of the application of docs/reference/testing.md; the others are programs.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

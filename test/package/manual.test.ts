@@ -22,7 +22,9 @@ test('every relative link of a packed page leads to one of the "files" of packag
 
 test('the index links to every page', () => {
   const linked = linksOf(root, 'docs/index.md').map(({ path }) => path);
-  const pages = files.filter((file) => /^docs\/(?!decisions\/|index\.md).*\.md$/.test(file));
+  const pages = files.filter((file) =>
+    /^docs\/(?!decisions\/|index\.md|operate\/runbook).*\.md$/.test(file),
+  );
   expect(pages.filter((page) => !linked.includes(page))).toEqual([]);
 });
 
@@ -51,7 +53,7 @@ test.each(['docs/start/tutorial.md', 'docs/operate/compose.md', 'docs/operate/re
 test('every page that a message names is packed', () => {
   const pages = namedPages();
   expect(pages).toEqual(
-    expect.arrayContaining(['docs/operate/security.md', 'docs/operate/runbook.md']),
+    expect.arrayContaining(['docs/operate/security.md', 'docs/reference/runbook.md']),
   );
   expect(pages.filter((page) => !files.includes(page))).toEqual([]);
 });

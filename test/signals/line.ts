@@ -11,7 +11,7 @@ export const FAULT_KINDS = {
 } as const;
 
 export interface Subject {
-  /** The heading in docs/operate/signals.md. */
+  /** The heading in docs/reference/signals.md. */
   readonly title: string;
   /** Markdown below the table, such as why a fault cannot happen to a dependency. */
   readonly remarks?: string;

@@ -10,7 +10,7 @@ import { names } from './lines/names.ts';
 import { regions } from './lines/regions.ts';
 import { sinks } from './lines/sinks.ts';
 
-/** In the order of docs/operate/signals.md. */
+/** In the order of docs/reference/signals.md. */
 export const subjects: readonly Subject[] = [
   members,
   disks,

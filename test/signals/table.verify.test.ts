@@ -1,4 +1,4 @@
-/** Every line of docs/operate/signals.md, with the installed package. `SIGNALS_LOG=FILE` records the seconds until red. */
+/** Every line of docs/reference/signals.md, with the installed package. `SIGNALS_LOG=FILE` records the seconds until red. */
 import { appendFileSync } from 'node:fs';
 import { needs, needsLinux } from '@kvstore/testing';
 import { promtool } from '../alerts/rules.ts';

@@ -1,4 +1,4 @@
-/** A real nginx on loopback with both blocks of docs/operate/proxy.md. The binary must be on `PATH`. */
+/** A real nginx on loopback with both blocks of docs/reference/proxy.md. The binary must be on `PATH`. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ export class Nginx {
   /** Starts nginx, and replaces the HTTP port in `gateway` with nginx's port. */
   async start(gateway: { httpPort: number }): Promise<void> {
     const port = await freePort();
-    const [server = '', belowPath] = everyCodeOf('docs/operate/proxy.md', 'nginx');
+    const [server = '', belowPath] = everyCodeOf('docs/reference/proxy.md', 'nginx');
     const local = server
       .replace(':8080', `:${gateway.httpPort}`)
       .replace('listen 8000;', () => `listen 127.0.0.1:${port};\n${belowPath}`);

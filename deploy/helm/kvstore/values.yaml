@@ -28,7 +28,7 @@ maintenance: false
 # The node from which `kvstore recover` has made the cluster. It takes the place of the founders, and stays set.
 recovered: ''
 
-# Grows, shrinks, repairs and upgrades the cluster: docs/operate/operator.md. Apply ../kvstorecluster-crd.yaml first.
+# Grows, shrinks, repairs and upgrades the cluster: docs/reference/operator.md. Apply ../kvstorecluster-crd.yaml first.
 operator:
   enabled: false
   # 0 pauses it. Several are safe.
@@ -92,7 +92,7 @@ mesh: none
 # More options of kvstore.yaml: docs/reference/configuration.md. A change restarts the pods, one at a time.
 config:
   request_log: slow_and_failed
-  # gateway_threads: auto # For a saturated node; it follows resources.limits: docs/operate/threads.md.
+  # gateway_threads: auto # For a saturated node; it follows resources.limits: docs/reference/threads.md.
   # etcd_port: 2379 # The client Service then has this port, too.
   # backup:
   #   storage: { bucket: kvstore-backups, region: eu-central-1 }

@@ -113,7 +113,7 @@ async function start(env: Readonly<Record<string, string>>) {
   test.each(['expired', 'destroyed'])(
     'seven nodes that may look their secret id up never send it once it is %s',
     async (mount) => {
-      const policy = codeOf('docs/operate/encryption.md', 'An expired secret id', 'hcl').replace(
+      const policy = codeOf('docs/reference/encryption.md', 'An expired secret id', 'hcl').replace(
         'approle',
         mount,
       );

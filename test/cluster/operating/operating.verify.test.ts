@@ -1,5 +1,5 @@
 /**
- * Every command of docs/operate/operating.md, word for word and in its order. Only the ports are
+ * Every command of docs/reference/operating.md, word for word and in its order. Only the ports are
  * replaced, by free ones.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -24,7 +24,9 @@ afterAll(async () => {
 });
 
 test('the first half hour', async () => {
-  const [start, ...steps] = blocksOf(readFileSync(join(root, 'docs/operate/operating.md'), 'utf8'));
+  const [start, ...steps] = blocksOf(
+    readFileSync(join(root, 'docs/reference/operating.md'), 'utf8'),
+  );
   mkdirSync(join(cwd, 'bin'));
   const program = `#!/bin/sh\nexec '${process.execPath}' '${root}/dist/cli/main.js' "$@"\n`;
   writeFileSync(join(cwd, 'bin/kvstore'), program, { mode: 0o755 });

@@ -1,4 +1,4 @@
-/** The commands of docs/operate/etcd-migration.md with a real etcd (`ETCD_BIN`, or in PATH), and what the import refuses. */
+/** The commands of docs/reference/etcd-migration.md with a real etcd (`ETCD_BIN`, or in PATH), and what the import refuses. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { directoryForEachTest } from '../../support/test-directory.ts';
 import { ETCD, ETCDCTL, Program, testWith } from '../programs/programs.ts';
 import { ALL, CLI, Side, startImport, stopSides } from './sides.ts';
 
-const GUIDE = readFileSync(join(root, 'docs/operate/etcd-migration.md'), 'utf8');
+const GUIDE = readFileSync(join(root, 'docs/reference/etcd-migration.md'), 'utf8');
 const LEASE = '9000000000000000001';
 
 afterEach(stopSides);

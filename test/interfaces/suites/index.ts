@@ -22,8 +22,8 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   indexes: testIndexes,
   'leases and locks': testLeases,
   analytics: testAnalytics,
-  'imports of CSV': (store) => testExamplesOf('docs/build/csv.md', store),
-  'time series': (store) => testExamplesOf('docs/build/series.md', store),
+  'imports of CSV': (store) => testExamplesOf('docs/reference/csv.md', store),
+  'time series': (store) => testExamplesOf('docs/reference/series.md', store),
   'the client in TypeScript': testClient,
   'merge patches': testPatches,
   'its collections': testCollections,
@@ -31,7 +31,7 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   'its large values': testLargeValues,
   'its sessions': testSessions,
   schemas: (store) => testExamplesOf('docs/build/schemas.md', store),
-  graphs: (store) => testExamplesOf('docs/build/graphs.md', store),
+  graphs: (store) => testExamplesOf('docs/reference/graphs.md', store),
 };
 
 /** Each suite begins with no keys. */

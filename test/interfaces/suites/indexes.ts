@@ -52,7 +52,7 @@ export function testIndexes(store: Store): void {
   });
 
   test('the live query', async () => {
-    const code = codeOf('docs/build/live-queries.md', 'Quick start', 'ts')
+    const code = codeOf('docs/reference/live-queries.md', 'Quick start', 'ts')
       .replace('http://127.0.0.1:8080', store.rest)
       .replace("'kvstore/", "'@kvstore/");
     const words = ['--input-type=module', '--eval', code];

@@ -6,7 +6,7 @@ import { eventually } from '@kvstore/testing';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 
-const MANUAL = 'docs/build/leases-and-locks.md';
+const MANUAL = 'docs/reference/leases-and-locks.md';
 
 export function testLeases(store: Store): void {
   function onThisStore(heading: string, language: string): string {

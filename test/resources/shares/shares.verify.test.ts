@@ -25,7 +25,7 @@ function tokenOf(sub: string): Promise<string> {
 /** Only the issuer and its keys differ from the manual. */
 function startNode() {
   const dataDir = stage.folder();
-  const manual = parse(codeOf('docs/operate/people.md', 'Rights for each person', 'yaml')) as {
+  const manual = parse(codeOf('docs/reference/people.md', 'Rights for each person', 'yaml')) as {
     readonly jwt: object;
   };
   const keys = join(dataDir, 'keys.json');

@@ -39,7 +39,7 @@ const ALL_CASES = [200, 2_048].flatMap((megabytes) =>
   ),
 );
 const CASES = IS_CI ? ALL_CASES.slice(0, 1) : ALL_CASES;
-const RUNBOOK = readFileSync(join(root, 'docs/operate/runbook.md'), 'utf8')
+const RUNBOOK = readFileSync(join(root, 'docs/reference/runbook.md'), 'utf8')
   .split('\n## ')
   .find((section) => section.startsWith('KVStoreDiskFull'));
 

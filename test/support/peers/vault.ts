@@ -11,7 +11,7 @@ import { codeOf } from '../quick-start.ts';
 
 export const hasVault = spawnSync('which', ['vault']).status === 0;
 
-const POLICY = codeOf('docs/operate/encryption.md', 'Vault or OpenBao', 'hcl');
+const POLICY = codeOf('docs/reference/encryption.md', 'Vault or OpenBao', 'hcl');
 
 interface Answer {
   readonly keys: readonly string[];

@@ -14,7 +14,7 @@ test.each([
 
 test.each([
   ['securty', 'the nearest is security'],
-  ['build/rest', 'the nearest is rest'],
+  ['build/rests', 'the nearest is rest'],
   ['../README', 'the manual has no page'],
   ['security audit', 'audit'],
 ])('docs %s is refused', (line, message) => {
@@ -23,4 +23,14 @@ test.each([
 
 test.each(['changelog', 'CHANGELOG.md'])('docs %s prints the changelog', (page) => {
   expect(docs([page])).toMatch(/^# Changelog\n/);
+});
+
+test.each([
+  ['docs/operate/runbook.md#kvstorenoleader', '## KVStoreNoLeader'],
+  ['docs/runbook.md#kvstorenoleader', '## KVStoreNoLeader'],
+  ['runbook', '## KVStoreNoLeader'],
+  ['docs/operate/audit.md', '# Audit'],
+  ['build/live-queries', '# Live queries'],
+])('the released address %s still leads to its subject', (page, heading) => {
+  expect(docs([page])).toContain(heading);
 });

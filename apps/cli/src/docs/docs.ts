@@ -16,6 +16,8 @@ const OUTER_PAGES = new Map([
   ['readme', '../README'],
   ['changelog', '../CHANGELOG'],
 ]);
+/** Only points to the page of the same name, for those who follow the path in a released alert. */
+const FORWARDING_PAGE = 'operate/runbook';
 const OPTIONS = { help: { short: 'h' } };
 
 /** Returns what the command prints. */
@@ -49,15 +51,16 @@ function contents(folder: string): string {
 }
 
 /**
- * Resolves the user's input to a page name. Accepts a full name (`operate/runbook`), a name without
- * its folder (`runbook`), or a link from an alert (`docs/operate/runbook.md#kvstorenoleader`).
+ * Resolves the user's input to a page name. Accepts a full name (`reference/runbook`), a name without
+ * its folder (`runbook`), or a link from an alert (`docs/reference/runbook.md#kvstorenoleader`).
+ * A page is also found under a folder that it had in an earlier version.
  */
 function findPage(folder: string, given: string): string {
   const name = given.replace(/^docs\//, '').replace(/(\.md)?(#.*)?$/, '');
   const names = pageNames(folder);
   if (names.includes(name)) return name;
   if (names.includes(name.toLowerCase())) return name.toLowerCase();
-  const inFolder = names.find((each) => basename(each) === name);
+  const inFolder = names.find((each) => basename(each) === basename(name) && !name.includes('..'));
   if (inFolder !== undefined) return inFolder;
   const shortNames = names.map((each) => basename(each));
   const nearest = nearestName(basename(name), shortNames);
@@ -70,6 +73,7 @@ function pageNames(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.md'))
     .map((path) => path.slice(0, -'.md'.length))
+    .filter((name) => name !== FORWARDING_PAGE)
     .concat(outer)
     .sort();
 }

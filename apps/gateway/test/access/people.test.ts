@@ -399,7 +399,7 @@ test('startup warns if the roles for guests and groups do not exist', async () =
 test('the permissions in the manual let a person list each of its folders', async () => {
   await start();
   const page = readFileSync(
-    join(import.meta.dirname, '../../../../docs/operate/people.md'),
+    join(import.meta.dirname, '../../../../docs/reference/people.md'),
     'utf8',
   );
   await store.setRole('member', ...new Set(page.match(/(?<=')kvstore:[^']+/g)));

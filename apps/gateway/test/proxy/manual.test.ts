@@ -1,4 +1,4 @@
-/** Keys, watches and subscriptions through each proxy of docs/operate/proxy.md, with the configuration shown there. */
+/** Keys, watches and subscriptions through each proxy of docs/reference/proxy.md, with the configuration shown there. */
 import 'reflect-metadata';
 import { KvClient } from '@kvstore/client';
 import { needs } from '@kvstore/testing';

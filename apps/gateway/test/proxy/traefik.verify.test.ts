@@ -1,4 +1,4 @@
-/** The API through Traefik, configured as docs/operate/proxy.md says. */
+/** The API through Traefik, configured as docs/reference/proxy.md says. */
 import 'reflect-metadata';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';

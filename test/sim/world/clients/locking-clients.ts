@@ -5,7 +5,7 @@
  *
  * A request without an answer is repeated at another gateway, and may be carried out late. So a
  * client that has repeated a request about a lock gives the lock up by ending the lease, as
- * `docs/build/leases-and-locks.md` says.
+ * `docs/reference/leases-and-locks.md` says.
  */
 import type { Failure } from '@kvstore/contract';
 import { encodeUtf8 } from '@kvstore/std';

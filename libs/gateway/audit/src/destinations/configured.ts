@@ -68,7 +68,7 @@ export function configuredDestinations(
   }
   return list.map((mapping, index) => {
     const origin = `entry ${index + 1} of audit.destinations`;
-    const fields = new Fields(mapping, origin, manualPage('operate/audit'), context);
+    const fields = new Fields(mapping, origin, manualPage('reference/audit'), context);
     const type = fields.choice('type', ['file', 'syslog', 'webhook']);
     fields.allowOnly(['type', 'format', 'queue_size', ...TYPES[type].fields]);
     // JSON is the only format, so this field is only validated.

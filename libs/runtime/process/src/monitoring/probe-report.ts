@@ -37,7 +37,7 @@ export class ProbeReport {
       this.#log.event('error', `${directory} ${what}`, {
         consequence:
           'the data of this node will be lost when it stops; writes are refused unless a majority of the members still has its data',
-        remedy: `if the directory was moved, move it back; if no other member has the data, keep this process running and run kvstore export now: ${manualPage('operate/runbook')}`,
+        remedy: `if the directory was moved, move it back; if no other member has the data, keep this process running and run kvstore export now: ${manualPage('reference/runbook')}`,
       });
     } else {
       // The probe ticks once a second, so `STALL_TICKS` is also a number of seconds.
