@@ -78,14 +78,14 @@ test('smaller answers do not starve a large one', async () => {
   expect(await large).toBeUndefined();
 });
 
-test('a wait ends with OVERLOADED at its deadline, or when its client has gone', async () => {
+test('a wait ends with OVERLOADED at its deadline, or uncounted when its client has gone', async () => {
   unsent(12 * MIB);
   const waits = [open({ hasLeft: true }).reserve(MIB, 1_000), open().reserve(MIB, 1_000)];
   time.goTo(900);
   expect(budget.waiterCount).toBe(1);
   time.goTo(1_000);
   expect(await Promise.all(waits)).toMatchObject([{ code: 'OVERLOADED' }, { code: 'OVERLOADED' }]);
-  expect([budget.refusals.busy, time.hasTimers]).toEqual([2, false]);
+  expect([budget.refusals.busy, time.hasTimers]).toEqual([1, false]);
 });
 
 test('an answer that can never fit is refused at once, with the limit', async () => {

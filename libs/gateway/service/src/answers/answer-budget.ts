@@ -388,7 +388,7 @@ export class AnswerBudget {
   #refuse(account: Account, bytes: number): Failure {
     if (this.#priorityAccount === account) this.#dropPriority();
     if (account.bytes + bytes <= this.answerBytesMax) {
-      this.refusals.busy += 1;
+      if (account.recipient?.hasDisconnected() !== true) this.refusals.busy += 1;
       return BUSY;
     }
     this.refusals.tooLarge += 1;
