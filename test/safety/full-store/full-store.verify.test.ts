@@ -83,13 +83,20 @@ test.each(CASES)(
     expect(bytesBeforeRestart).toBeGreaterThan((megabytes * MB) / 10);
 
     await restart(cluster);
-    await runaway.fill(FILLINGS[kind]);
+    let status = '';
+    // A merge may free enough for writes to resume, and the writer then fills that space too.
+    await eventually(
+      () => `the alerts and the status report a full store: ${status}`,
+      async () => {
+        await runaway.fill(FILLINGS[kind]);
+        status = await operator.follow('kvstore status');
+        return status.includes('the disk is full') && (await wouldAlert(cluster));
+      },
+      CASE_MS_MAX / 3,
+    );
     expect(runaway.lastError).toMatch(/UNAVAILABLE[^]*history about[^]*kvstore du/);
     await runaway.expectAllStored();
-    await expectAlerts(cluster);
 
-    const status = await operator.follow('kvstore status');
-    expect(status).toContain('the disk is full');
     expect(await operator.follow('kvstore du')).toContain(FILLED_PREFIX);
     if (hasHolders) {
       for (const message of [status, runaway.lastError])
@@ -247,15 +254,15 @@ async function restart(cluster: ClusterProcess): Promise<void> {
 }
 
 /** The metrics on which KVStoreDiskFull and KVStoreCapacityCritical fire. */
-async function expectAlerts(cluster: ClusterProcess): Promise<void> {
+async function wouldAlert(cluster: ClusterProcess): Promise<boolean> {
   const highest = async (metric: string, label?: string): Promise<number> => {
     const storages = cluster.processesOf('storage');
     return Math.max(
       ...(await Promise.all(storages.map((at) => cluster.metric(at, metric, label)))),
     );
   };
-  expect(await highest('kvstore_disk_refuses_writes')).toBe(1);
-  expect(await highest('kvstore_capacity_level', 'resource="storage"')).toBe(2);
+  const isRefusing = (await highest('kvstore_disk_refuses_writes')) === 1;
+  return isRefusing && (await highest('kvstore_capacity_level', 'resource="storage"')) === 2;
 }
 
 function record(figures: object): void {
