@@ -119,7 +119,7 @@ export class Pager<Item> {
     const ended = this.#parts.deferred<void>();
     let current: AbortController | undefined;
     let isOver = false;
-    const openWatch = (): void => {
+    const openWatch = (isRepeat = false): void => {
       if (isOver) return;
       const limit = this.#limit;
       const former = current;
@@ -131,12 +131,18 @@ export class Pager<Item> {
           own.signal,
           (isConnected) => isCurrent() && setConnected(isConnected),
         )
-        .catch((error: unknown) => isCurrent() && ended.reject(this.#explained(error, limit)));
+        .catch((error: unknown) => {
+          if (!isCurrent()) return;
+          // The former watch may still have counted toward the caller's limit of watches.
+          const mayRepeat = former !== undefined && !isRepeat && isRateLimited(error);
+          if (mayRepeat) openWatch(/* isRepeat */ true);
+          else ended.reject(this.#explained(error, limit));
+        });
       // Only now, because the client closes a socket that has no watch.
       former?.abort();
     };
     // A server's token function must see the subscriber's context, whoever causes the growth.
-    const openAsSubscriber = this.#parts.inCurrentContext(openWatch);
+    const openAsSubscriber = this.#parts.inCurrentContext(() => openWatch());
     this.#replaceWatch = () => void openAsSubscriber().catch(ended.reject);
     const stop = (): void => ended.resolve();
     signal.addEventListener('abort', stop);
@@ -214,4 +220,8 @@ export class Pager<Item> {
     const message = `a paged view of ${EARLIER_LIMIT_MAX} entries or more needs gateways of 0.6.0 or later: upgrade them`;
     return this.#parts.invalid(message, error);
   }
+}
+
+function isRateLimited(error: unknown): boolean {
+  return (error as { readonly code?: unknown } | undefined)?.code === 'RATE_LIMITED';
 }
