@@ -51,6 +51,23 @@ export function testQueueIds({ connect }: Clients): void {
     expect(await queue.get(id)).toBeUndefined();
   });
 
+  test('a generated id is taken for as long as its job exists', async () => {
+    const kv = connect();
+    const queue = kv.queue<string>('q');
+    const { id } = await queue.add('first');
+    expect(await queue.add('second', { id })).toEqual({ id, isNew: false });
+    expect(await kv.transact((tx) => tx.enqueue(queue, 'third', { id }))).toEqual({
+      id,
+      isNew: false,
+    });
+    await kv.transact(async (tx) => {
+      await tx.removeJob(queue, id);
+      await tx.enqueue(queue, 'moved', { id });
+    });
+    expect(await queue.get(id)).toMatchObject({ data: 'moved' });
+    expect(await queue.counts()).toMatchObject({ waiting: 1 });
+  });
+
   test('a chosen id needs no scan, also after a failed attempt and after its removal', async () => {
     const { kv, listings } = connectCountingListings();
     const [queue, ofWorker] = [kv.queue('q'), connect().queue('q')];

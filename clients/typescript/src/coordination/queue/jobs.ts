@@ -7,8 +7,8 @@ import { transact } from '../transact.ts';
 import type { BufferedTransaction, QueueRef, Transaction } from '../transaction.ts';
 import { addUnlessKnown } from './additions.ts';
 import { type JobRecord, Layout, recordOf, revived } from './layout.ts';
-import { type FoundJob, isOrphan } from './lookup.ts';
-import { type AddedJob, type AddOptions, newJob } from './new-job.ts';
+import { type FoundJob, hasGeneratedJob, isOrphan } from './lookup.ts';
+import { type AddedJob, type AddOptions, isGeneratedId, newJob } from './new-job.ts';
 
 export interface DeadJob<Data = unknown> {
   readonly id: string;
@@ -32,6 +32,8 @@ export async function addJob(
     await host.kv.put(key, record, callOptions);
     return { id, isNew: true };
   }
+  if (isGeneratedId(id) && (await hasGeneratedJob(host, layout, id, callOptions)))
+    return { id, isNew: false };
   const puts = { putOfId: layout.putOfId(id, key), putOfJob: putOperation(key, record) };
   const add = (idRevision: number) =>
     addUnlessKnown(host.context, { ...puts, idRevision }, callOptions);

@@ -77,6 +77,16 @@ export async function isOrphan(
   });
 }
 
+/** Whether a job with this generated id is unfinished or dead. It has no key in `ids/` to say so. */
+export function hasGeneratedJob(
+  { context }: Host,
+  layout: Layout,
+  id: string,
+  options: CallOptions,
+): Promise<boolean> {
+  return falseIfDenied(() => existsByScan(context, layout, id, options));
+}
+
 /** A producer need not have the rights to read and list jobs. It takes a known id at its word. */
 export async function falseIfDenied(check: () => Promise<boolean>): Promise<boolean> {
   try {

@@ -34,14 +34,16 @@ export interface NewJob {
   readonly hasOwnId: boolean;
 }
 
-const ID_BYTES = 12;
-const GENERATED_ID = new RegExp(`^[\\da-f]{${2 * ID_BYTES}}$`);
+const RANDOM_ID_BYTES = 10;
+/** Ends a generated id. Ids of other systems, such as MongoDB's, have 24 hexadecimal digits too. */
+const GENERATED_MARK = '0b1d';
+const GENERATED_ID = /^[\da-f]{24}$/;
 const DATA_BYTES_MAX = 65_536;
 const RULES: Rules = { delay: checkBounded, id: checkName, remember: checkBounded };
 
 export function newJob(layout: Layout, data: unknown, options: AddOptions, more?: Rules): NewJob {
   checkOptions(options, { ...RULES, ...more });
-  const { id = randomId(ID_BYTES), delay = 0, remember = '24h' } = options;
+  const { id = randomId(RANDOM_ID_BYTES) + GENERATED_MARK, delay = 0, remember = '24h' } = options;
   const hasOwnId = options.id !== undefined;
   if (!hasOwnId && options.remember !== undefined) throw invalid('remember needs an id');
   const bytes = new TextEncoder().encode(JSON.stringify(data)).length;
@@ -62,8 +64,13 @@ export function newJob(layout: Layout, data: unknown, options: AddOptions, more?
   return { id, key, record, hasOwnId };
 }
 
-export function isGeneratedId(id: string): boolean {
+/** The client of 0.5.0 generates ids without the mark. */
+export function mayBeGeneratedId(id: string): boolean {
   return GENERATED_ID.test(id);
+}
+
+export function isGeneratedId(id: string): boolean {
+  return mayBeGeneratedId(id) && id.endsWith(GENERATED_MARK);
 }
 
 function checkBounded(duration: unknown, name: string): void {

@@ -11,7 +11,7 @@ import { Entry } from '../../model/entry.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Layout } from './layout.ts';
 import { falseIfDenied, type FoundJob, foundJobOf, scanForJobs } from './lookup.ts';
-import { type AddedJob, isGeneratedId, type NewJob } from './new-job.ts';
+import { type AddedJob, isGeneratedId, mayBeGeneratedId, type NewJob } from './new-job.ts';
 
 /** What the key in `ids/` says. */
 type IdState =
@@ -77,9 +77,13 @@ export class TransactionJobs {
   /** An id whose job was deleted by hand is free. The job's key is not checked, since workers move it. */
   async #isFree(layout: Layout, id: string): Promise<boolean> {
     const state = await this.#stateOf(layout, id);
-    if (state.kind !== 'taken') return state.kind === 'free';
+    if (state.kind === 'remembered') return false;
+    // A job with a generated id has no key in `ids/`.
+    if (state.kind === 'free' && !isGeneratedId(id)) return true;
     const read: Read = (key) => this.#snapshot.peek(key);
-    return falseIfDenied(async () => (await this.#find(layout, id, state, read)) === undefined);
+    const exists = async () => (await this.#find(layout, id, state, read)) !== undefined;
+    if (state.kind === 'free') return !(await falseIfDenied(exists));
+    return falseIfDenied(async () => !(await exists()));
   }
 
   async #stateOf(layout: Layout, id: string): Promise<IdState> {
@@ -99,7 +103,7 @@ export class TransactionJobs {
     const entries = await Promise.all([...written, ...likely].map((key) => this.#read(key, read)));
     const entry = entries.find(Boolean);
     // Only a job with a generated id has no key in `ids/`.
-    if (entry !== undefined || (state.kind === 'free' && !isGeneratedId(id))) return entry;
+    if (entry !== undefined || (state.kind === 'free' && !mayBeGeneratedId(id))) return entry;
     const listKeys = (prefix: string) => this.#snapshot.keys(prefix);
     const folders = [layout.running, layout.waiting];
     const key = (await scanForJobs(layout, new Set([id]), listKeys, folders)).get(id);
