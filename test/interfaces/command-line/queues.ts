@@ -29,6 +29,12 @@ export function testQueues({ kv, kvstore }: Session): void {
     ]);
   });
 
+  test('list points out a wrong prefix', async () => {
+    await kv.queue('mails', { prefix: 'tenants/a/' }).add(1);
+    expect(kvstore('queue list --prefix tenants/').notices).toContain('pass it as --prefix');
+    expect(kvstore('queue list mails --prefix tenants/a').notices).toContain('has no keys');
+  });
+
   test('dead jobs are listed, retried and discarded', async () => {
     for (const id of ['a', 'b', 'c', 'd'])
       await kv.put(`own/mails/dead/${id}`, { data: { to: id }, attempts: 5, error: 'no mailbox' });

@@ -16,6 +16,7 @@ const PREFIX = {
   text: `where the keys of the queues are; default: ${DEFAULT_PREFIX}`,
 };
 const CONCURRENT_JOBS = 32;
+const QUEUE_FOLDERS = /^(waiting|running|dead|workers|ids)\//;
 
 const list: ClientCommand = {
   name: 'queue list',
@@ -30,7 +31,9 @@ const list: ClientCommand = {
     const rows: Row[] = [];
     const names = given.words.length > 0 ? given.words : await queueNames(session, given);
     for (const name of names) {
-      const stats = await queueOf(session, given, name).stats();
+      const queue = queueOf(session, given, name);
+      const stats = await queue.stats();
+      if (Object.values(stats).every((count) => count === 0)) await explainEmpty(session, queue);
       rows.push(statsRow(name, stats, output.isJson));
     }
     await output.printRows(rows);
@@ -97,6 +100,16 @@ function prefixOf(given: Arguments): string {
 
 function queueOf({ kv }: Session, given: Arguments, name = given.words[0] ?? ''): Queue {
   return kv.queue(name, { prefix: prefixOf(given) });
+}
+
+/** Zeros would hide a wrong `--prefix`. */
+async function explainEmpty({ kv }: Session, { folder }: Queue): Promise<void> {
+  for await (const name of listFolder(kv, { prefix: folder })) {
+    if (!QUEUE_FOLDERS.test(name.slice(folder.length)))
+      notice(`${name} is no part of a queue; if ${folder} holds queues, pass it as --prefix`);
+    return;
+  }
+  notice(`${folder} has no keys: the queue is empty, or has another --prefix or namespace`);
 }
 
 async function queueNames({ kv }: Session, given: Arguments): Promise<string[]> {
