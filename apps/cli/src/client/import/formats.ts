@@ -87,7 +87,9 @@ export class ImportFile {
   async *#readFlattened(firstCharacter: string, separator: string): AsyncGenerator<Imported, void> {
     if (firstCharacter !== '{') {
       const cause =
-        '--flatten needs a JSON object or a YAML mapping: leave it out, or add --format yaml';
+        firstCharacter === '['
+          ? '--flatten needs a JSON object or a YAML mapping: import a list of records with --key-column'
+          : '--flatten needs a JSON object or a YAML mapping: if this is YAML, add --format yaml';
       throw new Unreadable(`line ${this.#input.line}`, cause);
     }
     yield* objectRecords(flattenedMembers(this.#input, separator), this.#options.warn);
