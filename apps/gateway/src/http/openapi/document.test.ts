@@ -160,3 +160,21 @@ test('each example answers as the document says', async () => {
     }
   }
 });
+
+test('the Postman collection changes no setting by itself, and has no password', async () => {
+  const { item, variable } = (await gateway.request('/postman.json')).json() as {
+    item: {
+      item: { request: { method: string; url: { raw: string }; body?: { raw: string } } }[];
+    }[];
+    variable: { key: string }[];
+  };
+  const writes = item
+    .flatMap((folder) => folder.item.map(({ request }) => request))
+    .filter(({ method, url }) => method !== 'GET' && url.raw.includes('/admin/'));
+  expect(new Set(writes.map(({ url }) => url.raw.split('/')[0]))).toEqual(
+    new Set(['{{adminUrl}}']),
+  );
+  expect(variable.map(({ key }) => key)).toEqual(['baseUrl']);
+  const passwords = writes.flatMap(({ body }) => body?.raw.match(/"password": ".*"/) ?? []);
+  expect(new Set(passwords)).toEqual(new Set(['"password": ""']));
+});

@@ -3,6 +3,9 @@
  *
  * Those tools can import OpenAPI, but then send a made-up value for each optional parameter, which
  * the store refuses. Here a parameter is turned on only if it is required or has an example.
+ *
+ * Invariant: a run of the whole collection changes no user, role, member or setting. Such requests
+ * use the variable `adminUrl`, which is not set.
  */
 import type { Parameter } from './parameters.ts';
 import type { Schema } from './schemas.ts';
@@ -28,7 +31,9 @@ interface Document {
 }
 
 const FORMAT = 'https://schema.getpostman.com/json/collection/v2.1.0/collection.json';
-const BASE_URL = '{{baseUrl}}';
+const ADMIN_PATH = '/api/v1/admin/';
+const ADMIN_NOTE =
+  'Requests that change users, members or settings use the variable `adminUrl`, which is not set, so that none is sent by accident. To send one, set it to `{{baseUrl}}`. Other requests write and delete example keys.';
 
 /**
  * The caller adds the variable `baseUrl`. The requests have no credentials of their own, so they
@@ -40,7 +45,7 @@ export function postmanCollection(openApi: Schema): object {
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   );
   return {
-    info: { name: info.title, description: info.description, schema: FORMAT },
+    info: { name: info.title, description: `${ADMIN_NOTE}\n\n${info.description}`, schema: FORMAT },
     item: tags.map(({ name, description }) => ({
       name,
       description,
@@ -59,6 +64,7 @@ function requestOf(method: string, route: string, operation: Operation): object 
   const placedIn = (place: Parameter['in']) =>
     parameters.filter((parameter) => parameter.in === place).map(settingOf);
   const path = route.replaceAll(/\{(\w+)\}/g, ':$1');
+  const host = method !== 'get' && route.startsWith(ADMIN_PATH) ? '{{adminUrl}}' : '{{baseUrl}}';
   const query = placedIn('query');
   const sent = query.filter(({ disabled }) => !disabled).map(({ key, value }) => `${key}=${value}`);
   const [contentType, media] = Object.entries(requestBody?.content ?? {})[0] ?? [];
@@ -66,8 +72,8 @@ function requestOf(method: string, route: string, operation: Operation): object 
     method: method.toUpperCase(),
     description,
     url: {
-      raw: `${BASE_URL}${path}${sent.length > 0 ? '?' : ''}${sent.join('&')}`,
-      host: [BASE_URL],
+      raw: `${host}${path}${sent.length > 0 ? '?' : ''}${sent.join('&')}`,
+      host: [host],
       path: path.split('/').slice(1),
       variable: placedIn('path'),
       query,
@@ -95,7 +101,12 @@ function bodyOf({ example, examples = {}, schema }: Media): object {
   const isText = typeof value === 'string';
   return {
     mode: 'raw',
-    raw: isText ? value : JSON.stringify(value, undefined, 2),
+    raw: isText ? value : JSON.stringify(value, withoutPassword, 2),
     options: { raw: { language: isText ? 'text' : 'json' } },
   };
+}
+
+/** An example's password is public. An empty one sets none. */
+function withoutPassword(name: string, value: unknown): unknown {
+  return name === 'password' ? '' : value;
 }
