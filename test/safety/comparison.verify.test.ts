@@ -120,7 +120,7 @@ test('without a majority no storage serves, until an operator has chosen', async
     body: 'not written',
   });
   expect(await refused.json()).toMatchObject({ code: 'DEADLINE_EXCEEDED' });
-  // As docs/operate/recovery.md says.
+  // As docs/reference/recovery-rules.md says.
   await cluster.command('stop', chosen);
   const marker = join(rootOf(chosen), 'storage/g0.fenced');
   expect(existsSync(marker)).toBe(true);

@@ -77,7 +77,7 @@ export function takeSdkVariables(
   variables.warnIgnored(
     variables.takeRest().filter(({ name, value }) => HARMLESS_VALUES[name]?.test(value) !== true),
     'not supported: the store uses OpenTelemetry only to export traces by OTLP',
-    `see ${manualPage('operate/monitoring')} for the supported variables`,
+    `see ${manualPage('reference/monitoring-rules')} for the supported variables`,
   );
   return accepted;
 }
