@@ -45,7 +45,7 @@ test(
       'gateway-2 is running, and would not get KVSTORE_AUTH_TOKEN',
     );
 
-    await project.follow(PAGE, 'More gateways');
+    await project.follow('docs/reference/compose-rules.md', 'More gateways');
     for (const port of [8080, 8081, 8082]) {
       const url = `http://127.0.0.1:${port}/api/v1/keys/greeting`;
       expect((await project.request(url)).status).toBe(401);

@@ -66,7 +66,7 @@ const VALUES = {
     await kube.plane.run('helm', ['uninstall', 'kvstore']);
     await kubectl('delete pvc/data-kvstore-0');
     const apply = () => kube.plane.run('kubectl', ['apply', '-f', join(root, 'deploy/kubernetes')]);
-    const manual = readFileSync(join(root, 'docs/operate/kubernetes.md'), 'utf8');
+    const manual = readFileSync(join(root, 'docs/reference/kubernetes-rules.md'), 'utf8');
     const words = /-- kvstore (init [^`]*)\n`/.exec(manual)![1]!.split(/[\s\\]+/);
     const init = () => kube.exec('kvstore-0', ...words);
     await apply();

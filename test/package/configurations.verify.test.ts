@@ -31,7 +31,7 @@ const blocks = [...readPages().keys()].flatMap((page) =>
 withOpenssl.each(blocks)('%s, block %d', async (page, _, code) => {
   if (/^scrape_configs:/m.test(code)) return checkByPrometheus(code);
   if (/^services:/m.test(code)) return checkByCompose(code);
-  if (page.endsWith('/kubernetes.md')) return checkByHelm(code);
+  if (/\/kubernetes(-rules)?\.md$/.test(page)) return checkByHelm(code);
   if (/^ +vault:/m.test(code)) return startWithVault(code);
   if (/^ +kms:/m.test(code)) return startWithKms(code);
   return startNode(code);

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { longTest } from '@kvstore/testing';
 import { Authority } from '../../support/certificates.ts';
 import { root } from '../../support/node-process.ts';
-import { blocksOf } from '../../support/quick-start.ts';
+import { blocksOf, codeOf } from '../../support/quick-start.ts';
 import { directoryForEachTest } from '../../support/test-directory.ts';
 import { ETCD, ETCDCTL, Program, testWith } from '../programs/programs.ts';
 import { ALL, CLI, Side, startImport, stopSides } from './sides.ts';
@@ -47,7 +47,7 @@ withEtcd('keys, leases and locks move, and an old watch fails as compacted', asy
   await etcd.put('lock/b', '', '11');
   await etcd.put('\xff\0', 'x'.repeat(1_500_000), LEASE);
   await etcd.put('\xff'.repeat(1_024));
-  const [command = ''] = commandsOf('Moving from etcd');
+  const command = codeOf('docs/operate/etcd.md', 'Moving from etcd', 'sh').trim();
   const moving = shell(command.replace('kvstore', `exec ${CLI.join(' ')}`), {
     OLD: etcd.url,
     NEW: store.url,

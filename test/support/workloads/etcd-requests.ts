@@ -1,5 +1,5 @@
 /**
- * Random requests of etcd's API, valid and invalid. They avoid the differences that docs/operate/etcd.md lists.
+ * Random requests of etcd's API, valid and invalid. They avoid the differences that docs/reference/etcd-rules.md lists.
  * There are twelve keys, because etcd's sort keeps the order of equal keys only up to that number.
  */
 import type { Dice } from '@kvstore/testing';

@@ -113,7 +113,7 @@ function withoutDefaults<Item extends object>(item: Item): Item {
 
 function configError(
   message: string,
-  remedy = `See ${manualPage('operate/security')} for the format.`,
+  remedy = `See ${manualPage('reference/security-rules')} for the format.`,
 ): StartError {
   return new StartError('CONFIGURATION', message, remedy);
 }
