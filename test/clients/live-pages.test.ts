@@ -71,7 +71,10 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
   async function open(html: string, program: string): Promise<void> {
     const { outputFiles } = await build({
       stdin: { contents: program, loader: 'ts', resolveDir: root },
-      alias: { 'kvstore/client/graphql': join(root, 'clients/typescript/src/adapters/graphql.ts') },
+      alias: {
+        'kvstore/client': '@kvstore/client',
+        'kvstore/client/graphql': join(root, 'clients/typescript/src/adapters/graphql.ts'),
+      },
       bundle: true,
       write: false,
       format: 'esm',
@@ -137,6 +140,22 @@ describeInBrowser('in a browser (chromium in PATH, or CHROME_BIN)', () => {
     await until(feed, newest.slice(1).join('\n'));
     await post('Back');
     await until(feed, ['Grace: Back', ...newest.slice(1, 20)].join('\n'));
+  });
+
+  test.each(['A feed', 'The feed over GraphQL'])('%s loads older posts', async (heading) => {
+    const feed = `document.querySelector('pre').textContent`;
+    await kv.deleteRange({ prefix: 'posts/' });
+    await kv.addIndex('created', { prefix: 'posts/', fields: ['create_revision'] });
+    const texts = Array.from({ length: 25 }, (_, at) => `post ${at}`);
+    for (const text of texts) await kv.put(`posts/${text}`, text);
+    const newest = texts.toReversed();
+    await open(manual('A feed', 'html'), manual(heading));
+    await until(feed, newest.slice(0, 20).join('\n'));
+    await browser.click(`document.querySelector('button')`);
+    await until(feed, newest.join('\n'));
+    await until(`document.querySelector('button').hidden`, true);
+    await kv.put('posts/new', 'new');
+    await until(feed, ['new', ...newest].join('\n'));
   });
 
   test('the example shows, adds, switches and removes flags, and reports an outage', async () => {

@@ -108,10 +108,14 @@ withSpark(
 );
 
 withSpark(
-  'the programs of docs/reference/spark.md print what it says (needs pyspark and Java)',
+  'the programs of the manual print what it says (needs pyspark and Java)',
   async () => {
     const node = await NodeProcess.start({ dataDir: directory.path });
-    const blocks = blocksOf(readFileSync(join(root, 'docs/reference/spark.md'), 'utf8'));
+    const read = (page: string) => blocksOf(readFileSync(join(root, page), 'utf8'));
+    const blocks = [
+      ...read('docs/build/analytics.md').filter(({ heading }) => heading === 'Spark'),
+      ...read('docs/reference/spark.md'),
+    ];
     const all = (wanted: string): string =>
       blocks.flatMap(({ language, code }) => (language === wanted ? code : [])).join('');
     const program = all('python').replace('http://127.0.0.1:8080', node.rest);

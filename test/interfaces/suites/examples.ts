@@ -1,4 +1,4 @@
-/** Runs the examples of a page word for word, and compares what they print with the `text` block after each. */
+/** Runs the examples of pages in order and word for word, and compares what they print with the `text` block after each. */
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,8 +10,10 @@ import type { Store } from '../../support/store.ts';
 import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const run = promisify(execFile);
+/** The examples below this heading need Java. `spark.verify.test.ts` runs them. */
+const SPARK = 'Spark';
 
-export function testExamplesOf(page: string, store: Store): void {
+export function testExamplesOf(pages: readonly string[], store: Store): void {
   const directory = temporaryDirectory();
   const cwd = directory.path;
   beforeAll(() => {
@@ -31,7 +33,9 @@ export function testExamplesOf(page: string, store: Store): void {
     return (await run(process.execPath, words, { cwd: root })).stdout;
   }
 
-  const blocks = blocksOf(readFileSync(join(root, page), 'utf8'));
+  const blocks = pages
+    .flatMap((page) => blocksOf(readFileSync(join(root, page), 'utf8')))
+    .filter(({ heading }) => heading !== SPARK);
   const examples = blocks.flatMap((block, at) =>
     block.language === 'text' ? [] : { ...block, printed: blocks[at + 1]?.code },
   );

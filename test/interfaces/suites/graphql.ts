@@ -17,7 +17,8 @@ import { root } from '../../support/node-process.ts';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 
-const MANUAL = 'docs/reference/graphql.md';
+const MANUAL = 'docs/build/graphql.md';
+const REFERENCE = 'docs/reference/graphql.md';
 
 export function testGraphql(store: Store): void {
   /** Replaces the default gateway address in the manual's code with this store's. */
@@ -100,6 +101,12 @@ export function testGraphql(store: Store): void {
     expect(answers).toEqual(codeOf(MANUAL, 'JSON values', 'text').trim().split('\n'));
   });
 
+  test('the listing of the manual has the key that its JSON examples wrote', async () => {
+    expect(await ask(codeOf(MANUAL, 'List keys', 'graphql'))).toMatchObject({
+      data: { keys: { nodes: [{ key: 'settings/ada' }], pageInfo: { hasNextPage: false } } },
+    });
+  });
+
   test('schema.graphql is the schema that is served, and each scalar has a type for codegen', async () => {
     const { data } = (await ask(getIntrospectionQuery())) as { data: IntrospectionQuery };
     const packed = buildSchema(readFileSync(join(root, 'schema.graphql'), 'utf8'));
@@ -112,8 +119,8 @@ export function testGraphql(store: Store): void {
 
   test('the program for Apollo Client prints what the manual says', () => {
     const heading = 'Apollo Client and urql';
-    const words = ['--input-type=module', '--eval', onThisStore(codeOf(MANUAL, heading, 'js'))];
+    const words = ['--input-type=module', '--eval', onThisStore(codeOf(REFERENCE, heading, 'js'))];
     const printed = execFileSync(process.execPath, words, { cwd: root, encoding: 'utf8' });
-    expect(printed).toBe(codeOf(MANUAL, heading, 'text'));
+    expect(printed).toBe(codeOf(REFERENCE, heading, 'text'));
   });
 }

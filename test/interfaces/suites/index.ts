@@ -21,17 +21,15 @@ const SUITES: Readonly<Record<string, (store: Store) => void>> = {
   GraphQL: testGraphql,
   indexes: testIndexes,
   'leases and locks': testLeases,
-  analytics: testAnalytics,
-  'imports of CSV': (store) => testExamplesOf('docs/reference/csv.md', store),
-  'time series': (store) => testExamplesOf('docs/reference/series.md', store),
+  'analytics, time series, graphs and CSV': testAnalytics,
   'the client in TypeScript': testClient,
   'merge patches': testPatches,
   'its collections': testCollections,
   'its recipes': testRecipes,
   'its large values': testLargeValues,
   'its sessions': testSessions,
-  schemas: (store) => testExamplesOf('docs/build/schemas.md', store),
-  graphs: (store) => testExamplesOf('docs/reference/graphs.md', store),
+  schemas: (store) =>
+    testExamplesOf(['docs/build/schemas.md', 'docs/reference/schema-rules.md'], store),
 };
 
 /** Each suite begins with no keys. */

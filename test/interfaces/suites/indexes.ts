@@ -1,4 +1,4 @@
-/** The examples of `docs/build/indexes.md` and `live-queries.md`, word for word. */
+/** The examples of `docs/build/indexes.md` and the live query of `live-data.md`, word for word. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
@@ -31,7 +31,7 @@ export function testIndexes(store: Store): void {
     const answer = await fetch(`${store.rest}/graphql`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ query: example('API', 'graphql') }),
+      body: JSON.stringify({ query: example('Query an index', 'graphql') }),
     });
     const index = { nodes: [{ key: 'u/2' }], nextCursor: null, totalCount: 1 };
     expect(await answer.json()).toMatchObject({ data: { index } });
@@ -52,7 +52,7 @@ export function testIndexes(store: Store): void {
   });
 
   test('the live query', async () => {
-    const code = codeOf('docs/reference/live-queries.md', 'Quick start', 'ts')
+    const code = codeOf('docs/build/live-data.md', 'Live queries', 'ts')
       .replace('http://127.0.0.1:8080', store.rest)
       .replace("'kvstore/", "'@kvstore/");
     const words = ['--input-type=module', '--eval', code];

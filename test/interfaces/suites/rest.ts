@@ -4,7 +4,8 @@ import { eventually } from '@kvstore/testing';
 import { codeOf } from '../../support/quick-start.ts';
 import type { Store } from '../../support/store.ts';
 
-const MANUAL = 'docs/reference/rest.md';
+const MANUAL = 'docs/build/rest.md';
+const REFERENCE = 'docs/reference/rest.md';
 
 export function testRest(store: Store): void {
   /** Replaces the default gateway address in the manual's code with this store's. */
@@ -32,7 +33,7 @@ export function testRest(store: Store): void {
   });
 
   test("the manual's transaction with compares does what it says", () => {
-    expect(JSON.parse(run('Transactions'))).toMatchObject({ succeeded: false });
+    expect(JSON.parse(run('Change several keys at once'))).toMatchObject({ succeeded: false });
   });
 
   test("the manual's program loses no change", () => {
@@ -45,22 +46,22 @@ export function testRest(store: Store): void {
     for (const name of ['a', 'b', 'c']) {
       await fetch(`${store.rest}/api/v1/keys/users/${name}`, { method: 'PUT', body: name });
     }
-    const program = onThisStore(codeOf(MANUAL, 'Listing', 'js'));
+    const program = onThisStore(codeOf(MANUAL, 'List keys', 'js'));
     const words = ['--input-type=module', '--eval', program];
     const printed = execFileSync(process.execPath, words, { encoding: 'utf8' });
     expect(printed).toMatch(/users\/a a\nusers\/b b\nusers\/c c\n$/);
   });
 
   test("the manual's wait ends with the change", () => {
-    expect(run('Wait for a change')).toBe('on\n');
+    expect(run('Wait for a change', REFERENCE)).toBe('on\n');
   });
 
   test.each([
-    ['EventSource', 'Watching', 'light/hall'],
-    ['WebSocket', 'By WebSocket', 'users/3'],
-  ])("the manual's %s reports changes", async (_what, heading, key) => {
+    ['EventSource', MANUAL, 'Watch for changes', 'light/hall'],
+    ['WebSocket', REFERENCE, 'By WebSocket', 'users/3'],
+  ])("the manual's %s reports changes", async (_what, page, heading, key) => {
     // Uses Node's own EventSource, which needs a flag, instead of the package that users install.
-    const program = onThisStore(codeOf(MANUAL, heading, 'js')).replace(/^import .*/, '');
+    const program = onThisStore(codeOf(page, heading, 'js')).replace(/^import .*/, '');
     const words = ['--experimental-eventsource', '--input-type=module', '--eval', program];
     const watcher = spawn(process.execPath, words);
     let printed = '';
@@ -76,7 +77,7 @@ export function testRest(store: Store): void {
   });
 
   test("the manual's watch shows what has been written", () => {
-    const [opened, changed] = run('Watching').split('\n\n');
+    const [opened, changed] = run('Watching', REFERENCE).split('\n\n');
     expect(opened).toMatch(
       /^retry: 1000\nid: \d+\nevent: open\ndata: {"revision":\d+,"store":"[\da-f]{13}"}$/,
     );
