@@ -41,15 +41,15 @@ withPython('the program of the manual', async () => {
   ]);
 });
 
-withPython.each(['Updates, history and listings in Python', 'Locks and leases in Python'])(
-  'the program of "%s" prints what the manual says',
-  async (heading) => {
-    const code = codeOf('docs/build/other-languages.md', heading, 'python');
-    const words = ['-c', code.replace('http://127.0.0.1:8080', node.rest)];
-    const { stdout } = await run(python, words, { env: environment() });
-    expect(stdout).toBe(codeOf('docs/build/other-languages.md', heading, 'text'));
-  },
-);
+withPython.each([
+  ['Updates, history and listings in Python', 'docs/reference/go-python-rules.md'],
+  ['Locks and leases in Python', 'docs/build/other-languages.md'],
+])('the program of "%s" prints what the manual says', async (heading, page) => {
+  const code = codeOf(page, heading, 'python');
+  const words = ['-c', code.replace('http://127.0.0.1:8080', node.rest)];
+  const { stdout } = await run(python, words, { env: environment() });
+  expect(stdout).toBe(codeOf(page, heading, 'text'));
+});
 
 withPython('the tests of the module', async () => {
   const words = ['-m', 'unittest', 'test_kvstore', 'test_store', 'test_faults'];

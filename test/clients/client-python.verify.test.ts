@@ -27,7 +27,8 @@ const directory = directoryForEachTest();
 (withMypy === '' ? test.skip : test)(
   'the package and the programs of the manual pass mypy --strict, and a wrong call does not (needs mypy)',
   async () => {
-    const programs = blocksOf(readFileSync(join(root, 'docs/build/other-languages.md'), 'utf8'))
+    const programs = ['docs/build/other-languages.md', 'docs/reference/go-python-rules.md']
+      .flatMap((page) => blocksOf(readFileSync(join(root, page), 'utf8')))
       .filter(({ language }) => language === 'python')
       .map(({ code }, i) => [`manual${i}.py`, code] as const);
     const wrong = "import kvstore\nkvstore.KvClient('').put('a', 1, ttl='1h')\n";

@@ -1,6 +1,6 @@
 /**
  * Every example of the docs that imports the package is compiled under `strict` and run, in a project that has installed it.
- * An example whose first line names a file is part of the application of docs/reference/testing.md; the others are programs.
+ * An example whose first line names a file is part of an application, that of docs/reference/testing.md or of docs/build/nestjs.md; the others are programs.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,6 +14,8 @@ import type { Run } from './tools.ts';
 
 const LONG_MS = 300_000;
 const NEST_CLIENTS = 'Inject a client';
+/** Its service and test run only in Vitest. */
+const NEST_GUIDE = 'docs/build/nestjs.md';
 const ENDLESS = 'Configuration that reloads itself';
 /** This example never exits either, so it is only compiled. `client-nest-microservice` runs similar code. */
 const CONSUMER = 'NestJS microservices';
@@ -83,7 +85,8 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
     write(esm, 'module', examples, { module: 'nodenext', types: ['node'] });
     // The programs have a top-level await.
     const modules = examples.filter(
-      ({ isProgram, heading }) => !isProgram || heading === NEST_CLIENTS,
+      ({ isProgram, page, heading }) =>
+        (!isProgram && page !== NEST_GUIDE) || heading === NEST_CLIENTS,
     );
     write(commonjs, 'commonjs', modules, { module: 'commonjs', types: ['node', 'jest'] });
     writeFileSync(join(esm, 'logo.png'), 'an image');
@@ -126,7 +129,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
         '--testTimeout=60000',
       );
       const report: unknown = JSON.parse(readFileSync(join(folder, 'report.json'), 'utf8'));
-      expect(report).toMatchObject({ numPassedTests: 5, numFailedTests: 0 });
+      expect(report).toMatchObject({ numPassedTests: name === 'Jest' ? 5 : 6, numFailedTests: 0 });
     },
     LONG_MS,
   );

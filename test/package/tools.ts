@@ -23,6 +23,7 @@ const LINKED = [
   '@nestjs/core',
   '@nestjs/microservices',
   '@nestjs/schedule',
+  '@nestjs/testing',
   '@nestjs/throttler',
   'rxjs',
   '@types/node',

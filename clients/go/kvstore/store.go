@@ -22,7 +22,7 @@ const (
 	resendsMax = 2
 )
 
-// expectedStore keeps a client with several gateways in one store, by the rules of docs/build/client.md.
+// expectedStore keeps a client with several gateways in one store, by the rules of docs/reference/client-rules.md.
 //
 // A gateway reports the id of its store, then those of the regions that it mirrors or has mirrored. Two reports that share an
 // id are related. Released gateways report nothing and serve every request.

@@ -1,5 +1,5 @@
 /**
- * A receiver that keeps a copy of a sink's range, by the rules of docs/build/sinks.md.
+ * A receiver that keeps a copy of a sink's range, by the rules of docs/reference/sink-rules.md.
  *
  * Events may arrive twice or late, so the receiver has to recognize outdated ones. An event's id,
  * `<cluster>:<revision>:<n>`, says where and when it arose. A `reset` event means: drop the copy.

@@ -1,4 +1,4 @@
-/** The receiver of docs/build/sinks.md, while one backup of its store is restored again and again. */
+/** The receiver of docs/reference/sink-rules.md, while one backup of its store is restored again and again. */
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { KvClient } from '@kvstore/client';

@@ -16,6 +16,15 @@ import { temporaryDirectory } from '../../support/temporary-directory.ts';
 
 const run = promisify(execFile);
 
+/** The pages of the examples that are not in the client's guide, by heading. */
+const PAGES: Readonly<Record<string, string>> = {
+  'A lock around a job': 'docs/build/jobs.md',
+  'Streams and files': 'docs/reference/client-calls.md',
+  'keyv and cache-manager': 'docs/reference/client-adapters.md',
+  'unstorage, Nitro and Nuxt': 'docs/reference/client-adapters.md',
+  'Sessions of Express and Fastify': 'docs/reference/client-adapters.md',
+};
+
 export function testRecipes(store: Store): void {
   const files = temporaryDirectory();
   let kv: KvClient;
@@ -26,7 +35,7 @@ export function testRecipes(store: Store): void {
 
   /** `more` is code that a user would add below the example. */
   function wordsFor(heading: string, more = ''): readonly string[] {
-    const source = codeOf('docs/build/client.md', heading, 'ts')
+    const source = codeOf(PAGES[heading] ?? 'docs/build/client.md', heading, 'ts')
       .replaceAll('http://127.0.0.1:8080', store.rest)
       .replaceAll("'kvstore/client", "'@kvstore/client");
     const { code } = transformSync(source, { loader: 'ts' });

@@ -1,5 +1,5 @@
 /**
- * The keys of a queue. docs/build/jobs.md documents them, so they must stay compatible.
+ * The keys of a queue. docs/reference/formats.md documents them, so they must stay compatible.
  *
  * Invariant: an unfinished job has exactly one key, in `waiting/`, `running/` or `dead/`. A
  * transaction moves it, on the condition that the old key is unchanged.
