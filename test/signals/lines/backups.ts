@@ -48,7 +48,7 @@ export const backups: Subject = {
   title: 'Backups',
   remarks:
     'A destination that refuses or blocks only writes shows with the next write to the store. `kvstore status` and the check `backups` of `/readyz?verbose` report backups on a single node and in clusters without NATS, ' +
-    'where they also report the destinations of [standby nodes](../operate/backups.md#standby-nodes).',
+    'where they also report the destinations of [standby nodes](backup-rules.md#standby-nodes).',
   lines: [
     ...linesOf('the backup folder', 'backup-folder', OF_A_FOLDER, 'BackupPlaceLost'),
     ...linesOf('the backup bucket', 'backup-bucket', OF_A_BUCKET, 'BackupPlaceLost'),

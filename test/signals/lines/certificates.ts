@@ -27,7 +27,7 @@ const EXPIRED = {
 export const certificates: Subject = {
   title: 'Certificates',
   remarks:
-    'The files of [other outgoing connections](../operate/security.md#expiry) have the same signals as those of a sink.',
+    'The files of [other outgoing connections](security-rules.md#expiry) have the same signals as those of a sink.',
   lines: [
     ...linesOf('tls', filesOf('tls'), [
       HANGS,

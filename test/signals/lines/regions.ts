@@ -63,7 +63,7 @@ const edgeSource = {
 export const regions: Subject = {
   title: 'Regions',
   remarks:
-    'An empty witness is [accepted in the place of a lost one](../operate/regions.md#when-a-site-is-lost), and failover does not compare clocks.',
+    'An empty witness is [accepted in the place of a lost one](region-rules.md#when-a-site-is-lost), and failover does not compare clocks.',
   lines: [
     ...linesOf('source', source, [HANGS, MISSING, WIPED, BEHIND]),
     ...linesOf('standby', standby, [

@@ -23,7 +23,7 @@ function receiverLines(name: string, dependency: string, another: string) {
 export const sinks: Subject = {
   title: 'Sinks',
   remarks:
-    'The console shows the same state. A fault of a receiver shows only when there is a change for it. Another receiver that acknowledges the events [is a gap](../build/sinks.md#a-receiver-that-loses-events), but a webhook must send `KV-Receiver-Id` for that. Kafka is tested with the mock cluster of librdkafka.',
+    'The console shows the same state. A fault of a receiver shows only when there is a change for it. Another receiver that acknowledges the events [is a gap](sink-rules.md#a-receiver-that-loses-events), but a webhook must send `KV-Receiver-Id` for that. Kafka is tested with the mock cluster of librdkafka.',
   lines: [
     ...receiverLines('receiver', 'a webhook', 'a server of another authority'),
     ...receiverLines('jetstream', 'JetStream', 'a server without JetStream'),
