@@ -61,3 +61,9 @@ test('every page that a message names is packed', () => {
 test('messages name pages by manualPage(), which adds the command that prints them', () => {
   expect(matchesInCode(/^.*\w\.md\b/gm)).toEqual([]);
 });
+
+test('the guide has at most 35,000 words', () => {
+  const guide = files.filter((file) => /^(README|docs\/(start|build|operate)\/.*)\.md$/.test(file));
+  const words = guide.flatMap((page) => readFileSync(join(root, page), 'utf8').match(/\S+/g) ?? []);
+  expect(words.length).toBeLessThanOrEqual(35_000);
+});
