@@ -1,5 +1,6 @@
 /** Parses a YAML text within the memory of the process, and explains why one cannot be read. */
 import { getHeapStatistics } from 'node:v8';
+import { containerMemoryBytes } from '@kvstore/system';
 import {
   type Document,
   isScalar,
@@ -107,7 +108,7 @@ export class YamlText {
 }
 
 function memoryOfProcess(): number {
-  return Math.min(getHeapStatistics().heap_size_limit, process.constrainedMemory() || Infinity);
+  return Math.min(getHeapStatistics().heap_size_limit, containerMemoryBytes() ?? Infinity);
 }
 
 /** Such as the document after a last `---`, or one that has only comments. */
