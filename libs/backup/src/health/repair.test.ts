@@ -177,7 +177,11 @@ describe.each(['first', 'copy'] as const)('in the %s destination', (place) => {
     expect(healthOf(place)).toMatchObject({ isRestorable: false, error: { code: 'TARGET_FULL' } });
     expect(healthOf('copy').isRestorable).toBe(false);
     targets[place].onChange = () => {};
-    await service.verifyAll();
+    // A write that began while the destination was full can still fail one verification.
+    await eventually('a verification succeeds', async () => {
+      await service.verifyAll();
+      return healthOf(place).isRestorable === true;
+    });
     await expectRestorable(place);
   });
 
