@@ -1,4 +1,3 @@
-import { eventually } from '@kvstore/testing';
 import type { ViewSource } from '../src/live/view/source.ts';
 import { cachedView } from '../src/live/view/view-cache.ts';
 import { KvError } from '../src/model/errors.ts';
@@ -15,10 +14,13 @@ async function grownAfter(refusals: number) {
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
     };
   const view = cachedView({}, [], { limit: 2, sourceOf }).paged();
-  const stop = view.subscribe(() => undefined);
-  await eventually('the first page is there', () => view.getSnapshot().hasMore);
-  view.loadMore();
-  await eventually('loading has ended', () => !view.getSnapshot().isLoadingMore);
+  let stop = (): void => undefined;
+  await new Promise<void>((resolve) => {
+    stop = view.subscribe(({ status, entries, hasMore, isLoadingMore }) => {
+      if (status === 'failed' || entries.length > 2) resolve();
+      else if (hasMore && !isLoadingMore) queueMicrotask(view.loadMore);
+    });
+  });
   const snapshot = view.getSnapshot();
   stop();
   return snapshot;
