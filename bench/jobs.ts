@@ -23,7 +23,9 @@ interface Load {
 }
 
 const DATA = { to: 'ada@example.com', text: 'x'.repeat(100) };
-const ROUND_JOBS = 1_000;
+const BATCH_JOBS = 1_000;
+/** Several times the 1,024 jobs that 16 workers claim in advance, and that a round does not count. */
+const ROUND_JOBS_MAX = 5_000;
 const WARM_UP_ROUNDS = 2;
 const DELAY_SAMPLES = 50;
 const IDLE_MS = 10;
@@ -40,7 +42,7 @@ const LOADS: readonly Load[] = [
 const WORKS = [
   ...LOADS.map((load) => ({
     title: `jobs a second, ${load.workers} × ${load.concurrency}, backlog ${load.backlog.toLocaleString('en-US')}`,
-    standingJobs: load.backlog - ROUND_JOBS,
+    standingJobs: load.backlog - roundJobsOf(load),
     measure: (queue: JobQueue) => rateOf(queue, load),
   })),
   { title: 'add to start, ms', standingJobs: 0, measure: delayMsOf },
@@ -102,26 +104,32 @@ async function compare(systems: readonly QueueSystem[], rounds: number) {
 }
 
 async function fill(queue: JobQueue, jobs: number): Promise<void> {
-  for (let added = 0; added < jobs; added += ROUND_JOBS)
-    await queue.add(Array.from({ length: ROUND_JOBS }, () => DATA));
+  for (let added = 0; added < jobs; added += BATCH_JOBS)
+    await queue.add(Array.from({ length: BATCH_JOBS }, () => DATA));
+}
+
+function roundJobsOf({ backlog }: Load): number {
+  return Math.min(backlog, ROUND_JOBS_MAX);
 }
 
 /** Measures from the start of the first job to that of the last. */
-async function rateOf(queue: JobQueue, { workers, concurrency }: Load): Promise<number> {
-  await fill(queue, ROUND_JOBS);
+async function rateOf(queue: JobQueue, load: Load): Promise<number> {
+  const { workers, concurrency } = load;
+  const jobs = roundJobsOf(load);
+  await fill(queue, jobs);
   const elapsedMs = Promise.withResolvers<number>();
   let started = 0;
   let beganMs = 0;
   const onJob = (): void => {
     if (++started === 1) beganMs = performance.now();
-    if (started === ROUND_JOBS) elapsedMs.resolve(performance.now() - beganMs);
+    if (started === jobs) elapsedMs.resolve(performance.now() - beganMs);
   };
   const stops = await Promise.all(
     Array.from({ length: workers }, () => queue.work(concurrency, onJob)),
   );
   const seconds = (await elapsedMs.promise) / 1_000;
   await Promise.all(stops.map((stop) => stop()));
-  return ROUND_JOBS / seconds;
+  return jobs / seconds;
 }
 
 async function delayMsOf(queue: JobQueue): Promise<number> {
