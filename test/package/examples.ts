@@ -1,6 +1,6 @@
 /**
  * Every example of the docs that imports the package is compiled under `strict` and run, in a project that has installed it.
- * An example whose first line names a file is part of an application, such as that of docs/build/nestjs.md; the others are programs.
+ * An example whose first line names a file is part of an application, that of docs/reference/testing.md or of docs/build/nestjs.md; the others are programs.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,12 +21,6 @@ const ENDLESS = 'Configuration that reloads itself';
 const CONSUMER = 'NestJS microservices';
 /** This example is also only compiled. `live-pages` runs it in a browser. */
 const LIVE_VIEW = 'A live view';
-
-/** Files that are compiled and run with the examples, in Vitest and in Jest. */
-const FIXTURES = ['express-app.ts', 'express-app.test.ts', 'fake-timers.test.ts'].map((name) => ({
-  name,
-  code: readFileSync(join(import.meta.dirname, `${name}.txt`), 'utf8'),
-}));
 
 const examples = [...readPages()]
   .flatMap(([page, text]) => blocksOf(text).map((block) => ({ page, ...block })))
@@ -76,7 +70,8 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
       name: `${file}.ts`,
       code: heading === NEST_CLIENTS ? code + START_NEST : code,
     }));
-    for (const { name, code } of [...files, ...FIXTURES]) {
+    const own = readFileSync(join(import.meta.dirname, 'fake-timers.test.ts.txt'), 'utf8');
+    for (const { name, code } of [...files, { name: 'fake-timers.test.ts', code: own }]) {
       const here = code
         .replaceAll('http://127.0.0.1:8080', store.url)
         .replaceAll("'@kvstore/", "'kvstore/");
@@ -104,9 +99,7 @@ export function testExamples(project: string, run: Run, withPrograms: boolean): 
 
   test('all examples are TypeScript', () => {
     expect(examples.filter(({ language }) => language !== 'ts')).toEqual([]);
-    expect(examples.map(({ file }) => file)).toEqual(
-      expect.arrayContaining(['orders', 'orders.spec']),
-    );
+    expect(examples.map(({ file }) => file)).toEqual(expect.arrayContaining(['app', 'app.test']));
   });
 
   test.each([
