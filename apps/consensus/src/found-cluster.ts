@@ -218,7 +218,8 @@ type WaitingDecision = Exclude<
 function statusOf(decision: WaitingDecision): FoundingStatus {
   if (decision.kind === 'wait') return { missing: decision.missing };
   if (decision.kind === 'needs-init') return { missing: [] };
-  return { missing: [], clusterAt: decision.reporter };
+  const isNameTaken = decision.kind === 'name-is-taken';
+  return { missing: [], clusterAt: decision.reporter, ...(isNameTaken && { isNameTaken }) };
 }
 
 function logDecision(

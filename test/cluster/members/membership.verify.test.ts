@@ -47,7 +47,7 @@ test('a member that lost its disk does not come back under its name, and is repl
   await counter.advance();
   expect(await voters()).toEqual(['node-1', 'node-2', 'node-3']);
   const status = (await cluster.status()).groups[0]?.members.find(({ node }) => node === 'node-2');
-  expect(status).toMatchObject({ healthy: false });
+  expect(status).toMatchObject({ healthy: false, fault: 'directory-new' });
 
   const output = await counter.advanceDuring(command('replace', 'node-2'));
   expect(output).toContain('node-4 has replaced node-2');

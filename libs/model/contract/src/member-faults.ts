@@ -7,10 +7,11 @@ export type DirectoryFault = 'directory-missing' | 'directory-replaced';
 export type DiskFault = DirectoryFault | 'disk-stalled' | 'disk-failing';
 
 /**
+ * `directory-new`: the process was started without the member's data, and does not take part.
  * `stuck`: the process answers the leader, lacks committed entries, and makes no progress.
  * `slow`: the node has been applying one entry for seconds, and still advances.
  */
-export type MemberFault = DiskFault | 'disk-full' | 'stuck' | 'slow';
+export type MemberFault = DiskFault | 'directory-new' | 'disk-full' | 'stuck' | 'slow';
 
 export function isDirectoryFault(fault: string | null | undefined): fault is DirectoryFault {
   return fault === 'directory-missing' || fault === 'directory-replaced';
@@ -34,6 +35,7 @@ export interface MemberHealth extends PartHealth {
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'directory-missing': 'has lost its data directory',
   'directory-replaced': 'has had its data directory replaced',
+  'directory-new': 'has started without its data: replace the member (kvstore docs recovery)',
   'disk-stalled': 'has a stalled disk',
   'disk-failing': 'has a failing disk',
   'disk-full': 'has a full disk',

@@ -107,6 +107,8 @@ export interface FoundingStatus {
   readonly missing: readonly string[];
   /** A node that belongs to a cluster already. */
   readonly clusterAt?: string;
+  /** That cluster knows this node's name with another disk, or has removed it. */
+  readonly isNameTaken?: boolean;
 }
 
 export interface ConsensusStatus {

@@ -137,6 +137,7 @@ type MemberStatus {
   - \`disk-full\`: the disk has no free space.
   - \`directory-missing\`: the data directory was removed or moved.
   - \`directory-replaced\`: another directory took the place of the data directory.
+  - \`directory-new\`: the service was started without its data, so the member must be replaced.
   - \`stuck\`: the service is behind, and makes no progress.
   - \`slow\`: the node has been applying one log entry for more than 5 seconds, and still advances.
   """

@@ -156,9 +156,10 @@ function memberStatus(node: NodeStatus, leaderConsensus: Consensus | undefined):
   const matchIndexIfLeader =
     consensus !== undefined && consensus === leaderConsensus ? consensus.durableIndex : null;
   const slowness = consensus?.slowEntry === undefined ? null : 'slow';
+  const reportedFault =
+    consensus?.founding?.isNameTaken === true ? 'directory-new' : consensus?.diskFault;
   const consensusFault =
-    faultOf(consensus?.diskFault, consensus?.spaceError !== undefined, progress?.isStuck) ??
-    slowness;
+    faultOf(reportedFault, consensus?.spaceError !== undefined, progress?.isStuck) ?? slowness;
   const storageFault = faultOf(
     storage?.diskFault,
     /* isLogDiskFull */ false,
