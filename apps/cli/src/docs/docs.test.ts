@@ -15,6 +15,8 @@ test.each([
 test.each([
   ['securty', 'the nearest is security'],
   ['build/rests', 'the nearest is rest'],
+  ['queues', 'see build/jobs, '],
+  ['Memory', 'reference/resources'],
   ['../README', 'the manual has no page'],
   ['security audit', 'audit'],
 ])('docs %s is refused', (line, message) => {

@@ -18,6 +18,8 @@ const OUTER_PAGES = new Map([
 ]);
 /** Only points to the page of the same name, for those who follow the path in a released alert. */
 const FORWARDING_PAGE = 'operate/runbook';
+const USERS_PAGE = /^(start|build|operate|reference)\//;
+const HINTED_PAGES_MAX = 5;
 const OPTIONS = { help: { short: 'h' } };
 
 /** Returns what the command prints. */
@@ -41,7 +43,7 @@ function manualFolder(): string {
 }
 
 function contents(folder: string): string {
-  const names = pageNames(folder).filter((name) => !name.startsWith('decisions/'));
+  const names = listedNames(folder);
   const width = Math.max(...names.map((name) => name.length)) + 2;
   const lines = names.map((name) => {
     const [, title = ''] = /^# (.*)/m.exec(readPage(folder, name)) ?? [];
@@ -62,10 +64,27 @@ function findPage(folder: string, given: string): string {
   if (names.includes(name.toLowerCase())) return name.toLowerCase();
   const inFolder = names.find((each) => basename(each) === basename(name) && !name.includes('..'));
   if (inFolder !== undefined) return inFolder;
-  const shortNames = names.map((each) => basename(each));
-  const nearest = nearestName(basename(name), shortNames);
-  const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
+  const hint = hintFor(folder, basename(name));
   throw new UsageError(`the manual has no page ${given}${hint}. kvstore docs lists the pages`);
+}
+
+/** Names the pages that have the word in a heading, or else the page with the nearest name. */
+function hintFor(folder: string, word: string): string {
+  const names = listedNames(folder);
+  const hasHeading = (name: string) =>
+    readPage(folder, name)
+      .toLowerCase()
+      .match(/^##? .*/gm)
+      ?.some((heading) => heading.split(/\W+/).includes(word.toLowerCase()));
+  const pages = names.filter((name) => USERS_PAGE.test(name) && hasHeading(name));
+  if (pages.length > 0) return `; see ${pages.slice(0, HINTED_PAGES_MAX).join(', ')}`;
+  const shortNames = names.map((name) => basename(name));
+  const nearest = nearestName(word, shortNames);
+  return nearest === undefined ? '' : `; the nearest is ${nearest}`;
+}
+
+function listedNames(folder: string): readonly string[] {
+  return pageNames(folder).filter((name) => !name.startsWith('decisions/'));
 }
 
 function pageNames(folder: string): readonly string[] {
