@@ -42,11 +42,11 @@ beforeAll(async () => {
   node = await NodeProcess.start({ dataDir: join(directory.path, 'data') });
 });
 
-test('Postman’s runner puts, gets and lists a key with the collection as it is', async () => {
+/** Sends the first request of the collection that matches each pattern, and returns the answers. */
+async function runInPostman(wanted: readonly RegExp[]): Promise<{ code: number; text: string }[]> {
   const collection = JSON.parse(await fetched('/postman.json')) as {
     item: { item: { request: { method: string; url: { raw: string } } }[] }[];
   };
-  const wanted = [/^PUT .*v1\/keys\/:key/, /^GET .*v1\/keys\/:key/, /^GET .*v1\/keys\?/];
   const all = collection.item.flatMap(({ item }) => item);
   const item = wanted.map((pattern) =>
     all.find(({ request }) => pattern.test(`${request.method} ${request.url.raw}`)),
@@ -62,15 +62,33 @@ test('Postman’s runner puts, gets and lists a key with the collection as it is
     'run.json',
   );
   const report = JSON.parse(readFileSync(join(cwd, 'run.json'), 'utf8')) as {
-    run: { executions: { response: { stream: { data: number[] } } }[] };
+    run: { executions: { response: { code: number; stream: { data: number[] } } }[] };
   };
-  expect(
-    report.run.executions.map(({ response }) => Buffer.from(response.stream.data).toString()),
-  ).toEqual([
+  return report.run.executions.map(({ response: { code, stream } }) => ({
+    code,
+    text: Buffer.from(stream.data).toString(),
+  }));
+}
+
+test('Postman’s runner puts, gets and lists a key with the collection as it is', async () => {
+  const wanted = [/^PUT .*v1\/keys\/:key/, /^GET .*v1\/keys\/:key/, /^GET .*v1\/keys\?/];
+  expect((await runInPostman(wanted)).map(({ text }) => text)).toEqual([
     expect.stringContaining('"key":"greeting"'),
     'hello',
     expect.stringContaining('"value":"hello"'),
   ]);
+});
+
+test('the requests of the collection use the lease that it was granted', async () => {
+  const answers = await runInPostman([
+    /^POST .*leases$/,
+    /keep-alive/,
+    /^POST .*locks/,
+    /^DELETE .*locks/,
+    /^DELETE .*v1\/leases/,
+  ]);
+  expect(answers).toHaveLength(5);
+  expect(answers.filter(({ code }) => code >= 300)).toEqual([]);
 });
 
 test('Bruno’s import turns on only what the store accepts', async () => {
@@ -79,10 +97,8 @@ test('Bruno’s import turns on only what the store accepts', async () => {
   };
   const { collection } = await postmanToBruno(JSON.parse(await fetched('/postman.json')));
   const requests = collection.items!.flatMap(({ items }) => items!).map(({ request }) => request);
-  const ofKeys = requests.filter(
-    ({ method, url }) => url.includes('/v1/keys') && method !== 'PATCH',
-  );
-  expect(ofKeys).toHaveLength(6);
+  const ofKeys = requests.filter(({ url }) => url.includes('/v1/keys'));
+  expect(ofKeys).toHaveLength(7);
   for (const { method, url, headers, params, body } of ofKeys) {
     const key = params.find(({ type }) => type === 'path')?.value ?? '';
     const answer = await fetch(url.replace('{{baseUrl}}', node.rest).replace(':key', key), {

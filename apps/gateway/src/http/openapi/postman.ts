@@ -21,7 +21,10 @@ interface Operation {
   readonly summary: string;
   readonly description?: string;
   readonly parameters?: readonly Parameter[];
-  readonly requestBody?: { readonly content: Readonly<Record<string, Media>> };
+  readonly requestBody?: {
+    readonly required?: boolean;
+    readonly content: Readonly<Record<string, Media>>;
+  };
 }
 
 interface Document {
@@ -32,6 +35,13 @@ interface Document {
 
 const FORMAT = 'https://schema.getpostman.com/json/collection/v2.1.0/collection.json';
 const ADMIN_PATH = '/api/v1/admin/';
+const GRANT = { method: 'post', path: '/api/v1/leases' };
+/** In the examples, this number stands for the lease that was granted. */
+const EXAMPLE_LEASE = /\b4096\b/g;
+const REMEMBER_LEASE = {
+  listen: 'test',
+  script: { exec: ["pm.collectionVariables.set('lease', pm.response.json().lease);"] },
+};
 const ADMIN_NOTE =
   'Requests that change users, members or settings use the variable `adminUrl`, which is not set, so that none is sent by accident. To send one, set it to `{{baseUrl}}`. Other requests write and delete example keys.';
 
@@ -54,6 +64,7 @@ export function postmanCollection(openApi: Schema): object {
         .map(({ path, method, operation }) => ({
           name: operation.summary,
           request: requestOf(method, path, operation),
+          ...(method === GRANT.method && path === GRANT.path && { event: [REMEMBER_LEASE] }),
         })),
     })),
   };
@@ -67,7 +78,9 @@ function requestOf(method: string, route: string, operation: Operation): object 
   const host = method !== 'get' && route.startsWith(ADMIN_PATH) ? '{{adminUrl}}' : '{{baseUrl}}';
   const query = placedIn('query');
   const sent = query.filter(({ disabled }) => !disabled).map(({ key, value }) => `${key}=${value}`);
-  const [contentType, media] = Object.entries(requestBody?.content ?? {})[0] ?? [];
+  // An optional body is another use of the route than its example parameters, as for PATCH with `ttl`.
+  const hasBody = requestBody?.required === true || sent.length === 0;
+  const [contentType, media] = (hasBody && Object.entries(requestBody?.content ?? {})[0]) || [];
   return {
     method: method.toUpperCase(),
     description,
@@ -90,7 +103,7 @@ function settingOf({ name, description, required, example }: Parameter) {
   const first: unknown = Array.isArray(example) ? example[0] : example;
   return {
     key: name,
-    value: typeof first === 'string' ? first : (JSON.stringify(first) ?? ''),
+    value: withLease(typeof first === 'string' ? first : (JSON.stringify(first) ?? '')),
     description,
     disabled: required !== true && first === undefined,
   };
@@ -101,9 +114,13 @@ function bodyOf({ example, examples = {}, schema }: Media): object {
   const isText = typeof value === 'string';
   return {
     mode: 'raw',
-    raw: isText ? value : JSON.stringify(value, withoutPassword, 2),
+    raw: isText ? value : withLease(JSON.stringify(value, withoutPassword, 2)),
     options: { raw: { language: isText ? 'text' : 'json' } },
   };
+}
+
+function withLease(example: string): string {
+  return example.replaceAll(EXAMPLE_LEASE, '{{lease}}');
 }
 
 /** An example's password is public. An empty one sets none. */
