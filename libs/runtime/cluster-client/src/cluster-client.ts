@@ -397,11 +397,11 @@ export class ClusterClient implements KvCluster, FeedSource, RevisionWaits {
     this.#reader.start();
   }
 
-  /** Answers all waiting requests and stops listening. */
   endRevisionWaits(): void {
     this.#reader.endRevisionWaits();
   }
 
+  /** Answers all waiting requests and stops listening. */
   stop(): void {
     this.logClock.stop();
     this.#featureLevels.stop();
