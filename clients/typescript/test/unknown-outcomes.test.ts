@@ -83,6 +83,20 @@ test('a range delete whose retry is refused still names the part that was done',
   await expect(kv.deleteRange('a')).rejects.toMatchObject({ ...UNKNOWN, details: { deleted: 9 } });
 });
 
+test('a range delete reports the highest count of its attempts', async () => {
+  const after = (deleted: number) =>
+    fromStore('COMMIT_UNKNOWN', { deleted, detail: `${deleted} keys were deleted` });
+  const outOfTime = fromStore('COMMIT_UNKNOWN', { deleted: 1, retry_after_seconds: 3_600 });
+  for (const last of [outOfTime, fromProxy(403)]) {
+    const { kv } = clientWith([after(5), after(9), after(2), last]);
+    await expect(kv.deleteRange('a')).rejects.toMatchObject({
+      ...UNKNOWN,
+      message: expect.stringContaining('9 keys were deleted'),
+      details: { deleted: 9 },
+    });
+  }
+});
+
 test("a proxy's 429 is retried after its Retry-After, unless that is past the timeout", async () => {
   const startedAt = performance.now();
   await clientWith([fromProxy(429, { 'retry-after': '1' }), written]).kv.put('a', 1);

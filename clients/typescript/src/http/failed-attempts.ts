@@ -23,13 +23,16 @@ export class FailedAttempts {
   #lastStoreError: KvError | undefined;
   /** The details of the store's COMMIT_UNKNOWN, which may name a part that was done. */
   #unknownDetails: Problem = {};
+  #mostDeleted: KvError | undefined;
 
   /** `finalCodes`: the errors that cover all attempts. */
   constructor(finalCodes: readonly KvErrorCode[] = []) {
     this.#finalCodes = finalCodes;
   }
 
-  record(error: KvError, startedAt: number): void {
+  record(attemptError: KvError, startedAt: number): void {
+    const error = this.#withMostDeleted(attemptError);
+    if (deletedBy(error) > 0) this.#mostDeleted = error;
     if (isFromStore(error)) this.#lastStoreError = error;
     if (error.code !== 'COMMIT_UNKNOWN') return;
     this.unknownSince ??= startedAt;
@@ -38,12 +41,22 @@ export class FailedAttempts {
 
   /** Returns the error of the call, given that of its last attempt. */
   errorOfCall(last: KvError): KvError {
-    const error = this.#withLastStoreError(last);
+    const error = this.#withLastStoreError(this.#withMostDeleted(last));
     if (this.unknownSince === undefined || this.#finalCodes.includes(error.code)) return error;
     const problem = this.#unknownDetails;
     return error.code === 'COMMIT_UNKNOWN'
       ? new KvError(error.code, error.message, { problem, cause: error.cause })
       : new KvError('COMMIT_UNKNOWN', describeUnknown(error.message), { problem, cause: error });
+  }
+
+  /**
+   * The retry of a range delete counts from the start of the range again. If it has less time than
+   * an earlier attempt, it reports fewer keys than are gone.
+   */
+  #withMostDeleted(error: KvError): KvError {
+    const earlier = this.#mostDeleted;
+    if (earlier === undefined || error.details.code !== 'COMMIT_UNKNOWN') return error;
+    return deletedBy(earlier) > deletedBy(error) ? earlier : error;
   }
 
   /**
@@ -72,6 +85,11 @@ export function withUnknownItems(reply: { readonly results?: readonly Problem[] 
         },
   );
   return { ...reply, results };
+}
+
+function deletedBy({ details }: KvError): number {
+  const deleted = details['deleted'];
+  return typeof deleted === 'number' ? deleted : 0;
 }
 
 function describeUnknown(lastMessage: string): string {
