@@ -21,6 +21,7 @@ import { RecordingWriter, startBystander } from './writers.ts';
 const MB = 1024 ** 2;
 const CASE_MS_MAX = 30 * 60_000;
 const DELETE_ROUNDS_MAX = 5;
+const DELETE_TRIES_MAX = 10;
 const SPARE_KEYS = 30;
 const SINK = 'paused';
 const FILLINGS = {
@@ -166,9 +167,14 @@ class Operator {
   /** Resolves to false if the store has refused a part of the deletes. */
   async deletePrefix(): Promise<boolean> {
     const words = [...wordsOf('kvstore del --prefix PREFIX', 0), '--timeout', '60s'];
-    const { code, output } = await kvstore(this.#cluster.http[0] as string, ...words);
-    if (code !== 0) expect(output).toContain('deletes too until history is compacted');
-    return code === 0;
+    for (let tries = 1; ; tries++) {
+      const { code, output } = await kvstore(this.#cluster.http[0] as string, ...words);
+      if (code === 0) return true;
+      if (output.includes('deletes too until history is compacted')) return false;
+      // A million keys can take longer than the timeout.
+      expect(output).toContain('others may remain: repeat the request');
+      expect(tries).toBeLessThan(DELETE_TRIES_MAX);
+    }
   }
 
   /** Repeats the command until it no longer warns that it has stopped early. */
