@@ -97,6 +97,15 @@ test('a range delete reports the highest count of its attempts', async () => {
   }
 });
 
+test('the count of a range delete does not hide a failover', async () => {
+  const replies = [{ deleted: 9 }, { promoted: true }].map((members) =>
+    fromStore('COMMIT_UNKNOWN', members),
+  );
+  await expect(clientWith(replies).kv.deleteRange('a')).rejects.toMatchObject({
+    details: { deleted: 9, promoted: true },
+  });
+});
+
 test("a proxy's 429 is retried after its Retry-After, unless that is past the timeout", async () => {
   const startedAt = performance.now();
   await clientWith([fromProxy(429, { 'retry-after': '1' }), written]).kv.put('a', 1);

@@ -55,7 +55,7 @@ export class FailedAttempts {
    */
   #withMostDeleted(error: KvError): KvError {
     const earlier = this.#mostDeleted;
-    if (earlier === undefined || error.details.code !== 'COMMIT_UNKNOWN') return error;
+    if (earlier === undefined || deletedBy(error) === 0) return error;
     return deletedBy(earlier) > deletedBy(error) ? earlier : error;
   }
 
