@@ -173,6 +173,7 @@ class Operator {
       if (output.includes('deletes too until history is compacted')) return false;
       // A million keys can take longer than the timeout.
       expect(output).toContain('others may remain: repeat the request');
+      expect(output).toMatch(/come back in time|time ran out|within the timeout/);
       expect(tries).toBeLessThan(DELETE_TRIES_MAX);
     }
   }
