@@ -67,7 +67,7 @@ async function eventsDuring(action: () => Promise<unknown>): Promise<readonly st
   });
 }
 
-test.each(['540eda48', '2176e1d4', 'f2b7a88e', 'de9cc9d3', '5aa8b6ef'])(
+test.each(['540eda48', '2176e1d4', 'f2b7a88e', 'de9cc9d3', '5aa8b6ef', 'b06a07b4'])(
   '`git pull && docker compose up` upgrades a cluster of %s, and loses no write',
   async (commit) => {
     const { cluster, client } = await startRelease(commit);

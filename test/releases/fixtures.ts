@@ -25,26 +25,33 @@ export const RELEASED_LEVELS = {
   f2b7a88e: 24,
   de9cc9d3: 26,
   '5aa8b6ef': 30,
+  b06a07b4: 31,
 } as const;
 export type Release = keyof typeof RELEASED_LEVELS;
 
 /** CI upgrades a cluster from this release. */
-export const NEWEST_RELEASE = '5aa8b6ef' satisfies Release;
+export const NEWEST_RELEASE = 'b06a07b4' satisfies Release;
 /** Releases that have the definitions of `every-definition.ts`, audit files, regions and a recorded GraphQL schema. */
 export const RELEASES_WITH_DEFINITIONS = [
   NEWEST_RELEASE,
+  '5aa8b6ef',
   'de9cc9d3',
   'f2b7a88e',
   '2176e1d4',
 ] as const;
 /** Releases that have the store of `promoted-store.ts`. */
-export const RELEASES_WITH_PROMOTED_STORE = [NEWEST_RELEASE, 'de9cc9d3', 'f2b7a88e'] as const;
+export const RELEASES_WITH_PROMOTED_STORE = [
+  NEWEST_RELEASE,
+  '5aa8b6ef',
+  'de9cc9d3',
+  'f2b7a88e',
+] as const;
 /** Releases that have the store of `restored-store.ts`. */
-export const RELEASES_WITH_RESTORED_STORE = [NEWEST_RELEASE, 'de9cc9d3'] as const;
+export const RELEASES_WITH_RESTORED_STORE = [NEWEST_RELEASE, '5aa8b6ef', 'de9cc9d3'] as const;
 /** Releases that have the store of `interrupted-store.ts`. */
-export const RELEASES_WITH_INTERRUPTED_STORE = [NEWEST_RELEASE] as const;
+export const RELEASES_WITH_INTERRUPTED_STORE = [NEWEST_RELEASE, '5aa8b6ef'] as const;
 /** Releases that have the store of `job-store.ts`, and the client library in their package. */
-export const RELEASES_WITH_JOBS = [NEWEST_RELEASE] as const;
+export const RELEASES_WITH_JOBS = [NEWEST_RELEASE, '5aa8b6ef'] as const;
 
 export interface ReleasedStore {
   readonly release: Exclude<Release, '66b2b92'>;

@@ -319,7 +319,9 @@ test.each(RELEASES_WITH_INTERRUPTED_STORE)(
   async (release) => {
     const { timeMs } = unpackNamedStore(release, 'interrupted', directory.path);
     const before = await inspectSegments();
-    expect(before).toMatchObject({ headBytes: 88, droppedQuotas: 1 });
+    // Since 0.6.0, a reference with a trailer has a shorter head.
+    const headBytes = release === '5aa8b6ef' ? 88 : 79;
+    expect(before).toMatchObject({ headBytes, droppedQuotas: 1 });
     expect(before.counters).toBeLessThan(FOLDERS);
 
     const options = { dataDir: directory.path, env: clockAt(timeMs) };

@@ -1,5 +1,5 @@
 /** What a store shows and refuses while `feature_level_limit` holds it at the level of a release. */
-import { FEATURE_LEVEL } from '@kvstore/state-machine';
+import { FEATURE_LEVEL, LEVEL_FEATURES } from '@kvstore/state-machine';
 import { eventually } from '@kvstore/testing';
 import { call } from '../records/every-record.ts';
 import { FOLDERS_AND_ORDER_LEVEL } from '../records/folders-and-order.ts';
@@ -44,10 +44,10 @@ export async function expectHeldAt(rest: string, level: number): Promise<void> {
   }).toEqual({ isOk: !isRefused, namesRemedy: isRefused });
   const status = await untilLevel(rest, level);
   expect(status.feature_level_limit).toBe(level);
-  expect(status.waiting_for_level).toHaveLength(FEATURE_LEVEL - level);
-  expect(status.waiting_for_level).toContain(
-    'restores and mirrors that keep create_revision (level 31)',
-  );
+  const waiting = Object.entries(LEVEL_FEATURES)
+    .filter(([needed]) => Number(needed) > level)
+    .map(([needed, feature]) => `${feature} (level ${needed})`);
+  expect(status.waiting_for_level).toEqual(waiting);
 }
 
 export async function expectReleased(rest: string): Promise<void> {

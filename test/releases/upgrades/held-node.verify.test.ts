@@ -23,6 +23,7 @@ import { expectHeldAt, expectReleased, setFolderQuota, untilLevel } from './held
 
 const STORES: readonly ReleasedStore[] = [
   { release: NEWEST_RELEASE, kind: 'plain' },
+  { release: '5aa8b6ef', kind: 'plain' },
   { release: 'de9cc9d3', kind: 'plain' },
   { release: 'de9cc9d3', kind: 'encrypted' },
 ];

@@ -101,7 +101,7 @@ test('data that begins with this version has the newest level, and keeps a day o
   await node.stop();
 });
 
-test.each(['f2b7a88e', 'de9cc9d3'] as const)(
+test.each(['f2b7a88e', 'de9cc9d3', '5aa8b6ef'] as const)(
   '%s refuses its data after an upgrade, and leaves it intact',
   async (release) => {
     const store = { release, kind: 'plain' } as const;

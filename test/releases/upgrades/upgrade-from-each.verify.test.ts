@@ -7,6 +7,8 @@ const directory = directoryForEachTest();
 
 test.each([
   [NEWEST_RELEASE, 'services'],
+  ['5aa8b6ef', 'services'],
+  ['5aa8b6ef', 'nodes'],
   ['de9cc9d3', 'services'],
   ['de9cc9d3', 'nodes'],
   ['f2b7a88e', 'services'],

@@ -39,6 +39,7 @@
  *   29. Indexes on the revision in which a key was created.
  *   30. Quotas for each folder below a prefix. Commit 5aa8b6ef.
  *   31. A restore and a mirror's full copy keep the revision in which each key was created.
+ *       Commit b06a07b4.
  */
 export const FEATURE_LEVEL = 31;
 

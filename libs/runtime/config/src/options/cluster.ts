@@ -64,7 +64,7 @@ export const clusterOptions = {
   featureLevelLimit: optionalRow(
     'feature_level_limit',
     integer('level', LEVEL_LIMIT_MIN, FEATURE_LEVEL),
-    'Holds the feature level at this value, so that you can return to the earlier version after an upgrade: 30 for 0.5.0, 26 for 0.4.0. Set it on every node, gateway and backup service. Unset: the level rises once all processes are upgraded.',
+    'Holds the feature level at this value, so that you can return to the earlier version after an upgrade: 31 for 0.6.0, 30 for 0.5.0, 26 for 0.4.0. Set it on every node, gateway and backup service. Unset: the level rises once all processes are upgraded.',
   ),
   natsUrl: row(
     'nats_url',
