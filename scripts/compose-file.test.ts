@@ -114,6 +114,18 @@ describe('the Compose files', () => {
     }
   });
 
+  test('the allowed hosts reach the gateways through the entry point, which earlier images ignore', () => {
+    write('.env', 'KVSTORE_ALLOWED_HOSTS=kv.example.com');
+    const services = resolve();
+    for (const name of GATEWAYS) {
+      const env = { ...services[name]!.environment, PATH: process.env['PATH'] };
+      expect(env).not.toHaveProperty('KVSTORE_ALLOWED_HOSTS');
+      const words = ['deploy/image/entrypoint.sh', '--print', 'process.env.KVSTORE_ALLOWED_HOSTS'];
+      const { stdout } = spawnSync('sh', words, { cwd: root, env, encoding: 'utf8' });
+      expect(stdout).toBe('kv.example.com\n');
+    }
+  });
+
   test('the level limit reaches each service that can raise the level, and only while it is set', () => {
     const limits = () => {
       const services = resolve();

@@ -9,6 +9,7 @@ const NODE_NAME = /^KVSTORE_NODE_([123])$/;
 /** deploy/nats/nats.conf has the users of these names. */
 export const NODE_SUFFIXES = ['', 'b', 'c', 'd'];
 const OTHER_NAMES = [
+  'KVSTORE_ALLOWED_HOSTS',
   'KVSTORE_AUTH_TOKEN',
   'KVSTORE_CORS_ORIGINS',
   'KVSTORE_FEATURE_LEVEL_LIMIT',

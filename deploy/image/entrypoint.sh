@@ -19,6 +19,11 @@ if [ -n "${KV_COMPOSE_FEATURE_LEVEL_LIMIT-}" ]; then
   export KVSTORE_FEATURE_LEVEL_LIMIT="${KVSTORE_FEATURE_LEVEL_LIMIT:-$KV_COMPOSE_FEATURE_LEVEL_LIMIT}"
 fi
 
+# docker-compose.yml and the Helm chart use this name, because earlier images refuse the option.
+if [ -n "${KV_ALLOWED_HOSTS-}" ]; then
+  export KVSTORE_ALLOWED_HOSTS="${KVSTORE_ALLOWED_HOSTS:+$KVSTORE_ALLOWED_HOSTS,}$KV_ALLOWED_HOSTS"
+fi
+
 case ${1-} in
   start)
     # A published port does not reach 127.0.0.1. The option `host` still takes precedence.

@@ -32,6 +32,27 @@ function start(name: string, lines: readonly string[]): Promise<NodeProcess> {
   return NodeProcess.start({ dataDir });
 }
 
+withOpenssl(
+  'without credentials, the names of the certificate and of allowed_hosts are served',
+  async () => {
+    const { certFile, keyFile } = authority.issue('named', {
+      name: 'localhost',
+      names: `${names},DNS:kv.example`,
+    });
+    const args = ['--tls-cert-file', certFile, '--tls-key-file', keyFile];
+    const env = { KVSTORE_ALLOWED_HOSTS: 'listed.example' };
+    const node = await NodeProcess.start({ dataDir: join(folder.path, 'hosts'), args, env });
+    const codeUnder = async (host: string) => {
+      const words = ['-s', '--cacert', authority.caFile, '-H', `host: ${host}`, node.url('a')];
+      return String(JSON.parse((await run('curl', words)).stdout).code);
+    };
+    const codes = await Promise.all(
+      ['kv.example', 'listed.example', 'other.example'].map(codeUnder),
+    );
+    expect(codes).toEqual(['KEY_NOT_FOUND', 'KEY_NOT_FOUND', 'PERMISSION_DENIED']);
+  },
+);
+
 withOpenssl('with mutual TLS, curl and the command line present a certificate', async () => {
   const node = await start('all', [
     'enabled: true',

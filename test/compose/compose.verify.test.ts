@@ -91,6 +91,9 @@ test(
       const printed = linesOfStart(output, performance.now() - attachedMs > QUIET_MS);
       await project.put('greeting', 'hello');
       expect(await project.get('greeting')).toBe('hello');
+      const read = `fetch('http://gateway-1:8080/api/v1/keys/greeting').then((got) => got.text()).then(console.log)`;
+      const fromContainer = await project.compose('exec', '-T', 'storage-1', 'node', '-e', read);
+      expect(fromContainer.trim()).toBe('hello');
 
       const origin = `http://127.0.0.1:${project.port(8080)}`;
       expect(printed).toEqual([

@@ -110,6 +110,25 @@ async function configOf(manifests: readonly Manifest[]): Promise<Config> {
     expect(ports).toContainEqual({ name: 'etcd', port: 2379, targetPort: 'etcd' });
   });
 
+  test.each([[['kv.example.com']], ['kv.example.com']])(
+    'guests are served under the names of the Services, and under allowed_hosts: %j',
+    async (allowed_hosts) => {
+      const guest = { roles: ['visitor'], namespaces: ['default'] };
+      const values = { tls: { clusterDomain: 'example.net' }, config: { guest, allowed_hosts } };
+      const manifests = parseManifests(await render(values));
+      const { metadata, spec } = ofKind<StatefulSet>(manifests, 'StatefulSet')[0]!;
+      const { env } = spec!.template.spec!.containers[0]!;
+      const { name, namespace } = metadata!;
+      expect(env!.find((each) => each.name === 'KV_ALLOWED_HOSTS')?.value?.split(',')).toEqual([
+        'kv.example.com',
+        `${name}-client.${namespace}`,
+        `*.${name}.${namespace}`,
+        `${name}-client.${namespace}.svc.example.net`,
+        `*.${name}.${namespace}.svc.example.net`,
+      ]);
+    },
+  );
+
   test.each([false, true])(
     'the level limit is a part of the pod template, which an earlier image never gets (operator: %s)',
     async (enabled) => {

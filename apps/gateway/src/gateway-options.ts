@@ -3,7 +3,7 @@ import type { FrameSecret } from '@kvstore/contract';
 import type { Leadership } from '@kvstore/features/etcd/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import type { HttpLimits } from '@kvstore/nest-kit';
-import type { HealthRegistry } from '@kvstore/process';
+import type { HealthRegistry, HostsConfig } from '@kvstore/process';
 import type { ExchangeProtection, ServiceParts } from '@kvstore/service';
 import type { GraphqlOptions } from './graphql/graphql-options.ts';
 import type { GrpcLimits } from './grpc/grpc-server.ts';
@@ -39,6 +39,8 @@ export interface GatewayOptions extends Omit<
   readonly proxies?: TrustedProxies | undefined;
   /** Origins of pages that may use the REST API. `*` allows all. */
   readonly corsOrigins?: readonly string[] | undefined;
+  /** The options that name this gateway, such as `allowed_hosts`. By default, only `host` does. */
+  readonly hosts?: HostsConfig;
   /**
    * Limit on the total size of the bodies of all unanswered requests, for each protocol. Further
    * requests are refused unread.

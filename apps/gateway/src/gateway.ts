@@ -23,13 +23,14 @@ import { GraphqlLoader } from './graphql/graphql-loader.ts';
 import { withGraphqlRoute } from './graphql/hot-graphql-route.ts';
 import { peekTimeoutMs } from './http/parameters.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
-import { refusalBeforeRoute } from './http/authentication.ts';
+import { isProbe, refusalBeforeRoute } from './http/authentication.ts';
 import {
   storeFields,
   storeRefusalOf,
   storeRefusalOfSocket,
   withStoreCheck,
 } from './http/expected-store.ts';
+import { HostGuard } from './http/host-guard.ts';
 import { withJsonRoutes } from './http/json/hot-json-routes.ts';
 import { hotKeyRoutes } from './http/keys/hot-key-routes.ts';
 import { KeyRoutes } from './http/keys/key-routes.ts';
@@ -71,6 +72,7 @@ export class Gateway {
     options: GatewayOptions,
     service: Service,
     http: HttpApp,
+    hostGuard: HostGuard,
     openGateways: OpenGateways | undefined,
   ) {
     const { health, log, tls, proxies } = options;
@@ -86,8 +88,8 @@ export class Gateway {
     const hotRoutes = withGraphqlRoute(restRoutes, service, graphql);
     // Hot routes are answered on the fast path, without Nest. The store check refuses a request
     // whose `KV-Store-Id` header names another store.
-    http.serveHot(withStoreCheck(hotRoutes, service.storeIdentity));
-    this.#webSockets = serveWebSockets(http, service, graphql, log);
+    http.serveHot(hostGuard.guard(withStoreCheck(hotRoutes, service.storeIdentity)));
+    this.#webSockets = serveWebSockets(http, hostGuard, service, graphql, log);
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.registerIfTrusted(socket));
     if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
@@ -113,6 +115,7 @@ export class Gateway {
       identity,
       requiresClientCertificate: options.tls?.requiresClientCertificate,
     });
+    const hostGuard = new HostGuard(options);
     const http = new HttpApp({
       log,
       corsOrigins,
@@ -120,15 +123,16 @@ export class Gateway {
       bodyWaitMsMax: ({ url = '' }) => peekTimeoutMs(url),
       bodyShareOf: (request) => service.calls.shareOf(identityOfRequest(request).credentials),
       limits: { ...(bodiesBytesMax && { bodiesBytesMax }), ...options.httpLimits },
-      refusalOf: (request, route, id) =>
+      refusalOf: async (request, route, id) =>
+        (isProbe(request) ? undefined : await hostGuard.refusalOf(request)) ??
         storeRefusalOf(request, service.storeIdentity) ??
         (authenticator.isOpen ? undefined : refusalBeforeRoute(service, request, route, id)),
       routeFields: new Map([['/livez', () => storeFields(service.storeIdentity)]]),
     });
-    const gateway = new Gateway(options, service, http, openGateways);
+    const gateway = new Gateway(options, service, http, hostGuard, openGateways);
     if (options.etcd !== undefined) {
       const { EtcdServer } = await import('./etcd/etcd-server.ts');
-      gateway.#etcd = new EtcdServer(service, options, options.etcd);
+      gateway.#etcd = new EtcdServer(service, options, options.etcd, hostGuard);
     }
     return gateway;
   }
@@ -271,6 +275,7 @@ function serveBehindTls(tls: GatewayTls, http: HttpApp, grpc: GrpcServer): void 
 
 function serveWebSockets(
   http: HttpApp,
+  hostGuard: HostGuard,
   service: Service,
   graphql: GraphqlLoader,
   log: KvLogger,
@@ -296,7 +301,14 @@ function serveWebSockets(
           ? factoryForRequest(request)
           : (webSocket) => refuseSocket(webSocket, refusal);
       };
-      sockets.upgrade(request, socket, head, factoryAfterStoreCheck()).catch(onError);
+      const upgradeAfterHostCheck = async (): Promise<void> => {
+        // Without a listener, an error during the check would end the process.
+        socket.on('error', () => socket.destroy());
+        const refusal = await hostGuard.refusalOfWebSocket(request);
+        if (refusal !== undefined) socket.end(closingResponse(refusal), () => socket.destroy());
+        else await sockets.upgrade(request, socket, head, factoryAfterStoreCheck());
+      };
+      upgradeAfterHostCheck().catch(onError);
     });
   serve('/api/v1/watch', async (request) => {
     const caller = await service.calls.authenticateWatcher(identityOfSocket(request).credentials);

@@ -155,6 +155,7 @@ export async function openGateway(
     etcd: etcdOptions(start, client, secret),
     proxies: await openProxies(config),
     corsOrigins: config.corsOrigins,
+    hosts: config,
     graphql: { hasStrictInputs: config.graphqlStrictInputs === 'true' },
     bodiesBytesMax: memory.bodyBytes,
     answers: answerBudget,

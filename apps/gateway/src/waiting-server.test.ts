@@ -1,7 +1,10 @@
 import 'reflect-metadata';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { failure } from '@kvstore/contract';
 import type { ServiceStart } from '@kvstore/process';
 import { WaitingServer } from './waiting-server.ts';
@@ -57,4 +60,24 @@ test('with the token, a request learns the reason, and init is carried out', asy
   expect(await refused.json()).toMatchObject({ status: 503, detail: 'node-2 calls' });
   const founded = await fetch(`${origin}${INIT}?timeout=5s`, { method: 'POST', headers: OWNER });
   expect(await founded.json()).toEqual({ founded: true });
+});
+
+test('without a token, the reason is not told under a name that could be public', async () => {
+  const start = { config: { host: '127.0.0.1', httpPort: 0, tlsClientAuth: 'no_client_cert' } };
+  const refusal = failure('UNAVAILABLE', 'node-2 calls');
+  const open = await WaitingServer.open(start as unknown as ServiceStart, {
+    refusal: () => refusal,
+    init: async () => refusal,
+  });
+  const answerUnder = async (host: string) => {
+    const request = get({ host: '127.0.0.1', port: open.port, headers: { host } });
+    return text((await once(request, 'response'))[0]);
+  };
+  const answers = await Promise.all(['localhost', 'site.example'].map(answerUnder));
+  await open.close();
+  expect(answers).toEqual([
+    expect.stringContaining('node-2'),
+    expect.stringContaining('allowed_hosts'),
+  ]);
+  expect(answers[1]).not.toContain('node-2');
 });

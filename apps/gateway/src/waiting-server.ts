@@ -11,7 +11,7 @@ import { failure, type Failure, isFailure } from '@kvstore/contract';
 import { listenError, Shutdown } from '@kvstore/lifecycle';
 import { MetricRegistry } from '@kvstore/metrics';
 import { REQUEST_ID_HEADER, requestIdOf, writeProblem } from '@kvstore/nest-kit';
-import { HealthRegistry, type ServiceStart } from '@kvstore/process';
+import { AllowedHosts, HealthRegistry, type ServiceStart } from '@kvstore/process';
 import { readTokens, TokenAuthenticator } from '@kvstore/service';
 import { crashIfInvariant } from '@kvstore/std';
 import { GatewayTls } from './tls/gateway-tls.ts';
@@ -30,6 +30,11 @@ const INIT_ROUTE = '/api/v1/admin/init';
 const NO_STORE = failure('UNAVAILABLE', 'This node has no store: see its log.');
 /** Matches an `Authorization` header with a password or a JWT. */
 const USER_CREDENTIALS = /^(Basic |Bearer +eyJ[\w-]+\.)/i;
+/** Not a final refusal, because the store may turn out to have users. It then serves any host. */
+const NO_STORE_FOR_HOST = failure(
+  'UNAVAILABLE',
+  'This node has no store: see its log, or add this host to allowed_hosts to be told why.',
+);
 const CONNECTIONS_MAX = 256;
 /** The maximum lifetime of a connection, which carries only one short request. */
 const CONNECTION_TIMEOUT_MS = 30_000;
@@ -39,6 +44,8 @@ const CLOSE_GRACE_MS = 200;
 export class WaitingServer {
   readonly #waiting: WaitingServerHandlers;
   readonly #tokens: TokenAuthenticator | undefined;
+  /** Undefined if callers need a token or a certificate. */
+  #allowedHosts: AllowedHosts | undefined;
   readonly #tcpServer: Server = createPort();
   readonly #sockets = new Set<Socket>();
   /**
@@ -79,6 +86,8 @@ export class WaitingServer {
     // `GatewayTls` requires these registries, but nothing reads them while the node waits.
     const unused = { metrics: new MetricRegistry(), health: new HealthRegistry() };
     const tls = await GatewayTls.open(config, { ...unused, log, shutdown: this.#tlsShutdown });
+    if (this.#tokens === undefined && tls?.requiresClientCertificate !== true)
+      this.#allowedHosts = new AllowedHosts(config, (name) => tls?.covers(name) === true);
     const http = createServer((request, response) => {
       this.#answer(request, response).catch((error: unknown) => {
         crashIfInvariant(error);
@@ -139,7 +148,10 @@ export class WaitingServer {
       // the client retries instead of concluding that its credentials are wrong.
       return USER_CREDENTIALS.test(headers.authorization ?? '') ? NO_STORE : caller;
     }
-    if (method !== 'POST' || path !== INIT_ROUTE) return this.#waiting.refusal();
+    if (method !== 'POST' || path !== INIT_ROUTE) {
+      const isForeign = this.#allowedHosts?.allows(headers.host) === false;
+      return isForeign ? NO_STORE_FOR_HOST : this.#waiting.refusal();
+    }
     // Prevent cross-site request forgery: a page of another site can send a POST without a
     // preflight.
     if (headers.origin !== undefined) {

@@ -1,6 +1,7 @@
 /**
  * A real headless browser, controlled over its DevTools protocol. `CHROME_BIN` or `PATH` must name
- * it; `browserPath` is undefined if there is none. It can reach only 127.0.0.1 of this machine.
+ * it; `browserPath` is undefined if there is none. It can reach only 127.0.0.1 of this machine,
+ * to which all names under `.example` resolve.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs';
@@ -25,7 +26,7 @@ const FLAGS = [
   '--disable-component-update',
   '--disable-domain-reliability',
   '--disable-sync',
-  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+  '--host-resolver-rules=MAP *.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
   '--remote-debugging-port=0',
 ];
 

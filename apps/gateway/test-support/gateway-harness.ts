@@ -169,7 +169,8 @@ async function rawRequest(
 ): Promise<Answer> {
   const { method = 'GET', headers = {}, body } = init;
   const bytes = body === undefined ? Buffer.alloc(0) : Buffer.from(body as string);
-  const lines = [`${method} ${path} HTTP/1.1`, 'host: test'];
+  const lines = [`${method} ${path} HTTP/1.1`];
+  if (headers['host'] === undefined) lines.push('host: test');
   if (edge === 'node') lines.push('connection: close');
   for (const [name, value] of Object.entries(headers)) lines.push(`${name}: ${value}`);
   if (body !== undefined) lines.push(`content-length: ${bytes.length}`);

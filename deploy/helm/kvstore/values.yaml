@@ -62,7 +62,7 @@ tls:
   nodes: true
   # A Secret with tls.crt, tls.key and ca.crt. Empty: cert-manager makes a CA and a certificate.
   existingSecret: ''
-  # For the names in that certificate.
+  # For the names in that certificate, and those under which guests are served.
   clusterDomain: cluster.local
 
 encryption:

@@ -26,6 +26,7 @@ import type { Service } from '@kvstore/service';
 import type { Protocol } from '@kvstore/tls';
 import type { EtcdOptions, GatewayOptions } from '../gateway-options.ts';
 import { HealthService } from '../grpc/health.ts';
+import type { HostGuard } from '../http/host-guard.ts';
 import { serveGrpc } from './grpc-edge.ts';
 import { JsonEdge } from './json-edge.ts';
 import { OpenStreams } from './open-streams.ts';
@@ -60,7 +61,7 @@ export class EtcdServer {
   readonly #http: Server;
   readonly #sockets = new Set<Socket>();
 
-  constructor(service: Service, options: GatewayOptions, etcd: EtcdOptions) {
+  constructor(service: Service, options: GatewayOptions, etcd: EtcdOptions, hostGuard: HostGuard) {
     const { log, metrics, authenticator, thread, grpcLimits = {} } = options;
     const bufferedBytesMax = Math.min(BUFFERED_BYTES_MAX, options.bodiesBytesMax ?? Infinity);
     const keyspace = new EtcdKeyspace(
@@ -118,7 +119,7 @@ export class EtcdServer {
       whyNotReady,
       whyNotReadable,
     };
-    const jsonEdge = new JsonEdge(routes, pages, bufferedBytesMax, log);
+    const jsonEdge = new JsonEdge(routes, pages, hostGuard, bufferedBytesMax, log);
     const keepAliveTimeout = options.httpLimits?.keepAliveTimeoutMs ?? KEEP_ALIVE_MS;
     // `requestTimeout` is off, because the request of a stream never ends.
     const limits = { requestTimeout: 0, headersTimeout: FIRST_BYTES_MS_MAX, keepAliveTimeout };

@@ -6,10 +6,17 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { failure, type Failure, FailureException, GrpcStatus, Limits } from '@kvstore/contract';
-import { decodeJson, EtcdErrors, methods, UNIMPLEMENTED } from '@kvstore/features/etcd/api';
+import {
+  decodeJson,
+  EtcdErrors,
+  etcdStatusOf,
+  methods,
+  UNIMPLEMENTED,
+} from '@kvstore/features/etcd/api';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { BodyMemoryLimiter } from '@kvstore/nest-kit';
 import { crashIfInvariant } from '@kvstore/std';
+import type { HostGuard } from '../http/host-guard.ts';
 import type { Inbox } from './exchange.ts';
 import type { EtcdRoutes, Route } from './routes.ts';
 import { answerError, type CallKind, JsonExchange } from './json-exchange.ts';
@@ -21,6 +28,7 @@ const BODY_BYTES_MAX = 3 * 1024 * 1024;
 const BODY_MS_MAX = 60_000;
 const STREAM_MESSAGE_BYTES_MAX = 64 * 1024;
 const API_PATH = /^\/v3(?:beta|alpha)?\/(.*)$/;
+const PROBE_PATH = /^\/(health|livez|readyz)(\/|$)/;
 const SLOW_BODY = failure('REQUEST_TIMEOUT', 'The body did not arrive within a minute.');
 /** Prevents cross-site request forgery from a browser that can reach the port. */
 const BROWSER_REQUEST_DENIED = failure(
@@ -32,14 +40,22 @@ export class JsonEdge {
   readonly #routes = new Map<string, Route>();
   readonly #log: EventLog;
   readonly #pages: PageSources;
+  readonly #hostGuard: HostGuard;
   /** The memory budget for bodies that are arriving or not answered yet. */
   readonly #bodyBudget: BodyMemoryLimiter;
 
-  constructor(routes: EtcdRoutes, pages: PageSources, bodiesBytesMax: number, log: EventLog) {
+  constructor(
+    routes: EtcdRoutes,
+    pages: PageSources,
+    hostGuard: HostGuard,
+    bodiesBytesMax: number,
+    log: EventLog,
+  ) {
     this.#log = log;
     for (const [name, route] of routes.byMethod)
       for (const path of methods[name].routes) this.#routes.set(path, route);
     this.#pages = pages;
+    this.#hostGuard = hostGuard;
     this.#bodyBudget = new BodyMemoryLimiter({
       bytesMax: bodiesBytesMax,
       bodyBytesMaxOf: () => BODY_BYTES_MAX,
@@ -57,6 +73,11 @@ export class JsonEdge {
 
   async #route(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [path = ''] = (request.url ?? '').split('?');
+    const hostCheck = PROBE_PATH.test(path) ? undefined : this.#hostGuard.refusalOf(request);
+    const refusal = hostCheck && (await hostCheck);
+    // etcd's text for a denied permission would hide the remedy.
+    if (refusal !== undefined)
+      return answerError(response, { code: etcdStatusOf(refusal).code, message: refusal.detail });
     const apiPath = API_PATH.exec(path)?.[1];
     if (apiPath === undefined) return servePage(request.url ?? '', response, this.#pages);
     const route = this.#routes.get(apiPath);

@@ -69,12 +69,18 @@ export async function refusalBeforeRoute(
   return refusal;
 }
 
-function isPublic({ method, url = '', headers }: IncomingMessage): boolean {
+/** Whether the request asks only if the gateway is live or ready. */
+export function isProbe({ url = '' }: IncomingMessage): boolean {
+  const path = url.replace(/\?.*$/s, '');
+  return PROBES.has(path) && !new URLSearchParams(url.slice(path.length + 1)).has('verbose');
+}
+
+function isPublic(request: IncomingMessage): boolean {
+  const { method, url = '', headers } = request;
   if (method !== 'GET' && method !== 'HEAD') return false;
   const path = url.replace(/\?.*$/s, '');
   // This path serves both a page and the API. Only the page is public.
   if (path === '/graphql') return prefersHtmlToJson(headers.accept);
   if (path === BACKUPS_PATH) return /[?&]restore_ticket=[^&]/.test(url);
-  if (PROBES.has(path)) return !new URLSearchParams(url.slice(path.length + 1)).has('verbose');
-  return PAGES.has(path);
+  return isProbe(request) || PAGES.has(path);
 }

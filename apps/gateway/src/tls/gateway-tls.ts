@@ -4,6 +4,7 @@
  * An `Identity` is the content of the certificate, key and CA files. The files are polled, and all
  * listeners switch to a new identity without a restart. Refused handshakes are counted and logged.
  */
+import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { Config } from '@kvstore/config';
 import { type GatewayThread, type Shutdown, StartError } from '@kvstore/lifecycle';
@@ -141,6 +142,11 @@ export class GatewayTls {
   /** Whether every client must present a trusted certificate. */
   get requiresClientCertificate(): boolean {
     return this.#config.tlsClientAuth === 'require_and_verify_client_cert';
+  }
+
+  /** Whether the current certificate is valid for the host name `name`. */
+  covers(name: string): boolean {
+    return new X509Certificate(this.#identity.cert).checkHost(name) !== undefined;
   }
 
   /**

@@ -95,6 +95,14 @@ spec:
             {{- /* Not in kvstore.yaml either, for the same reason. */}}
             - { name: KVSTORE_FEATURE_LEVEL_LIMIT, value: {{ quote . }} }
             {{- end }}
+            {{- if include "kvstore.option" (list . "guest.roles") }}
+            {{- /* Guests need no token, so the names of the Services must be allowed. The variable overrides kvstore.yaml. */}}
+            {{- $hosts := .Values.config.allowed_hosts | default list | toStrings }}
+            {{- range list .Release.Namespace (printf "%s.svc.%s" .Release.Namespace .Values.tls.clusterDomain) }}
+              {{- $hosts = concat $hosts (list (printf "%s-client.%s" $name .) (printf "*.%s.%s" $name .)) }}
+            {{- end }}
+            - { name: KV_ALLOWED_HOSTS, value: {{ join "," $hosts | quote }} }
+            {{- end }}
             {{- if .Values.operator.enabled }}
             - name: KVSTORE_PEERS
               valueFrom: { configMapKeyRef: { name: {{ $name }}-members, key: peers } }

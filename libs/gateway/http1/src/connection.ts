@@ -86,6 +86,8 @@ export class Http1Connection implements AnswerSink {
   #expectedRequestBytes = SIZE_UNKNOWN;
   /** The number of socket reads that the incomplete head has taken so far. */
   #partialHeadReads = 0;
+  /** The `Host` of the last request, which the next one most likely repeats. */
+  #lastHost = '';
   /** The responses that wait for `flush`, with one latin1 character for each byte. */
   #bufferedOutput = '';
   #isFlushScheduled = false;
@@ -211,7 +213,8 @@ export class Http1Connection implements AnswerSink {
     // Check the state each time: a synchronous response may have been the connection's last.
     while (at < bytes.length && this.#state === 'open') {
       if (this.#isAtLimit) return this.#pauseAndPutBack(bytes.subarray(at));
-      const verdict = headParser.parse(bytes, at);
+      const verdict = headParser.parse(bytes, at, this.#lastHost);
+      this.#lastHost = headParser.host;
       if (verdict === 'partial') return this.#keepPartialHead(bytes.subarray(at));
       if (verdict === 'unusual' || !this.#owner.serves(headParser.target, headParser)) {
         return this.#startHandover(bytes.subarray(at));

@@ -81,3 +81,12 @@ test('no input makes the parser throw, read past the end, or accept an incomplet
     { numRuns: 1_000 },
   );
 });
+
+test('the host is that of the head, whichever one was expected', () => {
+  for (const likely of ['', 'a.test', 'b.test', 'a.tes', 'a.test.b']) {
+    expect(parser.parse(bytes('GET /k/a HTTP/1.1\r\nHost: a.test\r\n\r\n'), 0, likely)).toBe(
+      'whole',
+    );
+    expect(parser.host).toBe('a.test');
+  }
+});

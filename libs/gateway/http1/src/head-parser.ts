@@ -28,6 +28,8 @@ export interface HeadSyntax {
 /** What is known of a request before its body. */
 export interface RequestHead {
   readonly method: string;
+  /** The value of the `Host` field. */
+  readonly host: string;
   /** Returns the value of a field listed in `HeadSyntax.fields`. `name` must be in lower case. */
   field(name: string): string | undefined;
 }
@@ -61,6 +63,7 @@ const LENGTH_DIGITS_MAX = 15;
 export class HeadParser implements RequestHead {
   method = '';
   target = '';
+  host = '';
   /** The head's fields that are listed in `HeadSyntax.fields`, as alternating names and values. */
   fields: readonly string[] = NO_FIELDS;
   headBytes = 0;
@@ -90,8 +93,12 @@ export class HeadParser implements RequestHead {
     this.#bodyBytesMax = bodyBytesMax;
   }
 
-  /** Parses the request head that begins at `start`. The head may continue beyond the end of `bytes`. */
-  parse(bytes: Buffer, start: number): HeadVerdict {
+  /**
+   * Parses the request head that begins at `start`. The head may continue beyond the end of `bytes`.
+   * If its `Host` is `likelyHost`, that string is reused, and none is allocated.
+   */
+  parse(bytes: Buffer, start: number, likelyHost = ''): HeadVerdict {
+    this.host = likelyHost;
     this.#bytes = bytes;
     this.#offset = start;
     this.#readLimit = Math.min(bytes.length, start + this.#headBytesMax);
@@ -204,6 +211,8 @@ export class HeadParser implements RequestHead {
       case FieldRole.host:
         if (this.#hostSeen) return false;
         this.#hostSeen = true;
+        if (!equalsText(bytes, start, end, this.host))
+          this.host = bytes.toString('latin1', start, end);
         return true;
       case FieldRole.contentLength:
         return this.#parseContentLength(start, end);
@@ -255,6 +264,12 @@ export class HeadParser implements RequestHead {
     this.#offset = start + count;
     return 'whole';
   }
+}
+
+function equalsText(bytes: Buffer, start: number, end: number, text: string): boolean {
+  if (end - start !== text.length) return false;
+  for (let i = 0; i < text.length; i++) if (bytes[start + i] !== text.charCodeAt(i)) return false;
+  return true;
 }
 
 /**

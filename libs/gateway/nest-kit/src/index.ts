@@ -6,6 +6,7 @@
 export { HealthModule } from './health/health.module.ts';
 export { HttpApp } from './http/http-app.ts';
 export type { HttpAppOptions } from './http/http-app.ts';
+export { CorsPolicy, type SenderHead, senderHeadOf } from './http/cross-origin.ts';
 export { httpLimits } from './http/http-limits.ts';
 export { excludingBackpressure } from './http/backpressure-time.ts';
 export { closingResponse } from './http/client-error.ts';

@@ -28,6 +28,7 @@ export {
   host,
   integer,
   durationUpToOneDay,
+  hostNames,
   Invalid,
   keyPrefix,
   listType,

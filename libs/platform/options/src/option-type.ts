@@ -275,6 +275,15 @@ function originOf(value: string): string | undefined {
   return /[*\s]/.test(domain) ? undefined : `${protocol}//${host}`;
 }
 
+/** Host names. A wildcard must be followed by at least two labels, so `*.com` is refused. */
+export const hostNames = listType(
+  'name,…',
+  'names like kv.example.com or *.example.com, comma-separated, without a scheme or a port',
+  (list) => (list.every((each) => HOST_NAME.test(each)) ? list : undefined),
+);
+
+const HOST_NAME = /^(\*\.[\w-]+\.)?[\w-]+(\.[\w-]+)*\.?$/;
+
 /** Addresses, or ranges in CIDR notation. */
 export const networks = listType(
   'network,…',

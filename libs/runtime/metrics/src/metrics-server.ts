@@ -34,14 +34,19 @@ export interface MetricSource {
   families(): readonly MetricFamily[] | Promise<readonly MetricFamily[]>;
 }
 
+/** Returns why a scrape with this `Host` header is refused, or undefined to serve it. */
+type HostCheck = (host: string | undefined) => string | undefined;
+
 export class MetricsServer {
   readonly #source: MetricSource;
   readonly #health: Health;
+  readonly #checkHost: HostCheck | undefined;
   #server: Server | undefined;
 
-  constructor(source: MetricSource, health = ALWAYS_HEALTHY) {
+  constructor(source: MetricSource, health = ALWAYS_HEALTHY, checkHost?: HostCheck) {
     this.#source = source;
     this.#health = health;
+    this.#checkHost = checkHost;
   }
 
   /** Resolves with the bound port; throws `StartError` if the port cannot be bound. */
@@ -57,7 +62,7 @@ export class MetricsServer {
       else if (request.method !== 'GET') response.writeHead(405, { allow: 'GET' }).end();
       else if (path === '/livez') answerHealth(response, this.#health.notLive());
       else if (path === '/readyz') this.#answerReadiness(response, query).catch(fail);
-      else answerMetrics(response, this.#source).catch(fail);
+      else this.#answerScrape(response, request.headers.host).catch(fail);
     });
     await new Promise<void>((resolve, reject) => {
       const refuse = (error: Error): void => reject(listenError(error, 'metrics_port', host, port));
@@ -69,6 +74,12 @@ export class MetricsServer {
     });
     this.#server = server;
     return (server.address() as AddressInfo).port;
+  }
+
+  async #answerScrape(response: ServerResponse, host: string | undefined): Promise<void> {
+    const refusal = this.#checkHost?.(host);
+    if (refusal === undefined) await answerMetrics(response, this.#source);
+    else response.writeHead(403, { 'content-type': 'text/plain' }).end(`${refusal}\n`);
   }
 
   async #answerReadiness(response: ServerResponse, query: string | undefined): Promise<void> {

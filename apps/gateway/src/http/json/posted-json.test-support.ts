@@ -84,6 +84,7 @@ const headers = mostly<Record<string, string>>(
   { 'if-match': '*' },
   { 'idempotency-key': 'once' },
   { 'content-md5': '1B2M2Y8AsgTpgAmY7PhCfg==' },
+  { origin: 'http://other.test' },
   { 'sec-fetch-site': 'same-site' },
   { 'sec-fetch-site': 'same-origin' },
 );

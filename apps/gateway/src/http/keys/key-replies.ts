@@ -40,6 +40,9 @@ const NO_STORE_LINES = 'cache-control: no-store\r\nvary: Accept\r\n';
  */
 const HEADER_BYTES_MAX = 3 * 1024;
 
+/** Without CORS, any page could include a value of these types with `<script>` or `<link>`, and read it. */
+const INCLUDABLE_TYPE = /script|css/i;
+
 export interface KeyName {
   readonly namespace: string;
   readonly key: Uint8Array;
@@ -175,6 +178,7 @@ function entryHeaderLines(
     `kv-checksum: ${checksum}\r\n` +
     `kv-revision: ${found.revision}\r\nx-content-type-options: nosniff\r\n` +
     `content-security-policy: sandbox\r\n${requestIdLine(exchange)}`;
+  if (INCLUDABLE_TYPE.test(contentType)) lines += 'cross-origin-resource-policy: same-origin\r\n';
   if (entry.expiresAt !== undefined) lines += `kv-expires-at: ${isoTime(entry.expiresAt)}\r\n`;
   return entry.tags.length === 0 ? lines : withTags(lines, entry.tags);
 }

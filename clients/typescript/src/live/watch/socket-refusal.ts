@@ -22,6 +22,6 @@ export async function socketRefusal(
   return new KvError(
     'UNAVAILABLE',
     'the store answers requests, but not the WebSocket of watches: add the origin of this page to cors_origins, ' +
-      'configure the proxy to forward WebSockets, or give the client a WebSocket with the TLS settings of its fetch',
+      'add the host of the endpoint to allowed_hosts, configure the proxy to forward WebSockets, or give the client a WebSocket with the TLS settings of its fetch',
   );
 }

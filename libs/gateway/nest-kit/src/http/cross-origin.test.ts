@@ -43,6 +43,22 @@ test('responses have Vary: Origin, even if the request has no origin', () => {
   expect(new CorsPolicy([]).fieldsFor(PAGE, KEY)).toEqual([]);
 });
 
+test.each<[boolean, Record<string, string>]>([
+  [true, { origin: 'http://kv.test:8080' }],
+  [true, { origin: 'http://kv.test', host: 'KV.test:80' }],
+  [true, { origin: 'http://proxy.test', 'x-forwarded-host': 'proxy.test, inner' }],
+  [true, { origin: PAGE }],
+  [false, { origin: 'http://other.test:8080' }],
+  [false, { origin: 'http://kv.test:3000' }],
+  [false, { origin: 'http://other.test', 'x-forwarded-host': 'proxy.test' }],
+  [false, { origin: 'null' }],
+])('without Sec-Fetch-Site, a write passes (%p) by its origin: %j', (passes, headers) => {
+  for (const method of ['POST', 'PUT', 'PATCH', 'DELETE']) {
+    const sent = request(method, KEY, { host: 'kv.test:8080', ...headers });
+    expect(new CorsPolicy([PAGE]).refusalOf(sent) === undefined).toBe(passes);
+  }
+});
+
 test('a POST that a browser sends without a preflight is refused, unless its origin is allowed', () => {
   const leader = '/api/v1/admin/leader';
   const headers = { origin: PAGE, 'sec-fetch-site': 'same-site' };

@@ -33,6 +33,19 @@ const PREFLIGHT_SECONDS = '600';
 /** Header fields as alternating names and values. */
 type FlatFields = readonly string[];
 
+/** The fields, besides `Host`, that show which page has sent a request. */
+export const SENDER_FIELDS = ['origin', 'sec-fetch-site', 'x-forwarded-host'];
+
+/** The headers of a request, from the hot edge or from `node:http`. */
+export interface SenderHead {
+  readonly host: string | undefined;
+  field(name: string): string | undefined;
+}
+
+export function senderHeadOf({ headers }: IncomingMessage): SenderHead {
+  return { host: headers.host, field: (name) => headers[name]?.toString() };
+}
+
 export class CorsPolicy {
   readonly #exactOrigins: ReadonlySet<string>;
   /** Each origin with a wildcard, split at its `*`. */
@@ -88,25 +101,32 @@ export class CorsPolicy {
     };
   }
 
+  /** Whether `cors_origins` lets a page of `origin` use `target`. */
+  allows(origin: string | undefined, target: string): boolean {
+    return this.#allowOriginValue(origin, target) !== undefined;
+  }
+
   /**
-   * Refuses POSTs from disallowed origins. Omitting the CORS headers is not enough: browsers send
+   * Refuses writes from disallowed origins. Omitting the CORS headers is not enough: browsers send
    * some POSTs without a preflight and only hide the response, so the request would still take
    * effect.
    */
-  refusalOf({ method, headers, url = '' }: IncomingMessage): Failure | undefined {
-    if (method !== 'POST' || !isCrossOrigin(headers['sec-fetch-site'])) return undefined;
-    return this.#allowOriginValue(headers.origin, url) === undefined ? notAllowed() : undefined;
+  refusalOf(request: IncomingMessage): Failure | undefined {
+    return isWrite(request.method) ? this.refusalOfPage(request) : undefined;
   }
 
-  /** Refuses WebSockets from disallowed origins. Browsers let any page open a WebSocket and read from it. */
-  refusalOfWebSocket({ headers, url = '' }: IncomingMessage): Failure | undefined {
-    const { origin, host, 'sec-fetch-site': site } = headers;
-    // Allow non-browser clients, which send no `Origin`, and same-origin pages. `Sec-Fetch-Site` is
-    // preferred, because a proxy may rewrite `Host`. Not every browser sends it with a WebSocket,
-    // so comparing `Origin` with `Host` is the fallback.
-    if (origin === undefined || site === 'same-origin') return undefined;
-    if (site === undefined && URL.parse(origin)?.host === host?.toLowerCase()) return undefined;
-    return this.#allowOriginValue(origin, url) === undefined ? notAllowed() : undefined;
+  /**
+   * Refuses any request of a disallowed page. WebSockets need this, because browsers let any page
+   * open one and read from it.
+   */
+  refusalOfPage(request: IncomingMessage): Failure | undefined {
+    if (this.admitsSender(request.url ?? '', senderHeadOf(request))) return undefined;
+    return notAllowed(request.headers.origin);
+  }
+
+  /** True for a client that is not a browser, for the store's own pages, and for allowed origins. */
+  admitsSender(target: string, head: SenderHead): boolean {
+    return !isCrossOrigin(head) || this.allows(head.field('origin'), target);
   }
 
   /** Returns the value for `Access-Control-Allow-Origin`, or undefined if the origin is not allowed. */
@@ -125,18 +145,35 @@ function matches(origin: string, [scheme = '', domain = '']: readonly string[]):
   return origin === scheme + subdomain + domain && SUBDOMAIN.test(subdomain);
 }
 
-/**
- * `site` is the request's `Sec-Fetch-Site` header. `same-site` means another origin of the same
- * site, such as a subdomain.
- */
-export function isCrossOrigin(site: unknown): boolean {
-  return site === 'cross-site' || site === 'same-site';
+export function isWrite(method: string | undefined): boolean {
+  return method !== 'GET' && method !== 'HEAD' && method !== 'OPTIONS';
 }
 
-function notAllowed(): Failure {
+/**
+ * `Sec-Fetch-Site` is preferred, because a proxy may rewrite `Host`. But browsers send it only to
+ * HTTPS and loopback URLs, and not all do with a WebSocket. `Origin` comes with every write and
+ * every WebSocket, so the fallback compares it with the host that the page has called. A page can
+ * set `X-Forwarded-Host` only after a preflight, which a disallowed origin does not pass.
+ */
+function isCrossOrigin(head: SenderHead): boolean {
+  const site = head.field('sec-fetch-site');
+  if (site !== undefined) return site !== 'same-origin' && site !== 'none';
+  const origin = head.field('origin');
+  if (origin === undefined) return false;
+  const forwardedHost = head.field('x-forwarded-host')?.split(',')[0];
+  return !isOriginOf(origin, head.host) && !isOriginOf(origin, forwardedHost);
+}
+
+function isOriginOf(origin: string, host: string | undefined): boolean {
+  const page = URL.parse(origin);
+  if (page === null || host === undefined) return false;
+  return URL.parse(`${page.protocol}//${host}`)?.host === page.host;
+}
+
+function notAllowed(origin = 'its origin'): Failure {
   return failure(
     'PERMISSION_DENIED',
-    'The request comes from an origin that is not listed in cors_origins.',
+    `The request comes from a page of another origin. If the page is yours, or is the console behind a proxy that changes Host, add ${origin} to cors_origins.`,
   );
 }
 

@@ -11,7 +11,7 @@ import { Http1Edge, type Http1Options } from '@kvstore/http1';
 import type { EventLog } from '@kvstore/lifecycle/logs';
 import { crashIfInvariant } from '@kvstore/std';
 import { answerClientError } from './client-error.ts';
-import { CorsPolicy, isCrossOrigin } from './cross-origin.ts';
+import { CorsPolicy, isWrite, SENDER_FIELDS } from './cross-origin.ts';
 import type { HttpLimits } from './http-limits.ts';
 
 /** The hot routes and their handler. The server handles all other HTTP. */
@@ -31,7 +31,7 @@ export function serveHotRoutes(
   // Save the server's own connection listeners. The edge replaces them below, and calls them when
   // it hands a socket over.
   const connectionListeners = server.listeners('connection');
-  const checked = 'POST' in routes.methods ? withPostChecks(routes) : routes;
+  const checked = withWriteChecks(routes, crossOrigin);
   const served = crossOrigin.isOff ? checked : withCorsHeaders(checked, crossOrigin);
   const edge = new Http1Edge({
     ...served,
@@ -62,19 +62,19 @@ export function serveHotRoutes(
 const PLAIN_MEDIA_TYPE = /^[a-z]+\/[a-z][a-z0-9.+-]*(; ?charset=[a-z0-9-]+)?$/i;
 
 /**
- * Hands a POST over to the `node:http` server if its origin or Content-Type might be refused. Only
- * that server makes these checks.
+ * Hands a write over to the `node:http` server if its origin, or the Content-Type of a POST, might
+ * be refused. Only that server sends these refusals.
  */
-function withPostChecks(routes: HotRoutes): HotRoutes {
+function withWriteChecks(routes: HotRoutes, crossOrigin: CorsPolicy): HotRoutes {
   return {
     ...routes,
-    fields: [...routes.fields, 'content-type', 'sec-fetch-site'],
+    fields: [...routes.fields, 'content-type', ...SENDER_FIELDS],
     serves: (target, head) => {
       if (head.method === 'POST') {
         const type = head.field('content-type');
         if (type !== undefined && !PLAIN_MEDIA_TYPE.test(type)) return false;
-        if (isCrossOrigin(head.field('sec-fetch-site'))) return false;
       }
+      if (isWrite(head.method) && !crossOrigin.admitsSender(target, head)) return false;
       return routes.serves(target, head);
     },
   };
@@ -87,7 +87,6 @@ function withPostChecks(routes: HotRoutes): HotRoutes {
 function withCorsHeaders(routes: HotRoutes, crossOrigin: CorsPolicy): HotRoutes {
   return {
     ...routes,
-    fields: [...routes.fields, 'origin'],
     handler: (request) => {
       const fields = crossOrigin.fieldsFor(request.field('origin'), request.target);
       for (let i = 0; i < fields.length; i += 2) {

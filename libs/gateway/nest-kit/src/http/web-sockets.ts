@@ -39,7 +39,7 @@ export class WebSocketRoutes {
    */
   refusalOf(request: IncomingMessage): Failure | undefined {
     if (this.#routeOf(request) === undefined) return undefined;
-    return this.#crossOrigin.refusalOfWebSocket(request);
+    return this.#crossOrigin.refusalOfPage(request);
   }
 
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {

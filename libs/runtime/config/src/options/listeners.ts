@@ -1,6 +1,7 @@
 /** Options for a gateway's listen addresses, and for the origins and proxies that it trusts. */
 import {
   host,
+  hostNames,
   networks,
   oneOf,
   optionalRow,
@@ -33,6 +34,11 @@ export const listenerOptions = {
     'cors_origins',
     origins,
     'Origins whose pages may use the REST API from a browser, comma-separated. `https://*.example.com` allows subdomains and `*` all origins, but not on administrative routes. Unset: none.',
+  ),
+  allowedHosts: optionalRow(
+    'allowed_hosts',
+    hostNames,
+    'Public names under which requests without credentials are served, comma-separated. `*.example.com` allows subdomains. Addresses, single labels, the names in the TLS certificate, and those under `.localhost`, `.internal`, `.svc` and `.cluster.local` need no entry.',
   ),
   graphqlStrictInputs: row(
     'graphql_strict_inputs',

@@ -12,7 +12,8 @@ import {
   observeBuild,
   observeRuntime,
 } from '@kvstore/metrics';
-import { reachableHost } from '@kvstore/std';
+import { isLoopback, reachableHost } from '@kvstore/std';
+import { AllowedHosts, hostNotAllowed } from '../network/allowed-hosts.ts';
 import { version } from '../version.ts';
 import { monitorCertificates } from './certificate-monitor.ts';
 import { type HealthRegistry, unhealthyReason } from './health-registry.ts';
@@ -45,20 +46,33 @@ export function observeProcess(metrics: MetricRegistry, log: KvLogger, names: La
  */
 export async function serveMetrics(
   metrics: MetricSource,
-  { host, metricsPort }: Config,
+  config: Config,
   shutdown: Shutdown,
   health?: HealthRegistry,
 ): Promise<number> {
+  const { host, metricsPort } = config;
   const probes = health && {
     notLive: () => unhealthyReason(health.liveness()),
     notReady: () => unhealthyReason(health.readiness()),
     notCaughtUp: async () => unhealthyReason(await health.checkCaughtUp()),
   };
-  const server = new MetricsServer(metrics, probes);
+  const server = new MetricsServer(metrics, probes, hostCheckOf(config));
   const port = await server.listen(host, metricsPort);
   shutdown.add('metrics', () => server.close());
   await writeProbeFile(host, port);
   return port;
+}
+
+/**
+ * The metrics port asks for no credentials. Where only its address protects it, as in every store
+ * without credentials, a page must not reach it by a name of its own. Elsewhere Prometheus may use
+ * any name.
+ */
+function hostCheckOf(config: Config) {
+  if (!isLoopback(config.host) && config.isolatedNetwork !== 'true') return undefined;
+  const hosts = new AllowedHosts(config);
+  return (host: string | undefined) =>
+    hosts.allows(host) ? undefined : hostNotAllowed(host).detail;
 }
 
 /**
