@@ -1,5 +1,5 @@
 # One image for every service. Its arguments are those of `kvstore`, or the path of a script for Node.js:
-#   docker run --publish 127.0.0.1:8080:8080 --volume kvstore:/data kvstore start
+#   docker run --publish 127.0.0.1:8080:8080 --env KVSTORE_ISOLATED_NETWORK=true --volume kvstore:/data kvstore start
 # Without arguments it is one durable node on the container's 127.0.0.1. Data belongs into the volume /data.
 
 # Picks out the package files, so that the layer of `npm ci` stays cached when only sources change.

@@ -28,6 +28,7 @@ x-level-limit: &level-limit
 # podman-compose does not expand the variables in gateway.env, so the image's entry point falls back on these.
 x-gateway-settings: &gateway-settings
   KV_COMPOSE_AUTH_TOKEN: ${KVSTORE_AUTH_TOKEN-}
+  KV_COMPOSE_OPEN_ACCESS: ${KVSTORE_OPEN_ACCESS-}
   KV_COMPOSE_CORS_ORIGINS: ${KVSTORE_CORS_ORIGINS-}
 
 x-logging: &logging
@@ -104,9 +105,9 @@ services:
     environment:
       # One in `.env` is meant for another program.
       NODE_OPTIONS: ''
-      OPTIONAL_GATEWAYS: gateway-2,gateway-3
       COMPOSE_FILE:
       KVSTORE_AUTH_TOKEN:
+      KVSTORE_OPEN_ACCESS:
       KVSTORE_QUIET_START:
       KVSTORE_FEATURE_LEVEL_LIMIT:
       KVSTORE_NODE_1:

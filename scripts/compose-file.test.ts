@@ -48,9 +48,7 @@ describe('the Compose files', () => {
     GATEWAYS.flatMap((_, i) => PORTS.map((port) => `127.0.0.1:${port + i + offset}:${port}`));
 
   function runFirstService(services = resolve()) {
-    const { command = [], environment } = services['secrets']!;
-    // Outside Docker, the names of the gateways would be sent to this machine's DNS server.
-    const env = { ...environment, OPTIONAL_GATEWAYS: undefined };
+    const { command = [], environment: env } = services['secrets']!;
     const words = command.map((word) => (word === '/secrets' ? directory.path : word));
     const { status, stderr } = spawnSync(process.execPath, words, { cwd: root, env });
     const file = join(directory.path, 'auth-token');

@@ -16,7 +16,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkOpenGateways, checkOverlays, overlaysOf } from './compose-protection.ts';
+import { checkOverlays, overlaysOf } from './compose-protection.ts';
 import { checkSettings, unknownSettings } from './compose-settings.ts';
 
 const SECRET_BYTES = 32;
@@ -81,12 +81,10 @@ if (process.argv[1] === import.meta.filename) {
   const tokenFile = join(directory, 'auth-token');
   const overlaysFile = join(directory, 'overlays');
   const token = process.env['KVSTORE_AUTH_TOKEN'];
-  const isTokenNew = token !== undefined && !existsSync(tokenFile);
   const earlierOverlays = existsSync(overlaysFile) ? readFileSync(overlaysFile, 'utf8') : '';
   const faults = [
     ...checkSettings(process.env),
     ...checkOverlays(process.env, earlierOverlays.match(/.+/g) ?? []),
-    ...(isTokenNew ? await checkOpenGateways(process.env) : []),
   ];
   for (const fault of faults) process.stderr.write(`kvstore: CONFIGURATION: ${fault}\n`);
   for (const name of unknownSettings(process.env)) {

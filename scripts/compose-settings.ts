@@ -14,6 +14,7 @@ const OTHER_NAMES = [
   'KVSTORE_CORS_ORIGINS',
   'KVSTORE_FEATURE_LEVEL_LIMIT',
   'KVSTORE_IMAGE',
+  'KVSTORE_OPEN_ACCESS',
   'KVSTORE_QUIET_START',
 ];
 const PORT_MAX = 65_535;
@@ -46,10 +47,10 @@ function faultOf(name: string, value: string): string | undefined {
     if (TOKEN.test(value)) return undefined;
     return (
       'must have 16 to 1,024 visible ASCII characters, without spaces. ' +
-      'Set it to the output of `openssl rand -hex 32`, or remove it to run without a token.'
+      'Set it to the output of `openssl rand -hex 32`.'
     );
   }
-  if (name === 'KVSTORE_QUIET_START') {
+  if (name === 'KVSTORE_QUIET_START' || name === 'KVSTORE_OPEN_ACCESS') {
     if (value === 'true' || value === 'false') return undefined;
     return `is ${JSON.stringify(value)}. Set it to true or false.`;
   }

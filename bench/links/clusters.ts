@@ -40,6 +40,7 @@ export async function startNodes(
       KVSTORE_NODE_ID: name,
       KVSTORE_DATA_DIR: join(directory, name),
       KVSTORE_HOST: address,
+      KVSTORE_ISOLATED_NETWORK: 'true',
       KVSTORE_LINK_HOST: peerBindAddress,
       KVSTORE_LINK_ADDRESS: peerAddress,
       KVSTORE_PEERS: peers.join(','),

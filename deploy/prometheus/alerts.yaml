@@ -400,7 +400,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Anyone may read and change everything through {{ $labels.gateway }} at {{ $labels.instance }}.'
+          summary: '{{ $labels.gateway }} at {{ $labels.instance }} has no credentials, while other gateways ask for them.'
           runbook: docs/reference/runbook.md#kvstoregatewayopen
 
       - alert: KVStoreAuditFails

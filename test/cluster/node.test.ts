@@ -182,7 +182,8 @@ describe('one durable node', () => {
   (ipv6 ? test : test.skip)('on an IPv6 address it prints addresses that work', async () => {
     for (const host of ['::1', '[::1]', '::']) {
       await node.stop();
-      node = await NodeProcess.start({ dataDir: directory.path, args: ['--host', host] });
+      const args = ['--host', host, '--isolated-network', 'true'];
+      node = await NodeProcess.start({ dataDir: directory.path, args });
       expect(node.rest).toBe(`http://[${host === '::' ? '::' : '::1'}]:${new URL(node.rest).port}`);
       const [, url] = /(http:[^\s"']+)/.exec(node.output.split('try ')[1] ?? '') ?? [];
       expect((await fetch(url as string, { method: 'PUT', body: 'x' })).ok).toBe(true);

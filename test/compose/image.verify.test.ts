@@ -54,12 +54,18 @@ async function putThroughPublishedPort(container: string): Promise<number | null
 
 const PUBLISH = '--publish=127.0.0.1::8080';
 
-test('start serves the published port as any user of the group root, and warns that it is open', async () => {
-  const container = await start([PUBLISH, '--user=1234:0', '--volume=/data'], 'start');
+const ISOLATED = '--env=KVSTORE_ISOLATED_NETWORK=true';
+
+test('start is refused without credentials, and names the variable', async () => {
+  const { code, stderr } = await engine.run(['docker', 'run', '--rm', image, 'start']);
+  expect([code, stderr]).toEqual([1, expect.stringContaining('KVSTORE_ISOLATED_NETWORK=true')]);
+});
+
+test('start serves the published port as any user of the group root', async () => {
+  const container = await start([PUBLISH, ISOLATED, '--user=1234:0', '--volume=/data'], 'start');
   await untilHealthy(container);
   expect(await putThroughPublishedPort(container)).toBe(0);
   expect(await engine.docker('exec', container, 'kvstore', 'get', 'greeting')).toContain('hello');
-  await untilLogged(container, 'whoever reaches 0.0.0.0 may read and change everything');
   await engine.docker('stop', container);
   expect(await engine.docker('inspect', '--format={{.State.ExitCode}}', container)).toBe('0\n');
 });
@@ -76,7 +82,7 @@ test.each([
 });
 
 test('the health check finds a moved metrics port, and fails when nothing listens there', async () => {
-  const container = await start([], 'start', '--metrics-port=0');
+  const container = await start([ISOLATED], 'start', '--metrics-port=0');
   await untilHealthy(container);
   const check = 'echo 127.0.0.1 2112 >/dev/shm/kvstore-probe; kvstore-healthcheck';
   expect((await engine.run(['docker', 'exec', container, 'sh', '-c', check])).code).toBe(1);

@@ -37,13 +37,13 @@ test(
 );
 
 test(
-  'a new token is refused while a gateway would stay open, and protects all with their profile',
+  'a new token closes a gateway that did not get it, and protects all with their profile',
   async () => {
     await project.compose('up', '--detach', '--wait', 'gateway-2');
     project.set(`KVSTORE_AUTH_TOKEN=${TOKEN}`, `KVSTORE_CORS_ORIGINS=${ORIGIN}`);
-    expect(await refusedStart()).toContain(
-      'gateway-2 is running, and would not get KVSTORE_AUTH_TOKEN',
-    );
+    await project.up();
+    const forgotten = await project.request('http://127.0.0.1:8081/api/v1/keys/greeting');
+    expect(forgotten.body).toContain('this store needs credentials');
 
     await project.follow('docs/reference/compose-rules.md', 'More gateways');
     for (const port of [8080, 8081, 8082]) {

@@ -30,7 +30,7 @@ async function start(words: string, variables = ''): Promise<Program> {
 }
 
 test.each([
-  ['start --host 0.0.0.0 --link-port 0', '10.0.0.1'],
+  ['start --host 0.0.0.0 --isolated-network true --link-port 0', '10.0.0.1'],
   ['start', 'kv.example.com'],
   ['cluster --nodes 1', 'kv.example.com'],
 ])(

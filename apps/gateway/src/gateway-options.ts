@@ -15,8 +15,6 @@ export interface GatewayOptions extends Omit<
   'features' | 'requiresClientCertificate'
 > {
   readonly host: string;
-  /** The option `isolated_network`: the operator declares that only trusted clients can reach the gateway. */
-  readonly isIsolated?: boolean;
   /** 0 chooses a free port. */
   readonly httpPort: number;
   /** 0 chooses a free port. */

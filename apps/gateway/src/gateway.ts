@@ -14,7 +14,7 @@ import { failure, describeMemberFaults, isFailure } from '@kvstore/contract';
 import { API_FEATURES } from '@kvstore/features/api';
 import type { KvLogger } from '@kvstore/lifecycle/logs';
 import { HttpApp, closingResponse } from '@kvstore/nest-kit';
-import { clusterStatus, warnIfOpen, OpenGateways, Service } from '@kvstore/service';
+import { clusterStatus, OpenGateways, Service } from '@kvstore/service';
 import { crash, crashIfInvariant } from '@kvstore/std';
 import type { DynamicModule } from '@nestjs/common';
 import type { EtcdServer } from './etcd/etcd-server.ts';
@@ -93,7 +93,7 @@ export class Gateway {
     this.#grpc = new GrpcServer(service, log, options.bodiesBytesMax, options.grpcLimits, proxies);
     if (proxies !== undefined) http.onConnection((socket) => proxies.registerIfTrusted(socket));
     if (tls !== undefined) serveBehindTls(tls, http, this.#grpc);
-    health.addReadiness('cluster', () => service.kv.notReadyReason ?? this.threads?.notReadyReason);
+    health.addReadiness('cluster', () => service.notReadyReason ?? this.threads?.notReadyReason);
     health.addAsyncNote('members', () => faultyMembers(service));
   }
 
@@ -172,19 +172,10 @@ export class Gateway {
   }
 
   #prepare(): void {
-    const { access, client, authenticator, health, host, log, tls } = this.#options;
-    const { isIsolated = false } = this.#options;
+    const { access, client, authenticator, health, protection } = this.#options;
     access.attachClient(client);
     access.warnOfUnusedSettings(authenticator.logins).catch(crash);
-    if (tls?.requiresClientCertificate !== true)
-      warnIfOpen({
-        authenticator,
-        host,
-        isIsolated,
-        log,
-        health,
-        known: access.waitUntilRulesKnown(),
-      });
+    protection?.start();
     health.addNote('upgrade', () => {
       const pending = client.upgradePending;
       if (pending.length === 0) return undefined;

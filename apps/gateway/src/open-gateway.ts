@@ -36,6 +36,8 @@ import {
   openAuthenticator,
   openRequestMonitor,
   openSharedState,
+  ProtectionMonitor,
+  protectionSettings,
 } from '@kvstore/service';
 import type { GatewayOptions } from './gateway-options.ts';
 import { Gateway } from './gateway.ts';
@@ -132,16 +134,19 @@ export async function openGateway(
     ],
   });
   const authenticator = await openAuthenticator(config, { log, shutdown, access, client, thread });
-  const isProtected = !authenticator.isOpen || tls?.requiresClientCertificate === true;
+  const hasCredentials = authenticator.isProtected || tls?.requiresClientCertificate === true;
+  const protection = protectionSettings(config, hasCredentials);
+  access.protect(protection);
   const region = await regionsModule?.openRegion(start, hostProcess.cluster, {
     client,
     metrics,
     health,
-    isProtected,
+    isProtected: hasCredentials || access.rules.hasUsers,
   });
   const gateway = await Gateway.create({
     client,
     access,
+    protection: isMainThread ? new ProtectionMonitor(protection, access, log) : undefined,
     audit,
     workers: [region, sinks?.worker].filter((worker) => worker !== undefined),
     tls,
@@ -149,7 +154,6 @@ export async function openGateway(
     health,
     log,
     host: config.host,
-    isIsolated,
     httpPort: config.httpPort,
     grpcPort: config.grpcPort,
     etcd: etcdOptions(start, client, secret),

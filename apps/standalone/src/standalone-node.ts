@@ -147,7 +147,11 @@ export async function startStandalone(
   };
 
   // 4. Wait until the node is ready, but for at most `READY_WAIT_MS`.
-  await Promise.race([untilReady(client, gateway.threads), warnIfNotReady(client, log)]);
+  const untilServing = async (): Promise<void> => {
+    await untilReady(client, gateway.threads);
+    await server.service.protection?.expectServing();
+  };
+  await Promise.race([untilServing(), warnIfNotReady(client, log)]);
   // Raising the feature level prevents a rollback to an earlier version, so existing data keeps its
   // level until a request needs a higher one. Two cases raise it now: a new store, which has
   // nothing to roll back, and an encrypted store, which needs the new level at once.

@@ -53,7 +53,7 @@ export function alertsOf({
   if (openGateways.length > 0) {
     alerts.push({
       level: 'critical',
-      text: `Anyone may use the store through ${openGateways.join(', ')}. Give every gateway the same token file and TLS settings.`,
+      text: `No credentials are configured at ${openGateways.join(', ')}. Give every gateway the same token file and TLS settings.`,
     });
   }
   for (const text of warnings) alerts.push({ level: 'warning', text });

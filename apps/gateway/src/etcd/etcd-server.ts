@@ -91,7 +91,7 @@ export class EtcdServer {
     });
     serveEtcd(routes, etcd.clientUrls);
     const whyNotReady = () =>
-      service.kv.notReadyReason ?? regionGate.unhealthyReason() ?? firstRevision.notReadyReason;
+      service.notReadyReason ?? regionGate.unhealthyReason() ?? firstRevision.notReadyReason;
     const health = new HealthService([]);
     this.#grpc = new RpcServer({
       limits: grpcLimits,

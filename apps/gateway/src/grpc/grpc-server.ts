@@ -59,7 +59,7 @@ export class GrpcServer {
         const remedy = 'let clients share channels, raise max_connections, or add a gateway';
         log.event('error', 'too many gRPC connections: further ones are closed', { remedy });
       }),
-      onTick: () => this.#health.setServing(service.kv.notReadyReason === undefined),
+      onTick: () => this.#health.setServing(service.notReadyReason === undefined),
     });
     for (const name of operationNames) {
       const serve = unaryMethod(service.calls, name);

@@ -30,7 +30,7 @@ import { definitionsIn, pauseWarnings, planDefinitions } from './restore-definit
 import { accessWarnings, encryptionWarnings } from './restore-settings.ts';
 import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import { settingsOf } from './run-restore.ts';
-import { planSettings, type Settings } from './settings-plan.ts';
+import { planSettings, protectionOf, type Settings } from './settings-plan.ts';
 
 export interface RestoreFilesOptions
   extends Pick<SourceOptions, 'target' | 'keys'>, Pick<RebuildOptions, 'progress'> {
@@ -80,8 +80,9 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       { definitions: async () => [] },
       /* isFullRestore */ true,
     );
+    const backupSettings = settingsOf(scratch);
     const { outcome } = planSettings(
-      settingsOf(scratch),
+      backupSettings,
       EMPTY_CLUSTER_SETTINGS,
       /* isFullRestore */ true,
     );
@@ -122,7 +123,8 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
       warnings: [
         ...(source.warnings ?? []),
         ...rebuilt.warnings,
-        ...accessWarnings(settings, request),
+        ...accessWarnings(backupSettings, settings, request),
+        ...markWarnings(backupSettings, request),
         ...encryptionWarnings(backup, store.storage.keyring !== undefined),
         ...pausedDefinitionWarnings,
         ...levelWarnings(featureLevel, levelMin),
@@ -132,6 +134,17 @@ export async function restoreFiles(options: RestoreFilesOptions): Promise<Restor
   } finally {
     await scratch.close();
   }
+}
+
+function markWarnings(
+  backup: Settings,
+  { isProtected }: RestoreFilesOptions['request'],
+): readonly string[] {
+  const { isMarked, hasUsers } = protectionOf(backup, 'backup');
+  if (!isMarked || hasUsers || isProtected === true) return [];
+  return [
+    'This store needs credentials, which are not part of a backup. Start it with auth_token_file: a new token works, too.',
+  ];
 }
 
 function levelWarnings(levelOfBackup: number, levelMin: number): readonly string[] {

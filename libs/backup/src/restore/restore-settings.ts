@@ -3,8 +3,8 @@
  * key. `planSettings` decides which of them to write. Users, roles and limits are stored in one
  * document, the access rules.
  *
- * Also words the warnings for keys that end up less protected than they were: without
- * authentication, or without encryption.
+ * Keys that needed credentials still need them afterwards: a full restore ends with the mark that
+ * says so, and a partial one is refused by a store that serves everybody.
  */
 import type { RestoredSettings, RestoreRequest } from '@kvstore/contract';
 import { BackupError } from '../backup-error.ts';
@@ -12,7 +12,7 @@ import type { BackupRecord } from '../repository/backup-record.ts';
 import type { DefinitionOutcomes } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import type { RestoreTarget } from './restore-target.ts';
-import { planSettings, type Settings } from './settings-plan.ts';
+import { markedRules, planSettings, protectionOf, type Settings } from './settings-plan.ts';
 
 /**
  * The maximum number of attempts to write the access rules. Concurrent changes are made by hand, so
@@ -37,7 +37,7 @@ export async function restoreSettings(
     // A resumed restore keeps the report from its checkpoint. Its first run may have written the
     // settings already, and the new plan would report them as settings that the cluster had before.
     const report = state.settings ?? { ...outcome, ...definitionOutcomes };
-    progress.update({ settings: report, warnings: accessWarnings(report, request) });
+    progress.update({ settings: report, warnings: accessWarnings(backup, report, request) });
     if (accessRules === undefined && retention === undefined) return;
     // Before the first write, record that the restore may have modified the cluster.
     await progress.save({ isChanging: true });
@@ -49,40 +49,65 @@ export async function restoreSettings(
     if (retention) await cluster.setRetention(retention);
     return;
   }
+  throw rulesKeepChanging();
+}
+
+/** Throws `BackupError` if a partial restore would give protected keys to everybody. */
+export async function expectProtected(
+  backup: Settings,
+  cluster: Pick<RestoreTarget, 'settings'>,
+  { isProtected, hasOpenAccess }: RestoreRequest,
+): Promise<void> {
+  const source = protectionOf(backup, 'backup');
+  if (isProtected === true || hasOpenAccess === true) return;
+  if (!source.hasUsers && !source.isMarked) return;
+  if (protectionOf(await cluster.settings(), 'cluster').hasUsers) return;
   throw new BackupError(
+    'REFUSED',
+    'the keys of this backup needed credentials, and this store serves everybody',
+    'Start it with auth_token_file, or create users. To give these keys to everybody, start it with --open-access true.',
+  );
+}
+
+/**
+ * Marks the cluster as needing credentials, if the backup has that mark. It closes gateways that
+ * have none, so it is the last change of a restore.
+ */
+export async function restoreMark(
+  backup: Settings,
+  cluster: Pick<RestoreTarget, 'settings' | 'setAccess'>,
+): Promise<void> {
+  if (!protectionOf(backup, 'backup').isMarked) return;
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const settings = await cluster.settings();
+    const rules = markedRules(settings);
+    if (rules === undefined || (await cluster.setAccess(rules, settings.access.revision))) return;
+  }
+  throw rulesKeepChanging();
+}
+
+function rulesKeepChanging(): BackupError {
+  return new BackupError(
     'CHANGED',
     'the access rules of the cluster keep changing',
     'Stop whatever is changing them, then restore again.',
   );
 }
 
-const UNPROTECTED_WARNING = 'every client that can connect may read and write them';
-
 /**
- * Warns if keys are restored into a store without authentication. The store has no users in two
- * cases:
- *   - 'skipped': the backup has users, but they were not restored.
- *   - 'none': the backup has no users either. A token or a certificate may still have protected its
- *     keys, and backups do not record that.
- *
- * `isProtected` says whether the gateway requires credentials even without users. It is undefined
- * if the gateway is too old to report that.
+ * Warns if a store that serves everybody gets keys from a backup with neither users nor the mark.
+ * A token may still have protected them: backups from before version 0.7.0 do not record that.
  */
 export function accessWarnings(
+  backup: Settings,
   { users }: RestoredSettings,
   { isProtected }: Pick<RestoreRequest, 'isProtected'>,
 ): readonly string[] {
-  if (users === 'skipped' && isProtected !== true) {
-    return [
-      `These keys were protected by users, and this store has none: ${UNPROTECTED_WARNING}. Create users with \`kvstore user set\`, or restore everything.`,
-    ];
-  }
-  if (users === 'none' && isProtected === false) {
-    return [
-      `These keys are in a store without users, a token or a required client certificate: ${UNPROTECTED_WARNING}. If they need protection, start the nodes with auth_token_file or tls.client_auth, which are not part of a backup, or create users.`,
-    ];
-  }
-  return [];
+  if (users !== 'none' || isProtected !== false || protectionOf(backup, 'backup').isMarked)
+    return [];
+  return [
+    'These keys are in a store without users, a token or a required client certificate: every client that can connect may read and write them. If they need protection, start the nodes with auth_token_file or tls.client_auth, or create users.',
+  ];
 }
 
 export function encryptionWarnings(

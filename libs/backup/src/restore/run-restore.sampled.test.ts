@@ -572,14 +572,34 @@ describe('of a backup with users', () => {
     expect([state.settings?.users, rulesNow()]).toEqual(['kept', own]);
   });
 
-  test('a partial restore warns if its keys land in an open store', async () => {
+  test('a partial restore is refused by a store that serves everybody, unless that is meant', async () => {
     const part = { namespace: 'a', from: OLD.id, replace: true };
-    const { state } = await restore(part, undefined, from);
+    await expect(restore(part, undefined, from)).rejects.toMatchObject({ code: 'REFUSED' });
+    expect(cluster.keys.size).toBe(0);
+    for (const gateway of [{ isProtected: true }, { hasOpenAccess: true }]) {
+      const { state } = await restore({ ...part, ...gateway }, undefined, from);
+      expect(state).toMatchObject({ settings: { users: 'skipped' }, warnings: [] });
+    }
     expect(cluster.access.revision).toBe(0);
-    expect(state.settings?.users).toBe('skipped');
-    expect(state.warnings).toEqual([expect.stringContaining('protected by users')]);
-    expect((await restore({ ...part, isProtected: true }, undefined, from)).state.warnings).toEqual(
-      [],
-    );
   });
+});
+
+test('the mark that a store needs credentials comes back after the last key', async () => {
+  const rules = { users: [], roles: [{ name: 'app' }], limits: [] };
+  const from = new MemoryTarget();
+  const marked = await TestHistory.begin(13);
+  await marked.write(20);
+  await marked.rule(encodeUtf8(JSON.stringify({ ...rules, needs_credentials: true })));
+  await archive(from, OLD, marked, [await marked.backup()]);
+  await marked.close();
+  const rulesAtPuts = new Set<string>();
+  cluster.onPut = () => void rulesAtPuts.add(decodeUtf8(cluster.access.document));
+
+  const { state } = await restore({ isProtected: false }, undefined, from);
+  expect([...rulesAtPuts].map((text): unknown => JSON.parse(text))).toEqual([rules]);
+  expect(JSON.parse(decodeUtf8(cluster.access.document))).toEqual({
+    ...rules,
+    needs_credentials: true,
+  });
+  expect(state.warnings).toEqual([]);
 });

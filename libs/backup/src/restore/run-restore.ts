@@ -33,7 +33,12 @@ import {
 } from './restore-definitions.ts';
 import type { RestoreProgress } from './restore-progress.ts';
 import { expectAllowedByDefinitions } from './restore-rules.ts';
-import { encryptionWarnings, restoreSettings } from './restore-settings.ts';
+import {
+  encryptionWarnings,
+  expectProtected,
+  restoreMark,
+  restoreSettings,
+} from './restore-settings.ts';
 import { findSourceCluster, type SourceOptions } from './restore-source.ts';
 import type { RestoreTarget } from './restore-target.ts';
 import type { Settings } from './settings-plan.ts';
@@ -58,7 +63,8 @@ const METADATA_WARNING =
  *   1. Chooses the cluster whose backups are used, and rebuilds its state in the scratch store.
  *   2. Checks that this cluster can take the keys.
  *   3. Restores the settings, and removes the existing keys in the range.
- *   4. Copies the keys, and also the definitions if the whole store is restored.
+ *   4. Copies the keys. A full restore also copies the definitions, and then the mark that the store
+ *      needs credentials.
  *   5. Compares the restored keys with the scratch store.
  *
  * Rejects with `BackupError`, or with the reason of the signal.
@@ -131,6 +137,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
     if (isUntouched) {
       // Clients may have written to the range during the rebuild.
       await expectEmptyUnlessReplacing(options, range);
+      if (!isFullRestore) await expectProtected(settingsOf(scratch), options.cluster, request);
       const nowMs = scratchOptions.clock.wallMs();
       await expectAllowedByDefinitions({
         cluster: options.cluster,
@@ -166,6 +173,7 @@ export async function runRestore(options: RestoreOptions): Promise<void> {
         ...copied.warnings,
         ...(await pauseWarnings(options.cluster, scratch.definitionKinds)),
       );
+      await restoreMark(settingsOf(scratch), options.cluster);
     }
     warnings.push(...(await orderWarnings(options, scratch, restoreRevision, range)));
     expectNoneRefused(progress, warnings);

@@ -8,6 +8,8 @@
  *      backup's rules are merged in. Any cluster keeps the limits and the retention that it has
  *      set.
  *   3. A partial restore changes none of them.
+ *   4. The plan keeps the cluster's mark that it needs credentials, and leaves out the backup's.
+ *      That is restored last (`markedRules`).
  */
 import type { RestoredSettings, SettingOutcome } from '@kvstore/contract';
 import {
@@ -40,6 +42,7 @@ const rulesSchema = z.looseObject({
   users: z.array(z.unknown()),
   roles: z.array(z.looseObject({ name: z.string() })),
   limits: z.array(z.looseObject({ namespace: z.string() })).default([]),
+  needs_credentials: z.literal(true).optional(),
 });
 type Rules = z.infer<typeof rulesSchema>;
 
@@ -62,6 +65,21 @@ export function planSettings(
   };
 }
 
+/** What protects the keys of a store, apart from the configuration of its gateways. */
+export function protectionOf(settings: Settings, owner: 'backup' | 'cluster') {
+  const { users, needs_credentials: isMarked = false } = rulesOf(settings, owner);
+  return { hasUsers: users.length > 0, isMarked };
+}
+
+/** Returns the cluster's access rules with the mark, or undefined if they have it. */
+export function markedRules(cluster: Settings): Uint8Array | undefined {
+  const rules = rulesOf(cluster, 'cluster');
+  if (rules.needs_credentials === true) return undefined;
+  // A blank store still takes the roles and users of its configuration.
+  const blank = cluster.access.revision === 0 && { is_blank: true };
+  return encodeRules({ ...rules, ...blank, needs_credentials: true });
+}
+
 function planRules(fromBackup: Rules, fromCluster: Rules, isFullRestore: boolean) {
   const isRestored = isFullRestore && fromCluster.users.length === 0;
   // If the backup and the cluster both have a role of the same name, the backup's wins, because
@@ -78,6 +96,7 @@ function planRules(fromBackup: Rules, fromCluster: Rules, isFullRestore: boolean
   const merged = {
     ...fromCluster,
     ...fromBackup,
+    needs_credentials: fromCluster.needs_credentials,
     roles: [...fromBackup.roles, ...keptRoles],
     limits: [...fromCluster.limits, ...addedLimits],
   };

@@ -53,7 +53,8 @@ export {
 export { GatewayAuthenticator } from './auth/gateway-authenticator.ts';
 export { openAuthenticator } from './auth/open-authenticator.ts';
 export { type ExchangeProtection, OpenGateways } from './auth/open-gateways.ts';
-export { warnIfOpen } from './auth/open-notice.ts';
+export { protectionSettings } from './access/protection/closure.ts';
+export { ProtectionMonitor } from './access/protection/protection-monitor.ts';
 export { openVerifiers } from './auth/open-verifiers.ts';
 export { TokenAuthenticator } from './auth/token-authenticator.ts';
 export { readTokens } from './auth/token-file.ts';

@@ -6,6 +6,7 @@ import type { FeedSource, KvCluster, RevisionWaits } from '@kvstore/cluster-clie
 import type { GatewayThread } from '@kvstore/lifecycle';
 import type { MetricRegistry } from '@kvstore/metrics';
 import { assert, Instances } from '@kvstore/std';
+import type { ProtectionMonitor } from './access/protection/protection-monitor.ts';
 import { RestoreAccess, type RestoreAccessParts } from './access/restore/restore-access.ts';
 import { Stores } from './access/stores.ts';
 import { AnswerBudget } from './answers/answer-budget.ts';
@@ -40,6 +41,8 @@ export interface ServiceParts
   readonly hasStrictRateLimits?: boolean | undefined;
   /** The memory limit of the process, divided by its gateway threads. Default: no limit. */
   readonly memoryBytes?: number | undefined;
+  /** Undefined in the further gateway threads, whose main thread keeps the store's mark. */
+  readonly protection?: ProtectionMonitor | undefined;
   /** The background workers of the features. A handler looks one up by its class in `featureState`. */
   readonly workers?: readonly FeatureWorker[];
 }
@@ -61,6 +64,7 @@ export class Service {
   readonly audit: RequestAudit | undefined;
   readonly featureState: Instances;
   readonly thread: GatewayThread | undefined;
+  readonly protection: ProtectionMonitor | undefined;
   readonly #hooks: readonly ApiHooks[];
   readonly #waits = new Waits();
   readonly #stop = new AbortController();
@@ -99,6 +103,7 @@ export class Service {
     this.monitor = monitor;
     this.audit = parts.audit;
     this.thread = parts.thread;
+    this.protection = parts.protection;
     this.kv = new KvApi(client, new Values(client, shared?.shareValueBounds(client)));
     const keyMonitor = soleHook(hooks, 'keyMonitor');
     this.stores = new Stores(callersClient, this.kv, access, gate, keyMonitor, {
@@ -131,9 +136,16 @@ export class Service {
     observeValues(metrics, this.kv.values, identity.gateway);
   }
 
+  /** Why requests should go to another gateway. Undefined if this one is ready. */
+  get notReadyReason(): string | undefined {
+    const { closure } = this.stores.access;
+    return this.kv.notReadyReason ?? closure?.failure.detail ?? this.protection?.notReadyReason;
+  }
+
   /** Ends the watches, and the requests that wait for changes. */
   stop(): void {
     this.#stop.abort();
+    this.protection?.stop();
     this.#waits.stop();
     this.watches.stop();
   }

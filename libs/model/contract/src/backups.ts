@@ -57,6 +57,8 @@ export interface RestoreRequest {
    * report it.
    */
   readonly isProtected?: boolean | undefined;
+  /** Whether the gateway has `open_access`, and so may serve keys that needed credentials. */
+  readonly hasOpenAccess?: boolean | undefined;
   /** SHA-256 of the ticket with which a caller without credentials can check the restore's progress. */
   readonly ticketHash?: string | undefined;
 }

@@ -108,6 +108,7 @@ test('defaults apply when nothing is given', async () => {
     natsTlsKeyFile: undefined,
     host: '127.0.0.1',
     isolatedNetwork: 'false',
+    openAccess: 'false',
     graphqlStrictInputs: 'false',
     httpPort: 8080,
     grpcPort: 9090,

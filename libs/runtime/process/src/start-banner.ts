@@ -73,6 +73,6 @@ function curlAdvice(origin: string, tlsOptions: string, { authTokenFile }: Confi
 function containerAdvice({ host, httpPort }: Config): readonly string[] {
   return [
     `  note     published ports do not reach ${host} inside a container. Use the image's \`start\` command instead:`,
-    `  try      docker run --publish 127.0.0.1:${httpPort}:${httpPort} --volume kvstore:/data kvstore start`,
+    `  try      docker run --publish 127.0.0.1:${httpPort}:${httpPort} --env KVSTORE_ISOLATED_NETWORK=true --volume kvstore:/data kvstore start`,
   ];
 }

@@ -90,7 +90,7 @@ export function statusRow(reply: Status): Row {
     }),
     ...(reply.upgrade_pending?.length && { upgrade_pending: reply.upgrade_pending.join(', ') }),
     ...(reply.open_gateways?.length && {
-      open_gateways: `${reply.open_gateways.join(', ')} (no credentials needed there)`,
+      open_gateways: `${reply.open_gateways.join(', ')} (configured without credentials)`,
     }),
     ...(reply.plain_traffic?.length && { not_encrypted: reply.plain_traffic.join('; ') }),
     ...(reply.warnings?.length && { warnings: reply.warnings.join('; ') }),

@@ -62,6 +62,13 @@ export interface AccessDocument {
   readonly roles: readonly Role[];
   readonly users: readonly User[];
   readonly limits?: readonly NamespaceLimit[];
+  /** The mark of a store that has run with credentials. A gateway without any does not serve it. */
+  readonly needs_credentials?: true | undefined;
+  /**
+   * The document was created only for the mark. The store has never had roles, users or limits, so
+   * it still takes those of the configuration.
+   */
+  readonly is_blank?: true | undefined;
 }
 
 export const NO_DOCUMENT: AccessDocument = { roles: [], users: [] };
@@ -179,7 +186,11 @@ export function encodeDocument(document: AccessDocument): Uint8Array {
 export function decodeDocument(bytes: Uint8Array): AccessDocument | undefined {
   try {
     const document = JSON.parse(Buffer.from(bytes).toString('utf8')) as AccessDocument;
-    return documentFault(document) === undefined ? document : undefined;
+    if (documentFault(document) !== undefined) return undefined;
+    // Writers keep the fields that they do not know, so the first edit leaves `is_blank` in place.
+    const { is_blank: _, ...edited } = document;
+    const { roles, users, limits = [] } = document;
+    return roles.length + users.length + limits.length > 0 ? edited : document;
   } catch {
     return undefined;
   }

@@ -4,8 +4,8 @@
  * held back until those rules are loaded (`AccessView`). So no response is released under outdated
  * rules.
  *
- * This class also seeds the store. The rules from the configuration apply, as revision 0, until the
- * store has rules, and are written to a store that has none.
+ * This class also seeds the store. The rules from the configuration apply while the store is blank,
+ * which means that it has never had rules, and are written to such a store.
  *
  * Each gateway thread has its own copy. `loadRevisionOnAllThreads` updates them all at once,
  * without waiting for each thread's next response.
@@ -19,10 +19,11 @@ import {
 import { type Failure, isFailure } from '@kvstore/contract';
 import type { GatewayThread, ThreadChannel } from '@kvstore/lifecycle';
 import type { EventLog } from '@kvstore/lifecycle/logs';
-import { crash } from '@kvstore/std';
+import { Backoff, crash } from '@kvstore/std';
 import { DEFAULT_NAMESPACE } from '../kv/kv-input.ts';
 import { type AccessDocument, encodeDocument, NO_DOCUMENT } from './access-document.ts';
 import { ALL_LOGINS, assignsRoles } from './logins.ts';
+import { type Closure, closureOf, type ProtectionSettings } from './protection/closure.ts';
 import { NO_RULES, Rules } from './rights/rules.ts';
 import { unusedSettingWarnings } from './unused-settings.ts';
 import { warningsOfRole, writtenRole } from './rights/written-role.ts';
@@ -31,6 +32,8 @@ const EVENTUAL = { consistency: { kind: 'eventual' }, minRevision: undefined } a
 const REPLICA_PROBE_TIMEOUT_MS = 1_000;
 const TIMEOUT_MS = 2_000;
 const PAUSE_MS = 100;
+/** A standby refuses the initial rules until it is promoted, so the pauses grow long. */
+const SEED_BACKOFF = { pauseMsMin: PAUSE_MS, pauseMsMax: 10_000 };
 /**
  * A dummy read. Its key is irrelevant: any answer carries the revision of the rules, and so
  * triggers a reload if this copy is stale.
@@ -49,6 +52,10 @@ export class Access implements AccessView {
   readonly #listeners = new Set<() => void>();
   readonly #threadChannel: ThreadChannel<number> | undefined;
   #rules = NO_RULES;
+  #isBlank = true;
+  #areRulesKnown = false;
+  #protection: ProtectionSettings | undefined;
+  #closure: Closure | undefined;
   readonly #initialRules: AccessDocument | undefined;
   #client: RulesClient | undefined;
   #wantedRevision = 0;
@@ -74,14 +81,44 @@ export class Access implements AccessView {
     return this.#rules.revision;
   }
 
+  /** Why this gateway serves nobody. Undefined if it serves. */
+  get closure(): Closure | undefined {
+    return this.#closure;
+  }
+
+  get protection(): ProtectionSettings | undefined {
+    return this.#protection;
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
+  /** Call it before the first request. Without it, the gateway is never closed. */
+  protect(settings: ProtectionSettings): void {
+    this.#protection = settings;
+    this.#updateClosure();
+  }
+
   /**
    * Sets the client through which the rules are read. It cannot be a constructor parameter, because
    * the client is built with this object as its `AccessView`.
    */
   attachClient(client: RulesClient): void {
     this.#client = client;
-    if (this.#initialRules !== undefined)
-      this.#storeInitial(client, encodeDocument(this.#initialRules)).catch(crash);
+    if (this.#initialRules !== undefined) this.#storeInitial().catch(crash);
+  }
+
+  /**
+   * Tries once to set or remove the store's mark, and returns whether that worked. After a
+   * concurrent change it loads the new rules, and returns false.
+   */
+  writeMark(isMarked: boolean): Promise<boolean> {
+    const { document } = this.#rules;
+    const needs_credentials = isMarked || undefined;
+    if (!this.#isBlank) return this.#tryReplace({ ...document, needs_credentials });
+    // `document` has the initial rules, which are left to `#storeInitial`.
+    return this.#tryReplace({ ...NO_DOCUMENT, needs_credentials, is_blank: true });
   }
 
   /** Calls `listener` whenever the rules change. Returns a function that unsubscribes. */
@@ -116,7 +153,9 @@ export class Access implements AccessView {
    */
   async refresh(timeoutMs: number): Promise<Failure | undefined> {
     const answer = await this.#client?.get(PROBE, timeoutMs);
-    return isFailure(answer) ? answer : undefined;
+    if (isFailure(answer)) return answer;
+    this.#noteRulesKnown();
+    return undefined;
   }
 
   /**
@@ -124,7 +163,8 @@ export class Access implements AccessView {
    * without a majority and must not wake an idle consensus.
    */
   async refreshFromReplica(): Promise<void> {
-    await this.#client?.get({ ...PROBE, ...EVENTUAL }, REPLICA_PROBE_TIMEOUT_MS);
+    const answer = await this.#client?.get({ ...PROBE, ...EVENTUAL }, REPLICA_PROBE_TIMEOUT_MS);
+    if (!isFailure(answer)) this.#noteRulesKnown();
   }
 
   /**
@@ -153,39 +193,43 @@ export class Access implements AccessView {
     }
   }
 
+  /** Writes the initial rules, unless the store turns out to have rules. */
+  async #storeInitial(): Promise<void> {
+    const backoff = new Backoff(SEED_BACKOFF);
+    while (this.#isBlank && !this.#stopped) {
+      const { revision, document } = this.#rules;
+      if (await this.#tryReplace(document)) {
+        const message = 'initialized the store with the roles and users from the configuration';
+        this.#log.event('info', message, {});
+        for (const warning of document.roles.map(writtenRole).flatMap(warningsOfRole)) {
+          this.#log.event('warn', warning, {});
+        }
+      } else if (this.revision === revision) {
+        await pause(this.#areRulesKnown ? backoff.nextMs() : PAUSE_MS);
+      }
+    }
+  }
+
   /**
-   * Writes the initial rules to the store. If the store already has rules, the condition
-   * `replaces: 0` rejects the write, and the stored ones are loaded. The outcome has the revision to
-   * load: in `access` on success, and in `actualVersion` on rejection.
+   * Replaces the rules that this copy has, and loads the result. If the store has newer ones, it
+   * rejects the write, and those are loaded.
    */
-  async #storeInitial(client: RulesClient, document: Uint8Array): Promise<void> {
+  async #tryReplace(document: AccessDocument): Promise<boolean> {
     const command = {
       kind: 'set-access',
       namespace: DEFAULT_NAMESPACE,
       principal: 'configuration',
       idempotencyKey: undefined,
-      replaces: 0,
-      document,
+      replaces: this.revision,
+      document: encodeDocument(document),
     } as const;
-    while (this.revision === 0 && !this.#stopped) {
-      // The last argument is the revision of the rules that authorized the write: 0, as there are
-      // none yet.
-      const written = await client.write(command, TIMEOUT_MS, 0);
-      if (written.kind === 'decided' && written.outcome.kind === 'access-set') {
-        await this.waitForRevision(written.outcome.access);
-        this.#log.event(
-          'info',
-          'initialized the store with the roles and users from the configuration',
-          {},
-        );
-        for (const warning of this.#rules.document.roles.map(writtenRole).flatMap(warningsOfRole)) {
-          this.#log.event('warn', warning, {});
-        }
-      } else if (written.kind === 'decided' && written.outcome.kind === 'rejected') {
-        await this.waitForRevision(written.outcome.actualVersion);
-      }
-      if (this.revision === 0) await pause();
-    }
+    const written = await this.#client?.write(command, TIMEOUT_MS, this.revision);
+    if (written?.kind !== 'decided') return false;
+    const { outcome } = written;
+    if (outcome.kind === 'access-set') await this.loadRevisionOnAllThreads(outcome.access);
+    // The rejection of a stale write has the current revision of the rules in place of a version.
+    else if (outcome.kind === 'rejected') await this.waitForRevision(outcome.actualVersion);
+    return outcome.kind === 'access-set';
   }
 
   /**
@@ -211,7 +255,15 @@ export class Access implements AccessView {
     readonly document: Uint8Array;
   }): void {
     if (revision <= this.revision) return;
-    this.#rules = new Rules(revision, document);
+    const stored = new Rules(revision, document);
+    const { is_blank: isBlank = false, needs_credentials } = stored.document;
+    const initial = isBlank ? this.#initialRules : undefined;
+    this.#isBlank = isBlank;
+    this.#rules = initial
+      ? new Rules(revision, encodeDocument({ ...initial, needs_credentials }))
+      : stored;
+    this.#areRulesKnown = true;
+    this.#updateClosure();
     if (this.#rules.isUnreadable) {
       const remedy =
         'upgrade this gateway; until then only the token in auth_token_file is accepted';
@@ -219,8 +271,19 @@ export class Access implements AccessView {
     }
     for (const listener of this.#listeners) listener();
   }
+
+  #noteRulesKnown(): void {
+    if (this.#areRulesKnown) return;
+    this.#areRulesKnown = true;
+    this.#updateClosure();
+  }
+
+  #updateClosure(): void {
+    this.#closure =
+      this.#protection && closureOf(this.#protection, this.#rules, this.#areRulesKnown);
+  }
 }
 
-function pause(): Promise<void> {
-  return new Promise((resolve) => void setTimeout(resolve, PAUSE_MS).unref());
+function pause(ms = PAUSE_MS): Promise<void> {
+  return new Promise((resolve) => void setTimeout(resolve, ms).unref());
 }

@@ -1,7 +1,8 @@
 /**
  * The authenticator of a gateway. A token from `auth_token_file` grants full access. Other callers
  * are users of the access rules, members of external groups that the configuration maps to roles,
- * or guests. If none of these is configured, every request is served.
+ * or guests. If none of these is configured, every request is served, unless the gateway is closed
+ * (`Access.closure`).
  *
  * This gateway's copy of the access rules may be outdated, so a store that appears to have no users
  * may have some. Credentials that were sent are therefore never simply dropped: with a token file
@@ -54,7 +55,7 @@ export class GatewayAuthenticator implements Authenticator {
 
   /** Whether requests without credentials may do everything. */
   get isOpen(): boolean {
-    return !this.isProtected && !this.#access.rules.hasUsers;
+    return !this.isProtected && !this.#access.rules.hasUsers && this.#access.closure === undefined;
   }
 
   /** Whether the configuration restricts access, even in a store without users. */
@@ -71,6 +72,7 @@ export class GatewayAuthenticator implements Authenticator {
    * there is nothing to wait for.
    */
   verify(credentials: Credentials): Promise<void> | undefined {
+    if (this.#access.closure !== undefined) return this.#verifyWhileClosed(credentials);
     if (credentials === undefined || this.isOpen) return undefined;
     const tokenResult = this.#tokens?.admit(credentials);
     return tokenResult?.kind === 'caller' ? undefined : this.#identities.verify(credentials);
@@ -82,7 +84,8 @@ export class GatewayAuthenticator implements Authenticator {
    *   2. A valid token from `auth_token_file` is accepted.
    *   3. If there are users or configured roles, `#identities` decides.
    *   4. If there is a token file, the request is refused.
-   *   5. Otherwise the store is open, and the caller is anonymous.
+   *   5. If the gateway is closed, the request is refused.
+   *   6. Otherwise the store is open, and the caller is anonymous.
    */
   admit(credentials: Credentials): Caller | Failure {
     if (credentials === undefined && this.#guest !== undefined) return this.#guest;
@@ -97,7 +100,9 @@ export class GatewayAuthenticator implements Authenticator {
       // report an outage in preference to the invalid token.
       return this.#outageDuringLogin(credentials) ?? tokenResult;
     }
-    // Case 5: the store appears to be open.
+    const { closure } = this.#access;
+    if (closure !== undefined) return closure.failure;
+    // Case 6: the store appears to be open.
     if (credentials === undefined) return ANONYMOUS;
     // The caller carries a callback that checks its credentials later, if users turn out to exist.
     const verify = async (): Promise<Caller | Failure> => {
@@ -109,6 +114,12 @@ export class GatewayAuthenticator implements Authenticator {
 
   onRevoked(listener: () => void): void {
     this.#revocationListeners.push(listener);
+  }
+
+  /** The store may have got users, or lost its mark, since this gateway loaded the rules. */
+  async #verifyWhileClosed(credentials: Credentials): Promise<void> {
+    await this.#access.refreshFromReplica();
+    if (this.#access.closure === undefined) await this.verify(credentials);
   }
 
   /**

@@ -1,12 +1,11 @@
 /**
- * Finds "open" gateways, which accept unauthenticated requests while other gateways in the cluster
- * require credentials, for example after a restart without `auth_token_file`. Each gateway
+ * Finds "open" gateways, which are configured without credentials while other gateways in the cluster
+ * require them, for example after a restart without `auth_token_file`. Each gateway
  * periodically reports to the consensus nodes whether it requires credentials, and gets all reports
  * in return.
  *
- * Open gateways are shown in the log, the status, `/readyz?verbose` and a metric. An open gateway
- * keeps serving, because gateways also differ legitimately while a token is being added or removed
- * one gateway at a time.
+ * Open gateways are shown in the log, the status, `/readyz?verbose` and a metric. Such a gateway
+ * is closed by the store's mark, unless it has `open_access` or runs version 0.6.0.
  *
  * Users are kept in the store and apply at every gateway, so a store with users has no open
  * gateway.
@@ -40,7 +39,7 @@ const EXCHANGE_TIMEOUT_MS = 1_000;
 /** The pause between reports starts short, because no consensus node may be reachable at first. */
 const REPORT_BACKOFF = { pauseMsMin: 250, pauseMsMax: 10_000 };
 const REMEDY =
-  'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart the open ones';
+  'give every gateway the same auth_token_file, tls.client_auth and group_roles, and restart those that lack them';
 
 export class OpenGateways {
   readonly #parts: Parts;
@@ -57,7 +56,7 @@ export class OpenGateways {
     });
     parts.metrics.gauge(
       'kvstore_gateway_left_open',
-      '1 while this gateway accepts unauthenticated requests and other gateways in its cluster require credentials.',
+      '1 while this gateway is configured without credentials and other gateways in its cluster require them.',
       () => Number(this.#openNames.includes(gateway)),
       { gateway },
     );
@@ -82,7 +81,7 @@ export class OpenGateways {
     if (reports.length === 0) return this.#openNames;
     const open = openAmong(reports);
     // Refresh the access rules, because an idle gateway may not know yet that the first user was
-    // created.
+    // created, or that the mark has changed.
     if (open.length > 0 && !access.rules.hasUsers) await access.refreshFromReplica();
     this.#record(access.rules.hasUsers ? [] : open);
     return this.#openNames;
@@ -120,5 +119,5 @@ function openAmong(reports: readonly ReportedProtection[]): readonly string[] {
 }
 
 function warningText(names: readonly string[]): string {
-  return `anyone may read and change everything through ${names.join(', ')}, while other gateways ask for credentials`;
+  return `no credentials are configured at ${names.join(', ')}, while other gateways ask for them`;
 }

@@ -18,7 +18,13 @@ export const authOptions = {
   authTokenFile: optionalRow(
     'auth_token_file',
     path,
-    'File with the token that every request to the gateway has to send, at least 16 characters. The file may hold two tokens, one per line, and is reloaded when it changes. With no token and no users, anyone who can connect has full access.',
+    'File with the token that every request to the gateway has to send, at least 16 characters. The file may hold two tokens, one per line, and is reloaded when it changes. A store that has run with it is not served without credentials again: see `open_access`.',
+  ),
+  openAccess: row(
+    'open_access',
+    oneOf(['true', 'false']),
+    'false',
+    'With `true`, a store that has run with credentials forgets that, and serves everybody again. One start with it is enough. Users of the store stay in force. It is refused beside any option that asks for credentials.',
   ),
   roles: optionalRow(
     'roles',

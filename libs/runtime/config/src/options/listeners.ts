@@ -16,13 +16,13 @@ export const listenerOptions = {
     'host',
     host,
     '127.0.0.1',
-    'Address or name that all ports are bound to; `::` and `0.0.0.0` mean all interfaces.',
+    'Address or name that all ports are bound to; `::` and `0.0.0.0` mean all interfaces. Any but a loopback address needs credentials or `isolated_network`.',
   ),
   isolatedNetwork: row(
     'isolated_network',
     oneOf(['true', 'false']),
     'false',
-    'With `true`, you declare that only this machine can reach the ports of this process and its nats-servers, as in a Compose network that publishes to 127.0.0.1. The log then does not warn that they lack TLS or credentials. Nothing else changes.',
+    'With `true`, you declare that only trusted clients can reach the ports of this process and its nats-servers, as in a Compose network that publishes to 127.0.0.1. A gateway then serves without credentials on any `host`, and the log does not warn that the ports lack TLS.',
   ),
   httpPort: row(
     'http_port',

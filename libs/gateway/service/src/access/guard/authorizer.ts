@@ -27,7 +27,7 @@ import { allows } from '../rights/rules.ts';
 
 /**
  * What the cached rules make of a caller. Unrestricted is the owner, and any caller of a store
- * without users. A failure means that the login is not valid, or no longer.
+ * without users. A failure means that the login is not valid, or that the gateway is closed.
  */
 export type Standing =
   | { readonly kind: 'unrestricted' }
@@ -126,7 +126,8 @@ export class Authorizer {
     const { rules } = this.#access;
     // A `mapped` caller is not a user of the store. It gets roles from its groups, or as a guest.
     const isMapped = mapped !== undefined;
-    if (!isMapped && (isOwner === true || !rules.hasUsers)) return UNRESTRICTED;
+    if (!isMapped && (isOwner === true || !rules.hasUsers))
+      return this.#access.closure?.failure ?? UNRESTRICTED;
     const user = isMapped || isKnown === true ? rules.resolve(this.#caller) : undefined;
     return user === undefined ? unknownCallerFailure(this.#caller) : { kind: 'restricted', user };
   }

@@ -34,6 +34,10 @@ export class RestoreAccess {
     return this.#parts.authenticator.isProtected || this.#parts.requiresClientCertificate === true;
   }
 
+  get hasOpenAccess(): boolean {
+    return this.#parts.access.protection?.hasOpenAccess === true;
+  }
+
   get hasUsers(): boolean {
     return this.#parts.access.rules.hasUsers;
   }
@@ -47,10 +51,16 @@ export class RestoreAccess {
     return isFailure(state) ? state : this.withLockoutWarning(state);
   }
 
-  /** Adds a warning if users were restored but no administrator can log in at this gateway. */
+  /** Adds a warning if the restore has closed this gateway, or no restored administrator can log in. */
   async withLockoutWarning(state: RestoreState): Promise<RestoreState> {
     const { access, authenticator } = this.#parts;
     const { logins, hasToken = false } = authenticator;
+    if (state.phase === 'done' && !this.isProtected) {
+      // The restore's last change may have been the mark that closes this gateway.
+      await access.refreshFromReplica();
+      const { closure } = access;
+      if (closure !== undefined) return withWarning(state, closure.failure.detail);
+    }
     // The token of `auth_token_file` (`hasToken`) always lets an operator back in. If the login
     // methods (`logins`) are not known, all are assumed to work.
     if (state.settings?.users !== 'restored' || hasToken || logins === undefined) return state;
@@ -58,9 +68,12 @@ export class RestoreAccess {
     if (!access.rules.hasUsers) await access.refresh(REFRESH_TIMEOUT_MS);
     const { document } = access.rules;
     const lockout = document.users.length === 0 ? undefined : lockoutOf(document, logins);
-    if (lockout === undefined) return state;
-    return { ...state, warnings: [...(state.warnings ?? []), warningOf(lockout)] };
+    return lockout === undefined ? state : withWarning(state, warningOf(lockout));
   }
+}
+
+function withWarning(state: RestoreState, warning: string): RestoreState {
+  return { ...state, warnings: [...(state.warnings ?? []), warning] };
 }
 
 function warningOf(lockout: Lockout): string {

@@ -69,11 +69,15 @@ export class Rules {
   }
 
   /**
-   * Whether the store has users. Only then do requests need credentials. An unreadable document
-   * counts as having users, so that it cannot open the store to everyone.
+   * Whether the store has users. An unreadable document counts as having users, so that it cannot
+   * open the store to everyone.
    */
   get hasUsers(): boolean {
     return this.isUnreadable || this.#users.size > 0;
+  }
+
+  get needsCredentials(): boolean {
+    return this.document.needs_credentials === true;
   }
 
   userOf(username: string): User | undefined {

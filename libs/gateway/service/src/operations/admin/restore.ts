@@ -28,6 +28,7 @@ export const restore: Handler<'Restore'> = async (request, context) => {
     ...requestOf(request),
     // Whether this gateway requires credentials even if the store has no users.
     isProtected: restoreAccess.isProtected,
+    hasOpenAccess: restoreAccess.hasOpenAccess,
     ticketHash: hash,
   };
   const report = await client.admin.backups(restoreRequest, timeoutMs);
