@@ -1,22 +1,15 @@
 /** An option that has no effect causes one warning, with a remedy. Valid calls cause none. */
 import { KvClient } from '@kvstore/client';
-import { KeyvKvStore } from '@kvstore/client/keyv';
 import { KvModule } from '@kvstore/client/nest';
 import { KvSinkServer } from '@kvstore/client/nest-microservice';
-import { sessionStore } from '@kvstore/client/sessions';
 import kvstore from '@kvstore/client/unstorage';
 
-let urls: string[];
 let warnings: unknown[];
-const fetch = (url: string) => {
-  urls.push(url);
-  return Promise.resolve(Response.json({ lease: 1, revision: 1 }));
-};
+const fetch = () => Promise.resolve(Response.json({ lease: 1, revision: 1 }));
 const kv = new KvClient('store.invalid', { fetch });
 
 let spy: jest.SpyInstance;
 beforeEach(() => {
-  urls = [];
   warnings = [];
   spy = jest.spyOn(console, 'warn').mockImplementation((text) => warnings.push(text));
 });
@@ -35,31 +28,6 @@ test.each<[object, string, (options: object) => unknown]>([
   await call(options);
   expect(warnings).toEqual([expect.stringContaining(remedy)]);
 });
-
-test.each<[string, (client: KvClient, options?: { namespace: string }) => Promise<unknown>]>([
-  ['keyv', (client, options) => new KeyvKvStore(client, options).get('k')],
-  ['unstorage', (client, options) => kvstore({ client, ...options }).getItem('k')],
-  [
-    'sessions',
-    (client, options) => new Promise((done) => sessionStore(client, options).get('k', done)),
-  ],
-])(
-  'the adapter for %s stays in its namespace, and names the option for another',
-  async (own, read) => {
-    await read(kv);
-    await read(kv.namespace('shop'), { namespace: 'shop' });
-    expect(warnings).toEqual([]);
-    await read(kv.namespace('shop'));
-    await read(kv.namespace('shop'));
-    expect(warnings).toEqual([expect.stringContaining('{ namespace: "shop" }')]);
-    expect(urls.map((url) => new URL(url).searchParams.get('namespace'))).toEqual([
-      own,
-      'shop',
-      own,
-      own,
-    ]);
-  },
-);
 
 test('options that a call passes on to another cause no warning', async () => {
   const user = { username: 'ann', password: 'secret' };

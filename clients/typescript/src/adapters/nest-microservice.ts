@@ -60,6 +60,7 @@ export class KvSinkServer extends Server implements CustomTransportStrategy {
    */
   listen(callback: () => void): void {
     for (const pattern of this.getHandlers().keys()) {
+      checkNamespace(pattern, this.#kv.namespaceName);
       if (pattern === '*' || !pattern.endsWith('*')) continue;
       throw new TypeError(
         `The pattern ${pattern} is matched as a prefix, and does not support wildcards: remove the *`,
@@ -155,4 +156,12 @@ function matches(pattern: string, { type, namespace = '', key = '' }: Change): b
   // pattern.
   const name = namespace === '' ? '' : `${namespace}/${key}`;
   return name.startsWith(wanted) || (type === 'reset' && wanted.startsWith(name));
+}
+
+/** A sink may cover many namespaces. A client with a namespace of its own must get only that one. */
+function checkNamespace(pattern: string, namespace: string): void {
+  if (namespace === 'default' || pattern.split('/')[0] === namespace) return;
+  throw new TypeError(
+    `The pattern ${pattern} reaches beyond the client's namespace: use the pattern ${namespace}, or pass client.namespace('default') to get the changes of all namespaces`,
+  );
 }

@@ -3,10 +3,9 @@
  * namespace, because it may clear all keys in it.
  */
 import type { KvClient } from '../../kv-client.ts';
-import { checkBoolean, checkName, describeValue, type Rules } from '../../model/checks.ts';
+import { checkBoolean, checkName, describeValue, invalid, type Rules } from '../../model/checks.ts';
 import { checkTimeout } from '../../model/duration.ts';
 import type { CallOptions } from '../../model/options.ts';
-import { warnOnce } from '../../runtime/warnings.ts';
 
 /**
  * Options that apply to each call of the adapter. With `retry: false` a call fails at once while
@@ -22,25 +21,20 @@ export const ADAPTER_RULES: Rules = {
 
 /**
  * Returns a client for the namespace `chosen` (the adapter's option), or else for
- * `defaultNamespace`. The namespace of `kv` is ignored with a warning. Using it would hide the data
- * that existing programs have already stored in `defaultNamespace`.
+ * `defaultNamespace`. Throws if `kv` has another namespace of its own. Leaving that one could mix
+ * the data of tenants, and entering it unasked could clear the application's keys.
  */
 export function adapterClient(
   kv: KvClient,
   chosen: string | undefined,
   defaultNamespace: string,
 ): KvClient {
-  // A client of an older copy of this package does not expose its namespace.
-  const clientNamespace = (kv as Partial<KvClient>).namespaceName ?? 'default';
-  if (
-    chosen === undefined &&
-    clientNamespace !== 'default' &&
-    clientNamespace !== defaultNamespace
-  ) {
-    warnOnce(
-      `the adapter for ${defaultNamespace} ignores the namespace of its client: pass the option { namespace: ${describeValue(clientNamespace)} } ` +
-        `to use that one, or { namespace: ${describeValue(defaultNamespace)} } to keep the keys that it has stored`,
-    );
-  }
-  return kv.namespace(chosen ?? defaultNamespace);
+  const namespace = chosen ?? defaultNamespace;
+  if (kv.namespaceName === 'default' || kv.namespaceName === namespace)
+    return kv.namespace(namespace);
+  const [ofClient, ofAdapter] = [kv.namespaceName, namespace].map(describeValue);
+  throw invalid(
+    `the client has the namespace ${ofClient}, but the adapter has ${ofAdapter}: set the option { namespace: ${ofClient} } ` +
+      `to use the client's, or pass client.namespace(${ofAdapter}) to keep the keys that the adapter has stored there`,
+  );
 }
