@@ -5,7 +5,7 @@
  */
 import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { KvClient, type KvError } from '@kvstore/client';
+import { indexRange, KvClient, type KvError } from '@kvstore/client';
 import { type Dice, eventually, forSeeds } from '@kvstore/testing';
 import { kvstore } from '../support/command-line.ts';
 import { NodeProcess } from '../support/node-process.ts';
@@ -88,9 +88,9 @@ class Model {
     });
     const word = this.#word(name);
     for (const [match, matching] of [
-      [{}, rows],
+      [indexRange(), rows],
       [{ eq: word }, rows.filter(({ term }) => term === word.toLowerCase())],
-      [{ from: word }, rows.filter(({ term }) => term >= word.toLowerCase())],
+      [indexRange({ from: word }), rows.filter(({ term }) => term >= word.toLowerCase())],
     ] as const) {
       for (const prefix of ['', 'u/1']) {
         const reverse = this.#dice.oneIn(2);

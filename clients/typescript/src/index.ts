@@ -31,13 +31,9 @@ export type { Duration } from './model/duration.ts';
 export { Entry } from './model/entry.ts';
 export { KvError } from './model/errors.ts';
 export type { KvErrorCode, Problem } from './model/errors.ts';
-export type {
-  CountMatchesOptions,
-  FieldRange,
-  FieldValue,
-  FindOptions,
-  Match,
-} from './queries/find.ts';
+export type { CountMatchesOptions, FindOptions } from './queries/find.ts';
+export { indexRange } from './queries/match.ts';
+export type { ExactMatch, FieldRange, FieldValue, IndexRange, Match } from './queries/match.ts';
 export type { GraphNode, Traversal, TraverseOptions } from './queries/traverse.ts';
 export type { Consistency, Operations } from './gen/operations.ts';
 export type { OperationName, ReplyOf, RequestOf } from './http/operation-call.ts';

@@ -68,13 +68,8 @@ import {
   pageOfEntries,
   pageOfKeys,
 } from './queries/entries.ts';
-import {
-  countMatches,
-  type CountMatchesOptions,
-  type FieldValue,
-  type FindOptions,
-  type Match,
-} from './queries/find.ts';
+import { countMatches, type CountMatchesOptions, type FindOptions } from './queries/find.ts';
+import type { ExactMatch, FieldValue, Match } from './queries/match.ts';
 import { countKeys } from './queries/listing.ts';
 import { SampleClock } from './queries/sample-clock.ts';
 import { Series, seriesNames } from './queries/series.ts';
@@ -253,7 +248,7 @@ export class KvClient implements AsyncDisposable {
 
   /**
    * Yields entries in index order, at one revision:
-   * `for await (const entry of kv.find('age', { from: 18 }))`.
+   * `for await (const entry of kv.find('age', indexRange({ from: 18 })))`.
    */
   find<Value = unknown>(
     index: string,
@@ -310,10 +305,10 @@ export class KvClient implements AsyncDisposable {
     return traverse(this.#context.call, index, start, options);
   }
 
-  /** The first entry of `find`. Undefined when there is none. */
+  /** The first entry with these values. Undefined when there is none. */
   findOne<Value = unknown>(
     index: string,
-    match: Match,
+    match: ExactMatch,
     options: Omit<FindOptions, 'limit'> = {},
   ): Promise<Entry<Value> | undefined> {
     return firstMatch(this.#context.ofCaller(), index, match, options);

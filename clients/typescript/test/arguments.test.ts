@@ -2,7 +2,7 @@
  * An argument is either used as given, or its call fails with the cause. A failed call sends
  * nothing, and does not affect other calls.
  */
-import { Entry, KvClient, KvError, type StandardSchema } from '@kvstore/client';
+import { indexRange, Entry, KvClient, KvError, type StandardSchema } from '@kvstore/client';
 
 /** Bypasses type checking, to pass what plain JavaScript could. */
 const any = (value: unknown): never => value as never;
@@ -152,7 +152,7 @@ test('toJSON, class instances, undefined members and extra options are accepted'
 
 test('a Date is matched as the text that JSON stores for it', async () => {
   const dates = [new Date(0), new Date(1), new Date(2)] as const;
-  await kv.countMatches('at', { eq: dates[0], from: dates[1], to: dates[2] });
+  await kv.countMatches('at', indexRange({ eq: dates[0], from: dates[1], to: dates[2] }));
   for (const date of dates)
     expect(decodeURIComponent(JSON.stringify(sent))).toContain(date.toJSON());
 });

@@ -1,6 +1,6 @@
 /** Collections with Zod schemas, while other programs write the same keys. */
 import { randomUUID } from 'node:crypto';
-import { KvClient, type Page, type PageOptions } from '@kvstore/client';
+import { indexRange, KvClient, type Page, type PageOptions } from '@kvstore/client';
 import { z } from 'zod';
 import type { Store } from '../../support/store.ts';
 
@@ -116,12 +116,12 @@ export function testCollections(store: Store): void {
     expect(await walk((page) => users.listPage({ ...page, reverse: true }))).toEqual(
       ids.toReversed(),
     );
-    expect(await walk((page) => users.findPage('name', {}, page))).toEqual(ids);
+    expect(await walk((page) => users.findPage('name', indexRange(), page))).toEqual(ids);
 
     const listed = { cursor: (await kv.listPage('p/u/', { limit: 2 })).nextCursor };
     expect(await Array.fromAsync(kv.keys('p/u/', listed))).toEqual(keys.slice(2));
-    const found = { cursor: (await kv.findPage('name', {}, { limit: 1 })).nextCursor };
-    expect(keysOf(await Array.fromAsync(kv.find('name', {}, found)))).toEqual(keys);
+    const found = { cursor: (await kv.findPage('name', indexRange(), { limit: 1 })).nextCursor };
+    expect(keysOf(await Array.fromAsync(kv.find('name', indexRange(), found)))).toEqual(keys);
     await expect(kv.listPage('p/', listed)).rejects.toMatchObject({ code: 'CURSOR_INVALID' });
     for (const limit of [0, 1_001])
       await expect(kv.keysPage('', { limit })).rejects.toThrow('1 to 1000');

@@ -1,6 +1,6 @@
 /** An index shows nothing of keys that the caller may not read. */
 import 'reflect-metadata';
-import { KvClient, type Match } from '@kvstore/client';
+import { indexRange, KvClient, type ExactMatch } from '@kvstore/client';
 import { z } from 'zod';
 import { encodeDocument, type User } from '@kvstore/service';
 import { forSeeds } from '@kvstore/testing';
@@ -104,32 +104,71 @@ test('a collection finds only its own keys, and a value that is missing does not
     '~standard': { version: 1, vendor: '', validate: (value: unknown) => ({ value }) },
   } as const;
   const own = kv.collection('u/own/', anything);
-  expect(await keysOf(kv.find('mail', {}, { reverse: true }))).toEqual(['u/own/1', 'u/secret']);
-  expect(await own.findOne('mail', { from: 'a' })).toMatchObject({
+  expect(await keysOf(kv.find('mail', indexRange(), { reverse: true }))).toEqual([
+    'u/own/1',
+    'u/secret',
+  ]);
+  expect(await own.findOne('mail', { eq: 'b' })).toMatchObject({
     key: '1',
     value: { mail: 'b' },
   });
-  expect(await keysOf(own.find('mail', { to: '' }))).toEqual([]);
+  expect(await keysOf(own.find('mail', indexRange({ to: '' })))).toEqual([]);
   for (const match of [undefined, null, { eq: undefined }, [undefined], { mail: 'b' }, NaN]) {
-    const finding = own.findOne('mail', match as Match);
+    const finding = own.findOne('mail', match as ExactMatch);
     await expect(finding).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   }
 });
 
-test('findOne never returns the first key for a match without a value', async () => {
+test("a request's data never turns a lookup into a range", async () => {
   const kv = as('admin');
   const users = kv.collection('u/', z.unknown());
-  for (const match of [{}, [], { eq: [] }, { from: '' }, { from: undefined, to: undefined }]) {
-    await expect(kv.findOne('mail', match as Match)).rejects.toThrow('needs a value or a bound');
-    await expect(users.findOne('mail', match as Match)).rejects.toThrow('needs a value or a bound');
+  const forged = JSON.stringify(indexRange({ from: '0' }));
+  const bodies = [
+    '{"from":"0"}',
+    '{"to":"z"}',
+    '{"eq":[],"from":"0"}',
+    '{"eq":[]}',
+    '{}',
+    '[]',
+    '[[]]',
+    forged,
+  ];
+  for (const body of bodies) {
+    const sent = JSON.parse(body) as string;
+    const lookups = [kv, users].flatMap((source) => [
+      () => source.findOne('mail', sent),
+      () => source.findOne('mail', { eq: sent }),
+      () => source.find('mail', sent).next(),
+      () => source.find('mail', indexRange({ eq: sent, from: '0' })).next(),
+      () => source.findPage('mail', sent),
+      () => source.countMatches('mail', sent),
+    ]);
+    for (const lookUp of [
+      ...lookups,
+      () => kv.traverse('mail', 'a', { follow: '/mail', eq: sent }),
+      async () => kv.watch('u/', { index: 'mail', eq: sent }),
+      async () => kv.view('u/', { index: 'mail', eq: sent }),
+      async () => users.watch({ index: 'mail', eq: sent }),
+      async () => users.view({ index: 'mail', eq: sent }),
+    ])
+      await expect(lookUp()).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
   }
   expect(await kv.findOne('mail', '')).toBeUndefined();
+});
+
+test('a range needs indexRange, and findOne takes none', async () => {
+  const kv = as('admin');
+  // @ts-expect-error: a plain object is not a range.
+  await expect(kv.countMatches('mail', { eq: 'a', from: 'a' })).rejects.toThrow('indexRange(');
+  // @ts-expect-error: findOne takes only values.
+  await expect(kv.findOne('mail', indexRange({ from: 'a' }))).rejects.toThrow('findPage(');
+  expect(await kv.countMatches('mail', indexRange({ from: 'b' }))).toBe(1);
 });
 
 test('a user with a prefix can find, count and traverse only within that prefix', async () => {
   const kv = as('part');
   const own = kv.collection('u/own/', z.unknown());
-  expect(await keysOf(own.find('mail', {}))).toEqual(['1']);
+  expect(await keysOf(own.find('mail', indexRange()))).toEqual(['1']);
   expect([await own.countMatches('mail', 'a'), await own.countMatches('mail', 'b')]).toEqual([
     0, 1,
   ]);
@@ -178,7 +217,7 @@ const CURSOR_HEAD_BYTES = 24;
 async function observedIn(namespace: string): Promise<unknown[]> {
   const kv = as('part').namespace(namespace);
   const prefix = 'u/own/';
-  const observed: unknown[] = [await kv.countMatches('n', {}, { prefix })];
+  const observed: unknown[] = [await kv.countMatches('n', indexRange(), { prefix })];
   for (const reverse of [false, true]) {
     let cursor = '';
     do {

@@ -1,6 +1,12 @@
 /** Views with a limit: how they grow, and how they return after an outage or a rebuild of their index. */
 import 'reflect-metadata';
-import { KvClient, type PagedSnapshot, type View, type ViewSnapshot } from '@kvstore/client';
+import {
+  indexRange,
+  KvClient,
+  type PagedSnapshot,
+  type View,
+  type ViewSnapshot,
+} from '@kvstore/client';
 import { resuming, sharedView } from '@kvstore/client/graphql';
 import { eventually, forSeeds } from '@kvstore/testing';
 import { type Client, createClient } from 'graphql-ws';
@@ -72,7 +78,7 @@ async function post(count: number): Promise<void> {
 
 async function resultOf({ index, reverse = false }: Query, revision?: number): Promise<string[]> {
   const options = { reverse, ...(revision !== undefined && { revision }) };
-  const rows = index ? writer.find(index, {}, options) : writer.list('p/', options);
+  const rows = index ? writer.find(index, indexRange(), options) : writer.list('p/', options);
   return keysOf(await Array.fromAsync(rows));
 }
 

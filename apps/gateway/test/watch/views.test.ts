@@ -1,6 +1,6 @@
 /** The shared views of the TypeScript client, over its own socket and over GraphQL. */
 import 'reflect-metadata';
-import { type Entry, KvClient, type View, type ViewSnapshot } from '@kvstore/client';
+import { indexRange, type Entry, KvClient, type View, type ViewSnapshot } from '@kvstore/client';
 import { resuming, sharedView } from '@kvstore/client/graphql';
 import { useView } from '@kvstore/client/react';
 import { eventually, forSeeds } from '@kvstore/testing';
@@ -81,7 +81,7 @@ describe.each(['websocket', 'graphql'] as const)('over %s', (protocol) => {
         unsubscribe();
         for (const { revision, entries } of snapshots.filter((each) => each.revision > 0)) {
           const query = index
-            ? kv.find(index, {}, { prefix: 'm/', revision })
+            ? kv.find(index, indexRange(), { prefix: 'm/', revision })
             : kv.list('m/', { revision });
           expect(keysOf(entries)).toEqual(keysOf(await Array.fromAsync(query)));
         }

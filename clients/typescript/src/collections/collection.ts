@@ -25,12 +25,8 @@ import {
 } from '../model/options.ts';
 import type { Page, PageOptions } from '../model/page.ts';
 import type { Written } from '../model/written.ts';
-import {
-  checkSelective,
-  type CountMatchesOptions,
-  type FindOptions,
-  type Match,
-} from '../queries/find.ts';
+import type { CountMatchesOptions, FindOptions } from '../queries/find.ts';
+import { checkExact, type ExactMatch, type Match } from '../queries/match.ts';
 import { type CollectionWrites, writesThrough, type WritingClient } from './collection-writes.ts';
 import { type InputOf, type OutputOf, type StandardSchema, ValueSchema } from './value-schema.ts';
 
@@ -158,15 +154,14 @@ export class Collection<Schema extends StandardSchema> {
     return this.#toTypedPage(page);
   }
 
-  /** The first entry of `find`. Undefined when there is none. */
+  /** The first entry with these values. Undefined when there is none. */
   async findOne(
     index: string,
-    match: Match,
+    match: ExactMatch,
     options: Omit<ListOptions, 'limit'> = {},
   ): Promise<Entry<OutputOf<Schema>> | undefined> {
     checkObject(options, 'options');
-    // Refuse a match without a value or a bound, which would find every key.
-    checkSelective(match);
+    checkExact(match);
     for await (const entry of this.find(index, match, { ...options, limit: 1 })) return entry;
     return undefined;
   }

@@ -6,8 +6,9 @@ import type { Entry } from '../model/entry.ts';
 import type { ListOptions } from '../model/options.ts';
 import { type JsonPage, type Page, type PageOptions, readPage } from '../model/page.ts';
 import { type KeyRange, rangeOf } from '../model/range.ts';
-import { checkSelective, type FindOptions, indexQueryPages, type Match } from './find.ts';
+import { type FindOptions, indexQueryPages } from './find.ts';
 import { pagesOf } from './listing.ts';
+import { checkExact, type ExactMatch, type Match } from './match.ts';
 
 export async function* entriesOf<Value>(
   context: CallContext,
@@ -56,12 +57,11 @@ export function pageOfKeys(
 export async function firstMatch<Value>(
   context: CallContext,
   index: string,
-  match: Match,
+  match: ExactMatch,
   options: Omit<FindOptions, 'limit'>,
 ): Promise<Entry<Value> | undefined> {
   checkObject(options, 'options');
-  // Refuse a match without a value or a bound, because it would match every entry.
-  checkSelective(match);
+  checkExact(match);
   const found = entriesOf<Value>(context, matches(index, match), { ...options, limit: 1 });
   for await (const entry of found) return entry;
   return undefined;

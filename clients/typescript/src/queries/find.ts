@@ -1,17 +1,6 @@
-/**
- * Index queries: the types that describe a match, and paging through the results. All pages read
- * the same revision.
- */
+/** Index queries, and paging through their results. All pages read the same revision. */
 import type { Call, ReplyOf, RequestOf } from '../http/operation-call.ts';
-import {
-  checkMembers,
-  checkName,
-  checkOptions,
-  checkText,
-  invalid,
-  rule,
-  typeOf,
-} from '../model/checks.ts';
+import { checkName, checkOptions, checkText } from '../model/checks.ts';
 import { lacksField } from '../model/earlier-release.ts';
 import type { JsonEntry } from '../model/entry.ts';
 import {
@@ -24,25 +13,7 @@ import {
   readRequestFields,
 } from '../model/options.ts';
 import { type JsonPage, PAGE_MAX } from '../model/page.ts';
-
-/** A value of the field's type. A `Date` stands for its ISO string, as in stored JSON. */
-export type FieldValue = string | number | bigint | boolean | Date;
-
-/**
- * A condition on the ordered fields of an index. A single value must equal the first field. An
- * array holds the values of the leading fields. A `FieldRange` can also bound the field after
- * those.
- */
-export type Match = FieldValue | readonly FieldValue[] | FieldRange;
-
-export interface FieldRange {
-  /** The values of the index's leading fields. `from` and `to` apply to the next field. */
-  readonly eq?: FieldValue | readonly FieldValue[];
-  /** The inclusive lower bound. */
-  readonly from?: FieldValue;
-  /** The exclusive upper bound. */
-  readonly to?: FieldValue;
-}
+import { type Match, matchRequestFields } from './match.ts';
 
 export interface FindOptions extends ListOptions {
   /** Finds only keys with this prefix. Permissions are needed only for those keys. */
@@ -53,60 +24,6 @@ export type CountMatchesOptions = ReadOptions & Pick<FindOptions, 'prefix'>;
 
 const COUNT_RULES = { ...READ_RULES, prefix: checkText };
 const FIND_RULES = { ...LIST_RULES, prefix: checkText };
-
-export const checkValue = rule(
-  'a string, a finite number, a BigInt, a boolean or a valid Date',
-  (value) =>
-    ['string', 'bigint', 'boolean'].includes(typeof value) ||
-    Number.isFinite(isDate(value) ? value.getTime() : value),
-);
-
-function isDate(value: unknown): value is Date {
-  return typeOf(value) === 'Date';
-}
-
-function textOf(value: unknown): string {
-  return isDate(value) ? value.toISOString() : String(value);
-}
-
-export function checkedFieldTexts(values: unknown, name: string): string[] {
-  return Array.from(Array.isArray(values) ? values : [values], (value: unknown) => {
-    checkValue(value, name);
-    return textOf(value);
-  });
-}
-
-export function matchRequestFields(match: Match): { eq: string[]; from?: string; to?: string } {
-  if (typeOf(match) !== 'Object') return { eq: checkedFieldTexts(match, 'the value to find') };
-  checkMembers(match, 'the range to find', {
-    eq: checkedFieldTexts,
-    from: checkValue,
-    to: checkValue,
-  });
-  const range = match as FieldRange;
-  return {
-    // An explicit `eq: undefined` must throw. Otherwise `{ eq: user.mail }` would match every key
-    // when `mail` is missing.
-    eq: 'eq' in range ? checkedFieldTexts(range.eq, 'eq') : [],
-    ...(range.from !== undefined && { from: textOf(range.from) }),
-    ...(range.to !== undefined && { to: textOf(range.to) }),
-  };
-}
-
-/**
- * Rejects a match that has neither a value nor a bound, because it matches every key. Otherwise
- * `findOne('token', body.token)` would return the first user to an attacker who sends `{}` as the
- * token.
- */
-export function checkSelective(match: Match): void {
-  const { eq, from, to } = matchRequestFields(match);
-  // An empty `from` excludes nothing, so it does not count as a bound. An empty `to` does count: it
-  // excludes everything.
-  if (eq.length > 0 || Boolean(from) || to !== undefined) return;
-  throw invalid(
-    'findOne needs a value or a bound to match: for the first entry of an index, use find(index, {}, { limit: 1 })',
-  );
-}
 
 export async function* indexQueryPages(
   call: Call,

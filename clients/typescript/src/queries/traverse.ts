@@ -10,7 +10,7 @@ import {
   type ReadOptions,
   readRequestFields,
 } from '../model/options.ts';
-import { checkedFieldTexts, type FieldValue } from './find.ts';
+import { checkedEq, checkedFieldTexts, type FieldValue } from './match.ts';
 
 export interface TraverseOptions extends Omit<ReadOptions, 'omitLarge'> {
   /**
@@ -68,7 +68,7 @@ const TRAVERSE_RULES = {
   follow: checkText,
   depth: checkCount,
   limit: checkCount,
-  eq: checkedFieldTexts,
+  eq: checkedEq,
   prefix: checkText,
 };
 
@@ -90,7 +90,7 @@ export async function traverse(
     depth: depth ?? 0,
     limit: limit ?? 0,
     ...(prefix !== undefined && { prefix }),
-    eq: 'eq' in options ? checkedFieldTexts(options.eq, 'eq') : [],
+    eq: 'eq' in options ? checkedEq(options.eq, 'eq') : [],
     ...readRequestFields(options),
   };
   const reply = await call('Traverse', request, callOptionsOf(options));

@@ -1,5 +1,5 @@
 /** Commands for secondary indexes. */
-import type { IndexOptions, ReplyOf } from '@kvstore/client';
+import { indexRange, type IndexOptions, type ReplyOf } from '@kvstore/client';
 import { type Arguments, type Options, UsageError } from '@kvstore/config';
 import { CommandError } from '../../command-error.ts';
 import { notice } from '../../terminal.ts';
@@ -82,11 +82,12 @@ const MATCH_OPTIONS: Options = {
 
 function matchOf(given: Arguments) {
   const [from, to] = [given.text('from'), given.text('to')];
-  return {
-    eq: given.all('eq'),
+  const eq = given.all('eq');
+  return indexRange({
+    ...(eq.length > 0 && { eq }),
     ...(from !== undefined && { from }),
     ...(to !== undefined && { to }),
-  };
+  });
 }
 
 const watch: ClientCommand = {

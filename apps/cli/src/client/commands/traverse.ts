@@ -40,9 +40,10 @@ export const traverse: ClientCommand = {
     const [depth, limit] = [given.number('depth', 1), given.number('limit', 1)];
     const revision = given.number('revision', 1);
     const prefix = given.text('prefix');
+    const eq = given.all('eq');
     const { nodes, truncatedBy, warning } = await kv.traverse(index, start, {
       follow,
-      eq: given.all('eq'),
+      ...(eq.length > 0 && { eq }),
       ...(prefix !== undefined && { prefix }),
       ...(depth !== undefined && { depth }),
       ...(limit !== undefined && { limit }),

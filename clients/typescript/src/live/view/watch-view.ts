@@ -5,7 +5,7 @@
 import { checkBoolean, checkMembers, type Rules } from '../../model/checks.ts';
 import type { Entry } from '../../model/entry.ts';
 import { KvError } from '../../model/errors.ts';
-import { checkedFieldTexts } from '../../queries/find.ts';
+import { checkedEq } from '../../queries/match.ts';
 import type { PutEvent } from '../watch/events.ts';
 import { LIVE_QUERY_RULES, type LiveQueryOptions } from '../watch/live-query.ts';
 import { Watch, type WatchOptions } from '../watch/watch.ts';
@@ -36,9 +36,9 @@ export function watchView<Value>(
   openWatch: (options: WatchOptions) => Watch<Value>,
 ): View<Entry<Value>> {
   checkMembers(options, 'options', RULES);
-  // `checkedFieldTexts` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
+  // `checkedEq` throws on an explicit `eq: undefined`. Otherwise `{ eq: user.id }` would show
   // everyone's entries when `id` is missing.
-  const query = { ...options, ...('eq' in options && { eq: checkedFieldTexts(options.eq, 'eq') }) };
+  const query = { ...options, ...('eq' in options && { eq: checkedEq(options.eq, 'eq') }) };
   const sourceOf = (limit = query.limit) =>
     watchSource(openWatch, { ...query, ...(limit !== undefined && { limit }) });
   return cachedView(connection, [namespace, keys, query], { limit: query.limit, sourceOf }, login);

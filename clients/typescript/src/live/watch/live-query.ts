@@ -1,11 +1,6 @@
 /** The options that make a watch a live query: an index, a limit, or the reverse order. */
 import { checkBoolean, checkName, invalid, rule, type Rules } from '../../model/checks.ts';
-import {
-  checkedFieldTexts,
-  checkValue,
-  type FieldRange,
-  matchRequestFields,
-} from '../../queries/find.ts';
+import { checkedEq, checkValue, type FieldRange, rangeRequestFields } from '../../queries/match.ts';
 
 export interface LiveQueryOptions extends FieldRange {
   /**
@@ -24,7 +19,7 @@ export interface LiveQueryOptions extends FieldRange {
 
 export const LIVE_QUERY_RULES: Rules = {
   index: checkName,
-  eq: checkedFieldTexts,
+  eq: checkedEq,
   from: checkValue,
   to: checkValue,
   limit: rule(
@@ -52,5 +47,5 @@ function indexFields(options: LiveQueryOptions): object | undefined {
   }
   // The store would read an empty `to` as no bound.
   if (to === '') throw invalid('to is empty, so no key can ever match: leave it out for no bound');
-  return { index, ...matchRequestFields(Object.fromEntries(given)) };
+  return { index, ...rangeRequestFields(Object.fromEntries(given)) };
 }
